@@ -9,12 +9,10 @@ import { joinSession, runSession } from '@myelin/learning/devices'
 import type { NodeAgent } from '@myelin/node'
 import type { SeededRandom } from '@myelin/testkit'
 import { tableOfRows } from '../../../../packages/learning/src/tables/files/table-of-rows.ts'
+import type { TablePlan } from '../../../../packages/learning/src/tables/training/fit-plan.ts'
 import { Site } from '../../../../packages/learning/src/tables/training/site.ts'
 import { loadCheckpoint } from '../../../../packages/learning/src/tables/training/table-checkpoint.ts'
-import {
-  runTableCoordinator,
-  type TablePlan,
-} from '../../../../packages/learning/src/tables/training/table-coordinator.ts'
+import { runTableCoordinator } from '../../../../packages/learning/src/tables/training/table-coordinator.ts'
 import { runTableWorker } from '../../../../packages/learning/src/tables/training/table-worker.ts'
 import {
   tableModelFromFile,

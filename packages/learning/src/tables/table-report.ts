@@ -3,11 +3,24 @@
 import type { PrivacyBudget } from '../privacy/ledger.ts'
 import type { TableSchema } from './schema.ts'
 
+/** How well one class is found. A figure is missing if no row gives it. */
+export interface ClassQuality {
+  readonly name: string
+  readonly rows: number
+  readonly recall?: number
+  readonly precision?: number
+  /** Against all other classes. */
+  readonly auc?: number
+}
+
 /** Measured on rows that the model has not learned from. */
 export interface Quality {
   readonly rows: number
-  /** `accuracy` and `loss` for classes. `r2`, `rmse` and `mae` for a number; `r2` is missing if all values are equal. */
+  /** `accuracy`, `loss` and the mean `auc` for classes. `r2`, `rmse` and `mae` for a number; `r2` is missing if all values are equal. */
   readonly metrics: Readonly<Record<string, number>>
+  /** The metrics of always answering the most common class of these rows, or their mean. */
+  readonly guessing?: Readonly<Record<string, number>>
+  readonly classes?: readonly ClassQuality[]
   /** For up to 20 classes: how many rows of each class got each prediction. */
   readonly confusion?: readonly (readonly number[])[]
 }
@@ -49,4 +62,8 @@ export interface TableReport {
   readonly privacy?: PrivacyBudget
   /** What a user should know, such as the columns that were left out, and why. */
   readonly notes: readonly string[]
+  /** How each column of the model was read, in words. */
+  readonly columns?: readonly { readonly name: string; readonly readAs: string }[]
+  /** Reasons not to rely on the model, such as that it is no better than guessing. */
+  readonly warnings?: readonly string[]
 }

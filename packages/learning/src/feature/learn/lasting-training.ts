@@ -5,7 +5,6 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { processStart } from '@myelin/base/system'
 import { liveBlock, type Output, printable, usageError } from '@myelin/command'
-import { readTableOptions } from '../../tables/files/table-options.ts'
 import type { TableReport } from '../../tables/table-report.ts'
 import type { TrainingHost } from '../host.ts'
 import { workersFolder } from '../names.ts'
@@ -78,10 +77,7 @@ export class LastingTraining {
     if (tables && options.here !== undefined)
       throw usageError('--data makes this machine a site; leave out --here')
     if (tables && given.data !== undefined)
-      await (await import('../../tables/files/open-table.ts')).openTable(
-        given.data,
-        readTableOptions(given),
-      )
+      await (await import('../tables/site-table.ts')).openSiteTable(given.data, given)
     const now = Date.now()
     const listen = options.listen.length > 0 ? options.listen : (before?.listen ?? [])
     const record: TrainingRecord = {

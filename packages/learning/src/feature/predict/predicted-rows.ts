@@ -52,7 +52,7 @@ export class RowPrinter {
   }
 }
 
-/** A cell stays as it was written, except that all numbers of the output have a decimal point and no groups. */
+/** A cell stays as it was written, except that the numbers that the model reads get a decimal point and no groups. */
 function cellToWrite(cell: Cell, text: string | undefined): Cell {
   if (typeof cell !== 'number') return text ?? cell
   return Number(text) === cell ? (text ?? cell) : cell

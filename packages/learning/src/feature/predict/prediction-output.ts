@@ -1,6 +1,7 @@
 // What commands that print predictions for a table share: their options, their columns and their warnings.
 
 import { CliError, type OptionSpecs, type Output, printable, usageError } from '@myelin/command'
+import { cleanText } from '../../tables/files/cell-text.ts'
 import { tableOptions } from '../../tables/files/table-options.ts'
 import type { TableSchema } from '../../tables/schema.ts'
 import type { Table } from '../../tables/table.ts'
@@ -32,15 +33,17 @@ export async function printPredictions(
   predict: (how: PredictOptions) => AsyncIterable<PredictedBatch>,
 ): Promise<void> {
   const printer = new RowPrinter(output, outputColumns(schema, table, options))
+  let far = schema.inputs.map(() => 0)
   let unknown = schema.inputs.map(() => 0)
   const how = { hasProbabilities: options.probabilities, keepsTexts: !output.isJson }
   for await (const batch of predict(how)) {
     await printer.print(batch)
     unknown = unknown.map((count, at) => count + batch.unknownCells[at]!)
+    far = far.map((count, at) => count + batch.farCells[at]!)
     if (!output.isTerminal) output.progress(`predicting: ${Math.floor(100 * batch.progress)} %`)
   }
   printer.end()
-  for (const warning of warnings(schema, unknown)) output.note(warning)
+  for (const warning of warnings(schema, unknown, far)) output.note(`warning: ${warning}`)
 }
 
 function outputColumns(
@@ -48,8 +51,9 @@ function outputColumns(
   table: Table,
   options: { readonly column: string | undefined; readonly probabilities: boolean },
 ): readonly string[] {
-  const { column = 'prediction', probabilities } = options
-  if (column.trim() === '') throw usageError('--column needs a name')
+  const { probabilities } = options
+  const column = cleanText(options.column ?? 'prediction')
+  if (column === '') throw usageError('--column needs a name')
   if (probabilities && target.kind === 'number')
     throw usageError('this model predicts a number; leave out --probabilities')
   const classes = probabilities && target.kind === 'classes' ? target.classes : []
@@ -62,14 +66,23 @@ function outputColumns(
   )
 }
 
-function warnings({ inputs }: TableSchema, counts: readonly number[]): readonly string[] {
-  return inputs.flatMap(({ kind, name }, at) => {
-    const count = counts[at] ?? 0
-    const cells = `${count} ${count === 1 ? 'cell' : 'cells'} of column "${printable(name)}"`
-    const what =
-      kind === 'category'
-        ? `the model does not know the category in ${cells}, and has used none`
-        : `the model has used the mean for ${cells}, which had no empty cells in the training`
-    return count === 0 ? [] : [`warning: ${what}`]
+function warnings(
+  { inputs }: TableSchema,
+  unknown: readonly number[],
+  far: readonly number[],
+): readonly string[] {
+  return inputs.flatMap((column, at) => {
+    const cells = (count = 0) =>
+      `${count} ${count === 1 ? 'cell' : 'cells'} of column "${printable(column.name)}"`
+    const isNumber = column.kind === 'number'
+    return [
+      unknown[at]! > 0 &&
+        (isNumber
+          ? `the model has used the mean for ${cells(unknown[at])}, which had no empty cells in the training`
+          : `the model does not know the category in ${cells(unknown[at])}, and has used none`),
+      isNumber &&
+        far[at]! > 0 &&
+        `the value is far outside those of the training in ${cells(far[at])}${column.isCut ? ', and was cut off' : ''}`,
+    ].filter((warning) => warning !== false)
   })
 }

@@ -6,13 +6,11 @@ import { CliError, printableReason, tellingStop } from '@myelin/command'
 import { LearningError } from '../../errors.ts'
 import type { ModelEvent } from '../../own-model/model-events.ts'
 import type { SiteReport } from '../../tables/table-report.ts'
-import {
-  runTableCoordinator,
-  type TableOutcome,
-  type TablePlan,
-} from '../../tables/training/table-coordinator.ts'
+import type { TablePlan } from '../../tables/training/fit-plan.ts'
+import { runTableCoordinator, type TableOutcome } from '../../tables/training/table-coordinator.ts'
 import { tableModelFromFile, tableModelToFile } from '../../tables/use/model-file.ts'
 import { reportFromFile } from '../../tables/use/report-file.ts'
+import { withVerdict } from '../../tables/use/report-verdict.ts'
 import type { TrainingHost } from '../host.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { openCoordinator, whatStays } from '../swarm/coordinate-training.ts'
@@ -43,6 +41,8 @@ export interface TableTrainingParts {
 /** People need some time to start their sites. A site that was there comes back sooner, or not at all. */
 const gatherMs = 600_000
 const patienceMs = 30_000
+/** A refusal shows so many cells of the sites of this machine. */
+const shownDoubtsMax = 10
 const graceMs = 3_000
 
 /** The report also has the figures of the sites of this machine, which a private training does not send. */
@@ -59,6 +59,7 @@ export async function coordinateTables(
   await using agent = await openCoordinator(coordinator, { host, members: plan.sites, say })
   const failure = new AbortController()
   const reports: SiteReport[] = []
+  const doubts: string[] = []
   const sites: Child[] = []
   let outcome: TableOutcome | undefined
   const keep = async (kept: TableOutcome) => {
@@ -79,6 +80,7 @@ export async function coordinateTables(
         failure.abort(new CliError('CLI_INPUT', printableReason(message)))
       const hear = (line: SiteLine | { readonly error: { readonly message: string } }) => {
         if ('error' in line) fail(line.error.message)
+        else if (line.event === 'note' && line.isDoubt) doubts.push(printableReason(line.text))
         else if (line.event === 'note') note(printableReason(line.text))
         else if (line.event === 'ended' && line.report !== undefined) reports.push(line.report)
       }
@@ -87,8 +89,12 @@ export async function coordinateTables(
         input: await agent.invite({ roles: ['worker'] }),
         onLine: (line) => hear(line as SiteLine),
         onExit: ({ code, signal: name, stderr }) => {
+          const refusal = /^error: LEARNING_DATASET_INVALID: (.*)$/m.exec(stderr)?.[1]
           if (outcome === undefined)
-            fail(`a site of this machine has ended: ${name ?? `code ${code}`}${reasonOf(stderr)}`)
+            fail(
+              refusal ??
+                `a site of this machine has ended: ${name ?? `code ${code}`}${reasonOf(stderr)}`,
+            )
         },
       })
       sites.push(site)
@@ -112,10 +118,18 @@ export async function coordinateTables(
     await endSites()
     if (report.sites.length > 0) return { model, report }
     reports.sort((a, b) => (a.name < b.name ? -1 : 1))
-    await keep({ model, report: { ...report, sites: reports } })
+    await keep({ model, report: withVerdict({ ...report, sites: reports }) })
     return outcome as TableOutcome
   } catch (error) {
-    if (!(error instanceof LearningError) || error.kind !== 'recoverable') throw error
+    if (!(error instanceof LearningError)) throw error
+    if (error.kind !== 'recoverable') {
+      await stopSites()
+      if (doubts.length === 0) throw error
+      throw new LearningError(
+        error.code,
+        `${error.message}; see ${doubts.sort().slice(0, shownDoubtsMax).join('; ')}`,
+      )
+    }
     // A site of this machine also tells the line and the cell.
     if (error.message.includes(' has left: ') && sites.length > 0)
       await Promise.race([...sites.map(({ exited }) => exited), sleep(systemClock, graceMs)])

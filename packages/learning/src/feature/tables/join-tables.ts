@@ -3,17 +3,23 @@
 import { basename } from 'node:path'
 import { setImmediate as pause } from 'node:timers/promises'
 import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
-import { type Output, printableReason, usageError } from '@myelin/command'
+import { alignColumns, type Output, printableReason, usageError } from '@myelin/command'
 import { publicKeyOf } from '@myelin/identity'
-import { openTable } from '../../tables/files/open-table.ts'
-import { readTableOptions, type TableOptionValues } from '../../tables/files/table-options.ts'
+import type { TableOptionValues } from '../../tables/files/table-options.ts'
 import type { Table } from '../../tables/table.ts'
-import type { SiteReport } from '../../tables/table-report.ts'
+import type { Quality, SiteReport } from '../../tables/table-report.ts'
 import { runTableWorker } from '../../tables/training/table-worker.ts'
 import { counted, qualitySentence } from '../../tables/use/report-facts.ts'
+import {
+  biasWarnings,
+  classCells,
+  qualitySentences,
+  qualityWarnings,
+} from '../../tables/use/report-verdict.ts'
 import type { WorkerLine } from '../swarm/events.ts'
 import { asWorker, type WorkerOptions, type WorkerParts } from '../swarm/work-on-training.ts'
 import { modelSaver } from './model-saver.ts'
+import { openSiteTable } from './site-table.ts'
 
 export interface SiteOptions extends WorkerOptions, TableOptionValues {
   readonly data: string
@@ -23,7 +29,7 @@ export interface SiteOptions extends WorkerOptions, TableOptionValues {
 
 export type SiteLine =
   | WorkerLine
-  | { readonly event: 'note'; readonly text: string }
+  | { readonly event: 'note'; readonly text: string; readonly isDoubt?: true }
   | { readonly event: 'ended'; readonly report?: SiteReport; readonly model?: string }
 
 const patienceMs = 600_000
@@ -35,7 +41,7 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
     throw usageError('--second-server does not work with tables; use --private')
   // A token works once, so what can fail here comes before it is used.
   const saveModel = await modelSaver(save, data)
-  const table = shareOf(await openTable(data, readTableOptions(options)), options.share)
+  const table = shareOf(await openSiteTable(data, options), options.share)
   const name = options.name ?? (basename(data).replace(/\..*$/, '').slice(0, 40) || 'site')
   const note = (text: string) => tellNote(output, `${name}: ${text}`)
   let shownShare = 0
@@ -54,6 +60,7 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
       isPrivate: options.private,
       epsilon: joined.epsilon,
       onNote: note,
+      onDoubt: (place) => tellNote(output, place, { isDoubt: true }),
       signer: { publicKey: publicKeyOf(joined.agent.id), sign: joined.agent.security.sign },
       store: home === undefined ? undefined : fileStore(home),
       onReading: (share) => {
@@ -70,13 +77,23 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
       `the training has ended${report ? `, with ${counted(report.rows, 'row')} from here` : ''}`,
       ...(report?.together ? [`together  ${qualitySentence(report.together, 'this site')}`] : []),
       ...(report?.alone ? [`alone     ${qualitySentence(report.alone, 'this site')}`] : []),
+      ...(report?.together ? verdictLines(report.together) : []),
+      ...biasWarnings(model).map((warning) => `Warning: ${warning}`),
       ...(save ? [`wrote ${save}`] : []),
     ].join('\n'),
   )
 }
 
-function tellNote(output: Output, text: string): void {
-  if (output.isJson) output.record({ event: 'note', text } satisfies SiteLine, () => '')
+function verdictLines(quality: Quality): string[] {
+  return [
+    ...qualitySentences(quality, 'this site').slice(1),
+    ...(quality.classes ? alignColumns(classCells(quality)) : []),
+    ...qualityWarnings(quality).map((warning) => `Warning: at this site, ${warning}`),
+  ]
+}
+
+function tellNote(output: Output, text: string, more: { readonly isDoubt?: true } = {}): void {
+  if (output.isJson) output.record({ event: 'note', text, ...more } satisfies SiteLine, () => '')
   else output.note(printableReason(text))
 }
 
@@ -86,13 +103,17 @@ function shareOf(table: Table, share: string | undefined): Table {
   const [, first = 0, count = 0] = /^(\d{1,3})\/(\d{1,3})$/.exec(share)?.map(Number) ?? []
   if (first < 1 || first > count) throw usageError('--share is K/N, such as 1/3')
   return {
-    name: table.name,
-    columns: table.columns,
+    ...table,
     async *batches(options) {
       let before = 0
-      for await (const { rows, lines, progress } of table.batches(options)) {
+      for await (const { rows, texts, lines, progress } of table.batches(options)) {
         const isOwn = (_: unknown, at: number) => (before + at) % count === first - 1
-        yield { rows: rows.filter(isOwn), lines: lines.filter(isOwn), progress }
+        yield {
+          rows: rows.filter(isOwn),
+          lines: lines.filter(isOwn),
+          progress,
+          ...(texts && { texts: texts.filter(isOwn) }),
+        }
         before += rows.length
       }
     },

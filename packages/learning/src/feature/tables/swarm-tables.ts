@@ -3,14 +3,13 @@
 import { utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
 import { type Output, usageError } from '@myelin/command'
-import { openTable } from '../../tables/files/open-table.ts'
-import { readTableOptions } from '../../tables/files/table-options.ts'
 import { reportPage } from '../../tables/use/report-page.ts'
 import { reportLines } from '../../tables/use/report-text.ts'
 import type { TrainingHost } from '../host.ts'
 import type { TrainingOptionValues } from '../swarm/training-options.ts'
 import { coordinateTables } from './coordinate-tables.ts'
 import { modelSaver, requireWritable } from './model-saver.ts'
+import { openSiteTable } from './site-table.ts'
 import { readingWords, type TableTrainingValues, tablePlanOf } from './table-plan.ts'
 
 export async function swarmOnTable(
@@ -23,7 +22,7 @@ export async function swarmOnTable(
   if (data === undefined) throw usageError('name the table with --data FILE')
   const saveModel = await modelSaver(save, data)
   if (page !== undefined) await requireWritable(page, data)
-  await openTable(data, readTableOptions(options))
+  await openSiteTable(data, options)
   const own = Array.from({ length: plan.sites }, (_, at) => [
     ...[`--data=${data}`, `--name=site-${at + 1}`, `--share=${at + 1}/${plan.sites}`],
     ...readingWords(options),

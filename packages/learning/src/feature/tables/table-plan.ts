@@ -3,11 +3,13 @@
 import { statSync } from 'node:fs'
 import { type OptionSpecs, usageError } from '@myelin/command'
 import { aggregationMembersMin } from '../../limits.ts'
+import { cleanText, columnName } from '../../tables/files/cell-text.ts'
 import { type TableOptionValues, tableOptions } from '../../tables/files/table-options.ts'
 import { keyOf } from '../../tables/schema.ts'
-import type { TablePlan } from '../../tables/training/table-coordinator.ts'
+import type { TablePlan } from '../../tables/training/fit-plan.ts'
 import { positiveNumber } from '../swarm/privacy-options.ts'
 import { type TrainingOptionValues, wholeNumber } from '../swarm/training-options.ts'
+import { type DecisionValues, decisionOf, decisionOptions } from './decision-options.ts'
 
 const tasks = ['classes', 'regression'] as const
 const activations = ['relu', 'square', 'none'] as const
@@ -38,6 +40,13 @@ export const tableTrainingOptions = {
     repeats: true,
     describes: 'A column of categories that look like numbers, such as postal codes.',
   },
+  numeric: {
+    kind: 'text',
+    value: 'COLUMN',
+    repeats: true,
+    describes: 'A column of numbers, even if it looks like an id. Its texts count as empty cells.',
+  },
+  ...decisionOptions,
   activation: {
     kind: 'text',
     value: 'NAME',
@@ -48,7 +57,8 @@ export const tableTrainingOptions = {
   ...tableOptions,
 } as const satisfies OptionSpecs
 
-export interface TableTrainingValues extends TableOptionValues {
+export interface TableTrainingValues extends TableOptionValues, DecisionValues {
+  readonly numeric?: readonly string[] | undefined
   readonly target?: string | undefined
   readonly task?: string | undefined
   readonly activation?: string | undefined
@@ -93,12 +103,18 @@ export function tablePlanOf(given: Values): TablePlan {
   if (given.task !== task) throw usageError('--task is classes or regression')
   const activation = activations.find((name) => name === given.activation)
   if (given.activation !== activation) throw usageError('--activation is relu, square or none')
-  const nameOf = (text: string) => text.trim().normalize()
-  const target = nameOf(given.target ?? '')
-  const ignore = given.ignore?.map(nameOf) ?? []
+  const target = columnName(given.target ?? '')
+  const [ignore = [], categorical = [], numeric = []] = [
+    given.ignore,
+    given.categorical,
+    given.numeric,
+  ].map((names) => names?.map(columnName))
+  if (numeric.some((name) => categorical.includes(name)))
+    throw usageError('a column cannot be both --numeric and --categorical')
+  const decision = decisionOf(given)
   if (target === '' || ignore.includes(target))
     throw usageError('--target must name a column, and one that is not ignored')
-  const classes = given.classes?.split(',').map(nameOf)
+  const classes = given.classes?.split(',').map(cleanText)
   if (
     classes !== undefined &&
     (classes.includes('') || new Set(classes.map(keyOf)).size < Math.max(2, classes.length))
@@ -116,7 +132,9 @@ export function tablePlanOf(given: Values): TablePlan {
     ignore,
     sites,
     ...(activation && { activation }),
-    categorical: given.categorical?.map(nameOf) ?? [],
+    categorical,
+    ...(numeric.length > 0 && { numeric }),
+    ...(decision && { decision }),
     rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,
     seed: wholeNumber('seed', given.seed, 0, 2 ** 31) ?? 1,
     isPrivate: given.private === true,

@@ -2,16 +2,22 @@
 // training on the pooled rows, however unevenly they are spread. A linear model and small networks train side
 // by side; the held-out rows choose one, which is then fitted on all rows.
 
-import { createNetwork, layersOf, type Network } from '../../network.ts'
+import { createNetwork, layersOf } from '../../network.ts'
 import { SeededRandom } from '../../seeded-random.ts'
-import { type Activation, denseNetwork } from '../table-model.ts'
+import { shifted } from '../class-weights.ts'
+import { inputsMax, noisyInputsMax, partsMax, weightsMax } from '../limits.ts'
+import type { Layout, Sum } from '../questions.ts'
+import { inputCount, withoutBins } from '../schema.ts'
+import { type Activation, denseNetwork, type TableModel } from '../table-model.ts'
 import type { Quality } from '../table-report.ts'
 import { shapeOf } from './learner.ts'
-import { type Layout, partsMax, type Sum } from './questions.ts'
 import { clearGain, qualityOf, scoreLength } from './scores.ts'
+import { isUnbiased } from './site-examples.ts'
 
 /** The rows of all sites in one step. */
 const stepRows = 4_096
+/** Smaller tables take fewer, since each row still gets many passes. */
+const fewStepRows = 1_024
 /** Squares are for encrypted inference, where each unit costs much more. */
 const hiddenUnits: Readonly<Record<Activation, number>> = { relu: 64, square: 16 }
 const heldOutRowsMax = 20_000
@@ -19,7 +25,9 @@ const heldOutRowsMax = 20_000
 /** How the rows of a training of this size are divided. */
 export function divisionOf(rows: number, hasBudget: boolean): Omit<Layout, 'schema'> {
   // Noise weighs less beside more rows.
-  const parts = Math.ceil(rows / (hasBudget ? 16 * stepRows : stepRows))
+  const parts = Math.ceil(
+    hasBudget ? rows / (16 * stepRows) : Math.max(rows / stepRows, Math.min(8, rows / fewStepRows)),
+  )
   const heldOutShare = Math.min(hasBudget ? 0.1 : 0.2, heldOutRowsMax / rows)
   return { parts: Math.max(1, Math.min(partsMax, parts)), heldOutShare }
 }
@@ -40,6 +48,10 @@ export interface Candidate {
   readonly hidden: number
   /** ReLU if it is missing. */
   readonly activation?: Activation
+  /** Whether it gets the bins of the schema as inputs. */
+  readonly hasBins?: boolean
+  /** An L1 penalty: the loss of all rows together grows by this times the sizes of the first layer's weights. */
+  readonly sparsity?: number
   /** The loss of all rows together grows by half of this times the squares of the weights. */
   readonly decay: number
   readonly weights: number[]
@@ -47,19 +59,53 @@ export interface Candidate {
   readonly squares: number[]
 }
 
-export function firstCandidates(plan: FitPlan): Candidate[] {
-  const { layout, rows, seed, noise, activation = 'relu' } = plan
-  const decays = noise > 0 ? [] : rows > 5 * stepRows ? [1] : [1, 0.03]
-  const kinds = [
-    { hidden: 0, decay: 1 },
-    ...(activation === 'none'
-      ? []
-      : decays.map((decay) => ({ hidden: hiddenUnits[activation], activation, decay }))),
+type CandidateKind = Omit<Candidate, 'means' | 'squares' | 'weights'>
+
+/**
+ * The models that train side by side. Bins are used only if they fit the limits, and not with the activations that
+ * are meant for proofs and for encrypted inference.
+ */
+export function candidateKinds({
+  layout,
+  rows,
+  noise,
+  activation = 'relu',
+}: FitPlan): CandidateKind[] {
+  const linear = { hidden: 0, decay: 1 }
+  if (activation === 'none') return [linear]
+  if (noise > 0)
+    return [
+      { ...linear, hasBins: activation === 'relu' && inputCount(layout.schema) <= noisyInputsMax },
+    ]
+  const network = { hidden: hiddenUnits[activation], activation }
+  const plain = [
+    linear,
+    ...(rows > 5 * stepRows ? [1] : [1, 0.03]).map((decay) => ({ ...network, decay })),
   ]
-  return kinds.map((kind, at) => {
+  const all = [
+    linear,
+    // For smooth relations, for sharp ones, and for noisy tables in which few inputs matter.
+    { ...network, decay: 0.3, sparsity: 0.3 },
+    { ...network, decay: 0.1, sparsity: 0.3, hasBins: true },
+    { ...network, decay: 1, sparsity: 4, hasBins: true },
+  ]
+  const fits = inputCount(layout.schema) <= inputsMax && weightCount(layout, all) <= weightsMax
+  return activation === 'relu' && fits ? all : plain
+}
+
+/** Unlike `parameterCount`, it also counts models beyond the limits. */
+export function weightCount({ schema }: Layout, kinds: readonly CandidateKind[]): number {
+  return kinds
+    .map((kind) => shapeOf(schema, kind))
+    .flatMap((shape) => shape.slice(1).map((units, at) => (shape[at]! + 1) * units))
+    .reduce((sum, count) => sum + count, 0)
+}
+
+export function firstCandidates(plan: FitPlan): Candidate[] {
+  return candidateKinds(plan).map((kind, at) => {
     const { weights } = createNetwork(
-      shapeOf(layout.schema, kind.hidden),
-      new SeededRandom(seed, at),
+      shapeOf(plan.layout.schema, kind),
+      new SeededRandom(plan.seed, at),
     )
     const zeros = () => Array.from(weights, () => 0)
     const first = kind.hidden === 0 ? zeros() : Array.from(weights, (weight) => weight / 2)
@@ -79,7 +125,7 @@ export class Fit {
     this.#sum = sum
     this.#roundSteps =
       noise > 0
-        ? layout.parts * Math.ceil(4 / layout.parts)
+        ? layout.parts * Math.ceil((isUnbiased(layout.schema) ? 20 : 4) / layout.parts)
         : Math.max(40, Math.ceil(layout.parts / rounds))
     this.candidates = candidates
   }
@@ -109,7 +155,7 @@ export class Fit {
   }
 
   /** Lets a copy learn from the held-out rows too, unless there is a budget. */
-  async finish(chosen: Candidate): Promise<Network> {
+  async finish(chosen: Candidate): Promise<TableModel> {
     const { layout, noise, rounds } = this.#plan
     const copy = structuredClone(chosen)
     const steps = noise > 0 ? 0 : 100
@@ -117,11 +163,10 @@ export class Fit {
       const step = rounds * this.#roundSteps + at
       await this.#step([copy], { step, pace: falling(at / steps) / 2, isAll: true })
     }
-    const { hidden, activation = 'relu', weights } = copy
-    return denseNetwork(
-      { shape: shapeOf(layout.schema, hidden), activation },
-      Float32Array.from(weights),
-    )
+    const { activation = 'relu', hasBins } = copy
+    const schema = hasBins ? layout.schema : withoutBins(layout.schema)
+    const weights = shifted(Float32Array.from(copy.weights), schema.target, 1)
+    return { schema, network: denseNetwork({ shape: shapeOf(schema, copy), activation }, weights) }
   }
 
   async #step(
@@ -145,16 +190,20 @@ export class Fit {
     const count = Math.max(1, noise > 0 ? rows / layout.parts : sum.at(-1)!)
     const [young, youngSquares] = [1 - 0.9 ** (step + 1), 1 - 0.99 ** (step + 1)]
     let from = 0
-    for (const { hidden, decay, weights, means, squares } of candidates) {
-      const rate = pace * (hidden === 0 ? 0.1 : 0.03)
-      for (const { matrixAt, biasAt, outputs } of layersOf(shapeOf(layout.schema, hidden)))
+    for (const candidate of candidates) {
+      const { hidden, decay, sparsity = 0, weights, means, squares } = candidate
+      const rate = pace * (hidden === 0 ? 0.1 : candidate.hasBins ? 0.02 : 0.03)
+      for (const { matrixAt, biasAt, outputs } of layersOf(shapeOf(layout.schema, candidate)))
         for (let at = matrixAt; at < biasAt + outputs; at += 1) {
           const gradient =
             sum[from + at]! / count + (at < biasAt ? (decay * weights[at]!) / rows : 0)
           means[at] = 0.9 * means[at]! + 0.1 * gradient
           squares[at] = 0.99 * squares[at]! + 0.01 * gradient * gradient
-          weights[at]! -=
-            (rate * means[at]!) / young / (Math.sqrt(squares[at]! / youngSquares) + 1e-6)
+          const size = Math.sqrt(squares[at]! / youngSquares) + 1e-6
+          const moved = weights[at]! - (rate * means[at]!) / young / size
+          const shrink = matrixAt === 0 && at < biasAt ? (rate * sparsity) / rows / size : 0
+          // Subnormal numbers would slow the products down.
+          weights[at] = Math.abs(moved) > shrink + 1e-12 ? moved - Math.sign(moved) * shrink : 0
         }
       from += weights.length
     }
@@ -163,16 +212,21 @@ export class Fit {
 
 /** The part of a question that names networks. */
 export function asked(
-  candidates: readonly Pick<Candidate, 'activation' | 'hidden' | 'weights'>[],
+  candidates: readonly Pick<Candidate, 'activation' | 'hasBins' | 'hidden' | 'weights'>[],
 ): {
   readonly hidden: string
   readonly numbers: Float64Array
 } {
   return {
     hidden: candidates
-      .map(({ hidden, activation }) => `${hidden}${activation === 'square' ? 's' : ''}`)
+      .map(
+        ({ hidden, activation, hasBins }) =>
+          `${hidden}${hasBins ? 'b' : activation === 'square' ? 's' : ''}`,
+      )
       .join(),
-    numbers: Float64Array.from(candidates.flatMap(({ weights }) => weights)),
+    numbers: Float64Array.from(
+      ([] as number[]).concat(...candidates.map(({ weights }) => weights)),
+    ),
   }
 }
 

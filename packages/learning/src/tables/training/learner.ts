@@ -5,12 +5,28 @@ import type { Layer } from '../../layer.ts'
 import { turn } from '../../models/model-layer.ts'
 import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, parameterCount } from '../../network.ts'
-import { inputCount, outputCount, type TableSchema } from '../schema.ts'
+import { inputCount, inputsOf, outputCount, type TableSchema } from '../schema.ts'
 import type { Activation } from '../table-model.ts'
 import { sliceRows } from './row-store.ts'
 
-export function shapeOf(schema: TableSchema, hidden: number): number[] {
-  return [inputCount(schema), ...(hidden === 0 ? [] : [hidden]), outputCount(schema)]
+export function shapeOf(
+  schema: TableSchema,
+  { hidden, hasBins }: { readonly hidden: number; readonly hasBins?: boolean },
+): number[] {
+  const inputs = hasBins
+    ? inputCount(schema)
+    : schema.inputs.reduce((sum, column) => sum + inputsOf(column), 0)
+  return [inputs, ...(hidden === 0 ? [] : [hidden]), outputCount(schema)]
+}
+
+/** How the gradient of each row is bounded. */
+export interface Clip {
+  readonly norm: number
+  /**
+   * Rows of a rare class have the largest gradients, so clipping lowers its probability. With this, each row is
+   * scaled as if it had the largest possible error, whatever its class.
+   */
+  readonly isUnbiased: boolean
 }
 
 export interface Slice {
@@ -24,7 +40,6 @@ export class Learner {
   readonly weights: Float32Array
   /** For each row of the last slice. */
   readonly losses: Float64Array = new Float64Array(sliceRows)
-  readonly predictions: Float32Array = new Float32Array(sliceRows)
   readonly #layers: readonly Layer[]
   /** What each layer gives. The last one ends up with the derivative of the loss. */
   readonly #outputs: readonly Float32Array[]
@@ -38,6 +53,11 @@ export class Learner {
     this.#outputs = this.#layers.map(({ outputs }) => new Float32Array(sliceRows * outputs))
     this.#scratch = new Float32Array(this.weights.length + sliceRows * shape[1]!)
     this.#roots = activation === 'square' ? new Float32Array(sliceRows * shape[1]!) : undefined
+  }
+
+  /** After `measure`: each probability or number of each row, less what it should be. */
+  get errors(): Float32Array {
+    return this.#outputs.at(-1)!
   }
 
   measure({ inputs, targets, count }: Slice): void {
@@ -64,19 +84,18 @@ export class Learner {
     for (let row = 0; row < count; row += 1)
       if (outputs > 1) this.#softmax(a, row, outputs, targets[row]!)
       else {
-        this.predictions[row] = a[row]!
         a[row]! -= targets[row]!
         this.losses[row] = a[row]! ** 2 / 2
       }
   }
 
-  /** Adds the gradient of each row to `sum`. Only a linear model can cut each off at the norm `clip`. */
-  addGradients(slice: Slice, sum: Float64Array, clip = Infinity): void {
+  /** Adds the gradient of each row to `sum`. Only a linear model can clip them. */
+  addGradients(slice: Slice, sum: Float64Array, clip?: Clip): void {
     this.measure(slice)
     const { count } = slice
     const [first, second] = this.#layers as readonly [Layer, Layer?]
     let deltas = this.#outputs.at(-1)!
-    if (clip < Infinity) cutOff(slice, deltas, first, clip)
+    if (clip !== undefined) cutOff(slice, deltas, first, clip)
     if (second !== undefined) {
       const hidden = this.#outputs[0]!
       this.#addLayer(second, { a: hidden, b: deltas, count }, sum)
@@ -119,19 +138,21 @@ export class Learner {
     }
     for (let at = from; at < from + classes; at += 1) values[at]! /= total
     values[from + target]! -= 1
-    this.predictions[row] = best - from
     this.losses[row] = Math.log(total) + behind
   }
 }
 
 /** A row whose gradient overflows counts as zero, or the coordinator could choose weights that reveal it. */
-function cutOff({ inputs, count }: Slice, deltas: Float32Array, layer: Layer, clip: number): void {
+function cutOff({ inputs, count }: Slice, deltas: Float32Array, layer: Layer, clip: Clip): void {
   const squaresOf = (values: Float32Array) => values.reduce((sum, one) => sum + one * one, 0)
   for (let row = 0; row < count; row += 1) {
     const own = deltas.subarray(row * layer.outputs, (row + 1) * layer.outputs)
     const input = inputs.subarray(row * layer.inputs, (row + 1) * layer.inputs)
-    const norm = Math.sqrt(squaresOf(own) * (squaresOf(input) + 1))
+    const norm = Math.sqrt(
+      Math.max(squaresOf(own), clip.isUnbiased ? 2 : 0) * (squaresOf(input) + 1),
+    )
     if (!Number.isFinite(norm)) own.fill(0)
-    else if (norm > clip) for (let at = 0; at < own.length; at += 1) own[at]! *= clip / norm
+    else if (norm > clip.norm)
+      for (let at = 0; at < own.length; at += 1) own[at]! *= clip.norm / norm
   }
 }

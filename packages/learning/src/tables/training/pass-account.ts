@@ -2,11 +2,17 @@
 // costs as much as one question about all rows.
 
 import type { TaskAccount } from '../../task-account.ts'
-import type { Question } from './questions.ts'
+import type { Question } from '../questions.ts'
+import { asksForRules } from '../survey/labels.ts'
 
 /** Half of δ is kept for the chance that the label of a single row passes its threshold. */
 export const tableDelta = 1e-5
 export const noiseDelta: number = tableDelta / 2
+
+/** `labels` only repeats what `label-sizes` has chosen, and the answers to the others depend on no row. */
+export function isFree(question: Question): boolean {
+  return question.kind === 'labels' || question.kind === 'doubts' || asksForRules(question)
+}
 
 export class PassAccount {
   readonly #account: TaskAccount
@@ -18,9 +24,9 @@ export class PassAccount {
   }
 
   /** `noise` is what the payer can rely on. Throws `LEARNING_TASK_INVALID` beyond the budget. */
-  async pay({ kind, part = 0, passes = 1 }: Question, noise: number): Promise<void> {
-    // These only repeat what `label-sizes` has chosen.
-    if (kind === 'labels') return
+  async pay(question: Question, noise: number): Promise<void> {
+    const { kind, part = 0, passes = 1 } = question
+    if (isFree(question)) return
     if (kind !== 'gradients') return await this.#account.spend({ rate: 1, steps: 1, noise })
     if (this.#used.has(part)) {
       this.#paid.passes -= 1

@@ -4,20 +4,12 @@
 import { hexEncode, utf8Decode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
-import { networkUnitsMax } from '../../limits.ts'
 import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
+import { classesMax, columnsMax, inputsMax, partsMax, vectorLengthMax } from '../limits.ts'
+import { type Question, questionKinds, type Setup } from '../questions.ts'
 import { inputCount, outputCount, type TableSchema } from '../schema.ts'
 import type { Quality, SiteReport } from '../table-report.ts'
 import { areTexts, fieldsOf, parseJson, readSchema } from '../use/stored-schema.ts'
-import {
-  classesMax,
-  columnsMax,
-  partsMax,
-  type Question,
-  questionKinds,
-  type Setup,
-  vectorLengthMax,
-} from './questions.ts'
 
 export const actions = {
   /** From a site, each second: a `Presence`. */
@@ -31,7 +23,11 @@ export const actions = {
   end: 'table-end',
 } as const
 
+/** Changes with the questions. Sites that state none have version 1. */
+export const protocolVersion = 2
+
 export interface Presence {
+  readonly version: number
   readonly name: string
   readonly columns: readonly string[]
   /** Differs with each start of the site. */
@@ -95,9 +91,9 @@ export function questionOf({ parameters, weights }: Task, setup: string | undefi
     !numbers ||
     !isNoise ||
     !areCounts ||
-    !/^\d{1,3}s?(?:,\d{1,3}s?){0,3}$/.test(`${hidden}`)
+    !/^\d{1,3}[bs]?(?:,\d{1,3}[bs]?){0,3}$/.test(`${hidden}`)
   )
-    throw new Refusal('the question is malformed')
+    throw new Refusal('the question is malformed, or of another version of Myelin')
   return { kind, numbers, noise, passes, hidden: `${hidden}`, part, isAll: isAll === true }
 }
 
@@ -121,11 +117,12 @@ export function setupOf(body: Uint8Array): Setup {
 }
 
 export function presenceOf(body: Uint8Array): Presence {
-  const { name, columns, run, pulse, progress, fault } = fieldsIn(body)
+  const { name, columns, run, pulse, progress, fault, version } = fieldsIn(body)
   if (typeof name !== 'string' || typeof run !== 'string' || typeof pulse !== 'number')
     throw new Refusal('the message is malformed')
   if (!isNames(columns)) throw new Refusal(`a table can have up to ${columnsMax} columns`)
   return {
+    version: isWhole(version, 1, 2 ** 16) ? version : 1,
     name: name.slice(0, 64),
     columns,
     run,
@@ -145,7 +142,7 @@ export function siteReportOf(body: Uint8Array, name: string): SiteReport | undef
 
 function qualityIn(value: unknown): Quality | undefined {
   const { rows, metrics } = fieldsOf(value)
-  const known = ['accuracy', 'loss', 'r2', 'rmse', 'mae'].flatMap((name) => {
+  const known = ['accuracy', 'loss', 'auc', 'r2', 'rmse', 'mae'].flatMap((name) => {
     const metric = fieldsOf(metrics)[name]
     return Number.isFinite(metric) ? [[name, metric]] : []
   })
@@ -153,7 +150,7 @@ function qualityIn(value: unknown): Quality | undefined {
 }
 
 function isBounded(schema: TableSchema): boolean {
-  return inputCount(schema) <= networkUnitsMax && outputCount(schema) <= classesMax
+  return inputCount(schema) <= inputsMax && outputCount(schema) <= classesMax
 }
 
 function isWhole(value: unknown, min: number, max: number): value is number {

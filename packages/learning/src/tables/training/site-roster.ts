@@ -12,6 +12,7 @@ import { collectSum } from '../../secure-aggregation/collect-sum.ts'
 import { fromFixedPoint } from '../../secure-aggregation/fixed-point.ts'
 import { aggregationActions, commonPart, taskMessage } from '../../secure-aggregation/messages.ts'
 import { shown } from '../files/refusal.ts'
+import { type Question, type Setup, widthOf } from '../questions.ts'
 import {
   actions,
   digestOf,
@@ -22,7 +23,6 @@ import {
   type Task,
   taskOf,
 } from './protocol.ts'
-import { type Question, type Setup, widthOf } from './questions.ts'
 
 export interface RosterParts {
   readonly agent: Agent

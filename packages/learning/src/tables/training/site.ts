@@ -3,15 +3,15 @@
 import type { Random } from '@myelin/base'
 import { GaussianNoise } from '../../privacy/gaussian-noise.ts'
 import { SeededRandom } from '../../seeded-random.ts'
+import { type Question, type Setup, SiteError } from '../questions.ts'
+import type { RowSource } from '../site-rows.ts'
+import { magnitudesSensitivity } from '../survey/magnitudes.ts'
+import { SiteSurvey } from '../survey/site-survey.ts'
 import type { SiteReport } from '../table-report.ts'
 import { asked, Fit } from './fit.ts'
-import { magnitudesSensitivity } from './magnitudes.ts'
-import type { PassAccount } from './pass-account.ts'
-import { type Question, type Setup, SiteError } from './questions.ts'
+import { isFree, type PassAccount } from './pass-account.ts'
 import { qualityOf } from './scores.ts'
 import { clipOf, SiteExamples } from './site-examples.ts'
-import type { RowSource } from './site-rows.ts'
-import { SiteSurvey } from './site-survey.ts'
 
 export interface SiteParts extends RowSource {
   readonly random: Random
@@ -22,6 +22,8 @@ export interface SiteParts extends RowSource {
   /** Gives the event loop a turn. */
   readonly pause: () => Promise<unknown>
   readonly onNote?: ((note: string) => void) | undefined
+  /** Gets the place and the text of a cell for which the training is about to be refused. */
+  readonly onDoubt?: ((place: string) => void) | undefined
 }
 
 /** How the noise of a sum is shared. */
@@ -59,6 +61,7 @@ export class Site implements Disposable {
       const { unlabelled } = this.#survey
       if (unlabelled > 0)
         onNote?.(`rows that are left out, since they have no target: ${unlabelled}`)
+      if (hasBudget) for (const note of this.#survey.unitNotes()) onNote?.(note)
     } else {
       const random = new SeededRandom(seed)
       if (hasBudget) {
@@ -77,6 +80,7 @@ export class Site implements Disposable {
           `${lost}; check --classes and their spelling`,
         )
       if (unknown > 0) onNote?.(`${lost}, and are left out`)
+      for (const note of this.#examples.notes(hasBudget)) onNote?.(note)
     }
     this.#setup = setup
     return await secretFor(`rows ${this.#examples?.checksum} ${JSON.stringify(setup)}`)
@@ -85,7 +89,7 @@ export class Site implements Disposable {
   async answer(question: Question, { quorum, noiseShare }: Sharing): Promise<Float64Array> {
     const { account } = this.#parts
     const { kind, noise = 0, numbers } = question
-    if (this.#setup?.hasBudget !== true || kind === 'labels') return this.#exactly(question)
+    if (this.#setup?.hasBudget !== true || isFree(question)) return this.#exactly(question)
     if (!(noise > 0)) throw new SiteError('a question lacks the noise of the budget')
     if (kind === 'label-sizes' && this.#survey !== undefined) {
       await account?.pay(question, noise)
@@ -129,8 +133,13 @@ export class Site implements Disposable {
     const [survey, examples] = [this.#survey, this.#examples]
     const { kind, numbers } = question
     const answers: Partial<Record<Question['kind'], () => Float64Array | undefined>> = {
-      counts: () => survey?.counts(),
-      squares: () => survey?.squares(numbers),
+      forms: () => survey?.forms(),
+      ranks: () => survey?.views('ranks', numbers),
+      moments: () => survey?.views('moments', numbers),
+      doubts: () => {
+        for (const place of survey?.places(numbers) ?? []) this.#parts.onDoubt?.(place)
+        return new Float64Array(1)
+      },
       'label-sizes': () => survey?.labelSizes(numbers),
       labels: () => survey?.labels(numbers),
       gradients: () => examples?.gradients(question),
@@ -149,10 +158,11 @@ export class Site implements Disposable {
       return { vector: survey.magnitudes(), sensitivity: magnitudesSensitivity(columns.length) }
     if (survey !== undefined && (kind === 'offsets' || kind === 'distances')) {
       const vector = await survey.offsets(numbers, { isAbsolute: kind === 'distances' })
-      const ranged = numbers.filter((radius, at) => at % 2 === 1 && radius > 0).length
+      const ranged = numbers.filter((radius, at) => at % 3 === 1 && radius > 0).length
       return { vector, sensitivity: Math.sqrt(ranged) }
     }
-    if (examples === undefined || kind !== 'gradients' || hidden !== '0' || isAll) throw outOfTurn()
+    const isLinear = hidden === '0' || hidden === '0b'
+    if (examples === undefined || kind !== 'gradients' || !isLinear || isAll) throw outOfTurn()
     const sensitivity = clipOf(examples.layout)
     const vector = examples.gradients(question, sensitivity)
     // The number of rows is not paid for.

@@ -3,10 +3,10 @@
 
 import type { Store } from '@myelin/base'
 import { demand } from '../../errors.ts'
+import type { Setup } from '../questions.ts'
 import type { TableRound } from '../table-report.ts'
 import type { Candidate, FitPlan } from './fit.ts'
 import { digestOf, encodeJson, fieldsIn } from './protocol.ts'
-import type { Setup } from './questions.ts'
 
 export interface Checkpoint {
   readonly setup: Setup

@@ -3,35 +3,19 @@
 import { base64Encode, describeError, hexEncode, type Store } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { LearningError } from '../../errors.ts'
-import { networkUnitsMax } from '../../limits.ts'
-import { noiseFor } from '../../privacy/ledger.ts'
-import { quorumOf } from '../../quorum.ts'
 import { TaskAccount } from '../../task-account.ts'
-import { shown } from '../files/refusal.ts'
-import { inputCount } from '../schema.ts'
-import { type Activation, requireDenseForm, type TableModel } from '../table-model.ts'
+import { shown, unusable } from '../files/refusal.ts'
+import type { Setup, Sum } from '../questions.ts'
+import { requireDenseForm, type TableModel } from '../table-model.ts'
 import type { TableReport, TableRound } from '../table-report.ts'
 import { tableModelToFile } from '../use/model-file.ts'
-import { asked, divisionOf, Fit, firstCandidates } from './fit.ts'
-import { surveyWithNoise } from './noisy-survey.ts'
+import { withVerdict } from '../use/report-verdict.ts'
+import { asked, Fit, firstCandidates } from './fit.ts'
+import { planFit, type TablePlan } from './fit-plan.ts'
 import { noiseDelta, PassAccount, tableDelta } from './pass-account.ts'
-import { encodeJson, siteReportOf } from './protocol.ts'
-import type { Setup, Sum } from './questions.ts'
+import { encodeJson, protocolVersion, siteReportOf } from './protocol.ts'
 import { nameOf, type RosterParts, SiteRoster } from './site-roster.ts'
-import { surveyExactly, type TargetWishes, unusable } from './survey.ts'
 import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './table-checkpoint.ts'
-
-export interface TablePlan extends TargetWishes {
-  readonly target: string
-  readonly sites: number
-  readonly rounds: number
-  readonly seed: number
-  readonly ignore: readonly string[]
-  readonly categorical: readonly string[]
-  readonly isPrivate: boolean
-  readonly epsilon?: number | undefined
-  readonly activation?: Activation | 'none' | undefined
-}
 
 export interface TableCoordinatorOptions extends Omit<RosterParts, 'wanted' | 'isPrivate'> {
   readonly plan: TablePlan
@@ -99,6 +83,7 @@ async function train(parts: Parts): Promise<TableOutcome> {
   const saved = await loadCheckpoint(store)
   if (saved !== undefined) roster.settleFor(sitesMin)
   await roster.gather(parts.gatherMs, parts.ownSites)
+  demandOneVersion(roster)
   const state = saved ?? (await survey(parts))
   const { rounds, notes } = state
   const save = () => saveCheckpoint(store, state)
@@ -159,23 +144,22 @@ async function train(parts: Parts): Promise<TableOutcome> {
   const sites = [...answers].flatMap(
     ([{ presence }, body]) => siteReportOf(body, presence.name) ?? [],
   )
-  const network = await fit.finish(chosen)
+  const { schema, network } = await fit.finish(chosen)
   // The last fit counts as a part of the last round.
   const last = rounds.at(-1)
   if (last !== undefined && attendance.fewest !== undefined)
     rounds[rounds.length - 1] = { ...last, ...attended(last.round, last.missing) }
-  const { schema } = state.fit.layout
   const { epsilon, isPrivate } = plan
   const privacy = epsilon !== undefined && { privacy: { epsilon, delta: tableDelta } }
   const report = { schema, shape: requireDenseForm(network).shape, rounds, sites, isPrivate, notes }
   return {
     model: { schema, network, ...privacy },
-    report: { ...report, ...(quality && { quality }), ...privacy },
+    report: withVerdict({ ...report, ...(quality && { quality }), ...privacy }),
   }
 }
 
 async function survey({ plan, roster, sum, random, account }: Parts): Promise<Checkpoint> {
-  const { target, seed, sites, epsilon, task, classes } = plan
+  const { target, seed, epsilon, task, classes } = plan
   const isNamed = task === 'classes' || classes !== undefined
   const setup: Setup = {
     id: hexEncode(random.fill(new Uint8Array(16))),
@@ -185,30 +169,9 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
     categorical: isNamed ? [...plan.categorical, target] : plan.categorical,
   }
   roster.setUp(setup)
-  // Gaussian noise composes exactly: the inverse squares add up (Dong, Roth and Su 2022).
-  const whole =
-    epsilon && 0.998 / noiseFor({ rate: 1, steps: 1 }, { epsilon, delta: noiseDelta }) ** 2
-  const spent = account?.uses.reduce((total, use) => total + use.steps / use.noise ** 2, 0) ?? 0
-  const free = (whole ?? 0) - spent
-  if (account !== undefined && free < whole! / 10)
-    throw unusable('earlier attempts have used the privacy budget up')
-  let left = 1
-  const take = (share: number) => {
-    left -= share
-    return 1 / Math.sqrt(share * free)
-  }
-  const excess = Math.sqrt(plan.isPrivate ? sites / quorumOf(sites) : sites)
-  const { schema, rows, notes } = await (setup.hasBudget
-    ? surveyWithNoise(sum, setup, plan, { take, excess })
-    : surveyExactly(sum, setup, plan))
-  if (inputCount(schema) > networkUnitsMax)
-    throw unusable(`the columns make over ${networkUnitsMax} inputs; leave some out with --ignore`)
-  if (!(rows >= 1)) throw unusable('the sites report no rows')
-  const layout = { schema, ...divisionOf(rows, setup.hasBudget) }
-  const { rounds, activation } = plan
-  const fit = { layout, rows, rounds, seed, activation, noise: setup.hasBudget ? take(left) : 0 }
+  const { fit, notes } = await planFit(plan, { setup, sum, account })
   return {
-    setup: { ...setup, layout },
+    setup: { ...setup, layout: fit.layout },
     fit,
     candidates: firstCandidates(fit),
     sites: namesOf(roster),
@@ -218,17 +181,25 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
   }
 }
 
+function demandOneVersion({ sites }: SiteRoster): void {
+  const other = sites.find(({ presence }) => presence.version !== protocolVersion)
+  if (other !== undefined)
+    throw unusable(
+      `${nameOf(other)} has another version of Myelin; install the same one on all machines`,
+    )
+}
+
 function namesOf({ sites }: SiteRoster): Record<string, string> {
   return Object.fromEntries(sites.map(({ agent, presence }) => [agent, presence.name]))
 }
 
 /** A column that one site lacks may be a misspelt one, so it is not left out in silence. */
 function agreeOnColumns(
-  { target, ignore, categorical }: TablePlan,
+  { target, ignore, categorical, numeric = [] }: TablePlan,
   { sites }: SiteRoster,
 ): string[] {
   const all = new Set(sites.flatMap(({ presence }) => presence.columns))
-  const unknown = [target, ...ignore, ...categorical].find((name) => !all.has(name))
+  const unknown = [target, ...ignore, ...categorical, ...numeric].find((name) => !all.has(name))
   if (unknown !== undefined) {
     const some = [...all].slice(0, 20).map(shown).join(', ')
     throw unusable(`no table has a column ${shown(unknown)}; they have ${some}`)

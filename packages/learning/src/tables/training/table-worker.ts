@@ -27,6 +27,9 @@ import {
 import { taskMessage } from '../../secure-aggregation/messages.ts'
 import type { StatementSigner } from '../../statement-signer.ts'
 import { TaskAccount } from '../../task-account.ts'
+import { shifted } from '../class-weights.ts'
+import { vectorLengthMax } from '../limits.ts'
+import { type Question, SiteError, widthOf } from '../questions.ts'
 import type { TableModel } from '../table-model.ts'
 import type { SiteReport } from '../table-report.ts'
 import { tableModelFromFile } from '../use/model-file.ts'
@@ -38,14 +41,14 @@ import {
   encodeJson,
   fieldsIn,
   type Presence,
+  protocolVersion,
   questionOf,
   setupOf,
 } from './protocol.ts'
-import { type Question, SiteError, vectorLengthMax, widthOf } from './questions.ts'
 import { Site, type SiteParts } from './site.ts'
 
 export interface TableWorkerOptions
-  extends Pick<SiteParts, 'table' | 'random' | 'pause' | 'onNote'> {
+  extends Pick<SiteParts, 'table' | 'random' | 'pause' | 'onNote' | 'onDoubt'> {
   readonly agent: Agent
   readonly coordinator: AgentId
   readonly name: string
@@ -107,7 +110,7 @@ class TableWorker implements Disposable {
     this.#options = options
     this.#signal = AbortSignal.any([options.signal, this.#over.signal])
     const run = hexEncode(random.fill(new Uint8Array(8)))
-    this.#presence = { name, columns: table.columns, run, pulse: 0 }
+    this.#presence = { version: protocolVersion, name, columns: table.columns, run, pulse: 0 }
     const secretFor = async (setup: string) =>
       sha256(await signer.sign('myelin table rows', utf8Encode(setup))).subarray(0, 16)
     const onProgress = (share?: number) => {
@@ -191,7 +194,12 @@ class TableWorker implements Disposable {
   async #outcomeOf(model: TableModel): Promise<SiteOutcome> {
     if (!this.#hasBudget || this.#setup === undefined) return { model, report: this.#report }
     await this.#turn
-    const question = { kind: 'scores', numbers: Float64Array.from(model.network.weights) } as const
+    const unweighted = shifted(model.network.weights, model.schema.target, -1)
+    const question = {
+      kind: 'scores',
+      hidden: '0b',
+      numbers: Float64Array.from(unweighted),
+    } as const
     return { model, report: await this.#site.report(this.#options.name, question) }
   }
 

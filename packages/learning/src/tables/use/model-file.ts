@@ -1,7 +1,7 @@
 // A model for tables as a safetensors file. The tensors are those of tensors/network-file.ts, so PyTorch loads them.
 // The metadata has the version of this format as `table_model`, and `schema` and `privacy` as JSON.
 
-import { err, ok, type Result } from '@myelin/base'
+import { err, mib, ok, type Result } from '@myelin/base'
 import { LearningError } from '../../errors.ts'
 import { digitPixels } from '../../limits.ts'
 import type { PrivacyBudget } from '../../privacy/ledger.ts'
@@ -16,12 +16,16 @@ import {
   safetensorsMetadata,
 } from '../../tensors/safetensors.ts'
 import { shown } from '../files/refusal.ts'
-import { inputCount, outputCount } from '../schema.ts'
+import { modelBytesMax } from '../limits.ts'
+import { hasRules, inputCount, outputCount } from '../schema.ts'
 import { denseFormOf, type TableModel } from '../table-model.ts'
 import { isBudget, parseJson, readSchema } from './stored-schema.ts'
 
-/** Format 2 adds `model` and `shape`. Only a model that needs them has it, so older versions read all others. */
-const formatVersion = 2
+/**
+ * Format 2 adds `model` and `shape`, and format 3 the rules of a schema that `hasRules` looks for. A model has the lowest
+ * format that it needs, so older versions read all that they predict correctly.
+ */
+const formatVersion = 3
 
 const faultTexts: Readonly<Record<NetworkFileFault, string>> = {
   tensors_header_malformed: 'it is not a safetensors file',
@@ -39,7 +43,7 @@ const faultTexts: Readonly<Record<NetworkFileFault, string>> = {
 export function tableModelToFile({ schema, network, privacy }: TableModel): Uint8Array {
   const bytes = encodeSafetensors(networkTensors(network), {
     format: 'pt',
-    table_model: network.model === undefined ? '1' : '2',
+    table_model: hasRules(schema) ? '3' : network.model === undefined ? '1' : '2',
     ...(network.model !== undefined && { model: network.model, shape: network.shape.join('-') }),
     schema: JSON.stringify(schema),
     ...(privacy && { privacy: JSON.stringify({ epsilon: privacy.epsilon, delta: privacy.delta }) }),
@@ -51,6 +55,8 @@ export function tableModelToFile({ schema, network, privacy }: TableModel): Uint
 
 /** Reads a file that `tableModelToFile` has written. The fault is a sentence that begins with "it". */
 export function tableModelFromFile(bytes: Uint8Array): Result<TableModel, string> {
+  if (bytes.length > modelBytesMax)
+    return err(`it is too large: the limit is ${modelBytesMax / mib} MiB`)
   const tensors = decodeSafetensors(bytes)
   if (!tensors.ok) return err(faultTexts[tensors.fault])
   const metadata = safetensorsMetadata(bytes)

@@ -4,25 +4,26 @@ import { is } from '@myelin/base/options'
 import { checkOptions } from '../../errors.ts'
 import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, type Network } from '../../network.ts'
-import { refusal, shown } from '../files/refusal.ts'
+import { shiftsOf } from '../class-weights.ts'
+import { columnName } from '../files/cell-text.ts'
+import { refusal } from '../files/refusal.ts'
 import { tableOfRows } from '../files/table-of-rows.ts'
 import {
-  coderOf,
   expand,
   inputCount,
+  inputNames,
   outputCount,
   type TableSchema,
   type TargetColumn,
 } from '../schema.ts'
 import type { BatchOptions, RowBatch, Table } from '../table.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
+import { batchCoder, readingFor } from './batch-coder.ts'
 
 /** So many rows are computed at once: with the widest layer, they take 4 MiB. */
 const rowsAtOnce = 256
 /** What 32-bit floats can tell. */
 const floatDigits = 7
-/** An error names at most so many missing columns. */
-const namedColumnsMax = 10
 
 /** What a model says about one row. */
 export interface Prediction {
@@ -40,16 +41,18 @@ export interface PredictedBatch extends RowBatch {
    * column that had none. The former count as no category, and empty numbers as the mean.
    */
   readonly unknownCells: readonly number[]
+  /** For each input, how many of these numbers and dates lie far outside those of the training. */
+  readonly farCells: readonly number[]
 }
 
 /** Options of `predict`. */
-export interface PredictOptions extends BatchOptions {
+export interface PredictOptions extends Pick<BatchOptions, 'keepsTexts' | 'signal'> {
   readonly hasProbabilities?: boolean
 }
 
 /**
  * Reads a table in a stream and yields its rows with their predictions. Its columns may have any order, and those that
- * the model does not use are ignored. Throws `LEARNING_DATASET_INVALID` for a missing column, and for a text where a
+ * the model does not use are copied. Throws `LEARNING_DATASET_INVALID` for a missing column, and for a text where a
  * number belongs.
  */
 export async function* predict(
@@ -87,8 +90,10 @@ export async function* predictBy(
   const read = outputReader(schema.target, hasProbabilities)
   const [stride, width] = [schema.inputs.length, outputCount(schema)]
   const inputs = new Float32Array(rowsAtOnce * inputCount(schema))
-  for await (const batch of table.batches(options)) {
-    const { codes, unknownCells } = code(batch)
+  const reading = { ...options, ...readingFor(schema), copiesOthers: true }
+  for await (const whole of table.batches(reading)) {
+    const { codes, ...counts } = code(whole)
+    const { texts: _, ...batch } = whole
     const predictions: Prediction[] = []
     for (let first = 0; first < batch.rows.length; first += rowsAtOnce) {
       const count = Math.min(rowsAtOnce, batch.rows.length - first)
@@ -103,7 +108,7 @@ export async function* predictBy(
         predictions.push(one)
       }
     }
-    yield { ...batch, predictions, unknownCells }
+    yield { ...(options.keepsTexts ? whole : batch), predictions, ...counts }
   }
 }
 
@@ -117,7 +122,13 @@ export async function predictRows(
   options: Omit<PredictOptions, 'keepsTexts'> = {},
 ): Promise<Prediction[]> {
   checkOptions('predictRows', options, { signal: is.signal, hasProbabilities: is.flag })
-  const objects = [...rows]
+  const used = new Set(inputNames(model.schema))
+  // Other fields may hold anything. What is no object is left for `tableOfRows` to refuse.
+  const objects = [...rows].map((row) =>
+    Object(row) === row && !Array.isArray(row)
+      ? Object.fromEntries(Object.entries(row).filter(([key]) => used.has(columnName(key))))
+      : row,
+  )
   if (objects.length === 0) return []
   const all: Prediction[] = []
   for await (const { predictions } of predict(model, tableOfRows('rows', objects), options))
@@ -129,40 +140,6 @@ export async function predictRows(
 export function classCell(label: string): number | string {
   const number = Number(label)
   return Number.isFinite(number) && `${number}` === label ? number : label
-}
-
-type BatchCoder = (batch: RowBatch) => { codes: Float32Array; unknownCells: number[] }
-
-/** Finds the columns by their names, and refuses a table as `predict` does. */
-export function batchCoder({ inputs }: TableSchema, { name, columns }: Table): BatchCoder {
-  const places = inputs.map((input) => columns.indexOf(input.name))
-  const missing = inputs.filter((_, at) => places[at] === -1).map((input) => shown(input.name))
-  if (missing.length > 0) {
-    const more = missing.length - namedColumnsMax
-    const list = `${missing.slice(0, namedColumnsMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
-    const what = missing.length === 1 ? `the column ${list} is` : `the columns ${list} are`
-    const mend = 'The model needs each column that it has learned from; cells may be empty.'
-    throw refusal({ name }, `${what} missing. ${mend}`)
-  }
-  const coders = inputs.map(coderOf)
-  return ({ rows, lines }) => {
-    const codes = new Float32Array(rows.length * inputs.length)
-    const unknownCells = inputs.map(() => 0)
-    for (const [row, cells] of rows.entries())
-      for (let at = 0; at < inputs.length; at += 1) {
-        const column = inputs[at]!
-        const cell = cells[places[at]!] ?? null
-        const code = coders[at]!(cell)
-        if (code === undefined) {
-          const fault = `${shown(`${cell}`)} is not a number. Correct it, or leave the cell empty.`
-          throw refusal({ name, line: lines[row], column: column.name }, fault)
-        }
-        codes[row * inputs.length + at] = code
-        const isUnknown = column.kind === 'category' ? code < 0 : cell === null && !column.hasGaps
-        if (isUnknown) unknownCells[at]! += 1
-      }
-    return { codes, unknownCells }
-  }
 }
 
 /** The result of the function is valid until its next call. */
@@ -198,6 +175,7 @@ function outputReader(target: TargetColumn, hasProbabilities: boolean): OutputRe
       return { prediction: Number(value.toPrecision(Math.min(17, floatDigits + more))) }
     }
   const cells = target.classes.map(classCell)
+  const shifts = shiftsOf(target)
   return (outputs) => {
     let best = 0
     for (let at = 0; at < outputs.length; at += 1) {
@@ -206,7 +184,9 @@ function outputReader(target: TargetColumn, hasProbabilities: boolean): OutputRe
     }
     const prediction = cells[best]!
     if (!hasProbabilities) return { prediction }
-    const powers = Array.from(outputs, (score) => Math.exp(score - outputs[best]!))
+    const powers = Array.from(outputs, (score, at) =>
+      Math.exp(score - outputs[best]! - shifts[at]!),
+    )
     const sum = powers.reduce((a, b) => a + b)
     const probabilities = powers.map((power) => Number((power / sum).toPrecision(floatDigits)))
     return { prediction, probabilities }

@@ -1,12 +1,14 @@
 // What the report says, in words and cells that the terminal and the page share. All texts are printable.
 
 import { printable, printableReason } from '@myelin/command'
+import { inputNames } from '../schema.ts'
 import type { Quality, TableReport } from '../table-report.ts'
 
 /** Further rounds that lacked a site are only counted. */
 const namedRoundsMax = 10
 
 const metricNames: ReadonlyMap<string, string> = new Map([
+  ['auc', 'AUC'],
   ['r2', 'R²'],
   ['rmse', 'RMSE'],
   ['mae', 'MAE'],
@@ -18,13 +20,14 @@ export function metricName(metric: string): string {
 
 export function metricText(metric: string, value: number | undefined): string {
   if (value === undefined || !Number.isFinite(value)) return '-'
-  if (metric === 'accuracy') return `${(100 * value).toFixed(1)} %`
-  return metric === 'r2' ? value.toFixed(3) : `${Number(value.toPrecision(4))}`
+  if (['accuracy', 'recall', 'precision'].includes(metric)) return `${(100 * value).toFixed(1)} %`
+  return metric === 'r2' || metric === 'auc' ? value.toFixed(3) : `${Number(value.toPrecision(4))}`
 }
 
 /** The metrics by which sites are compared, the main one first. */
 export function comparedMetrics({ schema, quality, sites }: TableReport): readonly string[] {
-  if (schema.target.kind === 'classes') return ['accuracy']
+  const hasAuc = sites.some(({ together }) => together?.metrics.auc !== undefined)
+  if (schema.target.kind === 'classes') return hasAuc ? ['auc', 'accuracy'] : ['accuracy']
   const all = [quality, ...sites.map(({ together }) => together)]
   return all.some((one) => one?.metrics.r2 !== undefined) ? ['r2', 'rmse'] : ['rmse']
 }
@@ -34,7 +37,7 @@ export function counted(count: number, one: string, many = `${one}s`): string {
 }
 
 export function modelSentence({ schema, shape, rounds }: TableReport): string {
-  const { target, inputs } = schema
+  const { target } = schema
   const hidden = shape.slice(1, -1)
   const layers = hidden.length === 1 ? 'a hidden layer' : 'hidden layers'
   const model =
@@ -43,7 +46,7 @@ export function modelSentence({ schema, shape, rounds }: TableReport): string {
       : `A network with ${layers} of ${hidden.join(' and ')} units`
   const kind =
     target.kind === 'classes' ? counted(target.classes.length, 'class', 'classes') : 'a number'
-  return `${model} predicts "${printable(target.name)}" (${kind}) from ${counted(inputs.length, 'column')}, after ${counted(rounds.length, 'round')}.`
+  return `${model} predicts "${printable(target.name)}" (${kind}) from ${counted(inputNames(schema).length, 'column')}, after ${counted(rounds.length, 'round')}.`
 }
 
 export function qualitySentence({ rows, metrics }: Quality, owner = 'all sites'): string {

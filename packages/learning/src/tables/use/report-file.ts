@@ -36,8 +36,19 @@ function isSite(value: unknown): boolean {
 
 function isQualityIfAny(value: unknown): boolean {
   if (value === undefined) return true
-  const { rows, metrics, confusion = [] } = fieldsOf(value)
-  return isNumber(rows) && areMetrics(metrics) && areAll(confusion, (row) => areAll(row, isNumber))
+  const { rows, metrics, guessing = {}, classes = [], confusion = [] } = fieldsOf(value)
+  return (
+    isNumber(rows) &&
+    areMetrics(metrics) &&
+    areMetrics(guessing) &&
+    areAll(classes, isClass) &&
+    areAll(confusion, (row) => areAll(row, isNumber))
+  )
+}
+
+function isClass(value: unknown): boolean {
+  const { name, ...figures } = fieldsOf(value)
+  return typeof name === 'string' && isNumber(figures.rows) && areMetrics(figures)
 }
 
 /** JSON stores a figure that has overflowed as null, which the report shows as a dash. */

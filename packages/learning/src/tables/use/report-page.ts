@@ -2,21 +2,25 @@
 // light or dark setting. Every text passes through `escapeMarkup`.
 
 import { escapeMarkup, printable } from '@myelin/command'
-import type { InputColumn } from '../schema.ts'
 import type { TableReport } from '../table-report.ts'
+import { columnCells } from './report-columns.ts'
 import {
   comparedMetrics,
-  counted,
   figureSentences,
-  metricText,
   missingSentences,
   modelSentence,
   noteSentences,
   privacySentences,
-  qualitySentence,
   siteCells,
 } from './report-facts.ts'
 import { confusionPlot, roundsPlot, sitesPlot } from './report-plots.ts'
+import {
+  classCells,
+  decisionSentences,
+  measuredIn,
+  qualitySentences,
+  warningsOf,
+} from './report-verdict.ts'
 
 const style = `
 :root { color-scheme: light dark; --ink: #1f2933; --line: #cbd2d9; --paper: #fff }
@@ -37,11 +41,16 @@ polyline { fill: none; stroke: #2186eb; stroke-width: 2.5 }
 
 /** Returns the report as an HTML page with plots, which needs no other file. */
 export function reportPage(report: TableReport): string {
-  const { schema, quality, sites } = report
+  const { schema, sites } = report
   const title = escapeMarkup(`Training report: ${printable(schema.target.name)}`)
   const [metric = ''] = comparedMetrics(report)
   const confusion = confusionPlot(report)
   const sections: Record<string, readonly (string | undefined)[]> = {
+    Warnings: warningsOf(report).map((warning) => paragraph(`Warning: ${warning}`)),
+    Quality: measuredIn(report).flatMap(({ quality, owner }) => [
+      ...qualitySentences(quality, owner).map(paragraph),
+      quality.classes && table(classCells(quality)),
+    ]),
     Sites: [
       sitesPlot(report, metric),
       sites.length === 0 ? undefined : table(siteCells(report)),
@@ -53,14 +62,14 @@ export function reportPage(report: TableReport): string {
       confusion,
     ],
     Privacy: privacySentences(report).map(paragraph),
-    Columns: [table([['column', 'read as'], ...schema.inputs.map(columnCells)])],
+    Columns: [table(columnCells(report))],
     Notes: noteSentences(report).map(paragraph),
   }
   const body = Object.entries(sections).flatMap(([heading, all]) => {
     const parts = all.filter((part) => part !== undefined)
     return parts.length === 0 ? [] : [`<h2>${heading}</h2>`, ...parts]
   })
-  const summary = [modelSentence(report), ...(quality ? [qualitySentence(quality)] : [])]
+  const summary = [modelSentence(report), ...decisionSentences(report)]
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -76,14 +85,6 @@ ${[...summary.map(paragraph), ...body].join('\n')}
 </body>
 </html>
 `
-}
-
-function columnCells(column: InputColumn): readonly string[] {
-  const kind =
-    column.kind === 'category'
-      ? counted(column.categories.length, 'category', 'categories')
-      : `a number with mean ${metricText('mean', column.mean)} and scale ${metricText('scale', column.scale)}`
-  return [printable(column.name), kind]
 }
 
 function paragraph(text: string): string {

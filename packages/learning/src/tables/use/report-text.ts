@@ -2,24 +2,43 @@
 
 import { alignColumns } from '@myelin/command'
 import type { TableReport } from '../table-report.ts'
+import { columnCells } from './report-columns.ts'
 import {
   figureSentences,
   missingSentences,
   modelSentence,
   noteSentences,
   privacySentences,
-  qualitySentence,
   siteCells,
 } from './report-facts.ts'
+import {
+  classCells,
+  decisionSentences,
+  measuredIn,
+  qualitySentences,
+  warningsOf,
+} from './report-verdict.ts'
 
 /** Returns the report as lines for a terminal. Names from tables and peers have no control characters. */
 export function reportLines(report: TableReport): string[] {
-  const { quality, sites } = report
+  const { sites } = report
+  const measured = measuredIn(report)
   const paragraphs = [
-    [modelSentence(report), ...(quality ? [qualitySentence(quality)] : [])],
+    [
+      modelSentence(report),
+      ...decisionSentences(report),
+      ...measured.flatMap(({ quality, owner }) => qualitySentences(quality, owner)),
+    ],
+    alignColumns(columnCells(report)),
+    ...measured.map(({ quality, owner }) =>
+      quality.classes
+        ? [...(measured.length > 1 ? [`At ${owner}:`] : []), ...alignColumns(classCells(quality))]
+        : [],
+    ),
     sites.length === 0 ? [] : alignColumns(siteCells(report)),
     [...figureSentences(report), ...missingSentences(report), ...privacySentences(report)],
     noteSentences(report).map((note) => `Note: ${note}`),
+    warningsOf(report).map((warning) => `Warning: ${warning}`),
   ]
   return paragraphs
     .filter((lines) => lines.length > 0)

@@ -2,7 +2,16 @@
 
 import { err, ok, parseBoundedJson, type Result } from '@myelin/base'
 import type { PrivacyBudget } from '../../privacy/ledger.ts'
-import { type InputColumn, keyOf, type TableSchema, type TargetColumn } from '../schema.ts'
+import { inputsMax } from '../limits.ts'
+import { dateOrders } from '../reading-rules.ts'
+import {
+  cycles,
+  type InputColumn,
+  keyOf,
+  scaledEdges,
+  type TableSchema,
+  type TargetColumn,
+} from '../schema.ts'
 
 /** The fields of a value that has not been checked. */
 export function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
@@ -30,7 +39,7 @@ export function areTexts(value: unknown): value is readonly string[] {
 
 /** Returns a copy that has only the known fields. */
 export function readSchema(value: unknown): Result<TableSchema, string> {
-  const { inputs: listed, target: named } = fieldsOf(value)
+  const { inputs: listed, target: stated, rules: given } = fieldsOf(value)
   if (!Array.isArray(listed) || listed.length === 0) return err('its columns cannot be read')
   const inputs: InputColumn[] = []
   for (const one of listed) {
@@ -38,34 +47,89 @@ export function readSchema(value: unknown): Result<TableSchema, string> {
     if (column === undefined) return err(`its column ${inputs.length + 1} cannot be read`)
     inputs.push(column)
   }
-  const target = readTarget(named)
+  const target = readTarget(stated)
   if (target === undefined) return err('its target cannot be read')
-  const names = new Set([...inputs, target].map(({ name }) => name))
-  return names.size > inputs.length
-    ? ok({ inputs, target })
-    : err('two of its columns have one name')
+  const rules = readFields(given, {}, { missing: areTexts, decimal: isMark })
+  if (rules === undefined) return err('its rules of reading cannot be read')
+  const own = inputs.filter(({ kind }) => kind !== 'cycle')
+  if (new Set([...own, target].map(({ name }) => name)).size <= own.length)
+    return err('two of its columns have one name')
+  const dates = new Set(own.flatMap((one) => (one.kind === 'number' && one.date ? [one.name] : [])))
+  if (inputs.some(({ kind, name }) => kind === 'cycle' && !dates.has(name)))
+    return err('one of its cycles has no date')
+  return ok({ inputs, target, ...(given !== undefined && { rules }) })
+}
+
+type Checks = Readonly<Record<string, (value: unknown) => boolean>>
+
+const isText = (value: unknown) => typeof value === 'string'
+const isFlag = (value: unknown) => typeof value === 'boolean'
+const isMark = (value: unknown) => value === '.' || value === ','
+const isPositive = (value: unknown) => isNumber(value) && value > 0
+const isRising = (value: unknown): value is number[] =>
+  Array.isArray(value) &&
+  value.length >= 2 &&
+  value.every((one, at) => isNumber(one) && (at === 0 || one > value[at - 1]))
+const dateChecks: Checks = {
+  order: (value) => dateOrders.some((one) => one === value),
+  isUtc: isFlag,
+}
+const isDate = (value: unknown) =>
+  value instanceof Object && readFields(value, {}, dateChecks) !== undefined
+
+const named: Checks = { kind: isText, name: isText }
+const scaled: Checks = { ...named, mean: isNumber, scale: isPositive }
+const numberRules: Checks = {
+  unit: isText,
+  decimal: isMark,
+  date: isDate,
+  marker: isNumber,
+  skipsTexts: isFlag,
+  range: (value) => isRising(value) && value.length === 2,
+  isCut: isFlag,
+}
+const cycle: Checks = {
+  ...named,
+  date: isDate,
+  period: (value) => Object.keys(cycles).some((one) => one === value),
+  points: (value) => Number.isInteger(value) && Number(value) >= 2 && Number(value) <= inputsMax,
+}
+
+/** Copies the fields in the order of their checks, because commitments and secrets depend on the JSON. */
+function readFields<Value = object>(
+  value: unknown,
+  needed: Checks,
+  optional: Checks = {},
+): Value | undefined {
+  const fields = fieldsOf(value)
+  const checks = [
+    ...Object.entries(needed),
+    ...Object.entries(optional).filter(([key]) => fields[key] !== undefined),
+  ]
+  if (!checks.every(([key, fits]) => fits(fields[key]))) return undefined
+  return Object.fromEntries(checks.map(([key]) => [key, fields[key]])) as Value
 }
 
 function readInput(value: unknown): InputColumn | undefined {
-  const { kind, name, categories, hasGaps } = fieldsOf(value)
-  if (kind === 'category')
-    return typeof name === 'string' && areLabels(categories)
-      ? { kind, name, categories }
-      : undefined
-  const scaled = readScaled(value)
-  return scaled && typeof hasGaps === 'boolean' ? { ...scaled, hasGaps } : undefined
+  const { kind, edges } = fieldsOf(value)
+  if (kind === 'category') return readFields(value, { ...named, categories: areLabels })
+  if (kind === 'cycle') return readFields(value, cycle)
+  if (kind !== 'number') return undefined
+  const column = readFields<InputColumn>(
+    value,
+    { ...scaled, hasGaps: isFlag },
+    { ...numberRules, edges: isRising, bound: isPositive },
+  )
+  return column && (edges === undefined || isRising(scaledEdges(column))) ? column : undefined
 }
 
 function readTarget(value: unknown): TargetColumn | undefined {
-  const { kind, name, classes } = fieldsOf(value)
-  if (kind !== 'classes') return readScaled(value)
-  return typeof name === 'string' && areLabels(classes) ? { kind, name, classes } : undefined
-}
-
-function readScaled(value: unknown): Extract<TargetColumn, { kind: 'number' }> | undefined {
-  const { kind, name, mean, scale } = fieldsOf(value)
-  if (kind !== 'number' || typeof name !== 'string') return undefined
-  return isNumber(mean) && isNumber(scale) && scale > 0 ? { kind, name, mean, scale } : undefined
+  const { kind, classes } = fieldsOf(value)
+  if (kind !== 'classes')
+    return kind === 'number' ? readFields(value, scaled, numberRules) : undefined
+  const weights = (all: unknown) =>
+    Array.isArray(all) && all.length === fieldsOf(classes).length && all.every(isPositive)
+  return readFields(value, { ...named, classes: areLabels }, { weights, isUnbiased: isFlag })
 }
 
 function areLabels(value: unknown): value is readonly string[] {

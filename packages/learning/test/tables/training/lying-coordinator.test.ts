@@ -8,6 +8,7 @@ import { publicKeyOf } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { taskMessage } from '../../../src/secure-aggregation/messages.ts'
+import type { Question, Setup } from '../../../src/tables/questions.ts'
 import {
   actions,
   digestOf,
@@ -15,7 +16,6 @@ import {
   fieldsIn,
   taskOf,
 } from '../../../src/tables/training/protocol.ts'
-import type { Question, Setup } from '../../../src/tables/training/questions.ts'
 import {
   runTableWorker,
   type TableWorkerOptions,
@@ -69,7 +69,7 @@ async function siteWith(t: TestContext, options: Partial<TableWorkerOptions>) {
   return { ask, ended, heard, working }
 }
 
-const counts: Question = { kind: 'counts', numbers: new Float64Array() }
+const counts: Question = { kind: 'forms', numbers: new Float64Array() }
 const scores: Question = { kind: 'scores', numbers: new Float64Array(2) }
 
 test('a site that is private, or names fellows, leaves at a question without masks', {

@@ -5,12 +5,12 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { SeededRandom } from '../../../src/seeded-random.ts'
 import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
+import type { Question, Setup } from '../../../src/tables/questions.ts'
+import { surveyExactly } from '../../../src/tables/survey/exact-survey.ts'
 import type { Table } from '../../../src/tables/table.ts'
 import { divisionOf, Fit } from '../../../src/tables/training/fit.ts'
 import { Learner } from '../../../src/tables/training/learner.ts'
 import { noiseDelta, PassAccount } from '../../../src/tables/training/pass-account.ts'
-import type { Question, Setup } from '../../../src/tables/training/questions.ts'
-import { surveyExactly } from '../../../src/tables/training/survey.ts'
 import { TaskAccount } from '../../../src/task-account.ts'
 import { alone, madeUp, setupOf, siteOf, sumOver } from './sites.ts'
 
@@ -37,7 +37,15 @@ test('sites with other orders, categories and gaps agree on what the pooled rows
   )
   assert.deepEqual(schema, {
     inputs: [
-      { kind: 'number', name: 'age', mean: 1e9 + 4, scale: Math.sqrt(5), hasGaps: true },
+      {
+        kind: 'number',
+        name: 'age',
+        mean: 1e9 + 4,
+        scale: Math.sqrt(5),
+        hasGaps: true,
+        range: [1e9 - 5, 1e9 + 13],
+        bound: 3,
+      },
       { kind: 'category', name: 'town', categories: ['Köln', 'Lyon'] },
     ],
     target: { kind: 'classes', name: 'sick', classes: ['False', 'True'] },
@@ -51,13 +59,20 @@ test('sites with other orders, categories and gaps agree on what the pooled rows
 
 test('a text among numbers is refused with its place, and the coordinator hears only the column', async () => {
   const table = madeUp('a.csv', 30, (_, at) => ({ dose: at === 20 ? '<0.5' : at, y: at % 2 }))
-  await assert.rejects(surveyed([table], setupOf(['dose', 'y'])), {
-    message: /^a\.csv, line \d+, column "dose": "<0\.5" is a text among numbers/,
-    told: /^a cell in its column "dose" is a text/,
+  const places: string[] = []
+  const site = siteOf(table, { onDoubt: (place) => places.push(place) })
+  const setup = setupOf(['dose', 'y'])
+  await site.setUp(setup)
+  await assert.rejects(surveyExactly(sumOver([site]), setup, {}), {
+    message: /^the column "dose" has a text among numbers \D*$/,
   })
+  assert.deepEqual(places, ['a.csv, line 21, column "dose": "<0.5"'])
   const texts = madeUp('b.csv', 30, (_, at) => ({ dose: 'low', y: at % 2 }))
   const numbers = madeUp('c.csv', 30, (_, at) => ({ dose: at, y: at % 2 }))
-  await assert.rejects(surveyed([texts, numbers], setupOf(['dose', 'y'])), /text at another site/)
+  await assert.rejects(
+    surveyed([texts, numbers], setupOf(['dose', 'y'])),
+    /"dose" has a text among numbers/,
+  )
 })
 
 test('gradients are the slopes of the loss', () => {
@@ -119,8 +134,8 @@ const usual = Array.from({ length: 200 }, (_, at) => ({ x: at / 9, kind: 'usual'
 const outlier = { x: -1e20, kind: 'secret', y: 1e9 }
 const noisyQuestions: readonly (readonly [Setup, Question])[] = [
   [withBudget, { kind: 'magnitudes', numbers: new Float64Array() }],
-  [withBudget, { kind: 'offsets', numbers: Float64Array.of(0, 1e-9, 0, 0, 5, 1) }],
-  [withBudget, { kind: 'distances', numbers: Float64Array.of(0, 1e-9, 0, 0, 5, 1) }],
+  [withBudget, { kind: 'offsets', numbers: Float64Array.of(0, 1e-9, 0, 0, 0, 0, 5, 1, 0) }],
+  [withBudget, { kind: 'distances', numbers: Float64Array.of(0, 1e-9, 0, 0, 0, 0, 5, 1, 0) }],
   [
     { ...withBudget, layout },
     { kind: 'gradients', hidden: '0', numbers: Float64Array.of(3, 1) },
@@ -128,6 +143,19 @@ const noisyQuestions: readonly (readonly [Setup, Question])[] = [
   [
     { ...withBudget, layout },
     { kind: 'gradients', hidden: '0', numbers: Float64Array.of(1e38, 1) },
+  ],
+  [
+    {
+      ...withBudget,
+      layout: {
+        ...layout,
+        schema: {
+          ...layout.schema,
+          target: { kind: 'classes', name: 'kind', classes: ['usual', 'secret'], isUnbiased: true },
+        },
+      },
+    },
+    { kind: 'gradients', hidden: '0', numbers: Float64Array.of(-1, 1, 0, 0) },
   ],
 ]
 
@@ -156,9 +184,15 @@ test('with a budget, a site gives no exact answer and no rare label', async () =
   const site = siteOf(tableOfRows('t', [...usual, outlier]))
   await site.setUp(withBudget)
   const numbers = Float64Array.of(1)
-  for (const kind of ['counts', 'squares', 'label-sizes', 'magnitudes'] as const)
+  for (const kind of ['forms', 'ranks', 'moments', 'label-sizes', 'magnitudes'] as const)
     await assert.rejects(site.answer({ kind, numbers }, alone), /lacks the noise/)
-  await assert.rejects(site.answer({ kind: 'counts', numbers, noise: 1 }, alone), /cannot answer/)
+  // The options of reading are free only when nothing else is asked, and units are never given.
+  const lists = (...all: number[]) =>
+    ({ kind: 'label-sizes', numbers: Float64Array.from(all) }) as const
+  await assert.rejects(site.answer(lists(-1, 1), alone), /lacks the noise/)
+  await assert.rejects(site.answer({ ...lists(3), noise: 1 }, alone), /names no column/)
+  for (const kind of ['forms', 'ranks', 'moments'] as const)
+    await assert.rejects(site.answer({ kind, numbers, noise: 1 }, alone), /cannot answer/)
   assert.deepEqual(
     [...(await site.answer({ kind: 'label-sizes', numbers, noise: 2 }, alone))],
     [1, 0, 0],
@@ -194,24 +228,19 @@ test('with a budget, each setup has a secret of its own for dividing the rows', 
   assert.equal(asked.size, 2)
 })
 
-test('units and classes in two spellings are refused, and dates and doubtful categories are named', async () => {
+test('classes in two spellings are refused, and doubtful categories are named', async () => {
   const rowOf = (_: unknown, at: number) => ({
-    share: `${at}%`,
     day: `2024-03-${at % 30}`,
     smokes: ['True', 1, 0][at % 3],
     y: at % 2,
     state: ['sick', 'Sick', 'well'][at % 3],
   })
   const survey = (...columns: string[]) => surveyed([madeUp('t', 90, rowOf)], setupOf(columns))
-  await assert.rejects(
-    survey('smokes', 'share'),
-    /column "share": "0%" is a number with a sign or unit/,
-  )
   await assert.rejects(survey('smokes', 'state'), /has both "Sick" and "sick"/)
   const { notes } = await survey('day', 'smokes', 'y')
   assert.match(
     notes.join('\n'),
-    /"day" is left out: it holds dates.*\n.*"1" and "True" count as different/,
+    /"1" and "True" count as different.*\nin "day", cells that are no dates count as empty: 3/,
   )
 })
 

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { fromFixedPoint, toFixedPoint } from '../../../src/secure-aggregation/fixed-point.ts'
 import { addWords } from '../../../src/secure-aggregation/masks.ts'
-import { readUnion, unionLength, writeUnion } from '../../../src/tables/training/label-union.ts'
+import { readUnion, unionLength, writeUnion } from '../../../src/tables/survey/label-union.ts'
 import { RowStore } from '../../../src/tables/training/row-store.ts'
 
 test('numbers of several words add up as the numbers do, also under a mask', () => {

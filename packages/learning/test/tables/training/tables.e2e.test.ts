@@ -161,3 +161,17 @@ test('a training with a budget learns, states it, and spends no more', async (t)
   assert.ok(Math.sqrt(total) > 0.68 && Math.sqrt(total) <= 0.6954, `${Math.sqrt(total)}`)
   assert.ok(Math.abs((await predicted('training/model.safetensors')) - 200_000) < 20_000)
 })
+
+test('a private training is refused once, with each doubtful column and a cell of it', async (t) => {
+  const rows = flats(90)
+  rows[4]![0] = 'large'
+  rows[5]![2] = 'inf'
+  const { code, stderr } = await scene(t, { 'a.csv': rows }).run(
+    'swarm --data a.csv --target price --private',
+  )
+  assert.notEqual(code, 0)
+  assert.match(
+    stderr,
+    /columns "size", "price" have a text.*line 5, column "size": "large".*line 6, column "price"/,
+  )
+})

@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { SeededRandom } from '@myelin/learning'
 import { patientMs, runTool } from '@myelin/testkit'
 import { predictRows, type TableSchema, tableModelToOnnx } from '../../../src/tables/index.ts'
-import { numberSchema, randomModel, schema, squareModel } from './samples.ts'
+import { numberSchema, randomModel, ruledSchema, schema, squareModel } from './samples.ts'
 
 /** Prints the names of the inputs, and the outputs. */
 const program = `
@@ -32,6 +32,7 @@ const columns = [
   ['north', 'süd', '', '3', '3.0', 'moon'],
   [null, 0.1, 0.7, -2],
   ['True', 'TRUE', 'false', '', 'maybe'],
+  [null, 1_704_065_400, 1_709_164_800, 1_690_000_123],
 ].map((cells) => Array.from({ length: 300 }, () => cells[random.below(cells.length)]))
 const oddNames = ['prediction', 'step.1', 'prediction_', 'größe (cm)']
 const odd: TableSchema = {
@@ -43,6 +44,7 @@ const trials = [
   { title: 'a network for classes', model: randomModel(schema, [16, 8]) },
   { title: 'a network with squares', model: squareModel(schema, 5) },
   { title: 'a linear model for a number', model: randomModel(numberSchema) },
+  { title: 'bins, dates, markers and class weights', model: randomModel(ruledSchema, [16]) },
   { title: 'columns with the names of its outputs', model: randomModel(odd) },
 ]
 
@@ -57,7 +59,7 @@ for (const { title, model } of trials)
     const { stdout, stderr } = await runTool('python3', ['-c', program, ...files], options)
     assert.notEqual(stdout, '', stderr)
     const [inputs, predictions, probabilities] = JSON.parse(stdout)
-    const names = model.schema.inputs.map(({ name }) => name)
+    const names = [...new Set(model.schema.inputs.map(({ name }) => name))]
     assert.deepEqual(
       inputs,
       names.map((name) => (name === 'prediction' ? 'prediction__' : name)),

@@ -20,6 +20,31 @@ export const numberSchema: TableSchema = {
   target: { kind: 'number', name: 'days', mean: 100, scale: 20 },
 }
 
+/** It has every rule that an ONNX graph follows. */
+export const ruledSchema: TableSchema = {
+  inputs: [
+    {
+      kind: 'number',
+      name: 'age',
+      mean: 50,
+      scale: 10,
+      hasGaps: true,
+      marker: 61,
+      range: [30, 80],
+      isCut: true,
+      edges: [35, 45, 70],
+      bound: 1,
+    },
+    ...schema.inputs.slice(1),
+    { kind: 'number', name: 'seen', mean: 1.7e9, scale: 1e8, hasGaps: true, date: {} },
+    { kind: 'cycle', name: 'seen', date: {}, period: 'day', points: 24 },
+    { kind: 'cycle', name: 'seen', date: {}, period: 'week', points: 7 },
+    { kind: 'cycle', name: 'seen', date: {}, period: 'year', points: 4 },
+  ],
+  target: { kind: 'classes', name: 'outcome', classes: ['well', 'ill'], weights: [1, 3] },
+  rules: { missing: ['-2', 'moon'] },
+}
+
 export function randomModel(of: TableSchema, hidden: readonly number[] = []): TableModel {
   const random = new SeededRandom(7)
   const network = createNetwork([inputCount(of), ...hidden, outputCount(of)], random)

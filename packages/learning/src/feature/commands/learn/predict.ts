@@ -1,11 +1,13 @@
 // myelin learn predict: prints the rows of a table with what a trained model predicts for them.
 
 import { CliError, defineCommand, readInputFile } from '@myelin/command'
+import { modelBytesMax } from '../../../tables/limits.ts'
 import {
   predictionOptions,
   printPredictions,
   readTableOptions,
 } from '../../predict/prediction-output.ts'
+import { decisionOf, decisionOptions } from '../../tables/decision-options.ts'
 
 export const learnPredict = defineCommand({
   name: 'learn predict',
@@ -16,6 +18,7 @@ export const learnPredict = defineCommand({
   ],
   options: {
     ...predictionOptions,
+    threshold: decisionOptions.threshold,
     epsilon: {
       kind: 'text',
       value: 'E',
@@ -35,22 +38,28 @@ export const learnPredict = defineCommand({
   },
   operands: {
     model: { describes: 'The .safetensors file of a training on tables.' },
-    table: { describes: 'A CSV, TSV or Parquet file.' },
+    table: { describes: 'A CSV, TSV, Excel or Parquet file.' },
   },
   examples: [
     'myelin learn predict model.safetensors rows.csv',
     'myelin learn predict model.safetensors rows.csv --epsilon 2 --budget 100 --home account',
   ],
   run: async ({ operands, options, output }) => {
-    const [{ openTable }, { tableModelFromFile }, { predict }] = await Promise.all([
-      import('../../../tables/files/open-table.ts'),
-      import('../../../tables/use/model-file.ts'),
-      import('../../../tables/use/predict.ts'),
-    ])
-    const read = tableModelFromFile(readInputFile(operands.model))
+    const [{ openTable }, { tableModelFromFile }, { predict }, { withDecision }, { biasWarnings }] =
+      await Promise.all([
+        import('../../../tables/files/open-table.ts'),
+        import('../../../tables/use/model-file.ts'),
+        import('../../../tables/use/predict.ts'),
+        import('../../../tables/class-weights.ts'),
+        import('../../../tables/use/report-verdict.ts'),
+      ])
+    const read = tableModelFromFile(readInputFile(operands.model, modelBytesMax))
     if (!read.ok)
       throw new CliError('CLI_INPUT', `cannot use ${operands.model} as the model: ${read.fault}`)
-    const model = read.value
+    const decision = decisionOf(options)
+    const model = decision ? withDecision(read.value, decision) : read.value
+    if (options.probabilities || decision)
+      for (const warning of biasWarnings(model)) output.note(`warning: ${warning}`)
     const table = await openTable(operands.table, readTableOptions(options))
     const { epsilon, budget, home, range } = options
     const hasNoise = [epsilon, budget, home, range].some((value) => value !== undefined)

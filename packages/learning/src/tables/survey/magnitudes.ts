@@ -1,14 +1,19 @@
 // A histogram that fits any column, so that a survey with a budget needs no ranges from the user. The
-// buckets of a column are: empty, text, and the numbers by their sign and their power of four.
+// buckets of a column are: kinds of texts, forms of dates, and the numbers by their sign and their power of four.
 
+import { isBlankWord } from '../cells/amounts.ts'
+import { numberedClassesMax } from '../limits.ts'
 import type { Cell } from '../table.ts'
-import { numberedClassesMax } from './questions.ts'
 
 const powerMin = -10
 const powers = 32
-export const emptyBucket = 0
-export const textBucket = 1
-const zeroBucket = 2 + powers
+/** A cell is in one bucket. Besides, it can add `signWeight` to `rises` and to `distinct`, which show ids. */
+export const buckets = { empty: 0, blank: 1, text: 2, ambiguous: 3, rises: 4, distinct: 5 } as const
+export const signWeight = 0.2
+export const dateForms = ['clear', 'onlyFirst', 'onlySecond', 'ambiguous'] as const
+const firstDateBucket = Object.keys(buckets).length
+export const firstNumberBucket: number = firstDateBucket + 2 * dateForms.length
+const zeroBucket = firstNumberBucket + powers
 export const bucketsCount: number = zeroBucket + powers + 1
 /** After all columns come the small whole numbers of the target, its other values, and the rows. */
 export const tailLength: number = numberedClassesMax + 2
@@ -19,11 +24,14 @@ export function targetWeight(columns: number): number {
 }
 
 export function magnitudesSensitivity(columns: number): number {
-  return Math.sqrt(columns - 1 + 3 * targetWeight(columns) ** 2)
+  return Math.sqrt((columns - 1) * (1 + 2 * signWeight ** 2) + 3 * targetWeight(columns) ** 2)
 }
 
-export function bucketOf(cell: Cell): number {
-  if (typeof cell !== 'number') return cell === null ? emptyBucket : textBucket
+export function dateBucketOf(form: (typeof dateForms)[number], hasTime: boolean): number {
+  return firstDateBucket + 2 * dateForms.indexOf(form) + Number(hasTime)
+}
+
+export function bucketOf(cell: number): number {
   if (cell === 0) return zeroBucket
   const power = Math.floor(Math.log2(Math.abs(cell)) / 2) - powerMin
   return zeroBucket + Math.sign(cell) * (1 + Math.max(0, Math.min(powers - 1, power)))
@@ -36,7 +44,9 @@ export function edgesOf(bucket: number): readonly [number, number] {
   return steps < 0 ? [4 * near, near] : [near, 4 * near]
 }
 
-export function wholeBucketOf(cell: Cell): number {
+/** `01` and `unknown` are in no bucket, because they may be classes beside numbered ones. */
+export function wholeBucketOf(cell: Cell): number | undefined {
+  if (typeof cell === 'string' && (/^0\d+$/.test(cell) || isBlankWord(cell))) return undefined
   const isSmall = Number.isInteger(cell) && Number(cell) >= 0 && Number(cell) < numberedClassesMax
   return isSmall ? Number(cell) : numberedClassesMax
 }

@@ -1,8 +1,8 @@
 // All that a coordinator learns from the sites of a training on tables are sums: each site answers a
 // question with a vector of real numbers. So masks and noise work in the same way for every question.
 
-import { LearningError } from '../../errors.ts'
-import type { TableSchema } from '../schema.ts'
+import { LearningError } from '../errors.ts'
+import type { TableSchema } from './schema.ts'
 
 /** What all sites are told before a question. */
 export interface Setup {
@@ -26,8 +26,10 @@ export interface Layout {
 }
 
 export const questionKinds = [
-  'counts',
-  'squares',
+  'forms',
+  'doubts',
+  'ranks',
+  'moments',
   'magnitudes',
   'offsets',
   'distances',
@@ -45,7 +47,7 @@ export interface Question {
   readonly noise?: number
   /** How many questions of this kind each row is about to get. They are paid at once. */
   readonly passes?: number
-  /** For gradients and scores: the hidden units of each network, with commas between them. An `s` follows units that are squared. */
+  /** For gradients and scores: the hidden units of each network, with commas between them. An `s` follows units that are squared, and a `b` those that get the bins. */
   readonly hidden?: string
   /** For gradients: the part of the rows, and whether held-out ones count. */
   readonly part?: number
@@ -57,18 +59,8 @@ export type Sum = (question: Question, length: number) => Promise<Float64Array>
 
 /** The words of a masked number. Sums of raw values need the range of a double. */
 export function widthOf({ kind }: Question): number {
-  return kind === 'gradients' ? 2 : kind === 'counts' || kind === 'squares' ? 16 : 4
+  return kind === 'gradients' ? 2 : kind === 'moments' ? 16 : 4
 }
-
-/** The most numbers of a question or a vector. */
-export const vectorLengthMax = 2 ** 20
-export const columnsMax = 4_096
-export const partsMax = 4_096
-export const categoriesMax = 100
-export const classesMax = 500
-export const labelBytesMax = 254
-/** A target of whole numbers holds classes if it has at most so many different ones. */
-export const numberedClassesMax = 20
 
 /** A site cannot take part. Only `told` leaves it, since the message may quote a cell. */
 export class SiteError extends LearningError {

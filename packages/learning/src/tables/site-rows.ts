@@ -1,8 +1,8 @@
 // Reads the columns of a training from the table of a site, in the order of the setup.
 
-import { shown } from '../files/refusal.ts'
-import type { Cell, Table } from '../table.ts'
+import { shown } from './files/refusal.ts'
 import { SiteError } from './questions.ts'
+import type { Cell, Table } from './table.ts'
 
 export interface RowSource {
   readonly table: Table
@@ -11,27 +11,43 @@ export interface RowSource {
   readonly onProgress?: ((share?: number) => void) | undefined
 }
 
+/** It is valid until the next row. */
+export interface SiteRow {
+  readonly cells: Cell[]
+  /** The cells as they were written. */
+  readonly texts: (string | undefined)[]
+  line: number
+}
+
 /** The last column is the target. Rows without one are passed over; it resolves with their number. */
 export async function eachRow(
   { table, signal, onProgress }: RowSource,
   columns: readonly string[],
-  take: (cells: readonly Cell[], line: number) => void,
+  take: (row: SiteRow) => void,
 ): Promise<number> {
   const places = columns.map((name) => table.columns.indexOf(name))
   const lacking = columns[places.indexOf(-1)]
   if (lacking !== undefined) throw new SiteError(`its table has no column ${shown(lacking)}`)
-  const cells: Cell[] = columns.map(() => null)
+  const own: SiteRow = { cells: columns.map(() => null), texts: columns.map(() => ''), line: 0 }
   const target = places.at(-1)!
   let unlabelled = 0
-  for await (const { rows, lines, progress } of table.batches({ signal })) {
+  for await (const { rows, texts, lines, progress } of table.batches({
+    signal,
+    columns,
+    keepsTexts: true,
+  })) {
     for (let index = 0; index < rows.length; index += 1) {
       const row = rows[index]!
       if (row[target] === null) {
         unlabelled += 1
         continue
       }
-      for (let at = 0; at < places.length; at += 1) cells[at] = row[places[at]!]!
-      take(cells, lines[index]!)
+      for (let at = 0; at < places.length; at += 1) {
+        own.cells[at] = row[places[at]!]!
+        own.texts[at] = texts?.[index]?.[places[at]!]
+      }
+      own.line = lines[index]!
+      take(own)
     }
     onProgress?.(progress)
   }

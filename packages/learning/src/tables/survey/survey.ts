@@ -1,0 +1,161 @@
+// What the first round of a training on tables finds, with or without a budget.
+
+import { type Decision, weightsFor } from '../class-weights.ts'
+import { shown, unusable } from '../files/refusal.ts'
+import type { Sum } from '../questions.ts'
+import type { ReadingRules } from '../reading-rules.ts'
+import {
+  type CycleColumn,
+  type InputColumn,
+  keyOf,
+  type NumberColumn,
+  scaledEdges,
+  type TableSchema,
+  type TargetColumn,
+} from '../schema.ts'
+import type { Activation } from '../table-model.ts'
+import type { Doubt } from './column-kinds.ts'
+import { type Labels, totalOf, twinsIn } from './labels.ts'
+import { doubtKinds } from './site-survey.ts'
+
+/** What a user has said about the columns. */
+export interface Wishes {
+  readonly task?: 'classes' | 'regression' | undefined
+  readonly classes?: readonly string[] | undefined
+  /** Columns of numbers, whatever they look like. */
+  readonly numeric?: readonly string[] | undefined
+  readonly decision?: Decision | undefined
+  readonly activation?: Activation | 'none' | undefined
+}
+
+export interface Survey {
+  readonly schema: TableSchema
+  /** The rows of all sites. With a budget, it is an estimate. */
+  readonly rows: number
+  readonly notes: readonly string[]
+}
+
+interface Findings extends Omit<Survey, 'schema'> {
+  /** The inputs of each column, or why it is left out. */
+  readonly found: readonly (readonly InputColumn[] | string)[]
+  readonly target: TargetColumn
+  /** The rows of each class. */
+  readonly counts: Labels | undefined
+  readonly rules: ReadingRules
+}
+
+export const rowNumberReason = 'it looks like an id or a row number; --numeric keeps it'
+
+export function surveyOf(
+  columns: readonly string[],
+  findings: Findings,
+  { decision }: Wishes,
+): Survey {
+  const {
+    found,
+    rows,
+    rules: { missing, decimal },
+  } = findings
+  const inputs = found.filter((column) => typeof column !== 'string').flat()
+  const notes = found.flatMap((why, at) =>
+    typeof why === 'string' ? [`the column ${shown(columns[at]!)} is left out: ${why}`] : [],
+  )
+  if (inputs.length === 0)
+    throw unusable(['no column is left to learn from', ...notes.slice(0, 3)].join('; '))
+  for (const column of [...inputs, findings.target]) {
+    const labels =
+      column.kind === 'category'
+        ? column.categories
+        : column.kind === 'classes'
+          ? column.classes
+          : []
+    const twins = twinsIn(labels) ?? equalNumbersIn(labels)
+    if (twins !== undefined)
+      notes.push(`in ${shown(column.name)}, ${twins} count as different categories`)
+  }
+  const weights = decision && {
+    weights: weightsFor(findings.target, decision, classRows(findings)),
+  }
+  const rules = (missing || decimal) && {
+    rules: { ...(missing && { missing }), ...(decimal && { decimal }) },
+  }
+  return {
+    schema: { inputs, target: { ...findings.target, ...weights }, ...rules },
+    rows,
+    notes: [...notes, ...findings.notes],
+  }
+}
+
+/** Refuses all doubtful columns at once. Before that, each site shows its own user a cell of each. */
+export async function refuseDoubts(
+  sum: Sum,
+  columns: readonly string[],
+  doubts: readonly (Doubt | undefined)[],
+): Promise<void> {
+  const named = doubts.flatMap((doubt, at) =>
+    doubt ? [{ ...doubt, name: shown(columns[at]!) }] : [],
+  )
+  if (named.length === 0) return
+  const numbers = Float64Array.from(doubts, (doubt) =>
+    doubt ? doubtKinds.indexOf(doubt.example) : -1,
+  )
+  await sum({ kind: 'doubts', numbers }, 1)
+  const sentences = Array.from(
+    Map.groupBy(named, ({ fault }) => fault),
+    ([fault, same]) => {
+      const names = same.map(({ name }) => name).join(', ')
+      return same.length === 1
+        ? `the column ${names} has ${fault}`
+        : `the columns ${names} have ${fault}`
+    },
+  )
+  throw unusable(sentences.join('; '))
+}
+
+/** Adds bins if enough of the edges differ as the 32-bit floats that the network gets. */
+export function withBins(column: NumberColumn, wanted: readonly number[] = []): NumberColumn {
+  const scaled = scaledEdges({ ...column, edges: wanted })
+  const edges = wanted.filter((_, at) => scaled[at] !== scaled[at - 1])
+  return edges.length > 2 ? { ...column, edges } : column
+}
+
+/** A number, and for a date its cycles. Coarse ones have fewer weights to learn. */
+export function withCycles(
+  column: NumberColumn,
+  periods: readonly CycleColumn['period'][],
+  isCoarse: boolean,
+): InputColumn[] {
+  const { name, date } = column
+  const points = isCoarse ? { day: 8, week: 7, year: 4 } : { day: 24, week: 7, year: 12 }
+  if (date === undefined) return [column]
+  return [
+    column,
+    ...periods.map(
+      (period) => ({ kind: 'cycle', name, date, period, points: points[period] }) as const,
+    ),
+  ]
+}
+
+export function textTarget(name: string): Error {
+  return unusable(`${shown(name)} holds text, so it cannot be a regression`)
+}
+
+function equalNumbersIn(labels: readonly string[]): string | undefined {
+  const groups = Map.groupBy(
+    labels.filter((label) => /^\d{1,12}(?:\.\d+)?$/.test(label)),
+    Number,
+  )
+  return groups
+    .values()
+    .find(({ length }) => length > 1)
+    ?.slice(0, 2)
+    .map(shown)
+    .join(' and ')
+}
+
+function classRows({ target, counts = new Map() }: Findings): number[] {
+  const byKey = Map.groupBy(counts, ([label]) => keyOf(label))
+  return target.kind === 'classes'
+    ? target.classes.map((label) => totalOf(new Map(byKey.get(keyOf(label)))))
+    : []
+}
