@@ -3,7 +3,7 @@
 
 import { parseBoundedJson, type Random } from '@myelin/base'
 import { printable } from '@myelin/command'
-import { readSchema } from '@myelin/learning/scoring'
+import { inputNames, readSchema } from '@myelin/learning/scoring'
 import type { Table, TableSchema } from '@myelin/learning/tables'
 import type { Schema } from '@myelin/wire'
 import {
@@ -126,7 +126,7 @@ export async function challenge(
     right += claimed
   }
   const { low, high } = confidenceInterval(right, samples)
-  const columns = schema.inputs.map(({ name }) => name)
+  const columns = inputNames(schema)
   const score = { right, samples, low, high, isReached: low >= atLeast }
   return { commitment, target, columns, ...score, proofs: verified, verificationKey }
 }

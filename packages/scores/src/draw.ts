@@ -1,7 +1,14 @@
 // Draws the samples of a challenge from a table, without replacement and in one pass (Vitter's algorithm R).
 
 import type { Random } from '@myelin/base'
-import { batchCoder, coderOf, expand, inputCount, refusal } from '@myelin/learning/scoring'
+import {
+  batchCoder,
+  coderOf,
+  expand,
+  inputCount,
+  readingFor,
+  refusal,
+} from '@myelin/learning/scoring'
 import type { Table, TableSchema } from '@myelin/learning/tables'
 import { quantiseInput } from './quantise.ts'
 import { noClass, type Sample } from './statement.ts'
@@ -27,7 +34,7 @@ export async function drawSamples(
   const inputs = new Float32Array(inputCount(schema))
   const samples: Sample[] = []
   let seen = 0
-  for await (const batch of table.batches({ signal })) {
+  for await (const batch of table.batches({ ...readingFor(schema, schema.target.name), signal })) {
     const { codes } = code(batch)
     // With 64 bits, the bias of the remainder cannot be noticed.
     const lots = new BigUint64Array(random.fill(new Uint8Array(8 * batch.rows.length)).buffer)
@@ -38,7 +45,7 @@ export async function drawSamples(
       seen += 1
       if (at >= count) continue
       expand(schema, { codes: codes.subarray(row * stride), count: 1, stride }, inputs)
-      const label = classOf(cell) as number
+      const label = classOf(cell, batch.texts?.[row]?.[labelAt]) as number
       samples[at] = {
         inputs: Array.from(inputs, quantiseInput),
         label: label < 0 ? noClass : label,
