@@ -10,7 +10,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { inputCount, isBudget, outputCount, readSchema } from '@myelin/learning/scoring'
+import { hasRules, inputCount, isBudget, outputCount, readSchema } from '@myelin/learning/scoring'
 import type { TableModel } from '@myelin/learning/tables'
 import { type Layout, periodOf } from './ckks/layout.ts'
 import { descriptionBytesMax, outputsMax, requestBytesMax, rowNormMax, widthMax } from './limits.ts'
@@ -21,7 +21,8 @@ export const inferenceType = 'encrypted-inference'
 export const clientIdBytes = 16
 const modelIdBytes = 32
 const headBytes = 2 + modelIdBytes + clientIdBytes
-const version = 1
+/** A client that does not know the rules of a schema would prepare its rows wrongly, so it must refuse them. */
+const versionOf = (schema: TableModel['schema']): number => (hasRules(schema) ? 2 : 1)
 
 /** The first byte of a request is the place of its kind, and that of an answer the place of its status. */
 const kinds = ['describe', 'key', 'query', 'forget'] as const
@@ -91,6 +92,7 @@ export function encodeDescription({
   privacy,
 }: Description): Uint8Array {
   const { parameters, width } = layout
+  const version = versionOf(schema)
   return utf8Encode(JSON.stringify({ version, model, parameters, width, normMax, schema, privacy }))
 }
 
@@ -100,8 +102,10 @@ export function decodeDescription(bytes: Uint8Array): Result<Description, string
   const json = parseBoundedJson(utf8Decode(bytes) ?? '')
   if (!json.ok) return err('it is not JSON')
   const fields: Readonly<Record<string, unknown>> = Object(json.value)
-  if (fields.version !== version) return err('it has another version; update Myelin on both sides')
   const schema = readSchema(fields.schema)
+  const versions: readonly unknown[] = schema.ok ? [versionOf(schema.value)] : [1, 2]
+  if (!versions.includes(fields.version))
+    return err('it has another version; update Myelin on both sides')
   if (!schema.ok) return schema
   const { model, parameters, width, normMax, privacy } = fields
   if (typeof model !== 'string' || !/^[0-9a-f]{64}$/.test(model)) return err('its id is malformed')
