@@ -202,7 +202,7 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
     },
     tables: {
       file: 'lab/trials/tables/main.ts',
-      summary: 'compare trainings on five public tables with scikit-learn',
+      summary: 'compare trainings on public tables with scikit-learn',
     },
     'table-rows': {
       file: 'lab/trials/tables/rows.ts',
