@@ -68,6 +68,7 @@ export const trainingKinds: Readonly<Record<string, TrainingKind>> = {
     run: (cast) => ownModel(cast, { isPrivate: true }),
   },
   tables: { mayFail: true, falsifies: true, run: (cast) => tables(cast, {}) },
+  'tables-robust': { falsifies: true, run: (cast) => tables(cast, { rule: 'median' }) },
   'tables-private': {
     mayFail: true,
     falsifies: true,
@@ -152,7 +153,7 @@ async function tables(
     return site === liar ? falsify(numbers) : numbers
   })
   const patienceMs = 10_000
-  const sites = workers.slice(0, more.isPrivate ? 3 : 2)
+  const sites = more.rule ? workers : workers.slice(0, more.isPrivate ? 3 : 2)
   const rows = Array.from({ length: more.epsilon ? 300 : 30 }, (_, at) => {
     return { size: at + 0.5, town: at % 2 ? 'Graz' : 'Lyon', price: 3.5 * at + (at % 2) }
   })

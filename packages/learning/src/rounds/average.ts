@@ -32,10 +32,16 @@ export function roundAverage(bounds: UpdateBounds, rule?: RobustRule): WeightAve
   }
 }
 
-/** The highest and the lowest third count as the nearest other value, so a third of liars stays among the honest. */
-export function winsorisedSum(values: readonly number[]): number {
+export function liarsAmong(workers: number): number {
+  return Math.floor(workers / 3)
+}
+
+/** The `cut` highest and lowest values count as the nearest other one, so a liar counts as an honest worker does. */
+export function winsorisedSum(
+  values: readonly number[],
+  cut: number = liarsAmong(values.length),
+): number {
   const sorted = Float64Array.from(values).sort()
-  const cut = Math.floor(values.length / 3)
   const [low, high] = [sorted[cut]!, sorted.at(-1 - cut)!]
   return sorted.reduce((sum, value) => sum + Math.max(low, Math.min(high, value)), 0)
 }

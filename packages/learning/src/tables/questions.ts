@@ -54,7 +54,7 @@ export interface Question {
   readonly isAll?: boolean
 }
 
-/** Resolves with the sum of the vectors of all sites, which have `length` numbers. */
+/** Resolves with the sum of the vectors of all sites, which have `length` numbers. A robust rule gives scores site by site. */
 export type Sum = (question: Question, length: number) => Promise<Float64Array>
 
 /** The words of a masked number. Sums of raw values need the range of a double. */

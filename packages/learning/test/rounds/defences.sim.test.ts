@@ -4,8 +4,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { memoryStore } from '@myelin/base/system'
-import { robustRules } from '@myelin/learning'
-import { withCast } from './cast.ts'
+import { Refusal } from '@myelin/fabric'
+import { robustRules, SeededRandom } from '@myelin/learning'
+import type { TableOutcome } from '../../src/tables/training/table-coordinator.ts'
+import { type Cast, withCast } from './cast.ts'
+import { type Lie, tables } from './table-task.ts'
 import { devices, digits, ownModel, type Training } from './tasks.ts'
 
 const slow = { tags: ['slow'] }
@@ -18,6 +21,7 @@ const gentle = { learningRate: 1, batchSize: 20, examples: 1_000 }
 const undefended: Record<string, Training> = {
   digits: digits({}),
   'own model': ownModel({}),
+  tables: tables({}),
   devices: devices({}),
 }
 
@@ -32,6 +36,9 @@ const hiding: Record<string, Training> = {
   'own model, masks': ownModel({ isPrivate }),
   'own model, budget': ownModel({ privacy: modelPrivacy }),
   'own model, masks and budget': ownModel({ isPrivate, privacy: modelPrivacy }),
+  'tables, masks': tables({ isPrivate, sites: 4 }),
+  'tables, budget': tables({ epsilon: 20 }),
+  'tables, masks and budget': tables({ isPrivate, epsilon: 20, sites: 4 }),
   'devices, noise': devices({}, { clip: 1, noise: 0.05 }),
 }
 
@@ -40,12 +47,14 @@ const againstLies: Record<string, Training> = {
   'digits, budget and median': digits({ privacy, rule: 'median' }),
   'own model, bounds': ownModel({ examplesMax: 10, weightMax: 10 }),
   'own model, budget and median': ownModel({ privacy: modelPrivacy, rule: 'median' }),
+  'tables, budget and median': tables({ epsilon: 20, rule: 'median' }),
   'devices, bounds': devices({ examplesMax: 10, rmsMax: 10 }),
 }
 for (const rule of robustRules) {
   // A liar may also get the shard of the lost worker.
   againstLies[`digits, ${rule}`] = digits({ rule, workers: 7 })
   againstLies[`own model, ${rule}`] = ownModel({ rule, workers: 6 })
+  againstLies[`tables, ${rule}`] = tables({ rule })
   againstLies[`devices, ${rule}`] = devices({ rule })
 }
 
@@ -58,6 +67,8 @@ const refused: readonly (readonly [Training, RegExp])[] = [
   [digits({ isPrivate, rule: 'median' }), /isPrivate with rule median needs workers 9 or more/],
   [ownModel({ isPrivate, rule: 'median' }), /rule needs single updates, which isPrivate hides/],
   [ownModel({ isPrivate, weightMax: 1 }), /weightMax needs single/],
+  [tables({ isPrivate, rule: 'median' }), /rule needs single updates, which isPrivate hides/],
+  [tables({ sites: 4, rule: 'krum' }), /rule krum needs workers 5 or more/],
   [devices({ isPrivate } as object), /isPrivate/],
   [devices({ rule: 'mode' as 'median' }), /rule must be one of/],
 ]
@@ -84,12 +95,78 @@ test('a combination that cannot work is refused by name', slow, () =>
   }),
 )
 
+const random = new SeededRandom(1)
+const everywhere = (change: (honest: number) => number): Lie => ({
+  answer: (all) => all.map(change),
+})
+const siteLies: Record<string, Lie> = {
+  'huge numbers': everywhere(() => 1e99),
+  'reversed numbers': everywhere((honest) => -1e6 * honest),
+  zeros: everywhere(() => 0),
+  'random numbers': everywhere(() => (random.unit() - 0.3) * 10 ** (12 * random.unit() - 6)),
+  'rows that no rank reaches': {
+    answer: (all, { kind, numbers }) =>
+      kind === 'ranks' ? all.map((_, at) => (numbers[5 * at + 4]! >= 2e30 ? 1e9 : 0)) : all,
+  },
+  'false scores': { answer: (all, { kind }) => (kind === 'scores' ? all.fill(1e9) : all) },
+  'invented labels': { cells: { town: 'Atlantis', y: 'YES' } },
+  'text among numbers': { cells: { size: 'large' } },
+  'far values': { cells: { size: 1e25 } },
+  'a column too many': { cells: { extra: 1 } },
+  'a missing column': { presence: () => ({ columns: ['y'] }) },
+  'another version': { presence: () => ({ version: 99 }) },
+  'a fault': { presence: () => ({ fault: 'none' }) },
+  NaN: everywhere(() => Number.NaN),
+  'short answers': { answer: (all) => all.subarray(1) },
+  refusals: { answer: () => Promise.reject(new Refusal('no')) },
+  'progress without end': {
+    answer: () => new Promise(() => {}),
+    presence: () => ({ pulse: random.unit() }),
+  },
+}
+
+for (const [name, lie] of Object.entries(siteLies))
+  test(`tables withstand one site of five that sends ${name}`, slow, () =>
+    withCast(5, async (cast) => {
+      const training = tables({ sites: 5, rule: 'trimmed-mean' }, lie, requireHonestReport)
+      startWorkers(training, cast, true)
+      const quality = await training.coordinate(cast.chief, { store: memoryStore(), onRound() {} })
+      assert.ok(quality > 0.9, `the quality is ${quality}`)
+    }),
+  )
+
+function requireHonestReport({ report: { schema, quality } }: TableOutcome): void {
+  const [size, ...others] = schema.inputs
+  assert.ok(
+    size?.kind === 'number' && Math.abs(size.mean - 125) < 2 && Math.abs(size.scale - 14.4) < 1,
+  )
+  assert.ok(size.range![0] > 0 && size.range![1] < 250, `the range is ${size.range}`)
+  assert.deepEqual(others, [{ kind: 'category', name: 'town', categories: ['Graz', 'Lyon'] }])
+  assert.deepEqual(
+    quality?.classes?.map(({ name }) => name),
+    ['no', 'yes'],
+  )
+  const { accuracy = 0, loss = 0 } = quality!.metrics
+  assert.ok(
+    accuracy > 0.9 && accuracy <= 1 && loss > 0 && loss < 0.4 && quality!.rows < 600,
+    JSON.stringify(quality),
+  )
+}
+
+function startWorkers(
+  { work }: Training,
+  { chief, workers }: Pick<Cast, 'chief' | 'workers'>,
+  hasLiar: boolean,
+): void {
+  for (const [place, worker] of workers.entries())
+    work(worker, { coordinator: chief.agent.id, place, isLiar: hasLiar && place === 0 }).catch(
+      () => {},
+    )
+}
+
 function trainThroughFaults(training: Training, hasLiar: boolean): Promise<number> {
   return withCast(training.workers, async ({ chief, workers, restart }) => {
-    for (const [place, worker] of workers.entries()) {
-      const role = { coordinator: chief.agent.id, place, isLiar: hasLiar && place === 0 }
-      training.work(worker, role).catch(() => {})
-    }
+    startWorkers(training, { chief, workers }, hasLiar)
     const announced: number[] = []
     const onRound = (round: number) => {
       announced.push(round)
@@ -100,7 +177,7 @@ function trainThroughFaults(training: Training, hasLiar: boolean): Promise<numbe
     await assert.rejects(training.coordinate(chief, run), { name: 'AbortError' })
     await chief.stop()
     const quality = await training.coordinate(await restart(), run)
-    assert.deepEqual(announced, [1, 2, 3])
+    assert.deepEqual(announced, training.endsEarly ? [1, 2] : [1, 2, 3])
     return quality
   })
 }

@@ -27,6 +27,8 @@ interface Run {
 
 export interface Training {
   readonly workers: number
+  /** Whether the step that a lost worker interrupts costs the budget of the last round. */
+  readonly endsEarly?: boolean
   work(party: Party, role: Role): Promise<unknown>
   /** Resolves to the quality of the model. It is about 1 at best, and below a half if nothing was learned. */
   coordinate(party: Party, run: Run): Promise<number>

@@ -105,7 +105,7 @@ export async function coordinateTables(
       store,
       keep,
       sitesMin,
-      onNote: note,
+      onNote: (text) => note(printableReason(text)),
       clock: systemClock,
       random: systemRandom,
       gatherMs: waitMs ?? gatherMs,

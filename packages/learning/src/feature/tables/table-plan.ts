@@ -2,13 +2,12 @@
 
 import { statSync } from 'node:fs'
 import { type OptionSpecs, usageError } from '@myelin/command'
-import { aggregationMembersMin } from '../../limits.ts'
 import { cleanText, columnName } from '../../tables/files/cell-text.ts'
 import { type TableOptionValues, tableOptions } from '../../tables/files/table-options.ts'
 import { keyOf } from '../../tables/schema.ts'
 import type { TablePlan } from '../../tables/training/fit-plan.ts'
-import { positiveNumber } from '../swarm/privacy-options.ts'
-import { type TrainingOptionValues, wholeNumber } from '../swarm/training-options.ts'
+import { positiveNumber, refuseConflicts } from '../swarm/privacy-options.ts'
+import { ruleOf, type TrainingOptionValues, wholeNumber } from '../swarm/training-options.ts'
 import { type DecisionValues, decisionOf, decisionOptions } from './decision-options.ts'
 
 const tasks = ['classes', 'regression'] as const
@@ -75,7 +74,6 @@ const foreign = [
   'examples',
   'model',
   'two-servers',
-  'average',
   'strategy',
   'compress',
   'noise',
@@ -123,8 +121,8 @@ export function tablePlanOf(given: Values): TablePlan {
   if (classes !== undefined && task === 'regression')
     throw usageError('a regression has no --classes')
   const sites = wholeNumber('agents', given.agents, 1, 256) ?? 3
-  if (given.private === true && sites < aggregationMembersMin)
-    throw usageError(`--private needs --agents ${aggregationMembersMin} or more`)
+  const defences = { isPrivate: given.private === true, ...ruleOf(given.average) }
+  refuseConflicts('tables', { ...defences, workers: sites })
   return {
     target,
     task,
@@ -137,7 +135,7 @@ export function tablePlanOf(given: Values): TablePlan {
     ...(decision && { decision }),
     rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,
     seed: wholeNumber('seed', given.seed, 0, 2 ** 31) ?? 1,
-    isPrivate: given.private === true,
+    ...defences,
     epsilon: positiveNumber('epsilon', given.epsilon),
   }
 }

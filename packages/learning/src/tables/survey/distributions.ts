@@ -7,6 +7,8 @@ import type { View } from './column-profile.ts'
 import { askViews } from './view-questions.ts'
 
 export interface Distribution {
+  /** The rows that have a value. */
+  readonly rows: number
   /** A number such as -999 that stands apart from all others, or 0. The other figures leave it out. */
   readonly marker: number
   /** In rising order, and at even steps between the tails. */
@@ -32,7 +34,7 @@ const tailShare = 0.02
 const markers = [-99, -999, -9_999, -99_999, -999_999, 999, 9_999, 99_999, 999_999, 9_999_999]
 /** How far beyond the outer quantiles a range may end, in multiples of the distance between them. */
 const reaches = Array.from({ length: 10 }, (_, power) => 4 ** power)
-const endless = 2 * numberMax
+export const endless: number = 2 * numberMax
 const bisectionsMax = 64
 
 /** The values of the column `target` are what the model is for, so they are changed only on stronger signs. */
@@ -41,8 +43,10 @@ export async function findDistributions(
   asked: readonly View[],
   target: number,
 ): Promise<Distribution[]> {
-  const marked = await findMarkers(sum, asked, target)
-  const views = marked.map(({ view }) => view)
+  const views = await findMarkers(sum, asked, target)
+  const whole = views.map((view) => [view, [endless]] as const)
+  const counts = await askViews(sum, 'ranks', whole)
+  const marked = views.map((view, at) => ({ view, rows: counts[at]![0]! }))
   const quantiles = await findQuantiles(sum, marked, (rows) => Math.ceil(tailShare * rows))
   // In a column that is nearly all zeros, the few other values set the range.
   const flat = [...quantiles.keys()].filter((at) => quantiles[at]![0] === quantiles[at]![steps])
@@ -77,7 +81,7 @@ export async function findDistributions(
     const offset = total / Math.max(1, rows)
     const mean = centres[at]! + offset
     const deviation = Math.sqrt(Math.max(0, squares / Math.max(1, rows) - offset ** 2))
-    const found = { marker: views[at]!.marker, quantiles: quantiles[at]!, ...ranges[at]! }
+    const found = { rows, marker: views[at]!.marker, quantiles: quantiles[at]!, ...ranges[at]! }
     return { ...found, mean, deviation: deviation > 1e-12 * Math.abs(mean) ? deviation : 0 }
   })
 }
@@ -97,10 +101,9 @@ async function findMarkers(sum: Sum, views: readonly View[], target: number) {
       const count = upTo - below
       const isApart =
         marker < 0 ? count === third : count === rows - third && view.column !== target
-      if (isApart && count > 1 && count < rows)
-        return { view: { ...view, marker }, rows: rows - count }
+      if (isApart && count > 1 && count < rows) return { ...view, marker }
     }
-    return { view, rows }
+    return view
   })
 }
 

@@ -210,6 +210,7 @@ function scaledColumn({
 function numberInputs(column: Measured, bins: number, isCoarse: boolean): InputColumn[] | string {
   const { forms, quantiles, marker, deviation } = column
   const hasGaps = forms.empty + forms.blanks + skippedIn(column) > 0 || marker !== 0
+  if (column.rows === 0) return 'too few sites have values in it'
   if (deviation === 0 && !hasGaps) return 'all rows have the same value'
   const picked = Array.from({ length: bins < 2 ? 0 : bins + 1 }, (_, at) => {
     const place = (at * (quantiles.length - 1)) / bins

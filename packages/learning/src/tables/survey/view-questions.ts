@@ -5,7 +5,7 @@ import type { Sum } from '../questions.ts'
 import type { View } from './column-profile.ts'
 import type { Weighted } from './value-sample.ts'
 
-const viewLength = 4
+export const viewLength = 4
 /** An entry and its answer have so many numbers. */
 const lengths = { ranks: 1, moments: 3 } as const
 

@@ -3,6 +3,7 @@
 
 import { noiseFor } from '../../privacy/ledger.ts'
 import { quorumOf } from '../../quorum.ts'
+import type { RobustRule } from '../../robust/rules.ts'
 import type { TaskAccount } from '../../task-account.ts'
 import { shown, unusable } from '../files/refusal.ts'
 import { inputsMax, weightsMax } from '../limits.ts'
@@ -23,6 +24,7 @@ export interface TablePlan extends Wishes {
   readonly ignore: readonly string[]
   readonly categorical: readonly string[]
   readonly isPrivate: boolean
+  readonly rule?: RobustRule | undefined
   readonly epsilon?: number | undefined
 }
 
@@ -51,7 +53,8 @@ export async function planFit(
     left -= share
     return 1 / Math.sqrt(share * free)
   }
-  const excess = Math.sqrt(plan.isPrivate ? sites / quorumOf(sites) : sites)
+  // With a rule, liars can make each site count as the one with the most noise.
+  const excess = plan.rule ? sites : Math.sqrt(plan.isPrivate ? sites / quorumOf(sites) : sites)
   const { schema, rows, notes } = await (setup.hasBudget
     ? surveyWithNoise(sum, setup, plan, { take, excess })
     : surveyExactly(sum, setup, plan))

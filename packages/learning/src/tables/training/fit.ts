@@ -11,7 +11,7 @@ import { inputCount, withoutBins } from '../schema.ts'
 import { type Activation, denseNetwork, type TableModel } from '../table-model.ts'
 import type { Quality } from '../table-report.ts'
 import { shapeOf } from './learner.ts'
-import { clearGain, qualityOf, scoreLength } from './scores.ts'
+import { clearGain, commonFigures, qualityOf, scoreLength } from './scores.ts'
 import { isUnbiased } from './site-examples.ts'
 
 /** The rows of all sites in one step. */
@@ -148,10 +148,15 @@ export class Fit {
       { kind: 'scores', ...asked(candidates) },
       length * candidates.length,
     )
-    const scores = candidates.map((_, at) => sums.subarray(at * length, (at + 1) * length))
-    const gains = scores.map((score, at) => (at === 0 ? 0 : clearGain(score) || 0))
+    const common = <Figures>(at: number, figuresOf: (score: Float64Array) => Figures) => {
+      const ofSite = (_: unknown, site: number) =>
+        figuresOf(sums.subarray((site * candidates.length + at) * length).subarray(0, length))
+      return commonFigures(Array.from({ length: sums.length / length / candidates.length }, ofSite))
+    }
+    const gains = candidates.map((_, at) => (at === 0 ? 0 : common(at, clearGain) || 0))
     const best = gains.indexOf(Math.max(...gains))
-    return { chosen: candidates[best]!, quality: qualityOf(scores[best]!, layout.schema.target) }
+    const quality = common(best, (score) => qualityOf(score, layout.schema.target))
+    return { chosen: candidates[best]!, quality }
   }
 
   /** Lets a copy learn from the held-out rows too, unless there is a budget. */

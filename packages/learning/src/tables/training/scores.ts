@@ -1,5 +1,6 @@
 // The quality of a model on held-out rows, as numbers that can be summed over sites.
 
+import { liarsAmong, winsorisedSum } from '../../rounds/average.ts'
 import type { TargetColumn } from '../schema.ts'
 import type { ClassQuality, Quality } from '../table-report.ts'
 import type { Learner, Slice } from './learner.ts'
@@ -118,6 +119,29 @@ export function qualityOf(score: Float64Array, target: TargetColumn): Quality | 
     classes,
     ...(confused > 0 && { confusion }),
   }
+}
+
+/** Combines the qualities of several sites figure by figure. One that too few of them have is left out. */
+export function commonFigures<Figures>(
+  all: readonly Figures[],
+  isCount = false,
+): Figures | undefined {
+  const given = all.filter((one) => one !== undefined && !Number.isNaN(one))
+  const [first, liars] = [given[0], liarsAmong(all.length)]
+  if (given.length <= 2 * liars) return undefined
+  if (typeof first === 'number') {
+    const sum = winsorisedSum(given as number[], liars)
+    return (isCount ? Math.round(sum) : sum / given.length) as Figures
+  }
+  if (typeof first !== 'object') return first
+  const entries = [...new Set(given.flatMap((one) => Object.keys(one!)))].flatMap((key) => {
+    const parts = all.map((one) => one?.[key as keyof Figures])
+    const figure = commonFigures(parts, isCount || key === 'rows' || key === 'confusion')
+    return figure === undefined ? [] : [[key, figure] as const]
+  })
+  return (
+    Array.isArray(first) ? entries.map(([, one]) => one) : Object.fromEntries(entries)
+  ) as Figures
 }
 
 /** The AUC is the share of pairs in which the row of the class has the higher probability. */

@@ -1,16 +1,18 @@
 // The sites of a training as the coordinator sees them. Each has rows that no other has, so every sum needs
 // all of them. A site that stays away ends the training with an error, unless the user lets fewer go on.
+// With a robust rule, a question is not repeated for a site that fails it, and that site waits for the next round.
 
-import { type Clock, describeError, hexEncode, type Random, type Result, sleep } from '@myelin/base'
+import { type Clock, describeError, hexEncode, type Random, type Result } from '@myelin/base'
 import { type Agent, FabricError, type Received, Refusal } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { LearningError } from '../../errors.ts'
 import type { ModelEvent } from '../../own-model/model-events.ts'
-import { Aggregation } from '../../secure-aggregation/aggregation.ts'
-import { collectSum } from '../../secure-aggregation/collect-sum.ts'
+import { liarsAmong } from '../../rounds/average.ts'
+import { gather } from '../../rounds/gather.ts'
+import { type Member, Roster } from '../../rounds/roster.ts'
+import { aggregationOf, collectSum } from '../../secure-aggregation/collect-sum.ts'
 import { fromFixedPoint } from '../../secure-aggregation/fixed-point.ts'
-import { aggregationActions, commonPart, taskMessage } from '../../secure-aggregation/messages.ts'
+import { aggregationActions, taskMessage } from '../../secure-aggregation/messages.ts'
 import { shown } from '../files/refusal.ts'
 import { type Question, type Setup, widthOf } from '../questions.ts'
 import {
@@ -31,14 +33,16 @@ export interface RosterParts {
   readonly signal: AbortSignal
   readonly wanted: number
   readonly isPrivate: boolean
+  readonly isRobust: boolean
+  readonly onNote: (note: string) => void
   /** How long a site may be away, or work without progress. */
   readonly patienceMs: number
   readonly tell: (event: ModelEvent) => void
 }
 
-export interface KnownSite {
-  readonly agent: AgentId
+export interface KnownSite extends Member {
   presence: Presence
+  /** Negative from a failed question until it is heard again. */
   heardMs: number
   movedMs: number
   /** The digest of the setup that it has. */
@@ -47,19 +51,20 @@ export interface KnownSite {
   mark?: string
 }
 
-export interface Summed {
-  readonly sum: Float64Array
-  /** Those that are in it. */
+interface Vectors {
+  readonly vectors: readonly Float64Array[]
+  /** Those that are in them. */
   readonly sites: readonly KnownSite[]
 }
 
-const lookMs = 100
+/** With a robust rule, the last sites may take so many times as long as the others. */
+const lateFactor = 10
 const attemptsMax = 4
 const requestMsMax = 7 * 24 * 3_600_000
 
 export class SiteRoster implements Disposable {
   readonly #parts: RosterParts
-  readonly #sites = new Map<AgentId, KnownSite>()
+  readonly #roster: Roster<KnownSite>
   readonly #handler: Disposable
   readonly #failure = new AbortController()
   readonly #signal: AbortSignal
@@ -67,16 +72,19 @@ export class SiteRoster implements Disposable {
   /** Why the last attempt has failed. */
   #trouble = ''
   #sitesMin = Infinity
+  /** The longest time that a question has taken, without the last sites. */
+  #slowestMs = 0
 
   constructor(parts: RosterParts) {
     this.#parts = parts
+    this.#roster = new Roster(parts.wanted)
     this.#signal = AbortSignal.any([parts.signal, this.#failure.signal])
     this.#handler = parts.agent.handle('coordination', (message) => this.#hear(message))
   }
 
   /** Sorted by name, so that sums have the same rounding in each run. */
   get sites(): readonly KnownSite[] {
-    return [...this.#sites.values()].sort((a, b) => (a.presence.name < b.presence.name ? -1 : 1))
+    return this.#roster.present.toSorted((a, b) => (a.presence.name < b.presence.name ? -1 : 1))
   }
 
   /** From now on, so many sites are enough. */
@@ -86,17 +94,26 @@ export class SiteRoster implements Disposable {
 
   /** The wait begins when `own` sites are there: the caller has started those, and watches them. */
   async gather(waitMs: number, own: number): Promise<void> {
-    const { clock, wanted, tell } = this.#parts
-    let untilMs = clock.monotonicMs() + waitMs
-    for (let seen = -1; this.#sites.size < wanted; await sleep(clock, lookMs, this.#signal)) {
-      const workers = this.#sites.size
-      if (workers !== seen) tell({ kind: 'waiting', workers, wanted })
-      seen = workers
-      if (workers < own) untilMs = clock.monotonicMs() + waitMs
-      if (clock.monotonicMs() <= untilMs) continue
-      if (workers >= this.#sitesMin) return
-      throw failed(`only ${workers} of ${wanted} sites have joined in ${waitMs / 1000} s`)
-    }
+    const { wanted } = this.#parts
+    const [parts, count] = [{ ...this.#parts, signal: this.#signal }, () => this.sites.length]
+    if (own > 0) await gather(parts, { count, wanted, isOver: (sites) => sites >= own })
+    const sites = await gather(parts, { count, wanted, waitMs })
+    if (sites < Math.min(wanted, this.#sitesMin))
+      throw failed(`only ${sites} of ${wanted} sites have joined in ${waitMs / 1000} s`)
+  }
+
+  /** Goes on without a site for good, or throws if too few would be left. */
+  exclude(site: KnownSite, reason: string, errorOf: (text: string) => Error = failed): void {
+    if (this.sites.length <= this.#sitesMin) throw errorOf(`${nameOf(site)} ${reason}`)
+    site.absence = { kind: 'stopped', reason }
+    this.#roster.refuse(site.agent, reason)
+    this.#parts.onNote(`${nameOf(site)} is left out: it ${reason}`)
+  }
+
+  /** Takes back the sites that have failed a question, if they were heard since. */
+  readmit(): void {
+    for (const site of this.#roster.members)
+      if (site.absence?.kind === 'late' && site.heardMs >= 0) site.absence = undefined
   }
 
   /** Each site gets it before its next question. */
@@ -105,15 +122,17 @@ export class SiteRoster implements Disposable {
     this.#setup = { body, digest: digestOf(body) }
   }
 
-  /** `pay` is called before each attempt, since one that fails may have revealed its sum. */
-  async sum(question: Question, length: number, pay?: () => Promise<void>): Promise<Summed> {
+  /**
+   * Resolves with the vector of each site, or with their masked sum alone. `pay` is called before each attempt, since
+   * one that fails may have revealed its sum.
+   */
+  async vectors(question: Question, length: number, pay?: () => Promise<void>): Promise<Vectors> {
     const task = taskOf(question, this.#setup?.digest ?? '')
     return await this.#insist(async (sites) => {
       await pay?.()
-      const sum = await (this.#parts.isPrivate
+      return await (this.#parts.isPrivate
         ? this.#maskedSum(sites, task, length, widthOf(question))
-        : this.#plainSum(sites, task, length))
-      return sum && { sum, sites }
+        : this.#plainVectors(sites, task, length))
     })
   }
 
@@ -124,6 +143,7 @@ export class SiteRoster implements Disposable {
 
   /** Resolves with the sites that could not be told. */
   async end(ending: Uint8Array): Promise<readonly KnownSite[]> {
+    this.readmit()
     const { sites } = this
     const message = { action: actions.end, body: ending }
     const told = await Promise.allSettled(
@@ -142,23 +162,28 @@ export class SiteRoster implements Disposable {
     const { clock, wanted, tell } = this.#parts
     if (payload.action !== actions.here)
       throw new Refusal('this training is on tables; join it with --data TABLE.csv')
+    const [known, refusal] = [this.#roster.find(from), this.#roster.refusals.get(from)]
+    if (refusal !== undefined) throw new Refusal(`this site is left out: it ${refusal}`)
     const told = presenceOf(payload.body)
     // Sites are named after their files by default, and those often have the same name.
     const isTaken = this.sites.some((other) => other.presence.name === told.name)
-    const name =
-      this.#sites.get(from)?.presence.name ??
-      (isTaken ? `${told.name}-${from.slice(-6)}` : told.name)
+    const name = known?.presence.name ?? (isTaken ? `${told.name}-${from.slice(-6)}` : told.name)
     const presence = { ...told, name }
     const nowMs = clock.monotonicMs()
-    if (!this.#sites.has(from) && this.#sites.size >= wanted)
+    if (known === undefined && this.sites.length >= wanted)
       throw new Refusal(`this training has its ${wanted} sites already`)
-    const site = this.#sites.get(from) ?? { agent: from, presence, heardMs: nowMs, movedMs: nowMs }
+    const site: KnownSite = known ?? { agent: from, presence, heardMs: nowMs, movedMs: nowMs }
     if (presence.run !== site.presence.run) Object.assign(site, { setup: undefined })
     if (presence.pulse !== site.presence.pulse) site.movedMs = nowMs
-    this.#sites.set(from, Object.assign(site, { presence, heardMs: nowMs }))
+    Object.assign(site, { presence, heardMs: nowMs })
+    if (site.absence?.kind !== 'late') this.#roster.admit(site, (one) => one.absence !== undefined)
     const { fault, progress } = presence
     // If enough others stay, it is left out when it has been away for long enough.
-    if (fault !== undefined && this.#sites.size <= this.#sitesMin)
+    const faulty = this.#roster.members.filter((one) => one.presence.fault !== undefined).length
+    const isNeeded = this.#parts.isRobust
+      ? faulty > Math.max(liarsAmong(wanted), wanted - this.#sitesMin)
+      : this.sites.length <= this.#sitesMin
+    if (fault !== undefined && isNeeded)
       this.#failure.abort(failed(`${nameOf(site)} has left: ${fault}`))
     const status =
       progress === undefined ? { state: 'idle' as const } : { state: 'busy' as const, progress }
@@ -171,17 +196,15 @@ export class SiteRoster implements Disposable {
   ): Promise<Value> {
     for (let count = 1; count <= attemptsMax; count += 1) {
       const { body, digest } = this.#setup!
-      const prepare = async (site: KnownSite) => {
-        const { run } = site.presence
-        if (site.setup === digest) return true
-        const mark = await this.#ask(site, actions.setup, body)
-        if (mark !== undefined) site.mark = hexEncode(mark.subarray(0, 16))
-        if (mark !== undefined && run === site.presence.run) site.setup = digest
-        return mark !== undefined
-      }
       const { sites } = this
-      const areReady = (await Promise.all(sites.map(prepare))).every(Boolean)
-      const value = areReady ? await attempt(sites) : undefined
+      const runs = new Map(sites.map((site) => [site, site.presence.run]))
+      const unready = sites.filter(({ setup }) => setup !== digest)
+      const marks = await this.#askAll(unready, actions.setup, body)
+      for (const [site, mark] of marks ?? []) {
+        site.mark = hexEncode(mark.subarray(0, 16))
+        if (runs.get(site) === site.presence.run) site.setup = digest
+      }
+      const value = marks && (await attempt(sites.filter(({ absence }) => absence === undefined)))
       if (value !== undefined) return value
       await this.#awaitSites()
     }
@@ -192,58 +215,68 @@ export class SiteRoster implements Disposable {
   async #awaitSites(): Promise<void> {
     const { clock, patienceMs, wanted, tell } = this.#parts
     const sinceMs = clock.monotonicMs()
-    for (let isTold = false; ; await sleep(clock, lookMs, this.#signal)) {
-      const away = this.sites.filter(({ heardMs }) => heardMs <= sinceMs)
-      const nowMs = clock.monotonicMs()
-      if (away.length === 0) return
-      const lost = away.filter(({ heardMs }) => nowMs - heardMs > patienceMs)
-      if (this.#sites.size - lost.length >= this.#sitesMin)
-        for (const { agent } of lost) this.#sites.delete(agent)
-      else if (lost.length > 0)
-        throw failed(`${lost.map(nameOf).join(', ')} has been away for ${patienceMs / 1000} s`)
-      if (isTold || nowMs - sinceMs < 2_000) continue
-      isTold = true
-      tell({ kind: 'waiting', workers: wanted - away.length, wanted })
+    this.readmit()
+    const count = () => this.sites.filter(({ heardMs }) => heardMs > sinceMs).length
+    const isOver = (heard: number) => {
+      const lastMs = Math.min(sinceMs, clock.monotonicMs() - patienceMs)
+      const lost = this.sites.filter(({ heardMs }) => heardMs <= lastMs)
+      const reason = `has been away for ${patienceMs / 1000} s`
+      if (lost.length > 0 && this.sites.length - lost.length < this.#sitesMin)
+        throw failed(`${lost.map(nameOf).join(', ')} ${reason}`)
+      for (const site of lost) site.absence = { kind: 'left', reason }
+      return heard === this.sites.length
     }
+    // The user hears only of a longer wait.
+    const signal = this.#signal
+    const heard = await gather({ clock, signal }, { count, wanted, isOver, waitMs: 2_000 })
+    if (!isOver(heard)) await gather({ clock, signal, tell }, { count, wanted, isOver })
   }
 
-  async #plainSum(sites: readonly KnownSite[], task: Task, length: number) {
+  async #plainVectors(sites: readonly KnownSite[], task: Task, length: number) {
     const answers = await this.#askAll(sites, actions.sum, plainBody(task))
-    if (answers === undefined) return undefined
-    const sum = new Float64Array(length)
-    for (const [site, body] of answers) {
+    const usable = new Map<KnownSite, Float64Array>()
+    for (const [site, body] of answers ?? []) {
       const numbers = numbersOf(body)
-      if (numbers?.length !== length) throw failed(`${nameOf(site)} has sent unusable numbers`)
-      for (let at = 0; at < length; at += 1) sum[at]! += numbers[at]!
+      if (numbers?.length === length) usable.set(site, numbers)
+      else this.exclude(site, 'has sent unusable numbers')
     }
-    return sum
+    return answers && { vectors: [...usable.values()], sites: [...usable.keys()] }
   }
 
+  /** Resolves with undefined if the question has to be repeated. */
   async #askAll(sites: readonly KnownSite[], action: string, body: Uint8Array) {
-    const answers = await Promise.all(sites.map((site) => this.#ask(site, action, body)))
-    if (answers.includes(undefined)) return undefined
-    return new Map(sites.map((site, at) => [site, answers[at] as Uint8Array]))
+    const { clock, isRobust, onNote } = this.#parts
+    const { length } = this.sites
+    const spare = isRobust ? Math.max(0, Math.min(liarsAmong(length), length - this.#sitesMin)) : 0
+    const [askedMs, open] = [clock.monotonicMs(), new Set(sites)]
+    // A liar could report progress without end.
+    const graceMs = () => (open.size > spare ? Infinity : lateFactor * this.#slowestMs)
+    const ask = async (site: KnownSite) => {
+      const answer = await this.#ask(site, action, body, graceMs)
+      if (answer === undefined) return []
+      if (open.size > spare)
+        this.#slowestMs = Math.max(this.#slowestMs, clock.monotonicMs() - askedMs)
+      open.delete(site)
+      return [[site, answer] as const]
+    }
+    const answers = new Map((await Promise.all(sites.map(ask))).flat())
+    if (open.size > spare) return undefined
+    if (open.size > 0) onNote(`this round goes on without ${this.#trouble}`)
+    for (const site of open)
+      Object.assign(site, { absence: { kind: 'late', reason: 'gave no answer' }, heardMs: -1 })
+    return answers
   }
 
   async #maskedSum(sites: readonly KnownSite[], task: Task, length: number, width: number) {
-    const id = this.#parts.random.fill(new Uint8Array(32))
-    const terms = {
-      id,
-      round: 0,
-      task: commonPart(task),
-      values: length * width - 1,
-      range: 1,
-      examplesMax: 1,
-    }
     let isWhole = true
     const summed: Result<{ readonly sum: Uint32Array }, string> = await collectSum(
-      new Aggregation(terms, width),
+      aggregationOf(task, this.#parts.random, { round: 0, length, width }),
       sites.map(({ agent }) => agent),
       {
         taskFor: () => task,
         // Without one site, the others keep their masks: the difference to a later sum would be its vector.
         ask: async (member, { step, body, take }) => {
-          const site = this.#sites.get(member)!
+          const site = this.#roster.find(member)!
           const answer = isWhole ? await this.#ask(site, aggregationActions[step], body) : undefined
           const taken = answer && take(answer)
           if (taken?.ok === false) this.#trouble = `${nameOf(site)}: ${taken.fault}`
@@ -253,17 +286,24 @@ export class SiteRoster implements Disposable {
       },
     )
     if (isWhole && !summed.ok) this.#trouble = summed.fault
-    return isWhole && summed.ok ? fromFixedPoint(summed.value.sum, width) : undefined
+    if (!isWhole || !summed.ok) return undefined
+    return { vectors: [fromFixedPoint(summed.value.sum, width)], sites }
   }
 
   /** Resolves with undefined if the site gives no answer. */
-  async #ask(site: KnownSite, action: string, body: Uint8Array): Promise<Uint8Array | undefined> {
+  async #ask(
+    site: KnownSite,
+    action: string,
+    body: Uint8Array,
+    graceMs = () => Infinity,
+  ): Promise<Uint8Array | undefined> {
     const { agent, clock, patienceMs } = this.#parts
     const askedMs = clock.monotonicMs()
     const stop = new AbortController()
     const abort = () => stop.abort(new Error('it makes no progress'))
     const look = () => {
-      if (clock.monotonicMs() - Math.max(askedMs, site.movedMs) > patienceMs) abort()
+      const movedMs = Math.min(site.movedMs, askedMs + graceMs())
+      if (clock.monotonicMs() - Math.max(askedMs, movedMs) > patienceMs) abort()
       else timer = clock.setTimer(1_000, look)
     }
     let timer = clock.setTimer(1_000, look)

@@ -1,11 +1,14 @@
 // Coordinates a training on tables: the survey, the rounds with their checkpoints, and the report.
 
-import { base64Encode, describeError, hexEncode, type Store } from '@myelin/base'
+import { base64Encode, describeError, err, hexEncode, ok, type Store } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { LearningError } from '../../errors.ts'
+import { liarsAmong } from '../../rounds/average.ts'
+import { demandDefences } from '../../rounds/defences.ts'
+import { type RoundTask, runRounds } from '../../rounds/engine.ts'
 import { TaskAccount } from '../../task-account.ts'
 import { shown, unusable } from '../files/refusal.ts'
-import type { Setup, Sum } from '../questions.ts'
+import type { Question, Setup, Sum } from '../questions.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
 import type { TableReport, TableRound } from '../table-report.ts'
 import { tableModelToFile } from '../use/model-file.ts'
@@ -14,20 +17,21 @@ import { asked, Fit, firstCandidates } from './fit.ts'
 import { planFit, type TablePlan } from './fit-plan.ts'
 import { noiseDelta, PassAccount, tableDelta } from './pass-account.ts'
 import { encodeJson, protocolVersion, siteReportOf } from './protocol.ts'
+import { robustSum } from './robust-sum.ts'
 import { nameOf, type RosterParts, SiteRoster } from './site-roster.ts'
 import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './table-checkpoint.ts'
 
-export interface TableCoordinatorOptions extends Omit<RosterParts, 'wanted' | 'isPrivate'> {
+export interface TableCoordinatorOptions
+  extends Omit<RosterParts, 'wanted' | 'isPrivate' | 'isRobust'> {
   readonly plan: TablePlan
   /** Keeps the checkpoint and the privacy account. */
   readonly store: Store
-  /** With so many sites, it goes on after the survey. By default it needs all. */
+  /** With so many sites, it goes on after the survey. By default it needs all, or two thirds with a rule. */
   readonly sitesMin?: number | undefined
   /** How long the sites have to join. */
   readonly gatherMs: number
   /** How many of them the caller has started. */
   readonly ownSites: number
-  readonly onNote: (note: string) => void
   /** Called before the sites are told, so that an end that they hear of is stored. */
   readonly keep: (outcome: TableOutcome) => Promise<void>
 }
@@ -38,19 +42,23 @@ export interface TableOutcome {
 }
 
 export async function runTableCoordinator(options: TableCoordinatorOptions): Promise<TableOutcome> {
-  const { sites: wanted, isPrivate, epsilon } = options.plan
-  using roster = new SiteRoster({ ...options, wanted, isPrivate })
+  const { sites: wanted, isPrivate, epsilon, rule } = options.plan
+  demandDefences('tables', { workers: wanted, isPrivate, rule }, options.random)
+  using roster = new SiteRoster({ ...options, wanted, isPrivate, isRobust: rule !== undefined })
   const budget = epsilon === undefined ? undefined : { epsilon, delta: noiseDelta }
   const account = budget && (await TaskAccount.open(budget, options.store))
   const passes = account && new PassAccount(account)
   const attendance: Attendance = { fewest: undefined }
-  const sum: Sum = async (question, length) => {
+  const ask = async (question: Question, length: number) => {
     const pay = passes && (() => passes.pay(question, question.noise ?? 0))
-    const summed = await roster.sum(question, length, pay)
+    const summed = await roster.vectors(question, length, pay)
     const agents = summed.sites.map(({ agent }) => agent)
     attendance.fewest = attendance.fewest?.filter((agent) => agents.includes(agent)) ?? agents
-    return summed.sum
+    return summed.vectors
   }
+  const sum: Sum = rule
+    ? robustSum(ask, rule)
+    : async (...asked) => (await ask(...asked)).reduce(add)
   try {
     const outcome = await train({ ...options, roster, sum, account, attendance })
     await options.keep(outcome)
@@ -66,6 +74,11 @@ export async function runTableCoordinator(options: TableCoordinatorOptions): Pro
   }
 }
 
+function add(sum: Float64Array, vector: Float64Array): Float64Array {
+  for (let at = 0; at < sum.length; at += 1) sum[at]! += vector[at]!
+  return sum
+}
+
 interface Attendance {
   /** The sites that were in every sum since this was last cleared. */
   fewest: readonly AgentId[] | undefined
@@ -79,66 +92,104 @@ interface Parts extends TableCoordinatorOptions {
 }
 
 async function train(parts: Parts): Promise<TableOutcome> {
-  const { plan, roster, store, sum, tell, account, attendance, sitesMin = plan.sites } = parts
-  const saved = await loadCheckpoint(store)
-  if (saved !== undefined) roster.settleFor(sitesMin)
-  await roster.gather(parts.gatherMs, parts.ownSites)
-  demandOneVersion(roster)
-  const state = saved ?? (await survey(parts))
-  const { rounds, notes } = state
-  const save = () => saveCheckpoint(store, state)
-  roster.settleFor(sitesMin)
-  const attended = (round: number, before: readonly string[] = []) => {
-    const present = new Set<string>(attendance.fewest)
-    attendance.fewest = undefined
-    if (present.size === plan.sites && [...present].some((agent) => !(agent in state.sites))) {
-      notes.push(`in round ${round}, a site was replaced or came back without its home`)
-      state.sites = namesOf(roster)
-    }
-    for (const { agent, mark = '', presence } of roster.sites.filter((one) =>
-      present.has(one.agent),
-    )) {
-      if ((state.marks[agent] ?? mark) !== mark)
-        notes.push(`in round ${round}, the site ${shown(presence.name)} came back with other rows`)
-      state.marks[agent] = mark
-    }
-    const away = Object.entries(state.sites).filter(([agent]) => !present.has(agent))
-    const missing = [
-      ...before,
-      ...away.map(([, name]) => name).filter((name) => !before.includes(name)),
-    ]
-    return { round, updates: plan.sites - missing.length, missing }
+  const {
+    plan,
+    roster,
+    store,
+    sum,
+    tell,
+    signal,
+    account,
+    sitesMin = plan.sites - liarsIn(plan),
+  } = parts
+  let state!: Checkpoint
+  let fit!: Fit
+  let isSpent = false
+  const task: RoundTask<TableRound> = {
+    done: () => state.rounds.length,
+    isOver: () => isSpent,
+    async load() {
+      const saved = await loadCheckpoint(store)
+      if (saved !== undefined) state = saved
+      return saved !== undefined
+    },
+    async begin(isResumed) {
+      if (isResumed || plan.rule !== undefined) roster.settleFor(sitesMin)
+      await roster.gather(parts.gatherMs, parts.ownSites)
+      const sites = namesOf(roster)
+      demandOneVersion(roster)
+      if (!isResumed) state = await survey(parts, sites)
+      roster.settleFor(sitesMin)
+      await task.save()
+      roster.setUp(state.setup)
+      fit = new Fit(state.fit, sum, state.candidates)
+      state.rounds.forEach(task.announce)
+    },
+    async train({ round }) {
+      roster.readmit()
+      try {
+        await fit.round(round)
+      } catch (error) {
+        if (account?.refused.reason !== error || round === 1) throw error
+        const why = 'repeated steps have used the budget up'
+        state.notes.push(`${why}, so the training ended in round ${round}`)
+        isSpent = true
+        return err(why)
+      }
+      const { quality } = await fit.choose()
+      state.rounds.push(
+        attended(parts, state, { round, missing: [], metrics: quality?.metrics ?? {} }),
+      )
+      return ok(state.rounds.at(-1)!)
+    },
+    save: () => saveCheckpoint(store, state),
+    announce({ missing, ...round }) {
+      const away = Object.entries(state.sites).filter(([, name]) => missing.includes(name))
+      const reasons = Object.fromEntries(away.map(([agent]) => [agent, 'was away']))
+      const gaps = { updates: missing.length, measurements: missing.length, reasons }
+      tell({
+        kind: 'model-measured',
+        ...round,
+        bytes: 0,
+        messages: 0,
+        ...(missing.length > 0 && { missing: gaps }),
+      })
+    },
   }
-  await save()
-  roster.setUp(state.setup)
-  const fit = new Fit(state.fit, sum, state.candidates)
-  const told = ({ missing, ...round }: TableRound) => {
-    const away = Object.entries(state.sites).filter(([, name]) => missing.includes(name))
-    const reasons = Object.fromEntries(away.map(([agent]) => [agent, 'was away']))
-    const gaps = { updates: missing.length, measurements: missing.length, reasons }
-    tell({
-      kind: 'model-measured',
-      ...round,
-      bytes: 0,
-      messages: 0,
-      ...(missing.length > 0 && { missing: gaps }),
-    })
+  await runRounds(task, { rounds: plan.rounds, signal, tell })
+  return await finish(parts, state, fit)
+}
+
+/** Adds the sites that were missing since the last call. */
+function attended(
+  { plan, roster, attendance }: Parts,
+  state: Checkpoint,
+  { round, metrics, missing: before }: Omit<TableRound, 'updates'>,
+): TableRound {
+  const { notes } = state
+  const present = new Set<string>(attendance.fewest)
+  attendance.fewest = undefined
+  if (present.size === plan.sites && [...present].some((agent) => !(agent in state.sites))) {
+    notes.push(`in round ${round}, a site was replaced or came back without its home`)
+    state.sites = namesOf(roster)
   }
-  rounds.forEach(told)
-  for (let round = rounds.length + 1; round <= plan.rounds; round += 1) {
-    tell({ kind: 'round-started', round, rounds: plan.rounds })
-    try {
-      await fit.round(round)
-    } catch (error) {
-      if (account?.refused.reason !== error || round === 1) throw error
-      notes.push(`repeated steps have used the budget up, so the training ended in round ${round}`)
-      break
-    }
-    const { quality } = await fit.choose()
-    rounds.push({ ...attended(round), metrics: quality?.metrics ?? {} })
-    await save()
-    told(rounds.at(-1)!)
+  for (const { agent, mark = '', presence } of roster.sites.filter((one) =>
+    present.has(one.agent),
+  )) {
+    if ((state.marks[agent] ?? mark) !== mark)
+      notes.push(`in round ${round}, the site ${shown(presence.name)} came back with other rows`)
+    state.marks[agent] = mark
   }
+  const away = Object.entries(state.sites).filter(([agent]) => !present.has(agent))
+  const missing = [
+    ...before,
+    ...away.map(([, name]) => name).filter((name) => !before.includes(name)),
+  ]
+  return { round, updates: Object.keys(state.sites).length - missing.length, missing, metrics }
+}
+
+async function finish(parts: Parts, state: Checkpoint, fit: Fit): Promise<TableOutcome> {
+  const [{ plan, roster, attendance }, { rounds, notes }] = [parts, state]
   const { chosen, quality } = await fit.choose()
   const answers = await roster.measure({ kind: 'scores', ...asked([chosen]) })
   const sites = [...answers].flatMap(
@@ -148,7 +199,7 @@ async function train(parts: Parts): Promise<TableOutcome> {
   // The last fit counts as a part of the last round.
   const last = rounds.at(-1)
   if (last !== undefined && attendance.fewest !== undefined)
-    rounds[rounds.length - 1] = { ...last, ...attended(last.round, last.missing) }
+    rounds[rounds.length - 1] = attended(parts, state, last)
   const { epsilon, isPrivate } = plan
   const privacy = epsilon !== undefined && { privacy: { epsilon, delta: tableDelta } }
   const report = { schema, shape: requireDenseForm(network).shape, rounds, sites, isPrivate, notes }
@@ -158,7 +209,10 @@ async function train(parts: Parts): Promise<TableOutcome> {
   }
 }
 
-async function survey({ plan, roster, sum, random, account }: Parts): Promise<Checkpoint> {
+async function survey(
+  { plan, roster, sum, random, account }: Parts,
+  sites: Checkpoint['sites'],
+): Promise<Checkpoint> {
   const { target, seed, epsilon, task, classes } = plan
   const isNamed = task === 'classes' || classes !== undefined
   const setup: Setup = {
@@ -174,19 +228,21 @@ async function survey({ plan, roster, sum, random, account }: Parts): Promise<Ch
     setup: { ...setup, layout: fit.layout },
     fit,
     candidates: firstCandidates(fit),
-    sites: namesOf(roster),
+    sites,
     marks: {},
     rounds: [],
     notes: [...notes],
   }
 }
 
-function demandOneVersion({ sites }: SiteRoster): void {
-  const other = sites.find(({ presence }) => presence.version !== protocolVersion)
-  if (other !== undefined)
-    throw unusable(
-      `${nameOf(other)} has another version of Myelin; install the same one on all machines`,
-    )
+function demandOneVersion(roster: SiteRoster): void {
+  const reason = 'has another version of Myelin; install the same one on all machines'
+  for (const site of roster.sites)
+    if (site.presence.version !== protocolVersion) roster.exclude(site, reason, unusable)
+}
+
+function liarsIn({ rule, sites }: TablePlan): number {
+  return rule === undefined ? 0 : liarsAmong(sites)
 }
 
 function namesOf({ sites }: SiteRoster): Record<string, string> {
@@ -194,23 +250,23 @@ function namesOf({ sites }: SiteRoster): Record<string, string> {
 }
 
 /** A column that one site lacks may be a misspelt one, so it is not left out in silence. */
-function agreeOnColumns(
-  { target, ignore, categorical, numeric = [] }: TablePlan,
-  { sites }: SiteRoster,
-): string[] {
-  const all = new Set(sites.flatMap(({ presence }) => presence.columns))
+function agreeOnColumns(plan: TablePlan, roster: SiteRoster): string[] {
+  const [{ target, ignore, categorical, numeric = [] }, { sites }] = [plan, roster]
+  const named = sites.flatMap(({ presence }) => [...new Set(presence.columns)])
+  const all = Map.groupBy(named, String)
   const unknown = [target, ...ignore, ...categorical, ...numeric].find((name) => !all.has(name))
   if (unknown !== undefined) {
-    const some = [...all].slice(0, 20).map(shown).join(', ')
+    const some = [...all.keys()].slice(0, 20).map(shown).join(', ')
     throw unusable(`no table has a column ${shown(unknown)}; they have ${some}`)
   }
-  const inputs = [...all].filter((name) => ![target, '', ...ignore].includes(name)).sort()
+  const common = [...all.keys()].filter((name) => all.get(name)!.length > liarsIn(plan))
+  const inputs = common.filter((name) => ![target, '', ...ignore].includes(name)).sort()
   if (inputs.length === 0) throw unusable(`there is no column besides ${shown(target)}`)
   for (const site of sites) {
     const lacking = [target, ...inputs].find((name) => !site.presence.columns.includes(name))
     if (lacking === undefined) continue
     const mend = lacking === target ? 'rename it there' : 'rename it there, or start with --ignore'
-    throw unusable(`${nameOf(site)} has no column ${shown(lacking)}; ${mend}`)
+    roster.exclude(site, `has no column ${shown(lacking)}; ${mend}`, unusable)
   }
   return [...inputs, target]
 }

@@ -55,7 +55,7 @@ export const learnStart = define({
       kind: 'text',
       value: 'N',
       describes:
-        'Let a training on tables go on with N sites if the others are lost (default: all).',
+        'Let a training on tables go on with N sites if the others are lost (default: all, or two thirds with --average).',
     },
     attached: {
       kind: 'flag',
