@@ -178,13 +178,13 @@ const stubs: readonly Stub[] = [
   },
   // Nor does it send so fast that its queue needs batches, and it has no limit for its bandwidth.
   {
-    path: /packages.session.*(?:sender|outbox)\.ts$/,
-    part: /^ {2}(#batch|#pumpWithin|#sendWithin|pushFrame|advanceBatch)\([\s\S]*?^ {2}\}$/gm,
+    path: /packages.session.*(?:sender|send-scheduler|outbox)\.ts$/,
+    part: /^ {2}(#batch|#sendOneWithin|#sendWithin|pushFrame|advanceBatch)\([\s\S]*?^ {2}\}$/gm,
     code: '$1() {}',
     isRequired: true,
   },
   {
-    path: /packages.session.*sender\.ts$/,
+    path: /packages.session.*send-scheduler\.ts$/,
     part: /^ {2}#sendNext\([\s\S]*?^ {2}\}$/m,
     code: '#sendNext(next) { return this.#sendPart(next) }',
   },
@@ -193,7 +193,7 @@ const stubs: readonly Stub[] = [
     code: 'export const takeSpare = (bytes) => new Uint8Array(bytes), keepSpare = () => {}',
   },
   {
-    path: /packages.session.*sender\.ts$/,
+    path: /packages.session.*(?:sender|send-scheduler)\.ts$/,
     part: /this\.#bandwidth\b(?! = )/g,
     code: 'undefined',
   },

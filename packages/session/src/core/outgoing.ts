@@ -48,7 +48,7 @@ export class Outgoing {
   constructor(parts: OutgoingParts, liveness: { expectUrgent(): void }) {
     this.#parts = parts
     this.#liveness = liveness
-    if (parts.takesNotes) parts.sender.noteOf = (id) => parts.requests.noteOf(id)
+    if (parts.takesNotes) parts.sender.scheduler.noteOf = (id) => parts.requests.noteOf(id)
   }
 
   post(type: string, payload: Uint8Array, options?: SendOptions): boolean {
@@ -103,7 +103,7 @@ export class Outgoing {
   /** Sends a note about a request. One that has not left is taken back instead of cancelled. */
   tell(note: number, id: number, value: number): void {
     const { sender, lifecycle, takesNotes } = this.#parts
-    if ((note === requestNotes.cancel && sender.withdraw(id)) || !takesNotes) return
+    if ((note === requestNotes.cancel && sender.scheduler.withdraw(id)) || !takesNotes) return
     const send = () => lifecycle.control(encodeFrame.requestNote(note, id, value))
     // A request of the first packet is under way before this side has sent its settings.
     if (lifecycle.isConfirmed) send()

@@ -215,7 +215,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     if (this.lifecycle.isClosed) return
     sender.pump()
     // A full main stream does not hold up lanes.
-    if (this.lanes !== undefined && writer.isBlocked) while (sender.sendStream()) {}
+    if (this.lanes !== undefined && writer.isBlocked) while (sender.scheduler.sendStream()) {}
     if (this.lifecycle.isClosing && sender.isEmpty && !this.streams.hasOutput) {
       // The close frame must not overtake data on lanes.
       if (this.lanes?.isConfirmed() ?? true) this.lifecycle.finishClosing()

@@ -41,6 +41,10 @@ export class SendCredit {
     return this.#limit - this.#used
   }
 
+  availableTo(isUrgent: boolean): number {
+    return isUrgent ? this.availableToUrgent : this.available
+  }
+
   /** A peer can raise the limit, but never lower it. */
   raise(limit: number): void {
     if (this.#limit === 0)

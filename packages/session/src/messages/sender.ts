@@ -3,49 +3,24 @@
 // directly into the open record. If the agent limits its bandwidth, every message goes through the
 // outbox.
 
-import { emptyBytes } from '@myelin/base'
 import {
   messageCreditBytes,
   messageFlags,
   messageHeaderBytes,
-  messagePartHeaderBytes,
   writeMessageHeader,
-  writeMessagePartHeader,
 } from '@myelin/wire'
 import { SessionError } from '../errors.ts'
 import { sendHighWaterBytes, urgentReserveBytes } from '../limits.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
-import { type Bandwidth, sendingOrder, type Waiter } from './bandwidth.ts'
 import { SendCredit } from './credit.ts'
-import { FrameBatch } from './frame-batch.ts'
-import {
-  isUrgent,
-  Outbox,
-  priorityNumbers,
-  priorityOf,
-  type Queued,
-  type QueuedMessage,
-} from './outbox.ts'
+import { isUrgent, Outbox, priorityOf, type QueuedMessage } from './outbox.ts'
+import { type SenderBandwidth, SendScheduler, type StreamSource } from './send-scheduler.ts'
 
 /**
  * A local flag for messages that combine several texts. Such a message counts as several frames, so
  * its record is not compressed.
  */
 export const joinedTexts = 0x100
-
-/** The streams, which share the connection. Sends one frame, or returns false if it cannot. */
-export interface StreamSource {
-  /** Whether a stream is in the queue for sending. */
-  readonly isWaiting: boolean
-  sendOne(writer: RecordWriter, credit: SendCredit): boolean
-}
-
-/** The limited bandwidth of the agent, as one session uses it. */
-export interface SenderBandwidth {
-  readonly of: Bandwidth
-  /** Lets the session send again. */
-  readonly resume: Waiter
-}
 
 /** The reserve for urgent messages is at least the first limit divided by this number. */
 const reserveShareMin = 64
@@ -61,19 +36,14 @@ export interface SenderCounts {
 
 export class Sender {
   readonly credit: SendCredit
+  readonly scheduler: SendScheduler
   messagesSent: number
-  /** Returns the frame that goes in front of a request that was queued. */
-  noteOf: ((id: number) => Uint8Array) | undefined
   readonly #writer: RecordWriter
-  readonly #streams: StreamSource
   readonly #outbox = new Outbox()
   readonly #onDrain: () => void
   readonly #bandwidth: SenderBandwidth | undefined
-  /** The ids of queued requests of which nothing has left, and which are still wanted. */
-  #unsent: Set<number> | undefined
   #wantsDrain = false
   #isPumping = false
-  #isStreamTurn = false
   /** What the peer grants, and the byte of the session at which `credit` starts to count. */
   #limit: number
   #firstByte = 0
@@ -98,7 +68,7 @@ export class Sender {
       this.credit.use(sentBytes - this.#firstByte)
     }
     this.#writer = writer
-    this.#streams = streams
+    this.scheduler = new SendScheduler(this.#outbox, streams, writer, this.credit, bandwidth)
     this.#onDrain = onDrain
     this.#bandwidth = bandwidth
   }
@@ -151,7 +121,7 @@ export class Sender {
       this.#outbox.isEmpty &&
       !writer.isBlocked &&
       frameBytes <= writer.recordRoom &&
-      creditBytes <= this.#creditFor(flags)
+      creditBytes <= this.credit.availableTo(isUrgent(flags))
     ) {
       const target = writer.begin(frameBytes)
       const body = writeMessageHeader(
@@ -188,18 +158,10 @@ export class Sender {
     payload: Uint8Array,
   ): boolean {
     this.#queue({ flags, typeId, id, timestamp, payload, offset: 0 })
-    if ((flags & messageFlags.request) !== 0) {
-      this.#unsent ??= new Set()
-      this.#unsent.add(id)
-    }
+    if ((flags & messageFlags.request) !== 0) this.scheduler.expect(id)
     this.messagesSent += 1
     this.pump()
     return this.#hasRoom()
-  }
-
-  /** Takes a request back, so that it never leaves. Returns false if it is too late for that. */
-  withdraw(id: number): boolean {
-    return this.#unsent?.delete(id) === true
   }
 
   /**
@@ -254,7 +216,7 @@ export class Sender {
     if (!this.#outbox.isEmpty || writer.isBlocked || first > writer.recordRoom) return 0
     const target = writer.begin(first)
     const end = Math.min(payloads.length, start + writer.messagesLeft)
-    const creditBytes = this.#creditFor(flags)
+    const creditBytes = this.credit.availableTo(isUrgent(flags))
     let at = writer.offset
     let used = 0
     let i = start
@@ -283,32 +245,17 @@ export class Sender {
     return count
   }
 
-  /**
-   * Sends what credit and transport allow: urgent messages first, then messages and streams in
-   * turn, then low priority.
-   */
+  /** Sends what credit and transport allow. */
   pump(): void {
     if (this.#isPumping) return
     this.#isPumping = true
-    while (!this.#writer.isBlocked && this.#pumpOne()) {}
+    while (!this.#writer.isBlocked && this.scheduler.sendOne()) {}
     this.#isPumping = false
     if (this.#wantsDrain && this.#outbox.bytes < sendHighWaterBytes / 2) {
       this.#wantsDrain = false
       this.#outbox.copyBorrowed()
       this.#onDrain()
     }
-  }
-
-  /** Sends one frame of the streams, or returns false if it cannot. */
-  sendStream(): boolean {
-    const bandwidth = this.#bandwidth
-    if (bandwidth === undefined) return this.#streams.sendOne(this.#writer, this.credit)
-    const { normal } = priorityNumbers
-    if (!this.#streams.isWaiting || !bandwidth.of.admits(normal, bandwidth.resume)) return false
-    const { available } = this.credit
-    const isSent = this.#streams.sendOne(this.#writer, this.credit)
-    bandwidth.of.spend(normal, available - this.credit.available)
-    return isSent
   }
 
   copyQueued(): void {
@@ -318,10 +265,6 @@ export class Sender {
   clear(): void {
     this.#outbox.clear()
     this.#wantsDrain = false
-  }
-
-  #creditFor(flags: number): number {
-    return isUrgent(flags) ? this.credit.availableToUrgent : this.credit.available
   }
 
   /** Frames of a batch are never split, so each has to be small beside a record and the peer's window. */
@@ -361,110 +304,5 @@ export class Sender {
     this.#wantsDrain = true
     const message = 'the send queue is full because the peer reads too slowly; wait for drain'
     return new SessionError('SESSION_QUEUE_FULL', message, { kind: 'recoverable' })
-  }
-
-  #pumpOne(): boolean {
-    if (this.#bandwidth !== undefined) return this.#pumpWithin(this.#bandwidth)
-    const urgent = this.#outbox.peek(true)
-    if (urgent !== undefined) return this.#sendNext(urgent)
-    this.#isStreamTurn = !this.#isStreamTurn
-    if (this.#isStreamTurn && this.sendStream()) return true
-    const message = this.#outbox.peek(false)
-    if (message !== undefined && this.#sendNext(message)) return true
-    return !this.#isStreamTurn && this.sendStream()
-  }
-
-  /**
-   * Does the same in the limits of the bandwidth. A priority that has used up its share does not
-   * hold up the others. Streams belong to the normal one.
-   */
-  #pumpWithin(bandwidth: SenderBandwidth): boolean {
-    this.#isStreamTurn = !this.#isStreamTurn
-    for (const priority of sendingOrder) {
-      const hasStreams = priority === priorityNumbers.normal
-      if (hasStreams && this.#isStreamTurn && this.sendStream()) return true
-      if (this.#sendWithin(priority, bandwidth)) return true
-      if (hasStreams && !this.#isStreamTurn && this.sendStream()) return true
-    }
-    return false
-  }
-
-  #sendWithin(priority: number, { of: bandwidth, resume }: SenderBandwidth): boolean {
-    // With a limited bandwidth there are no batches.
-    const message = this.#outbox.first(priority) as QueuedMessage | undefined
-    if (message === undefined || !bandwidth.admits(priority, resume)) return false
-    const { offset } = message
-    if (!this.#sendPart(message)) return false
-    bandwidth.spend(priority, messageHeaderBytes + message.offset - offset)
-    return true
-  }
-
-  #sendNext(next: Queued): boolean {
-    if (!(next instanceof FrameBatch)) return this.#sendPart(next)
-    const writer = this.#writer
-    if (writer.roomBytes < next.firstFrameBytes) {
-      writer.endRecord()
-      return true
-    }
-    const { count } = next
-    const bytes = next.moveTo(writer, this.credit)
-    if (bytes === 0) return false
-    const sent = count - next.count
-    this.#outbox.advanceBatch(next, sent, bytes - sent * messageHeaderBytes)
-    writer.commit(writer.offset + bytes, sent, sent)
-    return true
-  }
-
-  /** Sends the next part of the message, as much as record and credit allow. */
-  #sendPart(message: QueuedMessage): boolean {
-    const writer = this.#writer
-    const isFirst = message.offset === 0
-    const isRequest = isFirst && (message.flags & messageFlags.request) !== 0
-    if (isRequest && !this.#unsent?.has(message.id)) {
-      this.#outbox.advance(message, message.payload.length)
-      return true
-    }
-    const note = (isRequest && this.noteOf?.(message.id)) || emptyBytes
-    const head = isFirst ? note.length + messageHeaderBytes : messagePartHeaderBytes
-    const creditHead = isFirst ? messageCreditBytes : messagePartHeaderBytes
-    const rest = message.payload.length - message.offset
-    // A small rest of a record is not worth a part of a large message.
-    if (writer.roomBytes < Math.min(head + rest, writer.recordRoom / 4)) writer.endRecord()
-    if (writer.isBlocked) return false
-    const bytes = Math.min(
-      rest,
-      writer.roomBytes - head,
-      this.#creditFor(message.flags) - creditHead,
-    )
-    if (bytes < 0 || (bytes === 0 && rest > 0)) return false
-    const more = bytes < rest ? messageFlags.more : 0
-    const target = writer.begin(head + bytes)
-    if (isRequest) {
-      this.withdraw(message.id)
-      target.set(note, writer.offset)
-    }
-    const body = isFirst
-      ? writeMessageHeader(
-          target,
-          writer.offset + note.length,
-          message.flags | more,
-          message.typeId,
-          message.id,
-          message.timestamp,
-          bytes,
-        )
-      : writeMessagePartHeader(
-          target,
-          writer.offset,
-          (message.flags & messageFlags.response) | more,
-          message.id,
-          bytes,
-        )
-    const { payload, offset } = message
-    target.set(bytes === payload.length ? payload : payload.subarray(offset, offset + bytes), body)
-    this.credit.use(creditHead + bytes)
-    this.#outbox.advance(message, bytes)
-    writer.commit(body + bytes, isFirst ? 1 : 0, 1 + (message.flags >> 8))
-    return true
   }
 }

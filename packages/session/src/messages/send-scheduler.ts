@@ -1,0 +1,193 @@
+// Chooses what leaves next, of the outbox and the streams, and writes it into the open record: urgent
+// messages first, then messages and streams in turn, then low priority. Large messages leave in parts.
+
+import { emptyBytes } from '@myelin/base'
+import {
+  messageCreditBytes,
+  messageFlags,
+  messageHeaderBytes,
+  messagePartHeaderBytes,
+  writeMessageHeader,
+  writeMessagePartHeader,
+} from '@myelin/wire'
+import type { RecordWriter } from '../records/record-writer.ts'
+import { type Bandwidth, sendingOrder, type Waiter } from './bandwidth.ts'
+import type { SendCredit } from './credit.ts'
+import { FrameBatch } from './frame-batch.ts'
+import {
+  isUrgent,
+  type Outbox,
+  priorityNumbers,
+  type Queued,
+  type QueuedMessage,
+} from './outbox.ts'
+
+/** The streams, which share the connection. Sends one frame, or returns false if it cannot. */
+export interface StreamSource {
+  /** Whether a stream is in the queue for sending. */
+  readonly isWaiting: boolean
+  sendOne(writer: RecordWriter, credit: SendCredit): boolean
+}
+
+/** The limited bandwidth of the agent, as one session uses it. */
+export interface SenderBandwidth {
+  readonly of: Bandwidth
+  /** Lets the session send again. */
+  readonly resume: Waiter
+}
+
+export class SendScheduler {
+  /** Returns the frame that goes in front of a request that was queued. */
+  noteOf: ((id: number) => Uint8Array) | undefined
+  readonly #outbox: Outbox
+  readonly #streams: StreamSource
+  readonly #writer: RecordWriter
+  readonly #credit: SendCredit
+  readonly #bandwidth: SenderBandwidth | undefined
+  /** The ids of queued requests of which nothing has left, and which are still wanted. */
+  #unsent: Set<number> | undefined
+  #isStreamTurn = false
+
+  constructor(
+    outbox: Outbox,
+    streams: StreamSource,
+    writer: RecordWriter,
+    credit: SendCredit,
+    bandwidth?: SenderBandwidth,
+  ) {
+    this.#outbox = outbox
+    this.#streams = streams
+    this.#writer = writer
+    this.#credit = credit
+    this.#bandwidth = bandwidth
+  }
+
+  /** Called for each request that enters the outbox. */
+  expect(id: number): void {
+    this.#unsent ??= new Set()
+    this.#unsent.add(id)
+  }
+
+  /** Takes a request back, so that it never leaves. Returns false if it is too late for that. */
+  withdraw(id: number): boolean {
+    return this.#unsent?.delete(id) === true
+  }
+
+  /** Sends one frame of the streams, or returns false if it cannot. */
+  sendStream(): boolean {
+    const bandwidth = this.#bandwidth
+    if (bandwidth === undefined) return this.#streams.sendOne(this.#writer, this.#credit)
+    const { normal } = priorityNumbers
+    if (!this.#streams.isWaiting || !bandwidth.of.admits(normal, bandwidth.resume)) return false
+    const { available } = this.#credit
+    const isSent = this.#streams.sendOne(this.#writer, this.#credit)
+    bandwidth.of.spend(normal, available - this.#credit.available)
+    return isSent
+  }
+
+  /** Sends one frame or batch, or returns false if it cannot. */
+  sendOne(): boolean {
+    if (this.#bandwidth !== undefined) return this.#sendOneWithin(this.#bandwidth)
+    const urgent = this.#outbox.peek(true)
+    if (urgent !== undefined) return this.#sendNext(urgent)
+    this.#isStreamTurn = !this.#isStreamTurn
+    if (this.#isStreamTurn && this.sendStream()) return true
+    const message = this.#outbox.peek(false)
+    if (message !== undefined && this.#sendNext(message)) return true
+    return !this.#isStreamTurn && this.sendStream()
+  }
+
+  /**
+   * Does the same in the limits of the bandwidth. A priority that has used up its share does not
+   * hold up the others. Streams belong to the normal one.
+   */
+  #sendOneWithin(bandwidth: SenderBandwidth): boolean {
+    this.#isStreamTurn = !this.#isStreamTurn
+    for (const priority of sendingOrder) {
+      const hasStreams = priority === priorityNumbers.normal
+      if (hasStreams && this.#isStreamTurn && this.sendStream()) return true
+      if (this.#sendWithin(priority, bandwidth)) return true
+      if (hasStreams && !this.#isStreamTurn && this.sendStream()) return true
+    }
+    return false
+  }
+
+  #sendWithin(priority: number, { of: bandwidth, resume }: SenderBandwidth): boolean {
+    // With a limited bandwidth there are no batches.
+    const message = this.#outbox.first(priority) as QueuedMessage | undefined
+    if (message === undefined || !bandwidth.admits(priority, resume)) return false
+    const { offset } = message
+    if (!this.#sendPart(message)) return false
+    bandwidth.spend(priority, messageHeaderBytes + message.offset - offset)
+    return true
+  }
+
+  #sendNext(next: Queued): boolean {
+    if (!(next instanceof FrameBatch)) return this.#sendPart(next)
+    const writer = this.#writer
+    if (writer.roomBytes < next.firstFrameBytes) {
+      writer.endRecord()
+      return true
+    }
+    const { count } = next
+    const bytes = next.moveTo(writer, this.#credit)
+    if (bytes === 0) return false
+    const sent = count - next.count
+    this.#outbox.advanceBatch(next, sent, bytes - sent * messageHeaderBytes)
+    writer.commit(writer.offset + bytes, sent, sent)
+    return true
+  }
+
+  /** Sends the next part of the message, as much as record and credit allow. */
+  #sendPart(message: QueuedMessage): boolean {
+    const writer = this.#writer
+    const isFirst = message.offset === 0
+    const isRequest = isFirst && (message.flags & messageFlags.request) !== 0
+    if (isRequest && !this.#unsent?.has(message.id)) {
+      this.#outbox.advance(message, message.payload.length)
+      return true
+    }
+    const note = (isRequest && this.noteOf?.(message.id)) || emptyBytes
+    const head = isFirst ? note.length + messageHeaderBytes : messagePartHeaderBytes
+    const creditHead = isFirst ? messageCreditBytes : messagePartHeaderBytes
+    const rest = message.payload.length - message.offset
+    // A small rest of a record is not worth a part of a large message.
+    if (writer.roomBytes < Math.min(head + rest, writer.recordRoom / 4)) writer.endRecord()
+    if (writer.isBlocked) return false
+    const bytes = Math.min(
+      rest,
+      writer.roomBytes - head,
+      this.#credit.availableTo(isUrgent(message.flags)) - creditHead,
+    )
+    if (bytes < 0 || (bytes === 0 && rest > 0)) return false
+    const more = bytes < rest ? messageFlags.more : 0
+    const target = writer.begin(head + bytes)
+    if (isRequest) {
+      this.withdraw(message.id)
+      target.set(note, writer.offset)
+    }
+    const body = isFirst
+      ? writeMessageHeader(
+          target,
+          writer.offset + note.length,
+          message.flags | more,
+          message.typeId,
+          message.id,
+          message.timestamp,
+          bytes,
+        )
+      : writeMessagePartHeader(
+          target,
+          writer.offset,
+          (message.flags & messageFlags.response) | more,
+          message.id,
+          bytes,
+        )
+    const { payload, offset } = message
+    target.set(bytes === payload.length ? payload : payload.subarray(offset, offset + bytes), body)
+    this.#credit.use(creditHead + bytes)
+    this.#outbox.advance(message, bytes)
+    writer.commit(body + bytes, isFirst ? 1 : 0, 1 + (message.flags >> 8))
+    return true
+  }
+}
