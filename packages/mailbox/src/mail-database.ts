@@ -24,14 +24,13 @@ import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type Database, GroupCommit } from '@myelin/storage'
 import { DeadRows } from './dead-rows.ts'
-import { type Finished, InboxRows, type ShelvedMail } from './inbox-rows.ts'
 import { type Lane, LaneRows } from './lane-rows.ts'
 import { runsOf, takeWithin } from './mail-ranges.ts'
 import { MailTables, mailboxError } from './mail-tables.ts'
 import { Names } from './names.ts'
 import { OutboxRows, priorityOf } from './outbox-rows.ts'
-import { RecentMails } from './recent-mails.ts'
 import { fillReservedNumbers, mailsOfRow, setBadRowsAside } from './row-check.ts'
+import { StoredInbox } from './stored-inbox.ts'
 
 export interface MailDatabaseOptions {
   readonly random: Random
@@ -50,17 +49,10 @@ export class MailDatabase implements MailStore {
   readonly #options: MailDatabaseOptions
   readonly #commits: GroupCommit
   readonly #peers: Names
-  readonly #types: Names
   readonly #outbox: OutboxRows
-  readonly #inbox: InboxRows
+  readonly #inbox: StoredInbox
   readonly #dead: DeadRows
   readonly #lanes: LaneRows
-  /** By shelf. */
-  readonly #recent = new Map<number, RecentMails<InboxMail>>()
-  /** Mails that were read from the inbox but are not finished, by cursor. */
-  readonly #given = new Map<number, Finished & { readonly shelf: number }>()
-  /** Finished mails, which the next transaction writes to disk. */
-  readonly #finished = new Map<number, Finished[]>()
   /** Written at the end of the transaction, because most keys change more than once in it. */
   readonly #notes = new Map<string, string | undefined>()
   readonly #watchers: ((error: Error) => void)[] = []
@@ -76,10 +68,6 @@ export class MailDatabase implements MailStore {
    */
   #hasNotes = false
   #closing: Promise<void> | undefined
-  #cursor: number
-  #cursorDurable: number
-  /** Read mails have been deleted up to this cursor. */
-  #cursorKept: number
 
   private constructor(tables: MailTables, options: MailDatabaseOptions) {
     const { path, database } = tables
@@ -88,17 +76,17 @@ export class MailDatabase implements MailStore {
     this.#options = options
     this.epoch = tables.epoch
     this.#peers = new Names(database, 'peer')
-    this.#types = new Names(database, 'type')
     const unpack = (body: unknown, checksum: unknown) => this.#unpack(body, checksum)
     this.#outbox = new OutboxRows(database, unpack)
-    this.#inbox = new InboxRows(database, unpack)
+    this.#inbox = new StoredInbox({
+      database,
+      commits: () => this.#commits,
+      peers: this.#peers,
+      readKeptMax: options.readKeptMax ?? readMailsKeptMax,
+      unpack,
+    })
     this.#dead = new DeadRows(database, this.#peers, unpack)
     this.#lanes = new LaneRows(database)
-    this.#cursor = Number(
-      this.#database.rows("SELECT max(seq) FROM sqlite_sequence WHERE name = 'inbox'")[0]?.[0] ?? 0,
-    )
-    this.#cursorDurable = this.#cursor
-    this.#cursorKept = this.#cursor - this.#readKeptMax
     this.#commits = new GroupCommit({
       database: database.sqlite,
       path,
@@ -228,82 +216,27 @@ export class MailDatabase implements MailStore {
   // ── Inbox ──────────────────────────────────────────────────────────────────────────────────────────────
 
   accept(from: AgentId, mail: Mail): number {
-    return this.#commits.write(() => {
-      const shelf = this.#types.number(mail.type) * 4 + mailPriorities.indexOf(mail.priority)
-      const recent = this.#recentOf(shelf)
-      this.#cursor += 1
-      const cursor = this.#cursor
-      this.#inbox.add({ mail, shelf, peer: this.#peers.number(from), cursor })
-      recent.add(cursor, { ...mail, from, cursor })
-      return cursor
-    })
+    return this.#inbox.accept(from, mail)
   }
 
   unreadTypes(): readonly string[] {
-    this.#showInbox()
-    const numbers = this.#types.numbers.filter((number) =>
-      mailPriorities.some((_, priority) => this.#inbox.hasUnread(number * 4 + priority)),
-    )
-    return numbers.map((number) => this.#types.name(number)).sort()
+    return this.#inbox.unreadTypes()
   }
 
   unreadUse(): readonly InboxUse[] {
-    this.#showInbox()
-    return this.#inbox.uses().map(([peer, messages, bytes]) => {
-      return { from: this.#peers.name(peer) as AgentId, messages, bytes }
-    })
+    return this.#inbox.unreadUse()
   }
 
-  unread({ type, priority, after }: UnreadPlace, limits: ReadLimits): readonly InboxMail[] {
-    if (!this.#types.has(type)) return []
-    const shelf = this.#types.number(type) * 4 + mailPriorities.indexOf(priority)
-    const recent = this.#recentOf(shelf)
-    const upTo = this.#cursorDurable
-    const mails = recent.take(after, upTo, limits) ?? this.#unreadOnDisk(shelf, after, limits)
-    if (mails.length === 0) recent.nothingBehind(after, upTo)
-    for (const { cursor, payload } of mails)
-      this.#given.set(cursor, { cursor, shelf, bytes: payload.length })
-    return mails
-  }
-
-  #unreadOnDisk(shelf: number, after: number, limits: ReadLimits): readonly InboxMail[] {
-    this.#showInbox()
-    const found = this.#inbox.unread(shelf, after, this.#cursorDurable)
-    return takeWithin(
-      found.map((one) => this.#inboxMail(one)),
-      limits,
-    )
+  unread(place: UnreadPlace, limits: ReadLimits): readonly InboxMail[] {
+    return this.#inbox.unread(place, limits)
   }
 
   finish(cursor: number): boolean {
-    return this.#commits.write(() => {
-      const given = this.#given.get(cursor)
-      if (given !== undefined) {
-        this.#given.delete(cursor)
-        const finished = this.#finished.get(given.shelf)
-        if (finished === undefined) this.#finished.set(given.shelf, [given])
-        else finished.push(given)
-        return true
-      }
-      this.#writeInbox()
-      const found = this.#inbox.finishOne(cursor)
-      if (found === undefined) return false
-      this.#recentOf(found.shelf).removed(cursor)
-      if (cursor <= this.#cursorKept) this.#inbox.forget(cursor, cursor, this.#cursorKept)
-      return true
-    })
+    return this.#inbox.finish(cursor)
   }
 
   history(after: number, limits: ReadLimits): readonly (InboxMail & { isRead: boolean })[] {
-    this.#showInbox()
-    const found = this.#inbox
-      .history(after, this.#cursorDurable)
-      // A row is deleted as a whole.
-      .filter(({ isRead, cursor }) => !isRead || cursor > this.#cursorKept)
-    return takeWithin(
-      found.map((one) => ({ ...this.#inboxMail(one), isRead: one.isRead })),
-      limits,
-    )
+    return this.#inbox.history(after, limits)
   }
 
   // ── Dead letters ───────────────────────────────────────────────────────────────────────────────────────
@@ -322,20 +255,12 @@ export class MailDatabase implements MailStore {
 
   // ── Within ─────────────────────────────────────────────────────────────────────────────────────────────
 
-  get #readKeptMax(): number {
-    return this.#options.readKeptMax ?? readMailsKeptMax
-  }
-
   /** Runs at the end of each transaction. */
   #flush(): void {
     this.#writeNotes()
     this.#outbox.write()
-    this.#writeInbox()
+    this.#inbox.flush()
     this.#lanes.write(!this.#hasNotes)
-    const kept = this.#cursor - this.#readKeptMax
-    if (kept <= this.#cursorKept) return
-    this.#inbox.forget(this.#cursorKept + 1, kept, kept)
-    this.#cursorKept = kept
   }
 
   #writeNotes(): void {
@@ -346,31 +271,12 @@ export class MailDatabase implements MailStore {
     this.#notes.clear()
   }
 
-  /** Lets a query see the changes so far. */
-  #showInbox(): void {
-    this.#commits.flush(() => this.#writeInbox())
-  }
-
-  #writeInbox(): void {
-    this.#inbox.write()
-    for (const [shelf, finished] of this.#finished) {
-      finished.sort((a, b) => a.cursor - b.cursor)
-      for (const run of runsOf(finished, ({ cursor }) => cursor)) {
-        this.#inbox.finish(shelf, run)
-        const [from, to] = [run[0]?.cursor, run.at(-1)?.cursor] as [number, number]
-        // The mail comes after those that are kept for rereading.
-        if (from <= this.#cursorKept) this.#inbox.forget(from, to, this.#cursorKept)
-      }
-    }
-    this.#finished.clear()
-  }
-
   #committed(): () => void {
-    const cursor = this.#cursor
+    const showAccepted = this.#inbox.committed()
     this.#hasNotes = false
     const markDurable = this.#lanes.committed()
     return () => {
-      this.#cursorDurable = cursor
+      showAccepted()
       markDurable()
     }
   }
@@ -415,19 +321,6 @@ export class MailDatabase implements MailStore {
 
   #lane({ to, priority }: LaneName): Lane {
     return this.#lanes.take(this.#peers.number(to) * 4 + mailPriorities.indexOf(priority))
-  }
-
-  #recentOf(shelf: number): RecentMails<InboxMail> {
-    const known = this.#recent.get(shelf)
-    if (known !== undefined) return known
-    // Mail from before this process started is only on disk.
-    const recent = new RecentMails<InboxMail>(this.#cursor)
-    this.#recent.set(shelf, recent)
-    return recent
-  }
-
-  #inboxMail({ mail, peer, cursor }: ShelvedMail): InboxMail {
-    return { ...mail, from: this.#peers.name(peer) as AgentId, cursor }
   }
 
   #unpack(body: unknown, checksum: unknown): readonly Mail[] {
