@@ -2,29 +2,23 @@
 // gives them to a path that reaches it. Unconfirmed mail is sent again; the recipient recognises
 // repeated numbers.
 
-import type { Clock, Logger, Random, Timer } from '@myelin/base'
+import type { Clock, Logger, Random } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { checkOptions, FabricError } from '../errors.ts'
-import { expired, MailCarrier, type MailRefusal } from './carrier.ts'
+import { MailCarrier, type MailRefusal } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
 import type { PathChoice, PathWish } from './path-choice.ts'
-import type { Mail, MailStore, WantedReceipt } from './ports.ts'
+import type { Mail, MailStore } from './ports.ts'
 import type { Receipt } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
+import { ReceiptWaits } from './receipt-waits.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
-import {
-  forgetMail,
-  type Lane,
-  laneOf,
-  type Recipient,
-  releaseRecipient,
-  type Waiter,
-} from './recipient.ts'
+import { forgetMail, type Lane, laneOf, type Recipient, releaseRecipient } from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
 import { SentKeys } from './sent-keys.ts'
 
@@ -56,11 +50,11 @@ export class OutgoingMail {
   readonly #keys: SentKeys
   readonly #intake: ReceiptIntake
   readonly #carrier: MailCarrier
+  readonly #waits: ReceiptWaits
   readonly #closing = new AbortController()
   /** Random bytes for ids, generated for many mails at once. */
   #ids = new Uint8Array(0)
   #idsUsed = 0
-  #watch: { readonly untilMs: number; readonly timer: Timer } | undefined
 
   constructor(parts: OutgoingParts) {
     this.#parts = parts
@@ -81,13 +75,21 @@ export class OutgoingMail {
       // The receipt for a mail with a key may come long after the mail was confirmed.
       recipient: (agent) => (this.hasWrittenTo(agent) ? this.#recipients.take(agent) : undefined),
     })
+    const giveUp = this.#giveUp.bind(this)
     this.#carrier = new MailCarrier({
       ...parts,
       intake: this.#intake,
       closing: this.#closing.signal,
-      giveUp: (lane, sequence, error) => this.#giveUp(lane, sequence, error),
+      giveUp,
     })
     this.#recipients = new RecipientTable(store)
+    this.#waits = new ReceiptWaits({
+      clock,
+      carrier: this.#carrier,
+      recipients: this.#recipients,
+      ttlMs: this.#options.ttlMs,
+      giveUp,
+    })
     store.watchSendable?.((to) => this.#carrier.pumpEarly(this.#recipients.get(to)))
   }
 
@@ -148,7 +150,7 @@ export class OutgoingMail {
     const level = known?.level ?? receipt
     const durable = this.#pumpWhenDurable(recipient)
     if (level === 'none') return durable as Promise<undefined>
-    return this.#wait(lane, sequence, level, options)
+    return this.#waits.wait(lane, sequence, level, options)
   }
 
   /** Sends all mails that become durable together, and resolves then. */
@@ -253,54 +255,6 @@ export class OutgoingMail {
     return mail?.sequence === sequence ? mail : undefined
   }
 
-  #wait(
-    lane: Lane,
-    sequence: number,
-    level: WantedReceipt,
-    { signal, ttlMs = this.#options.ttlMs }: MailOptions,
-  ): Promise<Receipt> {
-    const untilMs = this.#parts.clock.monotonicMs() + ttlMs
-    this.#watchTime(untilMs)
-    const release = signal && this.#giveUpOn(signal, lane, sequence)
-    return new Promise((resolve, reject) => {
-      const waiter: Waiter = { level, untilMs, resolve, reject, release }
-      const waiters = lane.waiters.get(sequence)
-      if (waiters === undefined) lane.waiters.set(sequence, [waiter])
-      else waiters.push(waiter)
-    })
-  }
-
-  /** Returns a function that ends the observation of the signal. */
-  #giveUpOn(signal: AbortSignal, lane: Lane, sequence: number): () => void {
-    const onAbort = () => this.#carrier.attempt(() => this.#giveUp(lane, sequence, signal.reason))
-    signal.addEventListener('abort', onAbort, { once: true })
-    return () => signal.removeEventListener('abort', onAbort)
-  }
-
-  /** There is one timer for all waiting callers, because most get their receipt long before. */
-  #watchTime(untilMs: number): void {
-    const { clock } = this.#parts
-    if (this.#watch !== undefined && this.#watch.untilMs <= untilMs) return
-    this.#watch?.timer.cancel()
-    const delayMs = Math.max(watchMsMin, untilMs - clock.monotonicMs())
-    const timer = clock.setTimer(delayMs, () => {
-      this.#watch = undefined
-      this.#carrier.attempt(() => this.#expireWaiters(clock.monotonicMs()))
-    })
-    this.#watch = { untilMs, timer }
-  }
-
-  #expireWaiters(nowMs: number): void {
-    let nextMs = Number.POSITIVE_INFINITY
-    for (const { lanes } of this.#recipients.values())
-      for (const lane of lanes)
-        for (const [sequence, waiters] of lane.waiters)
-          for (const waiter of waiters)
-            if (waiter.untilMs <= nowMs) this.#giveUp(lane, sequence, expired(lane))
-            else nextMs = Math.min(nextMs, waiter.untilMs)
-    if (nextMs < Number.POSITIVE_INFINITY) this.#watchTime(nextMs)
-  }
-
   /**
    * Called when a path to the agent has opened or closed: mail that waited for a path is tried
    * again.
@@ -391,7 +345,7 @@ export class OutgoingMail {
 
   close(reason: Error): void {
     this.#closing.abort(reason)
-    this.#watch?.timer.cancel()
+    this.#waits.close()
     for (const recipient of this.#recipients.values()) {
       releaseRecipient(recipient)
       this.#settleAll(recipient, reason)
@@ -405,8 +359,6 @@ export class OutgoingMail {
 }
 
 const idsDrawn = 256
-/** Mails that expire shortly after each other are handled together. */
-const watchMsMin = 100
 
 /** The id is the same in every process, and reveals nothing without the key. */
 function keyedId(to: AgentId, key: string): Uint8Array {
