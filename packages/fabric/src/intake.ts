@@ -5,6 +5,7 @@ import { emptyBytes, type Result } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, SessionHandlers } from '@myelin/session'
+import type { RunHandlers } from '@myelin/session/bulk'
 import {
   accessTypeName,
   datagramControlTypeName,
@@ -24,7 +25,7 @@ import { decodeDeliveryAck } from './delivery/delivery-codec.ts'
 import { type DeliveryReceiver, endBadSession } from './delivery/delivery-receiver.ts'
 import type { DeliverySender } from './delivery/delivery-sender.ts'
 import { failureNumbers } from './errors.ts'
-import type { Dispatcher } from './messages/dispatcher.ts'
+import type { Dispatcher, RunRoute } from './messages/dispatcher.ts'
 import { Pacer, type PacerParts } from './messages/pacer.ts'
 import { decodePublicationHead, decodeSubscriptions } from './topics/publication-codec.ts'
 import type { Publisher } from './topics/publisher.ts'
@@ -47,7 +48,7 @@ export interface IntakeParts extends Pick<PacerParts, 'clock' | 'held'> {
   readonly receiver: DeliveryReceiver
   readonly datagrams: Datagrams
   readonly publisher: Pick<Publisher, 'take'>
-  readonly subscriptions: Pick<Subscriptions, 'changed' | 'take'>
+  readonly subscriptions: Pick<Subscriptions, 'changed' | 'take' | 'routeOf'>
   /** Takes a batch of mail and answers it; undefined if the agent has no mailbox. */
   readonly mail: ((message: IncomingMessage, link: Link) => void) | undefined
   /** Returns the connections, which are made with these handlers. */
@@ -58,7 +59,7 @@ export interface IntakeParts extends Pick<PacerParts, 'clock' | 'held'> {
  * Returns the handlers for all sessions of an agent, except for their beginning and end, which
  * `Connections` handles.
  */
-export function intake(parts: IntakeParts): SessionHandlers {
+export function intake(parts: IntakeParts): SessionHandlers & RunHandlers {
   const { dispatcher, sender, receiver, connections } = parts
   const pacer = new Pacer({
     ...parts,
@@ -80,6 +81,12 @@ export function intake(parts: IntakeParts): SessionHandlers {
       if (link === undefined) message.release()
       else pacer.take(message, link)
     },
+    run: (run, session) => {
+      const link = connections().links.of(session)
+      if (link === undefined || pacer.holdsBack(link)) return
+      const route = routeOf(run.sample, parts)
+      if (route !== undefined) dispatcher.dispatchRun(run, route, session.peer.agent, link.gate)
+    },
     stream: (stream, session) => {
       const link = connections().links.of(session)
       if (link === undefined) void stream[Symbol.asyncDispose]()
@@ -94,6 +101,11 @@ export function intake(parts: IntakeParts): SessionHandlers {
     },
     closed: () => {},
   }
+}
+
+function routeOf(sample: IncomingMessage, parts: IntakeParts): RunRoute | undefined {
+  if (sample.type === publicationTypeName) return parts.subscriptions.routeOf(sample)
+  return internalTypes.has(sample.type) ? undefined : parts.dispatcher.routeOf(sample.type)
 }
 
 /** A publication counts as the message in it, and other internal types only for the general limits. */

@@ -52,17 +52,24 @@ export class Allowance {
     return undefined
   }
 
+  /** Whether there was room for the message at the last call. Since then there can only be more. */
+  had(bytes: number): boolean {
+    return (
+      this.#isInQuota(bytes) &&
+      this.#messages?.had(1) !== false &&
+      this.#bytes?.had(bytes) !== false
+    )
+  }
+
   /** How long it takes until `take` allows the message. It reads the clock only if it has to. */
   delayMs(bytes: number): number {
-    const isInQuota =
-      this.#bytesPerDay === undefined || this.#bytesToday + bytes <= this.#bytesPerDay
-    if (isInQuota && this.#messages?.had(1) !== false && this.#bytes?.had(bytes) !== false) return 0
+    if (this.had(bytes)) return 0
     const nowMs = this.#clock.monotonicMs()
     return Math.max(
       this.#messages?.waitMs(1, nowMs) ?? 0,
       this.#bytes?.waitMs(Math.min(bytes, this.#bytes.burst), nowMs) ?? 0,
       // It is no use to wait with a message that is larger than the quota of a whole day.
-      isInQuota || bytes > (this.#bytesPerDay ?? 0) ? 0 : this.#dayEndsMs - nowMs,
+      this.#isInQuota(bytes) || bytes > (this.#bytesPerDay ?? 0) ? 0 : this.#dayEndsMs - nowMs,
     )
   }
 
@@ -80,6 +87,10 @@ export class Allowance {
     this.#messages = change(this.#messages, messagesPerSecond, messages)
     this.#bytes = change(this.#bytes, bytesPerSecond, bytesBurst ?? bytesPerSecond)
     this.#bytesPerDay = bytesPerDay
+  }
+
+  #isInQuota(bytes: number): boolean {
+    return this.#bytesPerDay === undefined || this.#bytesToday + bytes <= this.#bytesPerDay
   }
 
   #beginDay(nowMs: number): void {

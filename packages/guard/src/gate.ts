@@ -82,12 +82,36 @@ export class Gate {
     return this.#audienceRights.length > 0 && !this.#isExpired()
   }
 
+  /** As long as this number stays, so do the gate's decisions. It is undefined once the certificate has expired. */
+  get revision(): number | undefined {
+    return this.#isExpired() ? undefined : this.#parts.book.revision
+  }
+
   /** Whether the peer may send this. Every refusal is counted and logged. */
   incoming(type: string, bytes: number): Verdict {
     if (this.#isExpired()) return this.#refuse('expired', 'sends', type)
     const { verdict, allowance } = this.#ruling('sends', type)
     if (verdict !== 'allowed') return this.#refuse(verdict, 'sends', type)
     return this.#take(type, bytes, allowance) ? 'allowed' : 'rate-limited'
+  }
+
+  /**
+   * Decides once for messages that have arrived together. The function counts one of them, or returns
+   * false if the rules have changed or a rate is used up; ask `incoming` then. Nothing is logged.
+   */
+  incomingRun(type: string, resource?: string): ((bytes: number) => boolean) | undefined {
+    const { revision } = this
+    if (!this.maySend(type, resource)) return undefined
+    const { own, further } = this.#meters
+    const { allowance } = this.#ruling('sends', type)
+    const all = allowance === undefined ? [own, ...further] : [own, allowance, ...further]
+    const nowMs = this.#parts.clock.monotonicMs()
+    return (bytes) => {
+      if (this.revision !== revision) return false
+      for (const one of all) if (!one.had(bytes)) return false
+      for (const one of all) one.take(bytes, nowMs)
+      return true
+    }
   }
 
   /**

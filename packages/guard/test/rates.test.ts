@@ -80,3 +80,39 @@ test('rules with a fault are refused, and the old ones stay', () => {
   assert.throws(() => guard.replaceRules({ ...guard.rules, policy: bad }), { code: 'GUARD_POLICY' })
   assert.equal(gate.incoming('echo', 1), 'allowed')
 })
+
+test('a run uses up each rate as single messages do', () => {
+  const limits = [
+    { rates: { messagesPerSecond: 1, messagesBurst: 3 } },
+    { rates: { bytesPerSecond: 1, bytesBurst: 30 } },
+    { rates: { bytesPerDay: 30 } },
+    { typeRates: { echo: { messagesPerSecond: 1, messagesBurst: 3 } } },
+  ]
+  for (const options of limits) {
+    const { gate } = world(options)
+    const admits = gate.incomingRun('echo')
+    assert.deepEqual(
+      [10, 10, 10, 10].map((bytes) => admits?.(bytes)),
+      [true, true, true, false],
+    )
+    assert.equal(gate.incoming('echo', 10), 'rate-limited')
+  }
+})
+
+test('a run needs the right to its type and resource, and ends with the rules or the certificate', async () => {
+  const member = { sends: ['echo'], receives: [], resources: ['topic/news'] }
+  const { guard, gate, clock } = world({ policy: { member } })
+  assert.deepEqual(
+    [gate.incomingRun('data'), gate.incomingRun('echo', 'topic/orders')],
+    [undefined, undefined],
+  )
+  const lasting = gate.incomingRun('echo', 'topic/news')
+  const brief = guard
+    .gate(agent, { roles: ['member'], expiresMs: clock.wallMs() + 5 })
+    .incomingRun('echo')
+  assert.deepEqual([lasting?.(1), brief?.(1)], [true, true])
+  await clock.advance(5)
+  assert.deepEqual([lasting?.(1), brief?.(1)], [true, false])
+  guard.replaceRules(guard.rules)
+  assert.equal(lasting?.(1), false)
+})

@@ -177,6 +177,11 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#core?.liveness.holdBack()
   }
 
+  /** Undefined while the session rests. */
+  get outgoing(): SessionCore['outgoing'] | undefined {
+    return this.#core?.outgoing
+  }
+
   copyQueued(): void {
     this.#core?.outgoing.copyQueued()
   }

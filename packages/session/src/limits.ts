@@ -128,6 +128,10 @@ export const sendQueueBytesMax = 2 * messageBytesMax
 export const sparesBytesMax = 4 * mib
 /** A spare buffer is at most this many times as long as its copy, of which the queue counts no more. */
 export const spareSlackMax = 4
+/** A slow loop of `send` keeps a message back at most until its next one after this time. */
+export const lingerMsMax = 1
+/** The longest payload that waits as a finished frame. Copying it costs less than remembering its owner. */
+export const batchedBytesMax = 4 * kib
 /**
  * Bytes that may wait in the transport when another control frame has to be sent. Messages wait for
  * the transport, but control frames do not: a peer that causes control frames endlessly and reads

@@ -2,9 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { systemClock } from '@myelin/base/system'
+import { SharedBatch } from '../src/bulk.ts'
 import { FrameBatch } from '../src/messages/frame-batch.ts'
 import { Outbox } from '../src/messages/outbox.ts'
-import { connect, party, until } from './pair.ts'
+import { RecordOutput } from '../src/records/record-output.ts'
+import { connect, type Party, party, until } from './pair.ts'
+
+const stoppedClock = { ...systemClock, monotonicMs: () => 0 }
 
 const settings = {
   'the defaults': {},
@@ -49,4 +54,71 @@ test('a long queue takes no entry and no second copy for each short message', as
   await until(() => receiver.messages.length === 2_000)
   assert.ok(entries.callCount() < 20, `${entries.callCount()} entries`)
   assert.ok(copies.callCount() < 200, `${copies.callCount()} copies`)
+})
+
+test('sessions of all kinds send a shared batch whole, and in order with their other messages', async (t) => {
+  const receivers = Object.values(settings).map((options) => party(options))
+  const pairs = Object.values(settings).map((options, i) =>
+    connect(party(options), receivers[i] as Party),
+  )
+  const sessions = (await Promise.all(pairs)).map(({ near }) => near)
+  t.after(() => Promise.all(sessions.map((session) => session.close())))
+  const open = () => SharedBatch.open('data', sessions, systemClock) as SharedBatch
+  const sent = Array.from({ length: 2_000 }, (_, i) => new Uint8Array(1 + (i % 60)).fill(i))
+  let batch = open()
+  for (const [i, bytes] of sent.entries()) {
+    if (i % 300 !== 299) {
+      assert.ok(batch.add(bytes.subarray(0, 1), bytes.subarray(1)))
+      continue
+    }
+    for (const session of sessions) session.post('data', bytes)
+    assert.equal(batch.add(bytes, new Uint8Array()), false)
+    batch = open()
+  }
+  assert.equal(batch.add(new Uint8Array(), new Uint8Array(1_500)), false)
+  batch.end()
+  await until(() => receivers.every(({ messages }) => messages.length === sent.length))
+  for (const { messages } of receivers)
+    assert.equal(
+      messages.findIndex(
+        ({ id, payload }, i) => id !== i || Buffer.compare(payload, sent[i] as Uint8Array) !== 0,
+      ),
+      -1,
+    )
+  for (const { stats } of sessions)
+    assert.deepEqual([stats.queuedBytes, stats.messagesSent], [0, 2_000])
+  assert.equal(sessions.at(-1)?.stats.rekeysSent, Math.floor(2_000 / 7))
+})
+
+test('a session that closes sends its part of a shared batch first', async () => {
+  const receiver = party()
+  const { near } = await connect(party(), receiver)
+  SharedBatch.open('data', [near], stoppedClock)?.add(new Uint8Array(1), new Uint8Array(1))
+  await near.close()
+  assert.equal(receiver.messages.length, 1)
+})
+
+test('a shared batch neither finds a record open nor is overtaken by a ping', async (t) => {
+  const receiver = party()
+  const { near } = await connect(party(), receiver)
+  t.after(() => near.close())
+  const { recordsSent } = near.stats
+  near.post('data', new Uint8Array(1))
+  const batch = SharedBatch.open('data', [near], stoppedClock)
+  assert.equal(near.stats.recordsSent, recordsSent + 1)
+  batch?.add(new Uint8Array(1), new Uint8Array(1))
+  await near.ping()
+  assert.equal(receiver.messages.length, 2)
+})
+
+test('a session whose transport throws ends, and the others get the shared batch', async (t) => {
+  const receiver = party()
+  const broken = (await connect(party(), party())).near
+  const sound = (await connect(party(), receiver)).near
+  t.after(() => sound.close())
+  const batch = SharedBatch.open('data', [broken, sound], stoppedClock)
+  batch?.add(new Uint8Array(1), new Uint8Array(1))
+  t.mock.method(RecordOutput.prototype, 'write', () => assert.fail('planned'), { times: 1 })
+  batch?.end()
+  await until(() => receiver.messages.length === 1 && !broken.isOpen)
 })

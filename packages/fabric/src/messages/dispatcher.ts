@@ -2,10 +2,11 @@
 // payload, and finds the handler or reader. A failure concerns one message only,
 // and its flow-control credit is always returned.
 
-import { AsyncQueue, type Clock, err, type Logger, type Result } from '@myelin/base'
+import { AsyncQueue, type Clock, emptyBytes, err, type Logger, type Result } from '@myelin/base'
 import { containedFault, type Gate, type SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { Priority, SessionStream } from '@myelin/session'
+import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
+import type { MessageRun } from '@myelin/session/bulk'
 import type { MessageType, MessageTypes } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 import {
@@ -43,7 +44,7 @@ export interface DispatcherParts {
    * gets no more by opening another session while the handlers of the last one still run.
    */
   readonly held: HeldMax
-  readonly shedding: Pick<Shedding, 'refusesIncoming'>
+  readonly shedding: Pick<Shedding, 'refusesIncoming' | 'pressure'>
 }
 
 type StreamHandler = (stream: SessionStream, from: AgentId) => unknown
@@ -51,6 +52,16 @@ type StreamHandler = (stream: SessionStream, from: AgentId) => unknown
 interface Delivery {
   readonly received: Input
   readonly message: Deliverable
+}
+
+/** Where the messages of a run go. */
+export interface RunRoute {
+  /** The bytes with which each message begins, before its payload. */
+  readonly head: Uint8Array
+  readonly about: string | undefined
+  /** Asked for each message, because a handler may dispose itself. */
+  handler(): Handler<unknown> | undefined
+  unwrap(message: IncomingMessage): Deliverable
 }
 
 /** Takes over what arrives before its handler. Returns true if it will call `again` later. */
@@ -170,6 +181,37 @@ export class Dispatcher {
     if (received !== undefined) this.#runs.run(handler, message, received)
   }
 
+  routeOf(type: string): RunRoute {
+    const handler = () => this.#handlers.get(type)
+    return { head: emptyBytes, about: undefined, handler, unwrap: (message) => message }
+  }
+
+  /**
+   * Handles the messages of a run as long as the gate lets them pass and their handler finishes at once.
+   * The first one that fails or takes longer is the last; the others then arrive one by one.
+   */
+  dispatchRun(run: MessageRun, route: RunRoute, from: AgentId, gate: Gate): void {
+    const { head } = route
+    const sample = route.unwrap(run.sample)
+    const type = this.#parts.types.get(sample.type)
+    if (type === undefined || type.resource !== undefined || this.defer !== undefined) return
+    if (this.#parts.shedding.pressure !== 'none' || this.#running.isBusyWith(from)) return
+    const admits = gate.incomingRun(sample.type, route.about)
+    if (admits === undefined) return
+    const hold = () => route.unwrap(run.hold())
+    for (let bytes = run.nextBytes(head); bytes >= 0; bytes = run.nextBytes(head)) {
+      const handler = route.handler()
+      if (handler === undefined || !admits(bytes)) return
+      const decoded = this.#decode(type, run.take(head.length, bytes), from)
+      if (!decoded.ok) {
+        this.#refuseInvalid(hold(), decoded.fault, from)
+        return
+      }
+      const input = new Input(sample, decoded.value, from, this.#signals)
+      if (!this.#runs.runAtOnce(handler, input, hold)) return
+    }
+  }
+
   /** Returns the decoded message, or undefined if it was refused; the sender is then told so. */
   #read(
     message: Deliverable,
@@ -192,11 +234,7 @@ export class Dispatcher {
       return this.#refuse(message, 'FABRIC_TYPE_UNKNOWN')
     }
     const decoded = this.#decode(type, message.payload, from)
-    if (!decoded.ok) {
-      const detail = `${message.type}: ${decoded.fault}`
-      this.#parts.log.record({ kind: 'payload-invalid', severity: 'warning', agent: from, detail })
-      return this.#refuse(message, 'FABRIC_PAYLOAD')
-    }
+    if (!decoded.ok) return this.#refuseInvalid(message, decoded.fault, from)
     if (about !== undefined) {
       const touched = gate.touches(message.type, about)
       if (touched !== 'allowed') return this.#refuse(message, failureOfVerdict[touched])
@@ -291,6 +329,12 @@ export class Dispatcher {
     this.counts.refused += 1
     answerFailure(message, code)
     message.release()
+  }
+
+  #refuseInvalid(message: Deliverable, fault: string, from: AgentId): undefined {
+    const detail = `${message.type}: ${fault}`
+    this.#parts.log.record({ kind: 'payload-invalid', severity: 'warning', agent: from, detail })
+    return this.#refuse(message, 'FABRIC_PAYLOAD')
   }
 
   #requireFree(type: string): void {

@@ -76,6 +76,29 @@ export class HandlerRuns {
       this.#settle(message, input, error, notStartedText)
       return
     }
+    this.#continue(message, input, result)
+  }
+
+  /** Does the same for a plain message, which `hold` makes only if it is needed. Returns false then. */
+  runAtOnce(handler: Handler<unknown>, input: Input, hold: () => Deliverable): boolean {
+    this.#running.begin()
+    let result: unknown
+    try {
+      result = handler(input)
+    } catch (error) {
+      this.#settle(hold(), input, error)
+      return false
+    }
+    if (typeof result === 'object') {
+      this.#continue(hold(), input, result)
+      return false
+    }
+    this.#counts.handled += 1
+    this.#running.end()
+    return true
+  }
+
+  #continue(message: Deliverable, input: Input, result: unknown): void {
     if (result instanceof Promise) this.#await(result, message, input)
     else this.#finish(message, input, result)
   }

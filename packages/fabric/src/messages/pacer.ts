@@ -49,6 +49,10 @@ export class Pacer {
     if (isFree || !this.#keep(message, link, waitMs)) this.#parts.deliver(message, link)
   }
 
+  holdsBack({ session }: Link): boolean {
+    return this.#lines.has(session.peer.agent)
+  }
+
   close(): void {
     for (const { timer } of this.#lines.values()) timer?.cancel()
     this.#lines.clear()

@@ -66,19 +66,21 @@ let written: Omit<PublicationHead, 'about'> | undefined
 let read: Ok<PublicationHead> | undefined
 
 /** Makes the only copy of the payload, however many subscribers there are. Uses `spare` if that is long enough. */
-export function encodePublication(
-  { topic, type, payload }: PublicationFrame,
-  spare?: Uint8Array,
-): Uint8Array {
-  if (written?.topic !== topic || written.type !== type)
-    written = { topic, type, bytes: encodeTexts([topic, type]) }
-  const head = written.bytes
+export function encodePublication(frame: PublicationFrame, spare?: Uint8Array): Uint8Array {
+  const { payload } = frame
+  const head = encodePublicationHead(frame)
   const length = head.length + payload.length
   const memory = spare === undefined || spare.length < length ? ownBytes(length) : spare
   const bytes = memory.length === length ? memory : memory.subarray(0, length)
   bytes.set(head)
   bytes.set(payload, head.length)
   return bytes
+}
+
+export function encodePublicationHead({ topic, type }: PublicationFrame): Uint8Array {
+  if (written?.topic !== topic || written.type !== type)
+    written = { topic, type, bytes: encodeTexts([topic, type]) }
+  return written.bytes
 }
 
 export function decodePublication(bytes: Uint8Array): Result<PublicationFrame, PublicationFault> {

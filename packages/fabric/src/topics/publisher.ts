@@ -11,6 +11,7 @@ import { FabricError } from '../errors.ts'
 import { subscriptionsMax } from '../limits.ts'
 import { postToAudience, type Subject } from '../messages/audience.ts'
 import type { PublishOptions, PublishOutcome } from './ports.ts'
+import { PublicationBurst } from './publication-burst.ts'
 import {
   encodePublication,
   type PublicationFrame,
@@ -48,11 +49,13 @@ export class Publisher {
   readonly #parts: PublisherParts
   readonly #table = new TopicTable<Subscriber>()
   readonly #subscribers = new Map<AgentId, Subscriber>()
+  readonly #burst: PublicationBurst
   #last: (Subject & { readonly topic: string }) | undefined
   #spare: Uint8Array | undefined
 
   constructor(parts: PublisherParts) {
     this.#parts = parts
+    this.#burst = new PublicationBurst(parts)
   }
 
   /**
@@ -64,9 +67,20 @@ export class Publisher {
     frame: PublicationFrame,
     options: PublishOptions,
   ): PublishOutcome | Promise<PublishOutcome> {
-    const { topic } = frame
     const subject = this.#subjectOf(frame)
     options.signal?.throwIfAborted()
+    const batched = this.#burst.add(frame, subject, options)
+    if (batched > 0) return { delivered: batched, failed: [] }
+    return this.#postToEach(frame, subject, options)
+  }
+
+  #postToEach(
+    frame: PublicationFrame,
+    subject: Subject,
+    options: PublishOptions,
+  ): PublishOutcome | Promise<PublishOutcome> {
+    const { topic } = frame
+    const all = this.#table.of(topic)
     // `isFor` may publish too, so the memory is taken away while it is in use.
     const spare = this.#spare
     this.#spare = undefined
@@ -77,7 +91,7 @@ export class Publisher {
     const failed: Failure[] = []
     let waits: Promise<void>[] | undefined
     let subscribers = 0
-    for (const { agent } of this.#table.of(topic)) {
+    for (const { agent } of all) {
       // Its list is kept, because it counts as soon as the peer is trusted.
       if (connections.links.any(agent)?.gate.isInAudience === false) continue
       if (options.isFor?.(agent) === false) continue
@@ -97,6 +111,7 @@ export class Publisher {
     if (waits !== undefined) return this.#afterWaits(waits, memory, tally, options)
     // A session that has room for more has copied the bytes.
     this.#spare = memory
+    if (failed.length === 0 && subscribers === all.size) this.#burst.posted(subject, all)
     return outcomeOf(tally, options)
   }
 
@@ -107,6 +122,7 @@ export class Publisher {
     options: PublishOptions,
   ): Promise<PublishOutcome> {
     await Promise.all(waits)
+    this.#burst.waited()
     this.#spare = memory
     return outcomeOf(tally, options)
   }
@@ -168,11 +184,13 @@ export class Publisher {
   }
 
   #add(subscriber: Subscriber, pattern: string): void {
+    this.#burst.end()
     subscriber.patterns.add(pattern)
     this.#table.add(pattern, subscriber)
   }
 
   #remove(subscriber: Subscriber, pattern: string): void {
+    this.#burst.end()
     subscriber.patterns.delete(pattern)
     this.#table.remove(pattern, subscriber)
   }

@@ -9,7 +9,7 @@ import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
 import { publicationsUnreadMax, subscriptionsMax } from '../limits.ts'
 import type { Deliverable } from '../messages/deliverable.ts'
-import type { Dispatcher } from '../messages/dispatcher.ts'
+import type { Dispatcher, RunRoute } from '../messages/dispatcher.ts'
 import type { Received } from '../messages/message.ts'
 import type { Publication, PublicationHandler, Subscription, TopicReader } from './ports.ts'
 import { decodePublicationHead, type PublicationHead } from './publication-codec.ts'
@@ -120,6 +120,21 @@ export class Subscriptions {
       about,
     })
     return true
+  }
+
+  /** Where publications with the topic and type of this one go. */
+  routeOf({ payload }: IncomingMessage): RunRoute | undefined {
+    const head = decodePublicationHead(payload)
+    if (!head.ok) return undefined
+    const { topic, about, bytes } = head.value
+    const listeners = this.#table.of(topic)
+    const tell = (received: Received) => tellAll(listeners, publicationOf(received, topic))
+    return {
+      head: bytes,
+      about,
+      handler: () => (listeners.size > 0 && this.#table.of(topic) === listeners ? tell : undefined),
+      unwrap: (message) => new PublishedMessage(message, head.value),
+    }
   }
 
   /** Called when a peer has a new session or new rights. */

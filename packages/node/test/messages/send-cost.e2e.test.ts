@@ -77,25 +77,29 @@ test('a single message has left when its caller continues, also right after a lo
   assert.equal(records(), before + 1)
 })
 
-test('a program that exits right after a loop has sent all of it', {
-  tags: ['slow'],
-}, async (t) => {
-  const { sender: host } = await pair(t)
-  let count = 0
-  host.handle('json', () => void count++)
-  const program = `
+for (const publications of [0, 50])
+  test(`a program that exits right after a loop of ${publications ? 'publish' : 'send'} has sent all of it`, {
+    tags: ['slow'],
+  }, async (t) => {
+    const { sender: host } = await pair(t)
+    let count = 0
+    host.handle('json', () => void count++)
+    await host.topics.subscribe('news', () => void count++).ready
+    const program = `
     const { createAgent } = await import(${JSON.stringify(import.meta.resolve('../../src/index.ts'))})
     const agent = await createAgent({ name: 'brief' })
     const host = await agent.join(process.argv[1])
+    await agent.ping(host)
     for (let call = 0; call < 50; call += 1) await agent.send(host, 'json', call)
+    for (let call = 0; call < ${publications}; call += 1) await agent.topics.publish('news', new Uint8Array(9))
     process.exit()`
-  const words = [
-    '--conditions=@myelin/source',
-    '--input-type=module',
-    '-e',
-    program,
-    await host.invite(),
-  ]
-  await promisify(execFile)(process.execPath, words)
-  await eventually(() => count === 50)
-})
+    const words = [
+      '--conditions=@myelin/source',
+      '--input-type=module',
+      '-e',
+      program,
+      await host.invite(),
+    ]
+    await promisify(execFile)(process.execPath, words)
+    await eventually(() => count === 50 + publications)
+  })

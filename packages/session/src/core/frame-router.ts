@@ -14,6 +14,7 @@ import type { Connection } from '../connection.ts'
 import type { EarlyMessage } from '../handshake/early-data.ts'
 import { partCopiedBytesMax } from '../limits.ts'
 import { IncomingMessage, type MessageKind, type MessageOwner } from '../messages/incoming.ts'
+import { MessageRun } from '../messages/message-run.ts'
 import { type Priority, priorities, priorityOf } from '../messages/outbox.ts'
 import type { Receiver } from '../messages/receiver.ts'
 import { decodeFailure } from '../messages/request-failure.ts'
@@ -30,9 +31,14 @@ import type { Lifecycle } from './lifecycle.ts'
 import type { Liveness } from './liveness.ts'
 import type { RecordReader } from './record-reader.ts'
 
+export interface RunHandlers {
+  /** Takes any number of messages from the beginning of a run, before it returns. */
+  run?(run: MessageRun, session: Session): void
+}
+
 export interface FrameRouterParts {
   readonly owner: Session & MessageOwner
-  readonly handlers: Pick<SessionHandlers, 'message'>
+  readonly handlers: Pick<SessionHandlers, 'message'> & RunHandlers
   readonly environment: Pick<SessionEnvironment, 'releases'>
   readonly epochMs: number
   readonly connection: Pick<Connection, 'stream'>
@@ -54,6 +60,9 @@ export interface FrameRouterParts {
     napOn(): void
   }
 }
+
+/** After a shorter run, no other is tried in the same record. */
+const runMessagesMin = 4
 
 export class FrameRouter implements FrameSink {
   readonly #parts: FrameRouterParts
@@ -90,6 +99,22 @@ export class FrameRouter implements FrameSink {
     const violation = receiver.whole(payload, costBytes)
     if (violation !== undefined) lifecycle.fail(violation)
     else this.#deliver(flags, typeId, id, timestamp, payload, costBytes, true)
+  }
+
+  runReceived(typeId: number, record: Uint8Array, at: number): number {
+    const { owner, handlers, lifecycle, receiver, retention, types } = this.#parts
+    if (!this.#reader.triesRuns || !lifecycle.isOpen || retention.mustCopy(0)) return at
+    const type = types.nameOf(typeId)
+    if (type === undefined) return at
+    this.#reader.keepRecord()
+    const run = new MessageRun(this.#parts, type, record, at)
+    handlers.run?.(run, owner)
+    this.#reader.triesRuns = run.count >= runMessagesMin
+    receiver.messagesReceived += run.count
+    if (receiver.receive(run.costBytes))
+      owner.releaseMessage(run.costBytes - run.heldBytes, undefined)
+    else lifecycle.fail('SESSION_FLOW_CONTROL')
+    return run.at
   }
 
   messagePartReceived(flags: number, id: number, payload: Uint8Array): void {

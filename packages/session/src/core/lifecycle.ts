@@ -13,6 +13,7 @@ import {
 } from '../errors.ts'
 import { decodeAlert } from '../handshake/alert.ts'
 import { controlBacklogBytesMax } from '../limits.ts'
+import type { Sender } from '../messages/sender.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { SessionEnvironment } from '../session-options.ts'
 
@@ -20,6 +21,7 @@ export interface LifecycleParts {
   readonly environment: SessionEnvironment
   readonly connection: Connection
   readonly writer: RecordWriter
+  readonly sender: Pick<Sender, 'shared'>
   readonly session: {
     readonly stats: { readonly queuedBytes: number }
     /** Sends what waits, and calls `finishClosing` once nothing does. */
@@ -130,6 +132,7 @@ export class Lifecycle {
 
   /** Ends the session because the peer broke the protocol or is gone. */
   fail(code: SessionErrorCode, detail?: string): void {
+    this.#parts.sender.shared?.end()
     if (this.#state === 'closed') return
     this.#sayGoodbye(refusal(code, detail === undefined ? {} : { detail }))
   }
@@ -139,6 +142,7 @@ export class Lifecycle {
   }
 
   threw(cause: unknown): void {
+    this.#parts.sender.shared?.end()
     if (this.#state === 'closed') return
     const message = `this agent failed to read what the peer sent (${describeError(cause)})`
     this.#sayGoodbye(new SessionError('SESSION_INTERNAL', message, { cause }))

@@ -14,6 +14,7 @@ import {
 } from '../limits.ts'
 import type { Requests } from '../messages/requests.ts'
 import type { RoundTrips } from '../messages/round-trips.ts'
+import type { Sender } from '../messages/sender.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { SessionEnvironment } from '../session-options.ts'
@@ -24,6 +25,7 @@ export interface LivenessParts {
   readonly environment: SessionEnvironment
   readonly lifecycle: Pick<Lifecycle, 'isOpen' | 'isConfirmed' | 'requireOpen' | 'control' | 'fail'>
   readonly writer: Pick<RecordWriter, 'lastWriteMs' | 'rekeyIfOld' | 'flush'>
+  readonly sender: Pick<Sender, 'shared'>
   readonly receiver: { readonly receivedBytes: number }
   readonly requests: Pick<Requests, 'awaitsSince'>
   readonly roundTrips: RoundTrips
@@ -113,6 +115,7 @@ export class Liveness {
 
   /** Sends the record at once. Otherwise all sessions that ping in one turn would hold a buffer. */
   pingNow(): Promise<number> {
+    this.#parts.sender.shared?.end()
     const answer = this.#ping()
     this.#parts.writer.flush()
     return answer

@@ -3,13 +3,15 @@
 
 import { type Clock, utf8Length } from '@myelin/base'
 import { encodeFrame, messageFlags, requestNotes } from '@myelin/wire'
+import type { Connection } from '../connection.ts'
 import { SessionError } from '../errors.ts'
 import { requestTimeoutMs, typeNameBytesMax } from '../limits.ts'
+import { type Frames, numberFrames } from '../messages/frame-batch.ts'
 import type { IncomingMessage } from '../messages/incoming.ts'
 import { type Priority, priorityNumbers } from '../messages/outbox.ts'
 import { encodeFailure } from '../messages/request-failure.ts'
 import type { PartSink, RequestOptions, Requests } from '../messages/requests.ts'
-import { joinedTexts, type Sender } from '../messages/sender.ts'
+import { joinedTexts, type PendingBatch, type Sender } from '../messages/sender.ts'
 import type { TypeNames } from '../messages/type-names.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { SendOptions } from '../session.ts'
@@ -22,9 +24,10 @@ export interface OutgoingParts {
   readonly epochMs: number
   readonly lifecycle: Pick<
     Lifecycle,
-    'isOpen' | 'isConfirmed' | 'confirmed' | 'requireOpen' | 'control'
+    'isOpen' | 'isClosed' | 'isConfirmed' | 'confirmed' | 'requireOpen' | 'control'
   >
-  readonly writer: Pick<RecordWriter, 'records' | 'isBlocked'>
+  readonly writer: Pick<RecordWriter, 'records' | 'isBlocked' | 'isLingering' | 'flush'>
+  readonly connection: Pick<Connection, 'stream'>
   readonly sender: Sender
   readonly types: TypeNames
   readonly requests: Requests
@@ -63,6 +66,7 @@ export class Outgoing {
     this.#parts.lifecycle.requireOpen()
     for (const payload of payloads) this.#requireTakes(payload)
     const flags = priorityNumbers[priority] << messageFlags.priorityShift
+    this.#parts.sender.shared?.end()
     const firstId = this.nextId
     this.nextId = (firstId + payloads.length) >>> 0
     return this.#parts.sender.sendMany(
@@ -72,6 +76,47 @@ export class Outgoing {
       this.#timestamp(),
       payloads,
     )
+  }
+
+  get isLingering(): boolean {
+    return this.#parts.writer.isLingering
+  }
+
+  /** The longest payload that `postFrames` takes. */
+  get batchedBytesMax(): number {
+    return Math.min(this.peerMessageBytesMax, this.#parts.sender.batchedBytesMax)
+  }
+
+  /** Sends what lingers. Through a tunnel, that could otherwise end a batch in the middle of a write. */
+  prepareToShare(): void {
+    this.#parts.sender.shared?.end()
+    if (!this.#parts.writer.isBlocked) this.#parts.writer.flush()
+  }
+
+  share(batch: PendingBatch): void {
+    this.#parts.sender.shared?.end()
+    this.#parts.sender.shared = batch
+  }
+
+  unshare(batch: PendingBatch): void {
+    if (this.#parts.sender.shared === batch) this.#parts.sender.shared = undefined
+  }
+
+  /** Sends the frames of a shared batch, also while closing. Returns false if it takes no more. */
+  postFrames(type: string, records: readonly Frames[]): boolean {
+    const { lifecycle, sender } = this.#parts
+    if (lifecycle.isClosed) return false
+    for (const frames of records) {
+      numberFrames(frames, this.typeId(type), this.nextId, this.#timestamp())
+      this.nextId = (this.nextId + frames.count) >>> 0
+    }
+    try {
+      return sender.sendFrames(records)
+    } catch (error) {
+      // A transport or cipher of the program has failed. The other sessions still get the batch.
+      this.#parts.connection.stream.destroy(error as Error)
+      return false
+    }
   }
 
   async request(
@@ -184,6 +229,7 @@ export class Outgoing {
     priority: Priority,
   ): boolean {
     if (!this.#parts.lifecycle.isOpen) return false
+    this.#parts.sender.shared?.end()
     return this.#send(type, payload, flags, id, priority)
   }
 
@@ -225,6 +271,7 @@ export class Outgoing {
   }
 
   #takeId(): number {
+    this.#parts.sender.shared?.end()
     const id = this.nextId
     this.nextId = (id + 1) >>> 0
     return id

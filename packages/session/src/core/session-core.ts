@@ -404,7 +404,7 @@ function assemble(
     streams,
     roundTrips,
     window,
-    lifecycle: new Lifecycle({ environment, connection, writer, session }),
+    lifecycle: new Lifecycle({ environment, connection, writer, sender, session }),
     sender,
     receiver: new Receiver({
       window,

@@ -7,6 +7,13 @@ import type { RecordWriter } from '../records/record-writer.ts'
 import type { SendCredit } from './credit.ts'
 import { keepSpare, takeSpare } from './spare-buffers.ts'
 
+/** Frames of plain messages, in the first `length` bytes of `memory`. */
+export interface Frames {
+  readonly memory: Uint8Array
+  length: number
+  count: number
+}
+
 export class FrameBatch {
   /** The messages that have not left. */
   count = 0
@@ -24,8 +31,8 @@ export class FrameBatch {
     if (earlier) earlier.#isContinued = true
   }
 
-  hasRoom(payloadBytes: number): boolean {
-    return this.#end + messageHeaderBytes + payloadBytes <= this.#memory.length
+  hasRoom(frameBytes: number): boolean {
+    return this.#end + frameBytes <= this.#memory.length
   }
 
   add(typeId: number, id: number, timestamp: number, payload: Uint8Array): void {
@@ -34,6 +41,12 @@ export class FrameBatch {
     this.#memory.set(payload, body)
     this.#end = body + length
     this.count += 1
+  }
+
+  addFrames(frames: Uint8Array, count: number): void {
+    this.#memory.set(frames, this.#end)
+    this.#end += frames.length
+    this.count += count
   }
 
   get firstFrameBytes(): number {
@@ -47,15 +60,17 @@ export class FrameBatch {
   moveTo(writer: RecordWriter, credit: SendCredit): number {
     const start = this.#start
     const endMax = start + writer.roomBytes
-    for (let left = Math.min(this.count, writer.messagesLeft); left > 0; left -= 1) {
-      const bytes = this.#payloadBytesAt(this.#start)
-      const end = this.#start + messageHeaderBytes + bytes
-      if (end > endMax || messageCreditBytes + bytes > credit.available) break
-      credit.use(messageCreditBytes + bytes)
+    const countMax = Math.min(this.count, writer.messagesLeft)
+    const { available } = credit
+    let count = 0
+    for (; count < countMax; count += 1) {
+      const end = this.#start + messageHeaderBytes + this.#payloadBytesAt(this.#start)
+      if (end > endMax || creditOfFrames(end - start, count + 1) > available) break
       this.#start = end
-      this.count -= 1
     }
     const bytes = this.#start - start
+    this.count -= count
+    credit.use(creditOfFrames(bytes, count))
     if (bytes > 0) writer.begin(bytes).set(this.#memory.subarray(start, this.#start), writer.offset)
     if (this.count === 0 && !this.#isContinued) keepSpare(this.#memory)
     return bytes
@@ -66,4 +81,25 @@ export class FrameBatch {
     const body = frame + messageHeaderBytes
     return ((this.#memory[body - 2] as number) << 8) | (this.#memory[body - 1] as number)
   }
+}
+
+/** Writes the type, consecutive ids and the timestamp into the headers of message frames. */
+export function numberFrames(
+  { memory, length }: Frames,
+  typeId: number,
+  firstId: number,
+  timestamp: number,
+): void {
+  const view = new DataView(memory.buffer, memory.byteOffset, length)
+  for (let at = 0, id = firstId; at < length; id += 1) {
+    view.setUint16(at + 2, typeId)
+    view.setUint32(at + 4, id)
+    view.setUint32(at + 8, timestamp)
+    at += messageHeaderBytes + view.getUint32(at + 12)
+  }
+}
+
+/** The credit that message frames with so many bytes together cost. */
+export function creditOfFrames(bytes: number, count: number): number {
+  return bytes + count * (messageCreditBytes - messageHeaderBytes)
 }

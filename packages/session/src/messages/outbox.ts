@@ -2,8 +2,8 @@
 // parts, so a critical message can overtake one between two parts. The number of bytes is limited.
 
 import { BoundedQueue, pooledBytes } from '@myelin/base'
-import { messageFlags } from '@myelin/wire'
-import { sendQueueBytesMax } from '../limits.ts'
+import { messageFlags, messageHeaderBytes } from '@myelin/wire'
+import { batchedBytesMax, sendQueueBytesMax } from '../limits.ts'
 import { FrameBatch } from './frame-batch.ts'
 import { keepSpare, takeSpare } from './spare-buffers.ts'
 
@@ -54,8 +54,6 @@ const messagesQueuedMax = 1_000_000
  * too.
  */
 const messageCostBytes = 256
-/** Copying so few bytes costs less than remembering that they are borrowed. */
-const copiedAtOnceBytesMax = 4096
 /** A shorter queue is not worth the memory of a batch. */
 const batchedFromBytes = 16 * 1024
 
@@ -102,7 +100,7 @@ export class Outbox {
     if ((message.flags & messageFlags.streamed) !== 0) copyRest(message)
     // The caller of a request waits for its answer, and a response has no caller that waits.
     if ((message.flags & (messageFlags.request | messageFlags.response)) !== 0) return true
-    if (message.payload.length <= copiedAtOnceBytesMax) copyRest(message)
+    if (message.payload.length <= batchedBytesMax) copyRest(message)
     else {
       this.#borrowed ??= new Set()
       this.#borrowed.add(message)
@@ -113,19 +111,25 @@ export class Outbox {
   /** Adds a plain message of normal priority to a batch. Returns false if it needs `push` instead. */
   pushFrame(typeId: number, id: number, timestamp: number, payload: Uint8Array): boolean {
     const { length } = payload
-    if (length > copiedAtOnceBytesMax || this.#bytes < batchedFromBytes || !this.hasRoom(length))
-      return false
-    let batch = this.#batch?.hasRoom(length) ? this.#batch : undefined
-    if (batch === undefined || !this.#isBatchLast) {
-      batch = new FrameBatch(batch)
-      this.#queues[priorityNumbers.normal]?.push(batch)
-      this.#batch = batch
-      this.#isBatchLast = true
-    }
-    batch.add(typeId, id, timestamp, payload)
-    this.#bytes += length + messageCostBytes
-    this.#count += 1
+    if (this.#bytes < batchedFromBytes || !this.hasRoom(length)) return false
+    this.#batchFor(messageHeaderBytes + length, 1).add(typeId, id, timestamp, payload)
     return true
+  }
+
+  /** Does the same for finished frames, for which the caller has made sure that there is room. */
+  pushFrames(frames: Uint8Array, count: number): void {
+    this.#batchFor(frames.length, count).addFrames(frames, count)
+  }
+
+  #batchFor(frameBytes: number, count: number): FrameBatch {
+    this.#bytes += frameBytes + count * (messageCostBytes - messageHeaderBytes)
+    this.#count += count
+    const earlier = this.#batch?.hasRoom(frameBytes) ? this.#batch : undefined
+    if (earlier !== undefined && this.#isBatchLast) return earlier
+    this.#batch = new FrameBatch(earlier)
+    this.#queues[priorityNumbers.normal]?.push(this.#batch)
+    this.#isBatchLast = true
+    return this.#batch
   }
 
   /** Called when messages of the first batch have left. */
@@ -191,7 +195,7 @@ function copyRest(message: QueuedMessage): void {
   // One byte that has left stays, because the offset 0 marks the first part.
   message.offset = Math.min(offset, 1)
   const rest = offset === 0 ? payload : payload.subarray(offset - 1)
-  if (rest.length > copiedAtOnceBytesMax) message.spare = takeSpare(rest.length)
+  if (rest.length > batchedBytesMax) message.spare = takeSpare(rest.length)
   message.payload = message.spare?.subarray(0, rest.length) ?? pooledBytes(rest.length)
   message.payload.set(rest)
 }

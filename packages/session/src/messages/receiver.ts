@@ -67,16 +67,25 @@ export class Receiver {
     return this.#firstByte + this.#credit.receivedBytes
   }
 
+  /** The bytes that the peer may still send. */
+  get creditBytes(): number {
+    return this.#granted - this.#credit.receivedBytes
+  }
+
+  get messageBytesMax(): number {
+    return this.#options.messageBytesMax
+  }
+
   /** The counters of a session that rests. */
   get counts(): ReceiverCounts {
     return {
       messagesReceived: this.messagesReceived,
       receivedBytes: this.receivedBytes,
-      creditBytes: this.#granted - this.#credit.receivedBytes,
+      creditBytes: this.creditBytes,
     }
   }
 
-  /** Counts bytes of streams. Returns false if they exceed the granted credit. */
+  /** Counts bytes of streams and runs. Returns false if they exceed the granted credit. */
   receive(bytes: number): boolean {
     if (!this.#credit.receive(bytes)) return false
     this.#announce(this.#credit.grant())

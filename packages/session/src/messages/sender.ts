@@ -10,9 +10,10 @@ import {
   writeMessageHeader,
 } from '@myelin/wire'
 import { SessionError } from '../errors.ts'
-import { sendHighWaterBytes, urgentReserveBytes } from '../limits.ts'
+import { batchedBytesMax, sendHighWaterBytes, urgentReserveBytes } from '../limits.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import { SendCredit } from './credit.ts'
+import { creditOfFrames, type Frames } from './frame-batch.ts'
 import { isUrgent, Outbox, priorityOf, type QueuedMessage } from './outbox.ts'
 import { type SenderBandwidth, SendScheduler, type StreamSource } from './send-scheduler.ts'
 
@@ -34,10 +35,17 @@ export interface SenderCounts {
   readonly reservedBytes: number
 }
 
+/** Accepted messages that wait outside the session. `end` hands them over. */
+export interface PendingBatch {
+  end(): void
+}
+
 export class Sender {
   readonly credit: SendCredit
   readonly scheduler: SendScheduler
   messagesSent: number
+  /** Whoever sends anything else ends it first. */
+  shared: PendingBatch | undefined
   readonly #writer: RecordWriter
   readonly #outbox = new Outbox()
   readonly #onDrain: () => void
@@ -100,7 +108,7 @@ export class Sender {
 
   /** Whether neither a message nor a caller is waiting. */
   get isIdle(): boolean {
-    return this.#outbox.isEmpty && !this.#wantsDrain
+    return this.#outbox.isEmpty && !this.#wantsDrain && !this.shared
   }
 
   /** Returns false if a message of this length would be refused. */
@@ -201,6 +209,23 @@ export class Sender {
     return this.#hasRoom()
   }
 
+  /** Sends finished frames of plain messages without delay. Returns false above the high-water mark. */
+  sendFrames(records: readonly Frames[]): boolean {
+    const writer = this.#writer
+    // Nothing is written before the last, because a transport may call back and send something else.
+    for (const { memory, length, count } of records) {
+      const frames = memory.subarray(0, length)
+      const creditBytes = creditOfFrames(length, count)
+      const isFree = this.#outbox.isEmpty && creditBytes <= this.credit.available
+      if (isFree && writer.addRecord(frames, count)) this.credit.use(creditBytes)
+      else this.#outbox.pushFrames(frames, count)
+      this.messagesSent += count
+    }
+    this.#drain()
+    if (!writer.isBlocked) writer.flush()
+    return this.#hasRoom()
+  }
+
   /** Writes as many messages as fit into one record, starting at `start`. Returns their number. */
   #writeMany(
     flags: number,
@@ -247,6 +272,11 @@ export class Sender {
 
   /** Sends what credit and transport allow. */
   pump(): void {
+    this.shared?.end()
+    this.#drain()
+  }
+
+  #drain(): void {
     if (this.#isPumping) return
     this.#isPumping = true
     while (!this.#writer.isBlocked && this.scheduler.sendOne()) {}
@@ -263,11 +293,18 @@ export class Sender {
   }
 
   clear(): void {
+    this.shared?.end()
     this.#outbox.clear()
     this.#wantsDrain = false
   }
 
   /** Frames of a batch are never split, so each has to be small beside a record and the peer's window. */
+  get batchedBytesMax(): number {
+    if (this.#bandwidth !== undefined) return -1
+    const frameBytesMax = Math.min(this.#writer.recordRoom, this.credit.reserveBytes)
+    return Math.min(batchedBytesMax, frameBytesMax - messageCreditBytes)
+  }
+
   #batch(
     flags: number,
     typeId: number,
@@ -275,11 +312,9 @@ export class Sender {
     timestamp: number,
     payload: Uint8Array,
   ): boolean {
-    const bytesMax = Math.min(this.#writer.recordRoom, this.credit.reserveBytes)
-    const isPlain = flags === 0 && this.#bandwidth === undefined
     return (
-      isPlain &&
-      messageCreditBytes + payload.length <= bytesMax &&
+      flags === 0 &&
+      payload.length <= this.batchedBytesMax &&
       this.#outbox.pushFrame(typeId, id, timestamp, payload)
     )
   }

@@ -7,7 +7,7 @@
 import type { Clock } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
 import { type CompressionName, compress, frameKinds, withoutRequestNote } from '@myelin/wire'
-import { recordBytesMax } from '../limits.ts'
+import { lingerMsMax, recordBytesMax } from '../limits.ts'
 import type { RecordBuffers } from './record-buffers.ts'
 import { type RecordSealer, sealedOverheadBytes } from './record-cipher.ts'
 import { RecordOutput } from './record-output.ts'
@@ -50,8 +50,6 @@ export interface RecordWriterOptions {
 const transportBufferBytesMax = 256 * 1024
 /** So many records leave one by one in a turn of the event loop. */
 const promptRecordsMax = 8
-/** After those, a loop that is slow keeps a message back at most until its next one after this time. */
-const lingerMsMax = 1
 
 export class RecordWriter {
   /** Whether the transport's buffer is full. Wait for `unblock`. */
@@ -94,6 +92,11 @@ export class RecordWriter {
   /** Whether everything that was written has left. */
   get isIdle(): boolean {
     return !this.isBlocked && this.#length === 0 && this.#output.isEmpty && !this.#isFlushDue
+  }
+
+  /** Whether frames wait for the end of the turn, because many records have left in it. */
+  get isLingering(): boolean {
+    return this.#promptRecords >= promptRecordsMax
   }
 
   /** The counters of a session that rests, with which its next writer begins. */
@@ -145,14 +148,21 @@ export class RecordWriter {
 
   /** Adds the frames up to `end`, of which `messages` begin a message. */
   commit(end: number, messages: number, frames = 1): void {
-    this.#length = end
-    this.#frames += frames
-    this.#messagesInRecord += messages
-    this.#messagesOfKey += messages
+    this.#count(end, messages, frames)
     if (this.#messagesOfKey >= this.#options.rekey.messages) this.flush()
     else if (this.#promptRecords < promptRecordsMax) this.#flushSoon()
     else if (!this.isBlocked && this.#options.clock.monotonicMs() - this.lastWriteMs > lingerMsMax)
       this.flush()
+  }
+
+  /** Encrypts frames that each are a message at once, if they fit into a record. `flush` writes it. */
+  addRecord(frames: Uint8Array, count: number): boolean {
+    if (this.isBlocked || frames.length > this.recordRoom || count > this.messagesLeft) return false
+    if (frames.length > this.roomBytes) this.#seal()
+    this.begin(frames.length).set(frames, this.#length)
+    this.#count(this.#length + frames.length, count, count)
+    this.#seal()
+    return true
   }
 
   /** Adds a control frame. */
@@ -170,6 +180,13 @@ export class RecordWriter {
   /** Makes room for more frames. The full record leaves with the flush that is due, or before. */
   endRecord(): void {
     if (!this.#seal()) this.#write()
+  }
+
+  #count(end: number, messages: number, frames: number): void {
+    this.#length = end
+    this.#frames += frames
+    this.#messagesInRecord += messages
+    this.#messagesOfKey += messages
   }
 
   /** Returns whether the record may wait for the next one. */

@@ -31,6 +31,11 @@ export interface FrameSink {
     timestamp: number,
     payload: Uint8Array,
   ): void
+  /**
+   * Called first for the whole frame of a plain message at `at`, if several more of its length can follow.
+   * The sink may read those itself, and returns where the next unread frame begins.
+   */
+  runReceived?(typeId: number, record: Uint8Array, at: number): number
   messagePartReceived(flags: number, id: number, payload: Uint8Array): void
   streamReceived(flags: number, typeId: number, streamId: number, payload: Uint8Array): void
   streamResetReceived(streamId: number, code: number): void
@@ -170,6 +175,10 @@ function readMessage(
   if ((flags & ~messageFlagsKnown) !== 0) return 'frame_flags'
   const end = body + readU32(record, at + 12)
   if (end > record.length) return 'frame_truncated'
+  if (flags === 0 && record.length - at >= 3 * (end - at)) {
+    const next = sink.runReceived?.(readU16(record, at + 2), record, at) ?? at
+    if (next > at) return next
+  }
   sink.messageReceived(
     flags,
     readU16(record, at + 2),
