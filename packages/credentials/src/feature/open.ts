@@ -117,7 +117,7 @@ export class OpenCredentials implements AgentCredentials {
   async forgetPeer(peer: AgentId): Promise<RemainingParts> {
     for (const session of this.#visits) if (session.peer.agent === peer) void session.close()
     const note =
-      'it can visit without its name until the end of the day on which its certificate is revoked; at the authority, run: myelin ca revoke NAME'
+      'it can visit without its name for up to 26 hours after its certificate is revoked; at the authority, run: myelin ca revoke NAME'
     return { remaining: this.#reception ? [{ kind: 'anonymous visits', note }] : [], unchecked: [] }
   }
 
