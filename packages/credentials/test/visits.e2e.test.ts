@@ -265,9 +265,9 @@ test('roles, the policy engine and the settings limit visitors further', async (
   await using first = await visit()
   await first.request('predict', some)
   await assert.rejects(first.request('upload', some), { code: 'FABRIC_FORBIDDEN' })
-  await assert.rejects(visit(), /too many visitors/)
+  await assert.rejects(visit(), { message: /too many visitors/, kind: 'recoverable' })
   isDenied = true
-  await assert.rejects(visit(), /its policy denies it/)
+  await assert.rejects(visit(), { message: /its policy denies it/, kind: 'protocol' })
 })
 
 test('a visit ends after its time, and is not opened again', async () => {

@@ -9,6 +9,7 @@ import { mailPriorities } from '@myelin/fabric'
 import {
   ask,
   encodePayload,
+  failureNumbers,
   failureOf,
   type OpenLink,
   readAnswer,
@@ -64,7 +65,9 @@ export async function beginVisit(parts: VisitParts, call: Call): Promise<Session
   } catch (cause) {
     void session.close()
     if (!(cause instanceof RequestFailure)) throw cause
-    throw refused(`${call.to} refuses the visit: ${cause.remoteMessage}`, cause)
+    const kind = cause.remoteCode === failureNumbers.FABRIC_OVERLOADED ? 'recoverable' : 'protocol'
+    const message = `${call.to} refuses the visit: ${cause.remoteMessage}`
+    throw new CredentialError('CREDENTIAL_REFUSED', message, { kind, cause })
   }
 }
 
@@ -183,6 +186,6 @@ async function prove({ host, scheme, wallet }: VisitParts, session: Session, { t
   await session.request(proofType, concatBytes(Uint8Array.of(shown), proof))
 }
 
-function refused(message: string, cause?: unknown): CredentialError {
-  return new CredentialError('CREDENTIAL_REFUSED', message, { kind: 'protocol', cause })
+function refused(message: string): CredentialError {
+  return new CredentialError('CREDENTIAL_REFUSED', message, { kind: 'protocol' })
 }

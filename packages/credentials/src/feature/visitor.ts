@@ -104,7 +104,10 @@ export class Visitor implements SessionHandlers {
       .then((answer) => {
         if (typeof answer !== 'string') return this.#answer(() => message.reply(answer))
         this.#parts.host.logger.log('debug', 'visit-refused', { reason: answer })
-        this.#answer(() => message.fail(failureNumbers.FABRIC_FORBIDDEN, answer))
+        const code = Object.values(temporary).includes(answer)
+          ? 'FABRIC_OVERLOADED'
+          : 'FABRIC_FORBIDDEN'
+        this.#answer(() => message.fail(failureNumbers[code], answer))
       })
       .finally(() => message.release())
   }
@@ -115,8 +118,7 @@ export class Visitor implements SessionHandlers {
     const day = wallet.today
     await wallet.settled(day)
     this.#terms = wallet.of(day)
-    if (this.#terms === undefined)
-      return 'it has no key of today from its authority; try again later'
+    if (this.#terms === undefined) return temporary.noKey
     this.#awaits = proofType
     return encodeOffer({ day, accepted, digest: digestOf(this.#terms) })
   }
@@ -132,13 +134,13 @@ export class Visitor implements SessionHandlers {
       return 'the proof is not valid'
     const expiresMs = (terms.day + 1) * dayMs
     const leftMs = Math.min(settings.credentials.visitMs, expiresMs - clock.wallMs())
-    if (leftMs <= 0) return 'the day of the credential is over; try again'
+    if (leftMs <= 0) return temporary.dayOver
     const { attestedRoles } = core.configuration.certificates
     const roles = settings.credentials.roles.filter((role) => !attestedRoles.includes(role))
     const { agent } = session.peer
     const stranger = { peer: agent, name: '', remoteAddress: '', isInitiator: false }
     if (!guard.admits({ ...stranger, roles, capabilities: shown })) return 'its policy denies it'
-    if (!session.isOpen || !enter(this, session)) return 'it has too many visitors; try again later'
+    if (!session.isOpen || !enter(this, session)) return temporary.full
     this.shown = shown
     this.#gate = guard.gate(agent, { roles, capabilities: shown, expiresMs })
     this.#timer.cancel()
@@ -157,4 +159,11 @@ export class Visitor implements SessionHandlers {
       this.#parts.cut()
     }
   }
+}
+
+/** The refusals after which the same caller may succeed. */
+const temporary = {
+  noKey: 'it has no key of today from its authority; try again later',
+  dayOver: 'the day of the credential is over; try again',
+  full: 'it has too many visitors; try again later',
 }
