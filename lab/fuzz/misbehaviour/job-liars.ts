@@ -30,6 +30,8 @@ import { answerMs } from './subject.ts'
 export interface Known {
   readonly queues: readonly string[]
   readonly ids: readonly string[]
+  /** A job that the liar may delete, but that the check still reads. */
+  readonly spared?: string
 }
 
 const value = encodeValue('input', { text: 'a', list: [1, 2n, emptyBytes] })
@@ -44,6 +46,8 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
   const key = random.chance(0.3) ? twister.text().slice(0, textLengthMax) : undefined
   const own = key === undefined ? newJobId(Date.now(), random) : keyedJobId(agent.id, queue, key)
   const id = () => (random.chance(0.5) ? own : random.pick(known.ids))
+  const deletion = () =>
+    [{ id: id(), state: random.pick(jobStates) }].filter((job) => job.id !== known.spared)
   const submit = () =>
     talk.say(submitterCalls.submit, {
       id: random.chance(0.9) ? own : id(),
@@ -68,7 +72,7 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
     () => talk.say(submitterCalls.status, id()),
     () => talk.say(submitterCalls.list, { queue, state, before: id(), limit: 10 }),
     () => talk.say(submitterCalls.queues, undefined),
-    () => talk.say(submitterCalls.delete, [{ id: id(), state: random.pick(jobStates) }]),
+    () => talk.say(submitterCalls.delete, deletion()),
     () => talk.say(submitterCalls.setPaused, { queue: 'unused', isPaused: random.chance(0.5) }),
     () => talk.say(workerCalls.limit, 1),
   ])

@@ -37,7 +37,7 @@ export const openJobs: OpenSubject = async (scene) => {
   const chores = [done.id]
   const knownTo = ({ agent }: Liar): Known =>
     scene.isMember(agent.id)
-      ? { queues: ['chores'], ids: [done.id, ...chores.slice(-4)] }
+      ? { queues: ['chores'], ids: [done.id, ...chores.slice(-4)], spared: done.id }
       : { queues: ['chores', 'guarded'], ids: [done.id, waiting.id] }
   return {
     generators: [
