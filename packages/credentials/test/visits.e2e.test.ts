@@ -230,6 +230,29 @@ test('an agent that starts while its authority is away asks again within seconds
   assert.equal(wallet.of(wallet.today)?.day, dayOf(clock.wallMs()))
 })
 
+test('a credential that the disk has refused is stored later, without another fetch', async () => {
+  await using scene = await visitScene()
+  const { served, clock, parts } = scene
+  const virtual = new VirtualClock(clock.wallMs())
+  const written: Uint8Array[] = []
+  let isFull = true
+  const store = {
+    get: (name: string) => parts.host.home.store.get(name),
+    put: async (_name: string, bytes: Uint8Array) => {
+      if (isFull) throw new Error('the disk is full')
+      written.push(bytes)
+    },
+  }
+  const home = { ...parts.host.home, store: store as never }
+  await using wallet = new Wallet({ ...parts.host, home, clock: virtual }, parts.scheme)
+  wallet.keep()
+  assert.match(await eventually(() => wallet.failure), /the disk is full/)
+  await served.stop()
+  isFull = false
+  await virtual.advance(3_000)
+  assert.deepEqual([written.length, wallet.failure], [1, undefined])
+})
+
 test('a stored credential whose signature is wrong is fetched again', async () => {
   await using scene = await visitScene()
   const { parts, stores } = scene

@@ -46,6 +46,8 @@ export class Wallet implements AsyncDisposable {
   readonly #fetching = new Map<number, Promise<Credential>>()
   readonly #closing = new AbortController()
   #saving: Promise<unknown> = Promise.resolve()
+  /** Whether the home lacks a credential that is held. */
+  #isUnsaved = false
   #timer: Timer | undefined
   #aheadMs = 0
   /** Looks in a row at which a fetch has failed. */
@@ -116,7 +118,7 @@ export class Wallet implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort()
     this.#timer?.cancel()
-    await Promise.allSettled(this.#fetching.values())
+    await Promise.allSettled([...this.#fetching.values(), this.#saving])
   }
 
   #look(): void {
@@ -128,8 +130,11 @@ export class Wallet implements AsyncDisposable {
     const before = this.failure
     const missing = days.filter((day) => !this.#held.has(day))
     const delayMs = showDelayMsMin + this.#drawFraction() * (showDelayMsMax - showDelayMsMin)
-    Promise.all(missing.map((day) => this.#fetching.get(day) ?? this.#begin(day, delayMs))).then(
+    const fetches = missing.map((day) => this.#fetching.get(day) ?? this.#begin(day, delayMs))
+    const savesAgain = this.#isUnsaved
+    Promise.all([...fetches, savesAgain && this.#save()]).then(
       () => {
+        if (savesAgain) this.failure = undefined
         this.#failedLooks = 0
       },
       () => {
@@ -192,11 +197,13 @@ export class Wallet implements AsyncDisposable {
 
   #save(): Promise<void> {
     const { home, clock } = this.#host
-    const saved = this.#saving.then(() => {
+    const saved = this.#saving.then(async () => {
       const first = dayOf(clock.wallMs() - skewMs)
       for (const day of this.#held.keys()) if (day < first) this.#held.delete(day)
       const text = JSON.stringify(Array.from(this.#held.values(), encodeHeld))
-      return home.store.put(walletName, utf8Encode(`${text}\n`))
+      this.#isUnsaved = true
+      await home.store.put(walletName, utf8Encode(`${text}\n`))
+      this.#isUnsaved = false
     })
     this.#saving = saved.catch(() => {})
     return saved
