@@ -51,7 +51,10 @@ test('every changed byte and every lost end is refused, and the file stays', asy
   for (const [at, byte] of sound.entries())
     for (const bytes of [sound.with(at, byte ^ 16), sound.subarray(0, at)]) {
       const damaged = fileOf(bytes)
-      await assert.rejects(open(damaged), { code: 'EMBEDDED_DAMAGED' })
+      // The advice for a damaged home would cost the owner of a newer one its identity.
+      const isNewer = (bytes[7] ?? 0) > 1
+      const fault = isNewer ? { code: 'EMBEDDED_HOME', message: /update the app/ } : undefined
+      await assert.rejects(open(damaged), fault ?? { code: 'EMBEDDED_DAMAGED' })
       assert.deepEqual([damaged.bytes, damaged.isOpen], [bytes, false])
     }
 })

@@ -220,7 +220,12 @@ export class RecordFile implements Records {
     if (bytes.length < headBytes || utf8Decode(bytes.subarray(0, magic.length)) !== magic)
       throw this.#damaged('its file is not that of an agent')
     const head = new ByteReader(bytes.subarray(magic.length, headBytes))
-    if (head.u8() !== version) throw this.#damaged('its file is of a later version of Myelin')
+    const found = head.u8()
+    if (found > version) {
+      const message = `the home "${this.#home}" is of a later version of Myelin; update the app`
+      throw new EmbeddedError('EMBEDDED_HOME', message, { kind: 'usage' })
+    }
+    if (found !== version) throw this.#damaged('its file names no version')
     this.#length = head.u32()
     this.#checksum = head.u32()
     if (bytes.length < this.#length) throw this.#damaged('the end of its file is missing')
