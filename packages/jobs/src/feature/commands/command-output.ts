@@ -6,7 +6,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { mib } from '@myelin/base'
-import type { Group } from './process-groups.ts'
+import type { Group } from '@myelin/command/processes'
 
 /** Idleness is counted in looks, so that the pipes are read in between also after a pause of this process. */
 const lookMs = 50

@@ -2,13 +2,13 @@
 
 import { once } from 'node:events'
 import { describeError } from '@myelin/base'
+import type { Environment, Group, ProcessGroups } from '@myelin/command/processes'
 import { reasonLengthMax } from '../../limits.ts'
 import type { jobVariables } from '../names.ts'
 import type { GivenJob } from '../protocol.ts'
 import { outputOf } from './command-output.ts'
 import { bytesOf } from './job-output.ts'
 import { OutputLines } from './output-lines.ts'
-import type { Environment, Group, ProcessGroups } from './process-groups.ts'
 
 export interface CommandTerms {
   readonly command: readonly string[]

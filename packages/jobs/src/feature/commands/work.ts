@@ -10,6 +10,7 @@ import {
   StopRequest,
   usageError,
 } from '@myelin/command'
+import { ProcessGroups, requireProgram } from '@myelin/command/processes'
 import { concurrencyMax, graceMsDefault, spanMsMax } from '../../limits.ts'
 import { callRules, checkOptions, checkQueue } from '../../options.ts'
 import type { WorkHost } from '../host.ts'
@@ -17,7 +18,6 @@ import { jobVariables } from '../names.ts'
 import { CommandWorker } from './command-worker.ts'
 import { placeOptions } from './job-agent.ts'
 import { forTerminal } from './job-output.ts'
-import { ProcessGroups, requireProgram } from './process-groups.ts'
 import { withWorkAgent } from './work-agent.ts'
 
 const define: DefineCommand<WorkHost> = defineCommand

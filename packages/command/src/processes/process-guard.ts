@@ -1,4 +1,4 @@
-// Ends the commands of a `myelin work` that was killed. The guard is a shell, which takes almost no
+// Ends the commands of a process that was killed. The guard is a shell, which takes almost no
 // memory and needs no file of Myelin. It finds descendants by the rules of process-tree.ts, and
 // without /proc only the process groups.
 

@@ -1,4 +1,4 @@
-// The commands of `myelin work`, each in a process group of its own. Ctrl-C does not reach them, and
+// The commands that Myelin runs for its user, each in a process group of its own. Ctrl-C does not reach them, and
 // ending one ends all that it has started.
 
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
@@ -6,7 +6,8 @@ import { randomUUID } from 'node:crypto'
 import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { CliError, printable } from '@myelin/command'
+import { CliError } from '../errors.ts'
+import { printable } from '../terminal/output.ts'
 import { ProcessGuard } from './process-guard.ts'
 import { markDescriptor, markVariable, openMark, ProcessTree } from './process-tree.ts'
 
@@ -39,11 +40,16 @@ export class ProcessGroups implements Disposable {
     this.#guard = isWindows ? undefined : new ProcessGuard(graceMs, this.#mark)
   }
 
-  start([program = '', ...words]: readonly string[], environment: Environment): Group {
+  start(
+    [program = '', ...words]: readonly string[],
+    environment: Environment,
+    cwd?: string,
+  ): Group {
     const [graceMs, mark] = [this.#graceMs, `${this.#mark}-${randomUUID()}`]
     using file = openMark(mark)
     const further = file ? [...Array<'ignore'>(markDescriptor - 3).fill('ignore'), file.fd] : []
     const child = spawn(program, words, {
+      cwd,
       env: { ...environment, [markVariable]: mark },
       stdio: ['pipe', 'pipe', 'pipe', ...further],
       detached: !isWindows,
