@@ -12,7 +12,8 @@ export const keyBytesMax = 512
 export const valueBytesMax = 8 * mib
 export const checkpointBytesMax = 4 * mib
 export const partBytesMax = mib
-/** Bytes of all parts of one job. */
+/** The number of parts of one job, and the bytes of all that it writes. */
+export const partsMax = 1_000_000
 export const partsBytesMax = 1024 * mib
 /** Characters of the reason for which an attempt has failed. */
 export const reasonLengthMax = 2000
@@ -97,6 +98,8 @@ export const marksMax = 64
 export const lanesCount = 256
 /** Retries wait in this lane, so that a worker can pass over them. */
 export const retryLane = lanesCount + 1
+/** The next jobs of each such lane that a keeper has in memory. */
+export const cachedTurnsMax = 16
 /** The queues of one keeper, and the workers that one peer has there. */
 export const queuesMax = 1000
 export const workersPerPeerMax = 256

@@ -208,3 +208,22 @@ test('the time limit of an isolated job costs nothing before the job has begun',
   const { state, failures, losses } = await keeper.act(caller, hold.id, 'status')
   assert.deepEqual([state, failures, losses], ['waiting', 0, 1])
 })
+
+test('a job with a key overtakes those that the keeper has looked at, and a cancelled one stays out', async (t) => {
+  const keeper = keepers(t).open({ hasHome: false })
+  const given: string[] = []
+  const registration = keeper.serve({ ...linkOf(({ id }) => given.push(id)), concurrency: 4 }, [])
+  const [first, cancelled, last] = [order({ lane: 7 }), order({ lane: 7 }), order({ lane: 7 })]
+  const urgent = order({ lane: 7, priority: 1 })
+  const take = async (count: number) => {
+    registration.limit(count)
+    await eventually(() => given.length === count)
+  }
+  for (const one of [first, cancelled, last]) await keeper.submit(caller, one)
+  await take(1)
+  await keeper.submit(caller, urgent)
+  await take(2)
+  await keeper.act(caller, cancelled.id, 'cancel')
+  await take(3)
+  assert.deepEqual(given, [first.id, urgent.id, last.id])
+})

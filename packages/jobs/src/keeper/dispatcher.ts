@@ -15,7 +15,7 @@ import {
   workerKey,
 } from '../worker-choice.ts'
 import type { JobEntry } from './job-entry.ts'
-import type { Turn } from './job-rows.ts'
+import type { Turn } from './turn-cache.ts'
 
 /** A worker, as its keeper reaches it. */
 export interface WorkerLink {

@@ -11,16 +11,12 @@ import { type JobError, jobError } from '../errors.ts'
 import type { JobEntry } from './job-entry.ts'
 import { changingOf, entryOf, format, insert, update } from './job-schema.ts'
 import { JobValues } from './job-values.ts'
+import { type Turn, TurnCache } from './turn-cache.ts'
 
 const newest = `SELECT seq FROM job INDEXED BY job_age
   WHERE state = ?1 AND queue = ?2 AND seq < ?3 AND (?4 IS NULL OR submitter = ?4) ORDER BY seq DESC LIMIT ?5`
 
 export type Tally = Record<JobState, number>
-
-export interface Turn {
-  readonly seq: number
-  readonly priority: number
-}
 
 export class JobRows {
   readonly values: JobValues
@@ -29,6 +25,7 @@ export class JobRows {
   readonly #database: Database
   readonly #commits: GroupCommit
   readonly #changed = new Set<string>()
+  readonly #turns = new TurnCache((queue, lane, limit) => this.#readTurns(queue, lane, limit))
   #lastSeq: number
 
   private constructor(
@@ -109,11 +106,13 @@ export class JobRows {
     const more = [entry.timeLimitMs ?? null, entry.keepMs, entry.trace ?? null]
     this.#run(insert, [...fixed, ...more, ...changingOf(entry)])
     this.#count(queue, entry.state, 1)
+    this.#turns.changed(entry)
   }
 
   /** `before` is the state that the row has. */
   update(entry: JobEntry, before: JobState): void {
     this.#run(update, [...changingOf(entry), entry.seq])
+    if (before === 'waiting' || entry.state === 'waiting') this.#turns.changed(entry)
     if (before === entry.state) return
     this.#count(entry.queue, entry.state, 1)
     this.#count(entry.queue, before, -1)
@@ -181,6 +180,10 @@ export class JobRows {
 
   /** The next jobs of a lane. */
   turns(queue: string, lane: number, limit: number): readonly Turn[] {
+    return this.#turns.turns(queue, lane, limit)
+  }
+
+  #readTurns(queue: string, lane: number, limit: number): readonly Turn[] {
     const sql = `SELECT seq, priority FROM job INDEXED BY job_turn
       WHERE state = 0 AND queue = ? AND waiting_lane = ? ORDER BY priority DESC, seq LIMIT ?`
     const rows = this.#database.rows(sql, [queue, lane, limit])
