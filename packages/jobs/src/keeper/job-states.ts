@@ -23,7 +23,7 @@ import {
 } from '../backend.ts'
 import { cancelledJob, jobError, lostLease } from '../errors.ts'
 import { nextFence, resume, withMark } from '../job-rules.ts'
-import { partsBytesMax, queuesMax, reasonLengthMax, sweptMax } from '../limits.ts'
+import { partsBytesMax, partsMax, queuesMax, reasonLengthMax, sweptMax } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { type JobEntry, newEntry } from './job-entry.ts'
@@ -276,6 +276,8 @@ export class JobStates<Rows extends StateRows = JobRows> {
       (outcome !== 'returned' || (serial === 1 && parts.length === 0 && checkpoint === undefined))
     if (!isInOrder)
       return { outcome: 'failed', reason: 'the report of its worker does not fit its stored parts' }
+    if (parts.length > 0 && index + parts.length > partsMax)
+      return { outcome: 'refused', reason: `it has more than ${partsMax} parts; write larger ones` }
     if (entry.partBytes + bytes > partsBytesMax)
       return { outcome: 'refused', reason: `its parts exceed the limit of ${partsBytesMax} bytes` }
     if (outcome !== 'done') return undefined

@@ -34,6 +34,9 @@ export type CommandEnding =
 /** The words before it take the rest of a reason. */
 const tailLengthMax = reasonLengthMax - 100
 
+/** One read can have 32,768 short lines, and the agent has each part of a call in memory several times. */
+const sentPartsMax = 2048
+
 /** The exit codes are those of a shell or runtime that has caught one of the signals. */
 const interruptions: readonly unknown[] = ['SIGINT', 'SIGTERM', 130, 143]
 
@@ -64,11 +67,11 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     const lines = new OutputLines()
     let failure: unknown
     const send = async (some: readonly unknown[]) => {
-      if (some.length === 0 || isStopped) return
-      await parts.send(some).catch((error: unknown) => {
-        failure = error
-        void stop()
-      })
+      for (let at = 0; at < some.length && !isStopped; at += sentPartsMax)
+        await parts.send(some.slice(at, at + sentPartsMax)).catch((error: unknown) => {
+          failure = error
+          void stop()
+        })
     }
     for await (const chunk of outputOf(group)) await send(lines.push(chunk))
     await send(lines.rest())
