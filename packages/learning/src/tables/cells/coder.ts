@@ -59,7 +59,10 @@ export function valueIn(
 
 /** The code 1.10 is not 1.1. But 1.0 is 1, as pandas writes it in a column with empty cells. */
 export function codeOf(cell: Cell, text = ''): Cell {
-  return typeof cell === 'number' && /^\s*\d+\.\d+0\s*$/.test(text) && Number(text) === cell
+  return typeof cell === 'number' &&
+    text.includes('.') &&
+    /^\s*\d+\.\d+0\s*$/.test(text) &&
+    Number(text) === cell
     ? text.trim()
     : cell
 }

@@ -84,7 +84,8 @@ export class ColumnProfile {
   readonly #numbers: ValueSample
   readonly #dates: ValueSample
   readonly #someNumbers = new Set<number>()
-  readonly #someTexts = new Set<string>()
+  /** With their forms, so that a category is examined once. */
+  readonly #someTexts = new Map<string, 'codes' | 'words'>()
   #lastWhole = Infinity
   #sorted: { readonly key: string; readonly parts: readonly Weighted[] } | undefined
 
@@ -174,6 +175,11 @@ export class ColumnProfile {
   #addText(example: Example): number {
     const { cell } = example
     const forms = this.#forms
+    const known = this.#someTexts.get(cell)
+    if (known !== undefined) {
+      forms[known] += 1
+      return buckets.text
+    }
     if (isBlankWord(cell)) {
       forms.blanks += 1
       return buckets.blank
@@ -197,8 +203,9 @@ export class ColumnProfile {
       this.#dates.add(moment.first, moment.second)
       return dateBucketOf(this.#addReadings(moment, example), moment.hasTime)
     }
-    forms[code.test(cell.slice(0, codeCharsMax)) ? 'codes' : 'words'] += 1
-    if (this.#someTexts.size <= fewValues) this.#someTexts.add(cell)
+    const form = code.test(cell.slice(0, codeCharsMax)) ? 'codes' : 'words'
+    forms[form] += 1
+    if (this.#someTexts.size <= categoriesMax) this.#someTexts.set(cell, form)
     return buckets.text
   }
 

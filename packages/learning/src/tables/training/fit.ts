@@ -222,6 +222,12 @@ export function asked(
   readonly hidden: string
   readonly numbers: Float64Array
 } {
+  const numbers = new Float64Array(candidates.reduce((sum, { weights }) => sum + weights.length, 0))
+  let at = 0
+  for (const { weights } of candidates) {
+    numbers.set(weights, at)
+    at += weights.length
+  }
   return {
     hidden: candidates
       .map(
@@ -229,9 +235,7 @@ export function asked(
           `${hidden}${hasBins ? 'b' : activation === 'square' ? 's' : ''}`,
       )
       .join(),
-    numbers: Float64Array.from(
-      ([] as number[]).concat(...candidates.map(({ weights }) => weights)),
-    ),
+    numbers,
   }
 }
 

@@ -2,12 +2,12 @@
 // The loss is the cross-entropy for classes, and half the squared error for a number.
 
 import type { Layer } from '../../layer.ts'
-import { turn } from '../../models/model-layer.ts'
-import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, parameterCount } from '../../network.ts'
 import { inputCount, inputsOf, outputCount, type TableSchema } from '../schema.ts'
 import type { Activation } from '../table-model.ts'
+import { type LayerLoops, layerLoops } from './layer-loops.ts'
 import { sliceRows } from './row-store.ts'
+import type { SparseRows } from './sparse-rows.ts'
 
 export function shapeOf(
   schema: TableSchema,
@@ -29,100 +29,100 @@ export interface Clip {
   readonly isUnbiased: boolean
 }
 
-export interface Slice {
-  readonly inputs: Float32Array
-  /** The place of each class, or each scaled number. */
-  readonly targets: Float32Array
-  readonly count: number
-}
-
+/** Works on the slice that its `rows` have read last. */
 export class Learner {
-  readonly weights: Float32Array
-  /** For each row of the last slice. */
+  readonly rows: SparseRows
+  /** The number of its weights. */
+  readonly size: number
+  /** After `measure`: the loss of each row. */
   readonly losses: Float64Array = new Float64Array(sliceRows)
-  readonly #layers: readonly Layer[]
-  /** What each layer gives. The last one ends up with the derivative of the loss. */
-  readonly #outputs: readonly Float32Array[]
-  readonly #scratch: Float32Array
-  /** With the activation `square`: the hidden values before it. */
-  readonly #roots: Float32Array | undefined
-
-  constructor(shape: readonly number[], activation: Activation = 'relu') {
-    this.weights = new Float32Array(parameterCount(shape))
-    this.#layers = layersOf(shape)
-    this.#outputs = this.#layers.map(({ outputs }) => new Float32Array(sliceRows * outputs))
-    this.#scratch = new Float32Array(this.weights.length + sliceRows * shape[1]!)
-    this.#roots = activation === 'square' ? new Float32Array(sliceRows * shape[1]!) : undefined
-  }
-
   /** After `measure`: each probability or number of each row, less what it should be. */
-  get errors(): Float32Array {
-    return this.#outputs.at(-1)!
+  readonly errors: Float32Array
+  readonly #first: Layer
+  readonly #second: Layer | undefined
+  readonly #loops: LayerLoops
+  /** Those of the second layer. */
+  readonly #biases: Float32Array
+  readonly #biasGradients: Float64Array
+
+  constructor(rows: SparseRows, hidden = 0, activation: Activation = 'relu') {
+    const shape = shapeOf(rows.schema, { hidden, hasBins: true })
+    const [first, second] = layersOf(shape) as [Layer, Layer?]
+    const [{ terms, height }, outputs] = [rows, second?.outputs ?? 0]
+    const isSquare = activation === 'square'
+    this.rows = rows
+    this.size = parameterCount(shape)
+    this.#first = first
+    this.#second = second
+    this.#loops = layerLoops({ terms, height, width: first.outputs, outputs, isSquare })
+    this.errors = second ? this.#loops.outputs : new Float32Array(sliceRows * first.outputs)
+    this.#biases = new Float32Array(outputs)
+    this.#biasGradients = new Float64Array(outputs)
   }
 
-  measure({ inputs, targets, count }: Slice): void {
-    const { weights } = this
-    let a = inputs
-    for (const [index, { inputs: inner, outputs, matrixAt, biasAt }] of this.#layers.entries()) {
-      const out = this.#outputs[index]!
-      const b = weights.subarray(matrixAt)
-      vectorBackend.multiply({ a, b, out, rows: count, inner, columns: outputs })
-      const isHidden = index < this.#layers.length - 1
-      const roots = this.#roots
-      const low = isHidden && roots === undefined ? 0 : -Infinity
-      for (let row = 0, at = 0; row < count; row += 1)
-        for (let unit = 0; unit < outputs; unit += 1, at += 1)
-          out[at] = Math.max(low, out[at]! + weights[biasAt + unit]!)
-      if (isHidden && roots !== undefined)
-        for (let at = 0; at < count * outputs; at += 1) {
-          roots[at] = out[at]!
-          out[at]! *= out[at]!
-        }
-      a = out
-    }
-    const { outputs } = this.#layers.at(-1)!
-    for (let row = 0; row < count; row += 1)
-      if (outputs > 1) this.#softmax(a, row, outputs, targets[row]!)
+  setWeights(weights: Float64Array): void {
+    const { first, second, width } = this.#loops
+    const { inputs, outputs: units } = this.#first
+    const { length } = this.#biases
+    let at = 0
+    for (let input = 0; input <= inputs; input += 1)
+      for (let unit = 0; unit < units; unit += 1) first[input * width + unit] = weights[at++]!
+    for (let unit = 0; unit < units; unit += 1)
+      for (let out = 0; out < length; out += 1) second[out * width + unit] = weights[at++]!
+    this.#biases.set(weights.subarray(at, at + length))
+    this.rows.writeBases(first, width)
+  }
+
+  measure(): void {
+    const { places, values, terms, targets, count } = this.rows
+    const [loops, errors, biases] = [this.#loops, this.errors, this.#biases]
+    const { units, width } = loops
+    const { outputs } = this.#second ?? this.#first
+    const isLinear = this.#second === undefined
+    loops.places.set(places.subarray(0, count * terms))
+    loops.values.set(values.subarray(0, count * terms))
+    loops.firstForward(count)
+    loops.secondForward(count)
+    for (let row = 0, at = 0; row < count; row += 1) {
+      for (let out = 0; out < outputs; out += 1, at += 1)
+        errors[at] = isLinear ? units[row * width + out]! : errors[at]! + biases[out]!
+      if (outputs > 1) this.#softmax(errors, row, outputs, targets[row]!)
       else {
-        a[row]! -= targets[row]!
-        this.losses[row] = a[row]! ** 2 / 2
+        errors[row]! -= targets[row]!
+        this.losses[row] = (errors[row]! * errors[row]!) / 2
       }
-  }
-
-  /** Adds the gradient of each row to `sum`. Only a linear model can clip them. */
-  addGradients(slice: Slice, sum: Float64Array, clip?: Clip): void {
-    this.measure(slice)
-    const { count } = slice
-    const [first, second] = this.#layers as readonly [Layer, Layer?]
-    let deltas = this.#outputs.at(-1)!
-    if (clip !== undefined) cutOff(slice, deltas, first, clip)
-    if (second !== undefined) {
-      const hidden = this.#outputs[0]!
-      this.#addLayer(second, { a: hidden, b: deltas, count }, sum)
-      const matrix = this.weights.subarray(second.matrixAt, second.biasAt)
-      const b = turn(matrix, second.inputs, second.outputs, this.#scratch)
-      const out = this.#scratch.subarray(this.weights.length)
-      const sizes = { rows: count, inner: second.outputs, columns: second.inputs }
-      vectorBackend.multiply({ a: deltas, b, out, ...sizes })
-      const roots = this.#roots
-      for (let at = 0; at < count * second.inputs; at += 1)
-        out[at]! *= roots === undefined ? Math.sign(hidden[at]!) : 2 * roots[at]!
-      deltas = out
     }
-    this.#addLayer(first, { a: slice.inputs, b: deltas, count }, sum)
   }
 
-  #addLayer(
-    { inputs, outputs, matrixAt, biasAt }: Layer,
-    { a, b, count }: { readonly a: Float32Array; readonly b: Float32Array; readonly count: number },
-    sum: Float64Array,
-  ): void {
-    const out = this.#scratch
-    const sizes = { rows: inputs, inner: count, columns: outputs }
-    vectorBackend.multiply({ a, b, out, ...sizes, isTurned: true })
-    for (let at = 0; at < inputs * outputs; at += 1) sum[matrixAt + at]! += out[at]!
+  /** Adds up the gradients of the rows in 32 bits, until `moveGradients`. Only a linear model can clip them. */
+  addGradients(clip?: Clip): void {
+    this.measure()
+    const [{ count }, loops, errors] = [this.rows, this.#loops, this.errors]
+    const { units, width } = loops
+    const { outputs } = this.#second ?? this.#first
+    const isLinear = this.#second === undefined
+    if (clip !== undefined) cutOff(this, outputs, clip)
     for (let row = 0, at = 0; row < count; row += 1)
-      for (let unit = 0; unit < outputs; unit += 1, at += 1) sum[biasAt + unit]! += b[at]!
+      for (let out = 0; out < outputs; out += 1, at += 1)
+        if (isLinear) units[row * width + out] = errors[at]!
+        else this.#biasGradients[out]! += errors[at]!
+    if (!isLinear) loops.secondBack(count)
+    loops.firstBack(count)
+  }
+
+  /** Adds the gradients to `sum`, and starts again from zero. */
+  moveGradients(sum: Float64Array): void {
+    const { firstGradients: first, secondGradients: second, width } = this.#loops
+    const { inputs, outputs: units } = this.#first
+    const biases = this.#biasGradients
+    this.rows.foldBases(first, width)
+    let at = 0
+    for (let input = 0; input <= inputs; input += 1)
+      for (let unit = 0; unit < units; unit += 1) sum[at++]! += first[input * width + unit]!
+    for (let unit = 0; unit < units; unit += 1)
+      for (let out = 0; out < biases.length; out += 1) sum[at++]! += second[out * width + unit]!
+    for (const gradient of biases) sum[at++]! += gradient
+    for (const gradients of [first, second, biases]) gradients.fill(0)
   }
 
   #softmax(values: Float32Array, row: number, classes: number, target: number): void {
@@ -143,14 +143,11 @@ export class Learner {
 }
 
 /** A row whose gradient overflows counts as zero, or the coordinator could choose weights that reveal it. */
-function cutOff({ inputs, count }: Slice, deltas: Float32Array, layer: Layer, clip: Clip): void {
-  const squaresOf = (values: Float32Array) => values.reduce((sum, one) => sum + one * one, 0)
-  for (let row = 0; row < count; row += 1) {
-    const own = deltas.subarray(row * layer.outputs, (row + 1) * layer.outputs)
-    const input = inputs.subarray(row * layer.inputs, (row + 1) * layer.inputs)
-    const norm = Math.sqrt(
-      Math.max(squaresOf(own), clip.isUnbiased ? 2 : 0) * (squaresOf(input) + 1),
-    )
+function cutOff({ rows, errors }: Learner, outputs: number, clip: Clip): void {
+  for (let row = 0; row < rows.count; row += 1) {
+    const own = errors.subarray(row * outputs, (row + 1) * outputs)
+    const squares = own.reduce((sum, one) => sum + one * one, 0)
+    const norm = Math.sqrt(Math.max(squares, clip.isUnbiased ? 2 : 0) * rows.squaresOf(row))
     if (!Number.isFinite(norm)) own.fill(0)
     else if (norm > clip.norm)
       for (let at = 0; at < own.length; at += 1) own[at]! *= clip.norm / norm

@@ -66,8 +66,11 @@ export function numbersOf(bytes: Uint8Array): Float64Array | undefined {
   if (bytes.length % 8 !== 0 || bytes.length > 8 * vectorLengthMax) return undefined
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const numbers = new Float64Array(bytes.length / 8)
-  for (let at = 0; at < numbers.length; at += 1) numbers[at] = view.getFloat64(8 * at, true)
-  return numbers.every((number) => Math.abs(number) < 1e100) ? numbers : undefined
+  for (let at = 0; at < numbers.length; at += 1) {
+    numbers[at] = view.getFloat64(8 * at, true)
+    if (!(Math.abs(numbers[at]!) < 1e100)) return undefined
+  }
+  return numbers
 }
 
 /** The digest makes sure that all members of a sum have the same setup. */

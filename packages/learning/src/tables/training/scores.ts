@@ -3,7 +3,7 @@
 import { liarsAmong, winsorisedSum } from '../../rounds/average.ts'
 import type { TargetColumn } from '../schema.ts'
 import type { ClassQuality, Quality } from '../table-report.ts'
-import type { Learner, Slice } from './learner.ts'
+import type { Learner } from './learner.ts'
 
 /** `gain` is by how much the loss of a row, or the error of its number, is below that of the first model. */
 const at = { rows: 0, loss: 1, gain: 2, gainSquares: 3, distance: 4, sum: 5, squares: 6 }
@@ -31,16 +31,16 @@ export function scoreLength(target: TargetColumn): number {
   return startOf(classes)
 }
 
-/** Both learners have measured the slice. */
+/** Both learners have measured the same slice. */
 export function addScore(
   score: Float64Array,
   target: TargetColumn,
-  { slice, learner, first }: { slice: Slice; learner: Learner; first: Learner },
+  { learner, first }: { learner: Learner; first: Learner },
 ): void {
   const { classes, confused, buckets, startOf } = placesOf(target)
-  const { errors, losses } = learner
-  for (let row = 0; row < slice.count; row += 1) {
-    const truth = slice.targets[row]!
+  const { errors, losses, rows } = learner
+  for (let row = 0; row < rows.count; row += 1) {
+    const truth = rows.targets[row]!
     // A few large errors would rule a comparison of squares.
     const gain =
       target.kind === 'number'

@@ -5,13 +5,16 @@ import type { SeededRandom } from '../../seeded-random.ts'
 import { coderOf } from '../cells/coder.ts'
 import { shown } from '../files/refusal.ts'
 import { type Layout, type Question, type Setup, SiteError } from '../questions.ts'
-import { expand, inputCount, type TableSchema, withoutBins } from '../schema.ts'
+import { type TableSchema, withoutBins } from '../schema.ts'
 import { cellError, eachRow, type RowSource } from '../site-rows.ts'
-import { Learner, type Slice, shapeOf } from './learner.ts'
-import { RowStore, sliceRows } from './row-store.ts'
+import { Learner, shapeOf } from './learner.ts'
+import { RowStore } from './row-store.ts'
 import { addScore, scoreLength } from './scores.ts'
+import { SparseRows } from './sparse-rows.ts'
 
 const networksMax = 4
+/** So many gradients are added in 32 bits. Clipped ones are moved after each slice, to keep their bound tight. */
+const summedRowsMax = 8_192
 
 /** The most that the gradient of one row may count. The errors of a row's probabilities have a norm of up to √2. */
 export function clipOf({ schema }: Pick<Layout, 'schema'>): number {
@@ -20,11 +23,6 @@ export function clipOf({ schema }: Pick<Layout, 'schema'>): number {
 
 export function isUnbiased({ target }: TableSchema): boolean {
   return target.kind === 'classes' && target.isUnbiased === true
-}
-
-interface Network {
-  readonly learner: Learner
-  readonly hasBins: boolean
 }
 
 export class SiteExamples implements Disposable {
@@ -39,20 +37,18 @@ export class SiteExamples implements Disposable {
   #unlabelled = 0
   readonly #store: RowStore
   /** The inputs of a slice without the bins, and with them. */
-  readonly #inputs: readonly { readonly schema: TableSchema; readonly out: Float32Array }[]
+  readonly #inputs: readonly SparseRows[]
   /** For each column: the cells that cannot be read, and the count, sum and squares of the others. */
   readonly #tallies: readonly Record<'count' | 'squares' | 'sum' | 'unread', number>[]
-  readonly #targets = new Float32Array(sliceRows)
-  #learners: { readonly hidden: string; readonly all: readonly Network[] } | undefined
+  #learners: { readonly hidden: string; readonly all: readonly Learner[] } | undefined
 
   private constructor(layout: Layout) {
     this.layout = layout
     // Each part has a twin for its held-out rows.
     this.#store = new RowStore(layout.schema.inputs.length + 1, 2 * layout.parts)
-    this.#inputs = [withoutBins(layout.schema), layout.schema].map((schema) => ({
-      schema,
-      out: new Float32Array(sliceRows * inputCount(schema)),
-    }))
+    this.#inputs = [withoutBins(layout.schema), layout.schema].map(
+      (schema) => new SparseRows(schema),
+    )
     this.#tallies = layout.schema.inputs.map(() => ({ unread: 0, count: 0, sum: 0, squares: 0 }))
   }
 
@@ -132,14 +128,22 @@ export class SiteExamples implements Disposable {
     const clip =
       norm === undefined ? undefined : { norm, isUnbiased: isUnbiased(this.layout.schema) }
     const sum = new Float64Array(numbers.length + 1)
-    for (const slices of this.#slices(isAll ? [2 * part, 2 * part + 1] : [2 * part], networks)) {
+    let summed = 0
+    const move = () => {
       let at = 0
-      for (const [index, { learner }] of networks.entries()) {
-        learner.addGradients(slices[index]!, sum.subarray(at), clip)
-        at += learner.weights.length
+      for (const learner of networks) {
+        learner.moveGradients(sum.subarray(at))
+        at += learner.size
       }
-      sum[at]! += slices[0]!.count
+      sum[at]! += summed
+      summed = 0
     }
+    for (const count of this.#slices(isAll ? [2 * part, 2 * part + 1] : [2 * part], networks)) {
+      for (const learner of networks) learner.addGradients(clip)
+      summed += count
+      if (clip !== undefined || summed >= summedRowsMax) move()
+    }
+    move()
     return sum
   }
 
@@ -149,14 +153,11 @@ export class SiteExamples implements Disposable {
     const networks = this.#networksFor(question)
     const length = scoreLength(schema.target)
     const scores = new Float64Array(length * networks.length)
-    for (const slices of this.#slices(
-      Array.from({ length: parts }, (_, part) => 2 * part + 1),
-      networks,
-    ))
-      for (const [at, { learner }] of networks.entries()) {
-        learner.measure(slices[at]!)
-        const measured = { slice: slices[at]!, learner, first: networks[0]!.learner }
-        addScore(scores.subarray(at * length), schema.target, measured)
+    const heldOut = Array.from({ length: parts }, (_, part) => 2 * part + 1)
+    for (const _ of this.#slices(heldOut, networks))
+      for (const [at, learner] of networks.entries()) {
+        learner.measure()
+        addScore(scores.subarray(at * length), schema.target, { learner, first: networks[0]! })
       }
     return scores
   }
@@ -176,38 +177,35 @@ export class SiteExamples implements Disposable {
     }
   }
 
-  /** Yields the same rows for each network. */
-  *#slices(parts: readonly number[], networks: readonly Network[]): Generator<Slice[]> {
-    const targets = this.#targets
-    const buffers = networks.map(({ hasBins }) => this.#inputs[Number(hasBins)]!)
+  /** Gives all networks one slice after the other, and yields the number of its rows. */
+  *#slices(parts: readonly number[], networks: readonly Learner[]): Generator<number> {
+    const inputs = new Set(networks.map(({ rows }) => rows))
     for (const part of parts)
-      for (const rows of this.#store.slices(part)) {
-        const { codes, count, stride } = rows
-        for (let row = 0; row < count; row += 1) targets[row] = codes[(row + 1) * stride - 1]!
-        for (const { schema, out } of new Set(buffers)) expand(schema, rows, out)
-        yield buffers.map(({ out }) => ({ inputs: out, targets, count }))
+      for (const slice of this.#store.slices(part)) {
+        for (const rows of inputs) rows.read(slice)
+        yield slice.count
       }
   }
 
-  #networksFor({ hidden = '0', numbers }: Question): readonly Network[] {
-    const forms = hidden.split(',', networksMax).map((word) => {
-      const hasBins = word.endsWith('b')
-      const shape = shapeOf(this.layout.schema, { hidden: Number.parseInt(word, 10), hasBins })
-      return { shape, hasBins, activation: word.endsWith('s') ? 'square' : 'relu' } as const
-    })
-    if (forms.reduce((sum, { shape }) => sum + parameterCount(shape), 0) !== numbers.length)
+  #networksFor({ hidden = '0', numbers }: Question): readonly Learner[] {
+    const forms = hidden.split(',', networksMax).map((word) => ({
+      hidden: Number.parseInt(word, 10),
+      hasBins: word.endsWith('b'),
+      activation: word.endsWith('s') ? ('square' as const) : undefined,
+    }))
+    const sizes = forms.map((form) => parameterCount(shapeOf(this.layout.schema, form)))
+    if (sizes.reduce((sum, size) => sum + size) !== numbers.length)
       throw new SiteError('the weights do not fit the networks')
     if (this.#learners?.hidden !== hidden) {
-      const all = forms.map(({ shape, activation, hasBins }) => ({
-        learner: new Learner(shape, activation),
-        hasBins,
-      }))
+      const all = forms.map(
+        (form) => new Learner(this.#inputs[Number(form.hasBins)]!, form.hidden, form.activation),
+      )
       this.#learners = { hidden, all }
     }
     let at = 0
-    for (const { learner } of this.#learners.all) {
-      learner.weights.set(numbers.subarray(at, at + learner.weights.length))
-      at += learner.weights.length
+    for (const learner of this.#learners.all) {
+      learner.setWeights(numbers.subarray(at))
+      at += learner.size
     }
     return this.#learners.all
   }

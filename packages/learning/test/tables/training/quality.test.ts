@@ -6,6 +6,7 @@ import { withDecision } from '../../../src/tables/class-weights.ts'
 import { predictRows, reportLines, reportPage, type TableModel } from '../../../src/tables/index.ts'
 import { Learner } from '../../../src/tables/training/learner.ts'
 import { addScore, qualityOf, scoreLength } from '../../../src/tables/training/scores.ts'
+import { SparseRows } from '../../../src/tables/training/sparse-rows.ts'
 import {
   biasWarnings,
   qualityWarnings,
@@ -31,15 +32,16 @@ async function assertAtOne(model: TableModel, prediction: number): Promise<void>
 test('AUC, recall and precision follow their definitions', slow, () => {
   const target = { kind: 'classes', name: 'y', classes: ['no', 'yes'] } as const
   // In three of the four pairs, the row of "yes" has the higher probability. One row is above a half.
-  const inputs = Float32Array.from([0.1, 0.4, 0.35, 0.8], (chance) =>
-    Math.log(chance / (1 - chance)),
+  const codes = Float32Array.from(
+    [0.1, 0.4, 0.35, 0.8].flatMap((chance, at) => [Math.log(chance / (1 - chance)), at >> 1]),
   )
-  const slice = { inputs, targets: Float32Array.of(0, 0, 1, 1), count: 4 }
-  const learner = new Learner([1, 2])
-  learner.weights[1] = 1
-  learner.measure(slice)
+  const inputs = [{ kind: 'number', name: 'x', mean: 0, scale: 1, hasGaps: false }] as const
+  const learner = new Learner(new SparseRows({ inputs, target }))
+  learner.rows.read({ codes, count: 4, stride: 2 })
+  learner.setWeights(Float64Array.of(0, 1, 0, 0))
+  learner.measure()
   const score = new Float64Array(scoreLength(target))
-  addScore(score, target, { slice, learner, first: learner })
+  addScore(score, target, { learner, first: learner })
   assert.deepEqual(qualityOf(score, target)?.classes, [
     { name: 'no', rows: 2, recall: 1, precision: 2 / 3, auc: 0.75 },
     { name: 'yes', rows: 2, recall: 0.5, precision: 1, auc: 0.75 },

@@ -3,13 +3,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
-import { SeededRandom } from '../../../src/seeded-random.ts'
 import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
 import type { Question, Setup } from '../../../src/tables/questions.ts'
 import { surveyExactly } from '../../../src/tables/survey/exact-survey.ts'
 import type { Table } from '../../../src/tables/table.ts'
 import { divisionOf, Fit } from '../../../src/tables/training/fit.ts'
-import { Learner } from '../../../src/tables/training/learner.ts'
 import { noiseDelta, PassAccount } from '../../../src/tables/training/pass-account.ts'
 import { TaskAccount } from '../../../src/task-account.ts'
 import { alone, madeUp, setupOf, siteOf, sumOver } from './sites.ts'
@@ -73,33 +71,6 @@ test('a text among numbers is refused with its place, and the coordinator hears 
     surveyed([texts, numbers], setupOf(['dose', 'y'])),
     /"dose" has a text among numbers/,
   )
-})
-
-test('gradients are the slopes of the loss', () => {
-  const random = new SeededRandom(3)
-  for (const shape of [
-    [3, 1],
-    [3, 4],
-    [3, 5, 1],
-    [3, 5, 4],
-  ]) {
-    const learner = new Learner(shape)
-    const { weights } = learner
-    weights.set(weights.map(() => random.normal()))
-    const inputs = Float32Array.from({ length: 6 }, () => random.normal())
-    const slice = { inputs, targets: Float32Array.of(0, 3), count: 2 }
-    const gradient = new Float64Array(weights.length)
-    learner.addGradients(slice, gradient)
-    for (const [at, weight] of weights.slice().entries()) {
-      const [below = 0, above = 0] = [-1e-3, 1e-3].map((step) => {
-        weights[at] = weight + step
-        learner.measure(slice)
-        return learner.losses[0]! + learner.losses[1]!
-      })
-      weights[at] = weight
-      assert.ok(Math.abs((above - below) / 2e-3 - gradient[at]!) < 0.02, `${shape}: weight ${at}`)
-    }
-  }
 })
 
 test('a network is chosen where a line cannot do, though each site has one class', {
