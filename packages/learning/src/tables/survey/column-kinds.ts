@@ -83,6 +83,12 @@ export function targetKindOf(
     : numberKindOf(facts, rules)
 }
 
+/** A doubt about such a column ends the training. Any other one can still be read as texts. */
+export function holdsNumbers({ forms, declared }: ColumnFacts): boolean {
+  const areMost = 2 * forms.numbers > filledOf(forms) + forms.blanks && forms.manyNumbers > 0
+  return declared === 'number' || areMost || forms.manyAmounts > 0
+}
+
 export function holdsDates({ name, forms }: ColumnFacts): boolean {
   const filled = filledOf(forms)
   if (forms.dates > 0) return forms.dates + forms.stamps > filled / 2

@@ -41,6 +41,8 @@ export function noForms() {
     manyNumbers: 0,
     manyTexts: 0,
     manyValues: 0,
+    /** Sites with many different texts, nearly all of them numbers with a sign or a short unit. */
+    manyAmounts: 0,
     /** The values that repeat an earlier one, and how many whole numbers would if they were measurements. */
     repeats: 0,
     likelyRepeats: 0,
@@ -69,6 +71,7 @@ interface Example {
 const fewValues = 12
 const code = /\p{L}.*\d|\d.*\p{L}|\d[-/ ]\d|\d{16}|\d\.\d+\.\d/u
 const codeCharsMax = 64
+const shortAmount = /^[^\p{L}\d]{0,3}\d[\d.,]* ?[^\d\s.,]{0,6}$/u
 
 export class ColumnProfile {
   readonly values: Map<Cell, number> = new Map()
@@ -129,8 +132,11 @@ export class ColumnProfile {
     const spread = 2 * (wholes[Math.floor(0.75 * length)]! - wholes[Math.floor(0.25 * length)]!)
     const count = this.#forms.numbers + this.#forms.amounts
     const isSerial = this.rises === count - 1 && 2 * wholes[0]! > this.#lastWhole
+    const texts = [...this.values.keys()].filter((cell) => typeof cell === 'string')
+    const amounts = texts.filter((text) => shortAmount.test(text)).length
     return {
       ...this.#forms,
+      manyAmounts: Number(texts.length > numberedClassesMax && amounts > 0.9 * texts.length),
       serials: isSerial ? count : 0,
       manyNumbers: Number(this.#someNumbers.size > fewValues),
       manyTexts: Number(this.#someTexts.size > fewValues),

@@ -12,6 +12,7 @@ import {
   type ColumnKind,
   filledOf,
   holdsDates,
+  holdsNumbers,
   inputKindOf,
   shownBy,
   targetKindOf,
@@ -28,9 +29,9 @@ import {
   gatherRules,
 } from './labels.ts'
 import {
-  refuseDoubts,
   rowNumberReason,
   type Survey,
+  settleDoubts,
   surveyOf,
   textTarget,
   type Wishes,
@@ -52,11 +53,12 @@ export async function surveyExactly(sum: Sum, setup: Setup, wishes: Wishes): Pro
   const last = columns.length - 1
   const rules = await gatherRules(sum)
   const facts = await gatherFacts(sum, setup, wishes)
-  const kinds = kindsOf(facts, rules, wishes)
-  await refuseDoubts(
-    sum,
-    columns,
-    kinds.map((one) => (one.kind === 'doubt' ? one : undefined)),
+  const read = kindsOf(facts, rules, wishes)
+  const isGrave = (at: number) =>
+    holdsNumbers(facts[at]!) || (at === last && wishes.task === 'regression')
+  const doubts = await settleDoubts(sum, columns, read, isGrave)
+  const kinds = read.map((one, at) =>
+    one.kind === 'doubt' ? asText(facts[at]!, at === last) : one,
   )
   const { name, forms } = facts[last]!
   const rows = filledOf(forms) + forms.blanks
@@ -90,7 +92,8 @@ export async function surveyExactly(sum: Sum, setup: Setup, wishes: Wishes): Pro
   )
   const isCoarse = rows < 8 * binRowsMin || wishes.activation === 'none'
   const found = facts.slice(0, -1).map((column, at) => {
-    if (kinds[at]!.kind === 'id') return rowNumberReason
+    if (kinds[at]!.kind === 'id')
+      return holdsDates(column) ? 'new rows have other dates' : rowNumberReason
     const own = measured.get(at)
     return own
       ? numberInputs(own, own.rules.date ? dateBins : bins, isCoarse)
@@ -99,8 +102,14 @@ export async function surveyExactly(sum: Sum, setup: Setup, wishes: Wishes): Pro
           isDeclared: column.declared === 'category',
         })
   })
-  const notes = [...measured].flatMap(([at, own]) => notesOn(own, at === last))
+  const notes = doubts.concat([...measured].flatMap(([at, own]) => notesOn(own, at === last)))
   return surveyOf(columns, { found, target, counts, rules, rows, notes }, wishes)
+}
+
+function asText(column: ColumnFacts, isTarget: boolean): ColumnKind {
+  return {
+    kind: !isTarget && holdsDates(column) && column.forms.manyValues > 0 ? 'id' : 'category',
+  }
 }
 
 async function gatherFacts(

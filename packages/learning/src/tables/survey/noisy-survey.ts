@@ -20,9 +20,9 @@ import * as histogram from './magnitudes.ts'
 import { type NoisyColumn, noisyColumnOf } from './noisy-columns.ts'
 import { noisyRules } from './site-survey.ts'
 import {
-  refuseDoubts,
   rowNumberReason,
   type Survey,
+  settleDoubts,
   surveyOf,
   textTarget,
   type Wishes,
@@ -54,11 +54,17 @@ export async function surveyWithNoise(
   const { columns, categorical } = setup
   const { take } = budget
   const last = columns.length - 1
-  const { all, rows, rules, wholes } = await readHistogram(sum, setup, wishes, budget)
-  await refuseDoubts(
+  const { all: seen, rows, rules, wholes } = await readHistogram(sum, setup, wishes, budget)
+  const isGrave = (at: number) => at === last || wishes.numeric?.includes(columns[at]!) === true
+  const notes = await settleDoubts(
     sum,
     columns,
-    all.map(({ read }) => (read.kind === 'doubt' ? read : undefined)),
+    seen.map(({ read }) => read),
+    isGrave,
+  )
+  const asText = { read: { kind: 'category' }, radius: 0 } as const
+  const all = seen.map((column) =>
+    column.read.kind === 'doubt' ? { ...column, ...asText } : column,
   )
   const { name, read, radius } = all[last]!
   const isText = read.kind === 'category'
@@ -97,11 +103,10 @@ export async function surveyWithNoise(
   })
   const target = classes ? classesColumn(name, classes) : scaled[last]!
   const listed = classes?.slice(0, numberedClassesMax).map(shown).join(', ')
-  const notes = listed
-    ? [
-        `rows of other classes than ${listed} are left out, if there are any; --classes names rare ones`,
-      ]
-    : []
+  if (listed)
+    notes.push(
+      `rows of other classes than ${listed} are left out, if there are any; --classes names rare ones`,
+    )
   return surveyOf(columns, { found, target, counts, rules, rows, notes }, wishes)
 }
 

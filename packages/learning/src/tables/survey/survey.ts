@@ -14,7 +14,7 @@ import {
   type TargetColumn,
 } from '../schema.ts'
 import type { Activation } from '../table-model.ts'
-import type { Doubt } from './column-kinds.ts'
+import type { ColumnKind } from './column-kinds.ts'
 import { type Labels, totalOf, twinsIn } from './labels.ts'
 import { doubtKinds } from './site-survey.ts'
 
@@ -61,7 +61,9 @@ export function surveyOf(
     typeof why === 'string' ? [`the column ${shown(columns[at]!)} is left out: ${why}`] : [],
   )
   if (inputs.length === 0)
-    throw unusable(['no column is left to learn from', ...notes.slice(0, 3)].join('; '))
+    throw unusable(
+      ['no column is left to learn from', ...findings.notes, ...notes.slice(0, 3)].join('; '),
+    )
   for (const column of [...inputs, findings.target]) {
     const labels =
       column.kind === 'category'
@@ -82,20 +84,28 @@ export function surveyOf(
   return {
     schema: { inputs, target: { ...findings.target, ...weights }, ...rules },
     rows,
-    notes: [...notes, ...findings.notes],
+    notes: [...findings.notes, ...notes],
   }
 }
 
-/** Refuses all doubtful columns at once. Before that, each site shows its own user a cell of each. */
-export async function refuseDoubts(
+/**
+ * If one doubt `isGrave`, it refuses all doubtful columns at once, after each site has shown its own user a cell of each.
+ * Otherwise it resolves with notes on them, and the caller reads them as texts.
+ */
+export async function settleDoubts(
   sum: Sum,
   columns: readonly string[],
-  doubts: readonly (Doubt | undefined)[],
-): Promise<void> {
+  kinds: readonly ColumnKind[],
+  isGrave: (column: number) => boolean,
+): Promise<string[]> {
+  const doubts = kinds.map((one) => (one.kind === 'doubt' ? one : undefined))
   const named = doubts.flatMap((doubt, at) =>
     doubt ? [{ ...doubt, name: shown(columns[at]!) }] : [],
   )
-  if (named.length === 0) return
+  if (!doubts.some((doubt, at) => doubt && isGrave(at)))
+    return named.map(
+      ({ name, fault }) => `the column ${name} is read as text, since it has ${fault}`,
+    )
   const numbers = Float64Array.from(doubts, (doubt) =>
     doubt ? doubtKinds.indexOf(doubt.example) : -1,
   )

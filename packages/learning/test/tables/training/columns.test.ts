@@ -121,6 +121,26 @@ test('row numbers are found in any order', slow, async () => {
   assert.deepEqual(inputNames((await planned([table])).schema), ['x'])
 })
 
+test('a doubtful column that can be texts gets a note, and no refusal', slow, async () => {
+  const table = madeUp('t', 3000, (random, at) => ({
+    x: random.normal(),
+    month: `01/0${1 + (at % 9)}/${2000 + (at % 20)}`,
+    quarter: `01/0${1 + 3 * (at % 3)}/2024`,
+    level: at % 3 === 0 ? at / 7 : '<0.5',
+    fee: `${at % 2 ? 'USD' : 'EUR'} ${at}`,
+    y: at % 2,
+  }))
+  const { schema, notes } = await planned([table])
+  assert.deepEqual(inputNames(schema), ['x', 'quarter', 'level'])
+  assert.match(
+    notes.join(),
+    /"month".*--date-order.*"level".*--numeric.*"fee".*units.*"month" is left out/,
+  )
+  assert.match((await planned([table], { epsilon: 8 })).notes.join(), /"month".*--date-order/)
+  const prices = madeUp('t', 40, (_, at) => ({ x: at % 3, fee: `${'$€'[at % 2]}${at}`, y: at % 2 }))
+  await assert.rejects(planned([prices]), /"fee" has the units/)
+})
+
 test('one refusal names all doubtful columns of all sites', slow, async () => {
   const tables = ['$', '€'].map((sign, site) =>
     madeUp('t', 40, (_, at) => ({
