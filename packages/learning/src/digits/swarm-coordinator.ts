@@ -20,7 +20,7 @@ import { finiteOr, weightsToBytes } from '../federated.ts'
 import { type Network, networkFromWeights } from '../network.ts'
 import { receiptAction, receiptMessage } from '../receipts/receipt-checker.ts'
 import { issueReceipts } from '../receipts/round-receipt.ts'
-import { demandDefences } from '../rounds/defences.ts'
+import { demandDigitDefences } from '../rounds/defences.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
 import type { RoundResult, SwarmEvent } from '../rounds/events.ts'
 import { dismissWorkers } from '../rounds/farewell.ts'
@@ -95,7 +95,8 @@ type Report = TrainedRound & { readonly before: Float32Array }
  * update, or if failed attempts have used up the privacy budget before the first round.
  */
 export async function runSwarmCoordinator(options: SwarmCoordinatorOptions): Promise<SwarmOutcome> {
-  demandDefences('digits', options.plan, options.random)
+  const warning = demandDigitDefences(options.plan, options.random)
+  if (warning !== undefined) options.logger.log('warn', 'defence-ignored', { reason: warning })
   using training = new SwarmTraining(options)
   return await training.run()
 }

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
 import { robustRules, SeededRandom } from '@myelin/learning'
@@ -59,9 +60,6 @@ for (const rule of robustRules) {
 }
 
 const refused: readonly (readonly [Training, RegExp])[] = [
-  [digits({ hasSecondServer: true, rule: 'median' }), /rule needs single .* hasSecondServer hides/],
-  [digits({ hasSecondServer: true, isPrivate }), /hasSecondServer cannot be .* with isPrivate/],
-  [digits({ privacy: { ...privacy, noiseBy: 'tree' }, rule: 'krum' }), /noiseBy cannot .* rule/],
   [digits({ privacy: { ...privacy, noiseBy: 'tree' }, isPrivate }), /noiseBy needs single/],
   [digits({ strategy: 'fedbuff', privacy }), /strategy fedbuff cannot be combined with privacy/],
   [digits({ isPrivate, rule: 'median' }), /isPrivate with rule median needs workers 9 or more/],
@@ -94,6 +92,33 @@ test('a combination that cannot work is refused by name', slow, () =>
       })
   }),
 )
+
+const tolerated: readonly (readonly [Training, RegExp])[] = [
+  [
+    digits({ ...gentle, hasSecondServer: true, rule: 'median' }),
+    /rule has no effect.*hasSecondServer/,
+  ],
+  [digits({ hasSecondServer: true, isPrivate }), /hasSecondServer has no effect/],
+  [
+    digits({ privacy: { ...privacy, noiseBy: 'coordinator' }, rule: 'krum' }),
+    /rule has no effect.*noiseBy/,
+  ],
+]
+
+for (const [training, message] of tolerated)
+  test(`a released plan for digits still trains, and warns: ${message.source}`, slow, () =>
+    withCast(training.workers, async (cast) => {
+      const warnings: string[] = []
+      const logger: Logger = {
+        ...cast.chief.logger,
+        log: (level, _, fields) => void (level === 'warn' && warnings.push(`${fields?.reason}`)),
+      }
+      startWorkers(training, cast, false)
+      const run = { store: memoryStore(), onRound() {} }
+      assert.ok((await training.coordinate({ ...cast.chief, logger }, run)) > 0.5)
+      assert.match(warnings.join(), message)
+    }),
+  )
 
 const random = new SeededRandom(1)
 const everywhere = (change: (honest: number) => number): Lie => ({
