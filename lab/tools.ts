@@ -208,6 +208,14 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/tables/rows.ts',
       summary: 'train on ten million rows, and measure memory and time',
     },
+    'training-versions': {
+      file: 'lab/trials/versions/trainings.ts',
+      summary: 'train with the workers and the coordinator of an earlier checkout',
+    },
+    'swarm-versions': {
+      file: 'lab/trials/versions/swarm.ts',
+      summary: 'time the demonstration beside that of an earlier checkout',
+    },
     resnet: {
       file: 'lab/trials/resnet/main.ts',
       summary: 'train a ResNet-18 from Python, and compare its mean with PyTorch',

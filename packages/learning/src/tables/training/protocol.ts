@@ -6,7 +6,7 @@ import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
 import { classesMax, columnsMax, inputsMax, partsMax, vectorLengthMax } from '../limits.ts'
-import { type Question, questionKinds, type Setup } from '../questions.ts'
+import { type Question, questionKinds, type Setup, SiteError } from '../questions.ts'
 import { inputCount, outputCount, type TableSchema } from '../schema.ts'
 import type { Quality, SiteReport } from '../table-report.ts'
 import { areTexts, fieldsOf, parseJson, readSchema } from '../use/stored-schema.ts'
@@ -23,8 +23,10 @@ export const actions = {
   end: 'table-end',
 } as const
 
-/** Changes with the questions. Sites that state none have version 1. */
+/** Changes with the questions. A site or a setup that states none has version 1. */
 export const protocolVersion = 2
+export const otherVersion =
+  'has another version of Myelin than the coordinator; install the same one on all machines'
 
 export interface Presence {
   readonly version: number
@@ -48,6 +50,10 @@ export function encodeJson(value: unknown): Uint8Array {
 
 export function fieldsIn(body: Uint8Array): Readonly<Record<string, unknown>> {
   return fieldsOf(parseJson(utf8Decode(body)))
+}
+
+export function encodeSetup(setup: Setup): Uint8Array {
+  return encodeJson({ ...setup, version: protocolVersion })
 }
 
 export function digestOf(setup: Uint8Array): string {
@@ -102,6 +108,7 @@ export function questionOf({ parameters, weights }: Task, setup: string | undefi
 
 export function setupOf(body: Uint8Array): Setup {
   const fields = fieldsIn(body)
+  if (fields.version !== protocolVersion) throw new SiteError(`this site ${otherVersion}`)
   const { id, seed, columns, categorical, hasBudget } = fields
   const { schema: given, parts, heldOutShare } = fieldsOf(fields.layout)
   const schema = readSchema(given)

@@ -18,7 +18,7 @@ import { type Question, type Setup, widthOf } from '../questions.ts'
 import {
   actions,
   digestOf,
-  encodeJson,
+  encodeSetup,
   numbersOf,
   type Presence,
   presenceOf,
@@ -118,7 +118,7 @@ export class SiteRoster implements Disposable {
 
   /** Each site gets it before its next question. */
   setUp(setup: Setup): void {
-    const body = encodeJson(setup)
+    const body = encodeSetup(setup)
     this.#setup = { body, digest: digestOf(body) }
   }
 

@@ -16,7 +16,7 @@ import { withVerdict } from '../use/report-verdict.ts'
 import { asked, Fit, firstCandidates } from './fit.ts'
 import { planFit, type TablePlan } from './fit-plan.ts'
 import { noiseDelta, PassAccount, tableDelta } from './pass-account.ts'
-import { encodeJson, protocolVersion, siteReportOf } from './protocol.ts'
+import { encodeJson, otherVersion, protocolVersion, siteReportOf } from './protocol.ts'
 import { robustSum } from './robust-sum.ts'
 import { nameOf, type RosterParts, SiteRoster } from './site-roster.ts'
 import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './table-checkpoint.ts'
@@ -236,9 +236,8 @@ async function survey(
 }
 
 function demandOneVersion(roster: SiteRoster): void {
-  const reason = 'has another version of Myelin; install the same one on all machines'
   for (const site of roster.sites)
-    if (site.presence.version !== protocolVersion) roster.exclude(site, reason, unusable)
+    if (site.presence.version !== protocolVersion) roster.exclude(site, otherVersion, unusable)
 }
 
 function liarsIn({ rule, sites }: TablePlan): number {

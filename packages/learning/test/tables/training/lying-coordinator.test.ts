@@ -13,6 +13,7 @@ import {
   actions,
   digestOf,
   encodeJson,
+  encodeSetup,
   fieldsIn,
   taskOf,
 } from '../../../src/tables/training/protocol.ts'
@@ -62,11 +63,11 @@ async function siteWith(t: TestContext, options: Partial<TableWorkerOptions>) {
   const send = async (action: string, body: Uint8Array) =>
     (await liar.request(agent.id, 'coordination', { action, body })).payload as { body: Uint8Array }
   const ask = async (action: string, setup: Setup, question: Question) => {
-    await send(actions.setup, encodeJson(setup))
-    const task = taskOf(question, digestOf(encodeJson(setup)))
+    await send(actions.setup, encodeSetup(setup))
+    const task = taskOf(question, digestOf(encodeSetup(setup)))
     return await send(action, taskMessage.encode({ ...task, members: [], sealed: [] }))
   }
-  return { ask, ended, heard, working }
+  return { ask, send, ended, heard, working }
 }
 
 const counts: Question = { kind: 'forms', numbers: new Float64Array() }
@@ -109,4 +110,13 @@ test('a site refuses a setup with more classes than a training can have', {
     ask(actions.measure, setupOf(['x', 'y'], { layout: huge }), scores),
     /malformed/,
   )
+})
+
+test('a site leaves a coordinator of another version, and tells it why', {
+  tags: ['slow'],
+}, async (t) => {
+  const { send, ended, heard } = await siteWith(t, {})
+  await assert.rejects(send(actions.setup, encodeJson(setupOf(['x', 'y']))))
+  for (const said of [await ended, heard.at(-1)?.fault])
+    assert.match(String(said), /another version/)
 })
