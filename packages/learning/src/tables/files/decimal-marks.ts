@@ -79,8 +79,9 @@ export class DecimalMarks {
   /** Reads a cell such as 1,234, after looking through the file for numbers that show the mark. */
   async settle(written: string, column: number, line: number, wanted: BatchOptions): Promise<Cell> {
     const text = cleanText(written)
-    // Between commas, a point is the decimal mark unless the file shows otherwise.
-    const usual = this.#table.delimiter === ',' && text.includes('.') ? '.' : undefined
+    // Between commas, a point is the decimal mark unless the file or the model shows otherwise.
+    const usual =
+      this.#table.delimiter === ',' && text.includes('.') ? (wanted.usualDecimal ?? '.') : undefined
     const ofOthers = (): Mark | undefined =>
       this.#seen.size > 1 ? undefined : (this.#seen.values().next().value ?? usual)
     const isSettled = (): boolean =>

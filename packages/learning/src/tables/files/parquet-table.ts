@@ -1,7 +1,7 @@
 // A Parquet file as a table, by the optional package hyparquet. A piece of a row group is in memory at a
 // time. The line of a row is its number from 1.
 
-import { mib, utf8Decode } from '@myelin/base'
+import { hexEncode, mib, utf8Decode } from '@myelin/base'
 import { importOptional } from '@myelin/base/optional'
 import type { AsyncBuffer, FileMetaData, RowGroup, SchemaElement } from 'hyparquet'
 import { LearningError } from '../../errors.ts'
@@ -12,7 +12,7 @@ import {
   type RowBatch,
   type Table,
 } from '../table.ts'
-import { columnName, markersOf } from './cell-text.ts'
+import { columnName, copiedCell, markersOf } from './cell-text.ts'
 import {
   parquetColumnBytesMax,
   parquetGroupRowsMax,
@@ -69,6 +69,13 @@ export async function openParquetTable(
   demandDistinct(columns, stored)
   const markers = markersOf(options.missing)
   const total = Number(metadata.num_rows)
+  // The package makes doubles of decimals. Without their types, it gives their whole numbers.
+  const decimals = new Set(fields.filter((field) => scaleOf(field) !== undefined))
+  const schema = metadata.schema.map((field) => {
+    const { converted_type: _old, logical_type: _new, ...bare } = field
+    return decimals.has(field) ? bare : field
+  })
+  const unscaled = { ...metadata, schema }
 
   async function* batches(wanted: BatchOptions = {}): AsyncGenerator<RowBatch> {
     const { signal, copiesOthers } = checkedBatchOptions(wanted)
@@ -84,7 +91,8 @@ export async function openParquetTable(
         const values: unknown[][] = []
         for (const field of kept) {
           signal?.throwIfAborted()
-          const source = { parquet, file, metadata, utf8: isRead[values.length]! }
+          const utf8 = isRead[values.length]!
+          const source = { parquet, file, metadata: utf8 ? metadata : unscaled, utf8 }
           const read = needed.has(field.name)
             ? await readColumn(source, field.name, first, count).catch(fail)
             : []
@@ -155,23 +163,43 @@ async function readColumn(
   return values
 }
 
-/** Times of day come as counts. As doubles, decimals and 32-bit floats would get digits that they never had. */
-function asWritten(
-  values: unknown[],
-  { type, scale, logical_type: meaning }: SchemaElement,
-): unknown[] {
+/** Times of day come as counts. As doubles, 32-bit floats would get digits that they never had. */
+function asWritten(values: unknown[], field: SchemaElement): unknown[] {
+  const [{ type, logical_type: meaning }, scale] = [field, scaleOf(field)]
   return values.map((value) => {
+    if (scale !== undefined && value !== null && value !== undefined)
+      return copiedCell(decimalText(value, scale))
     if (value instanceof Uint8Array) return utf8Decode(value) ?? value
     if (meaning?.type === 'TIME' && (typeof value === 'number' || typeof value === 'bigint'))
       return (
         timeText(BigInt(value), { MILLIS: 3, MICROS: 6, NANOS: 9 }[meaning.unit]).slice(11) ||
         '00:00:00'
       )
-    if (typeof value !== 'number' || (type !== 'FLOAT' && !scale)) return value
-    if (scale) return Number(value.toPrecision(15))
+    if (typeof value !== 'number' || type !== 'FLOAT') return value
     const rounded = [6, 7, 8, 9].map((digits) => Number(value.toPrecision(digits)))
     return rounded.find((one) => Math.fround(one) === value) ?? value
   })
+}
+
+/** The digits after the point, for a column of decimals. Arrow's widest ones have 76 digits. */
+function scaleOf({
+  converted_type,
+  repetition_type,
+  scale = 0,
+}: SchemaElement): number | undefined {
+  return converted_type === 'DECIMAL' && repetition_type !== 'REPEATED' && scale >= 0 && scale <= 76
+    ? scale
+    : undefined
+}
+
+function decimalText(value: unknown, scale: number): string {
+  const whole =
+    value instanceof Uint8Array
+      ? BigInt.asIntN(8 * value.length, BigInt(`0x0${hexEncode(value)}`))
+      : value
+  const [, sign, digits = ''] = /^(-?)(.*)/.exec(`${whole}`)!
+  const padded = digits.padStart(scale + 1, '0')
+  return scale === 0 ? `${whole}` : `${sign}${padded.slice(0, -scale)}.${padded.slice(-scale)}`
 }
 
 function timeText(count: bigint, digits: number): string {

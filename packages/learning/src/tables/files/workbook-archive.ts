@@ -13,8 +13,9 @@ export const uncomputed = '#UNCOMPUTED!'
 const saveAsCsv = 'Save the table as CSV, which has no such limit.'
 const bareFormula =
   /<c (r="\w+")(?: s="\d+")?(?: t="n")?><f\b[^<>]*>[^<]*<\/f>(?:<v ?\/>|<v><\/v>)?<\/c>/g
-/** A row, or a cell with content, and its address. */
-const addressed = /<(?:\w+:)?(?:c|row)\s(?:[^<>]*?\s)?r\s*=\s*["']([A-Z]*)(\d+)["'][^<>]*>/g
+/** The start of a row or a cell, and the rest of its tag if that is well formed. */
+const rowOrCell = /<(?:[^\s<>:]+:)?(?:c|row)\s(?:(?:"[^"<]*"|'[^'<]*'|[^<>"'])*>)?/g
+const address = /[\s"':]r\s*=\s*(?:["']([A-Z]*)(\d+)["'])?/g
 
 /** Returns an archive without compression that has only the XML. */
 export async function checkedArchive(file: TableFile): Promise<Uint8Array<ArrayBuffer>> {
@@ -55,7 +56,12 @@ export async function checkedArchive(file: TableFile): Promise<Uint8Array<ArrayB
 /** Empty rows below the last value count as one cell each. */
 function cellsIn(xml: string): number {
   let [rows, filledRows, columns] = [0, 0, 0]
-  for (const [tag, letters = '', digits] of xml.matchAll(addressed)) {
+  for (const [tag] of xml.matchAll(rowOrCell)) {
+    const [first, second] = tag.matchAll(address)
+    const [, letters = '', digits] = first ?? ['', '', '0']
+    // The package would take 4e9 for the number of a row.
+    if (digits === undefined || second || !tag.endsWith('>'))
+      throw new Error('a row or a cell has a wrong address')
     rows = Math.max(rows, Number(digits))
     if (letters === '' || tag.endsWith('/>')) continue
     filledRows = rows

@@ -15,6 +15,9 @@ import type { TableOptions } from './table-options.ts'
 import { textOfValue } from './value-cell.ts'
 import { checkedArchive, uncomputed } from './workbook-archive.ts'
 
+/** Day 0 of the calendar. Serial numbers count days from it. */
+const dayZeroMs = Date.UTC(1899, 11, 30)
+
 interface Sheet {
   readonly sheet: string
   readonly data: readonly (readonly unknown[])[]
@@ -24,10 +27,13 @@ export async function openWorkbookTable(file: TableFile, options: TableOptions):
   const { name } = file
   const { data } = chooseSheet(file, await readSheets(file), options.sheet)
   const { headerLine = 1 } = options
+  const dated = datedPlaces(data)
   const textsFrom = (line: number, count: number, commas?: ReadonlySet<number>) =>
     data
       .slice(line - 1, line - 1 + count)
-      .map((row) => row.map((value, at) => textOf(value, commas?.has(at) ? ',' : '.')))
+      .map((row) =>
+        row.map((value, at) => textOf(value, commas?.has(at) ? ',' : '.', dated.has(at))),
+      )
   const start = textsFrom(headerLine, layoutLines)
     .map((cells, at) => ({ cells, line: headerLine + at }))
     .filter(({ cells }) => !cells.every(isBlank))
@@ -51,12 +57,11 @@ export async function openWorkbookTable(file: TableFile, options: TableOptions):
       const isRead = columnsRead(columns, wanted)
       const places = layout.places.filter((_, at) => isRead[at])
       // Numbers are written with the mark of those that the sheet has as texts, so that one mark reads both.
-      decimal ??= places.some((place) => hasDecimalCommas(data, place)) ? ',' : undefined
-      const commas = new Set(decimal === ',' ? places : [])
-      const table = recordTable(layout, () => pieces(commas), {
-        ...options,
-        decimal: decimal ?? '.',
-      })
+      const shows = (mark: Mark) => places.some((place) => showsMark(data, place, mark))
+      decimal ??= shows(',') ? ',' : undefined
+      const mark = decimal ?? (wanted.usualDecimal === ',' && !shows('.') ? ',' : '.')
+      const commas = new Set(mark === ',' ? places : [])
+      const table = recordTable(layout, () => pieces(commas), { ...options, decimal: mark })
       for await (const batch of table.batches(wanted)) {
         for (const [row, cells] of batch.rows.entries()) {
           const column = columns.find((_, at) => isRead[at] && cells[at] === uncomputed)
@@ -100,7 +105,7 @@ function chooseSheet(file: TableFile, sheets: readonly Sheet[], wanted: string |
   )
 }
 
-function hasDecimalCommas(data: Sheet['data'], place: number): boolean {
+function showsMark(data: Sheet['data'], place: number, own: Mark): boolean {
   const texts = data
     .slice(0, markRows)
     .map((row) => row[place])
@@ -108,15 +113,28 @@ function hasDecimalCommas(data: Sheet['data'], place: number): boolean {
     .map(cleanText)
   const numbersWith = (mark: Mark) =>
     texts.filter((text) => numberOf(text, mark) !== undefined).length
-  return numbersWith(',') > Math.max(numbersWith('.'), texts.length / 2)
+  return numbersWith(own) > Math.max(numbersWith(own === ',' ? '.' : ','), texts.length / 2)
 }
 
-function textOf(value: unknown, decimal: Mark): string {
+/** The package gives durations as dates. A column holds real ones if any lies after the calendar's first year. */
+function datedPlaces(data: Sheet['data']): ReadonlySet<number> {
+  const places = new Set<number>()
+  for (const row of data)
+    for (let at = 0; at < row.length; at += 1) {
+      const value = row[at]
+      if (value instanceof Date && value.getUTCFullYear() > 1900) places.add(at)
+    }
+  return places
+}
+
+function textOf(value: unknown, decimal: Mark, isDated: boolean): string {
   if (typeof value === 'number') return `${value}`.replace('.', decimal)
   if (!(value instanceof Date)) return textOfValue(value)
   // A time is a fraction of a day, and the package rounds it down: 08:00 may come as 07:59:59.999.
   const ms = value.getTime()
   const text = textOfValue(new Date((ms + 1) % 1000 === 0 ? ms + 1 : ms))
+  const hours = Math.floor((ms + 1 - dayZeroMs) / 3_600_000)
+  if (!isDated && hours >= 24) return `${hours}${text.slice(13) || ':00:00'}`
   // A time of day alone lies on day 0 of the calendar.
   return /^(?:1899-12-30|1904-01-01)/.test(text) ? text.slice(11) || '00:00:00' : text
 }

@@ -49,8 +49,10 @@ export function workbookOf(sheet: string, paddingBytes = 0): Uint8Array {
         `<workbook xmlns:r="${kinds}"><sheets><sheet name="a" sheetId="1" r:id="a"/></sheets></workbook>`,
       ),
       'xl/_rels/workbook.xml.rels': strToU8(
-        `<Relationships><Relationship Id="a" Type="${kinds}/worksheet" Target="a.xml"/></Relationships>`,
+        `<Relationships><Relationship Id="a" Type="${kinds}/worksheet" Target="a.xml"/><Relationship Id="s" Type="${kinds}/styles" Target="s.xml"/></Relationships>`,
       ),
+      // The format of durations, [h]:mm:ss.
+      'xl/s.xml': strToU8('<styleSheet><cellXfs><xf numFmtId="46"/></cellXfs></styleSheet>'),
       'xl/padding.xml': new Uint8Array(paddingBytes),
       'xl/a.xml': strToU8(`<worksheet><sheetData>${sheet}</sheetData></worksheet>`),
     },

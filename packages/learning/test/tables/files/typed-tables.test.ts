@@ -2,12 +2,14 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { parquetWriteBuffer } from 'hyparquet-writer'
 import { csvLine } from '../../../src/tables/files/csv-line.ts'
 import { openTable } from '../../../src/tables/files/open-table.ts'
 import { compressors } from '../../../src/tables/files/parquet-codecs.ts'
 import { openParquetTable } from '../../../src/tables/files/parquet-table.ts'
 import { TableFile } from '../../../src/tables/files/table-file.ts'
 import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
+import type { BatchOptions } from '../../../src/tables/table.ts'
 import { contentOf, sheetOf, tableFolder, workbookOf } from './saved-table.ts'
 
 const save = tableFolder()
@@ -91,4 +93,60 @@ test('a workbook gives the values that a spreadsheet shows', { tags: ['slow'] },
   const formula = '<row r="2"><c r="A2"><v>1</v></c><c r="B2"><f>A2*2</f><v /></c></row>'
   const uncomputed = openTable(save(workbookOf(sheetOf([['a', 'b']]) + formula)))
   await assert.rejects(contentOf(uncomputed), /line 2, column "b": the formula has no result/)
+})
+
+async function rowsIn(content: string | Uint8Array, options: BatchOptions = {}) {
+  const batches = await Array.fromAsync((await openTable(save(content))).batches(options))
+  return batches.flatMap(({ rows }) => rows)
+}
+
+test('a decimal of Parquet is copied with all its digits', async () => {
+  const data = [1234567890123456781n, -110n, 5n, null]
+  const decimal = { converted_type: 'DECIMAL', repetition_type: 'OPTIONAL', precision: 19 } as const
+  const file = parquetWriteBuffer({
+    columnData: [
+      { name: 'a', data },
+      { name: 'b', data },
+    ],
+    schema: [
+      { name: 'root', num_children: 2 },
+      { ...decimal, name: 'a', type: 'INT64', scale: 0 },
+      { ...decimal, name: 'b', type: 'FIXED_LEN_BYTE_ARRAY', type_length: 9, scale: 2 },
+    ],
+  })
+  assert.deepEqual(await rowsIn(new Uint8Array(file), { columns: [], copiesOthers: true }), [
+    ['1234567890123456781', '12345678901234567.81'],
+    [-110, '-1.10'],
+    [5, 0.05],
+    [null, null],
+  ])
+})
+
+test('a duration in a workbook keeps its hours', async () => {
+  const rows = [0.5, 1.5, 2].map(
+    (days, at) => `<row r="${at + 2}"><c r="A${at + 2}" s="0"><v>${days}</v></c></row>`,
+  )
+  assert.deepEqual(await rowsIn(workbookOf(sheetOf([['took']]) + rows.join(''))), [
+    ['12:00:00'],
+    ['36:00:00'],
+    ['48:00:00'],
+  ])
+})
+
+test('the decimal mark of a model reads a file that shows none', async () => {
+  for (const content of [
+    'a,b\n1.250,x\n',
+    workbookOf(
+      sheetOf([
+        ['a', 'b'],
+        ['1.250', 'x'],
+      ]),
+    ),
+  ])
+    assert.deepEqual(await rowsIn(content, { usualDecimal: ',' }), [[1250, 'x']])
+})
+
+test('no spelling of an address passes the size check of a workbook', async () => {
+  for (const address of ['r="4e2"', 'r="&#52;0"', 'r="1" r="40"', 'x=">" r="0x40"', 'x="<" r="40"'])
+    await assert.rejects(rowsIn(workbookOf(`<row ${address}></row>`)), /wrong address/)
 })
