@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { shellWord } from '@myelin/base'
 import { processStart } from '@myelin/base/system'
 import { liveBlock, type Output, printable, usageError } from '@myelin/command'
 import type { TableReport } from '../../tables/table-report.ts'
@@ -22,6 +23,7 @@ import {
   recoverResults,
   type TrainingLine,
   type TrainingRecord,
+  trainingHome,
   writeRecord,
 } from './training-record.ts'
 import { mainMetric, shownMetric, trainingLines } from './training-view.ts'
@@ -161,7 +163,7 @@ export class LastingTraining {
         [
           ...(lines ?? trainingLines(this.#record, home, this.#options.output.columns)),
           '',
-          'take the result with: myelin learn export FILE',
+          `take the result with: myelin learn export FILE${home === trainingHome ? '' : ` --home ${shellWord(home)}`}`,
         ].join('\n'),
     )
   }

@@ -132,13 +132,13 @@ function requireContinuable(
   const folder = shellWord(home)
   const state = stateOf(before)
   if (state === 'ended') {
-    const mend = `take the result with "myelin learn export FILE --home ${shellWord(folder)}", or name another folder with --home`
+    const mend = `take the result with "myelin learn export FILE --home ${folder}", or name another folder with --home`
     throw new CliError('CLI_HOME', `the training in ${folder} has ended; ${mend}`)
   }
   if (state !== 'stopped')
     throw new CliError(
       'CLI_HOME',
-      `the training in ${folder} is running as process ${before.processId}; stop that, or see "myelin learn status --home ${shellWord(folder)}"`,
+      `the training in ${folder} is running as process ${before.processId}; stop that, or see "myelin learn status --home ${folder}"`,
     )
   if (Object.keys(given).length > 0 && !isDeepStrictEqual(given, before.options)) {
     const mend = 'give the same or none to go on with it, or name another folder with --home'
