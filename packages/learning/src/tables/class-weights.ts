@@ -35,7 +35,7 @@ export function weightsFor(
   }
   if (decision.kind === 'balanced') {
     const mean = counts.reduce((sum, count) => sum + count, 0) / classes.length
-    return counts.map((count) => (count > 0 ? mean / count : 1))
+    return counts.map((count) => mean / count)
   }
   const weights = classes.map(() => 1)
   if (decision.kind === 'weights') {

@@ -14,6 +14,8 @@ export interface Setup {
   /** Those that hold categories, even if they look like numbers. */
   readonly categorical: readonly string[]
   readonly hasBudget: boolean
+  /** A robust survey overlooks what few sites have, so a site passes over cells that do not fit its result. */
+  readonly isRobust?: true
   /** Missing during the survey. */
   readonly layout?: Layout
 }

@@ -30,6 +30,8 @@ export interface SiteReport {
   readonly name: string
   /** All its rows that have a target. */
   readonly rows: number
+  /** Further rows, whose target is empty or no class of the training. Missing if there are none. */
+  readonly leftOut?: number
   /** The model of all sites. Missing, like `alone`, if the site has too few rows to hold any out. */
   readonly together?: Quality
   /** A model that the site has trained in the same way on its own rows only. */

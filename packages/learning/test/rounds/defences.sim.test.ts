@@ -7,6 +7,7 @@ import type { Logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
 import { robustRules, SeededRandom } from '@myelin/learning'
+import { loadCheckpoint, saveCheckpoint } from '../../src/tables/training/table-checkpoint.ts'
 import type { TableOutcome } from '../../src/tables/training/table-coordinator.ts'
 import { type Cast, withCast } from './cast.ts'
 import { type Lie, tables } from './table-task.ts'
@@ -159,6 +160,46 @@ for (const [name, lie] of Object.entries(siteLies))
       assert.ok(quality > 0.9, `the quality is ${quality}`)
     }),
   )
+
+for (const name of ['zeros', 'huge numbers', 'random numbers'])
+  test(`tables withstand one site of three that sends ${name}`, slow, () =>
+    withCast(3, async (cast) => {
+      const training = tables({ sites: 3, rule: 'median' }, siteLies[name])
+      startWorkers(training, cast, true)
+      assert.ok(
+        (await training.coordinate(cast.chief, { store: memoryStore(), onRound() {} })) > 0.9,
+      )
+    }),
+  )
+
+test('with a robust rule, a site stays although it alone has a class or a text', slow, () =>
+  withCast(3, async (cast) => {
+    const firstCells = [{ y: 'maybe' }, { size: '<1' }]
+    const training = tables({ sites: 3, rule: 'median' }, { firstCells }, ({ report }) =>
+      assert.match(`${report.warnings}`, /at worker-0, the training leaves out 1 of 200 rows/),
+    )
+    startWorkers(training, cast, true)
+    await training.coordinate(cast.chief, { store: memoryStore(), onRound() {} })
+  }),
+)
+
+test('a training on tables does not go on without its privacy account', slow, () =>
+  withCast(1, async (cast) => {
+    const [training, store, other] = [
+      tables({ sites: 1, epsilon: 20 }),
+      memoryStore(),
+      memoryStore(),
+    ]
+    startWorkers(training, cast, false)
+    await assert.rejects(training.coordinate(cast.chief, { store, onRound: cast.chief.stop }))
+    await saveCheckpoint(other, (await loadCheckpoint(store))!)
+    await cast.chief.stop()
+    await assert.rejects(
+      training.coordinate(await cast.restart(), { store: other, onRound() {} }),
+      /account .* is missing/,
+    )
+  }),
+)
 
 function requireHonestReport({ report: { schema, quality } }: TableOutcome): void {
   const [size, ...others] = schema.inputs

@@ -21,6 +21,8 @@ export interface Lie {
   readonly presence?: () => Partial<protocol.Presence>
   /** Replaces cells in each row. */
   readonly cells?: object
+  /** Does so in the first rows. */
+  readonly firstCells?: readonly object[]
 }
 
 const reversed: Lie = {
@@ -46,7 +48,7 @@ export function tables(
         coordinator,
         agent: isLiar ? lying(agent, lie) : agent,
         name: agent.name,
-        table: tableOf(200 + 100 * place, isLiar ? lie.cells : {}),
+        table: tableOf(200 + 100 * place, isLiar ? lie : {}),
         isPrivate: plan.isPrivate,
         patienceMs: 600_000,
         pause: async () => {},
@@ -72,10 +74,16 @@ export function tables(
   }
 }
 
-function tableOf(rows: number, cells: object = {}) {
+function tableOf(rows: number, { cells, firstCells }: Lie = {}) {
   return madeUp('table', rows, (random, at) => {
     const [size, town] = [100 + 50 * random.unit(), at % 2 === 0 ? 'Graz' : 'Lyon']
-    return { size, town, y: size > (town === 'Graz' ? 115 : 135) ? 'yes' : 'no', ...cells }
+    return {
+      size,
+      town,
+      y: size > (town === 'Graz' ? 115 : 135) ? 'yes' : 'no',
+      ...cells,
+      ...firstCells?.[at],
+    }
   })
 }
 

@@ -75,10 +75,14 @@ function warnings(
     const cells = (count = 0) =>
       `${count} ${count === 1 ? 'cell' : 'cells'} of column "${printable(column.name)}"`
     const isNumber = column.kind === 'number'
+    const asEmpty =
+      isNumber && column.skipsTexts
+        ? `the model finds no ${column.date ? 'date' : 'number'} in ${cells(unknown[at])}, and has used an empty cell`
+        : `the model has used the mean for ${cells(unknown[at])}, which had no empty cells in the training`
     return [
       unknown[at]! > 0 &&
         (isNumber
-          ? `the model has used the mean for ${cells(unknown[at])}, which had no empty cells in the training`
+          ? asEmpty
           : `the model does not know the category in ${cells(unknown[at])}, and has used none`),
       isNumber &&
         far[at]! > 0 &&

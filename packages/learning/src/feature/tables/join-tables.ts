@@ -15,6 +15,7 @@ import {
   classCells,
   qualitySentences,
   qualityWarnings,
+  rowWarnings,
 } from '../../tables/use/report-verdict.ts'
 import type { WorkerLine } from '../swarm/events.ts'
 import { asWorker, type WorkerOptions, type WorkerParts } from '../swarm/work-on-training.ts'
@@ -30,7 +31,12 @@ export interface SiteOptions extends WorkerOptions, TableOptionValues {
 export type SiteLine =
   | WorkerLine
   | { readonly event: 'note'; readonly text: string; readonly isDoubt?: true }
-  | { readonly event: 'ended'; readonly report?: SiteReport; readonly model?: string }
+  | {
+      readonly event: 'ended'
+      readonly report?: SiteReport
+      readonly model?: string
+      readonly warnings: readonly string[]
+    }
 
 const patienceMs = 600_000
 
@@ -71,14 +77,24 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
     }),
   )
   await saveModel(model)
-  const line: SiteLine = { event: 'ended', ...(report && { report }), ...(save && { model: save }) }
+  const own = [
+    ...(report?.together ? qualityWarnings(report.together) : []),
+    ...(report ? rowWarnings(report) : []),
+  ]
+  const warnings = [...own.map((warning) => `at this site, ${warning}`), ...biasWarnings(model)]
+  const line: SiteLine = {
+    event: 'ended',
+    warnings,
+    ...(report && { report }),
+    ...(save && { model: save }),
+  }
   output.record(line, () =>
     [
       `the training has ended${report ? `, with ${counted(report.rows, 'row')} from here` : ''}`,
       ...(report?.together ? [`together  ${qualitySentence(report.together, 'this site')}`] : []),
       ...(report?.alone ? [`alone     ${qualitySentence(report.alone, 'this site')}`] : []),
       ...(report?.together ? verdictLines(report.together) : []),
-      ...biasWarnings(model).map((warning) => `Warning: ${warning}`),
+      ...warnings.map((warning) => `Warning: ${warning}`),
       ...(save ? [`wrote ${save}`] : []),
     ].join('\n'),
   )
@@ -88,7 +104,6 @@ function verdictLines(quality: Quality): string[] {
   return [
     ...qualitySentences(quality, 'this site').slice(1),
     ...(quality.classes ? alignColumns(classCells(quality)) : []),
-    ...qualityWarnings(quality).map((warning) => `Warning: at this site, ${warning}`),
   ]
 }
 
@@ -97,17 +112,23 @@ function tellNote(output: Output, text: string, more: { readonly isDoubt?: true 
   else output.note(printableReason(text))
 }
 
-/** Every Nth row, beginning with row K. */
-function shareOf(table: Table, share: string | undefined): Table {
+/**
+ * Every Nth row, beginning with row K. With `:pairs`, rows are dealt two at a time once each site has two. A column by
+ * which the table is sorted then has repeats at each site, and is not taken for an id.
+ */
+export function shareOf(table: Table, share: string | undefined): Table {
   if (share === undefined) return table
-  const [, first = 0, count = 0] = /^(\d{1,3})\/(\d{1,3})$/.exec(share)?.map(Number) ?? []
+  const [, first = 0, count = 0] =
+    /^(\d{1,3})\/(\d{1,3})(?::pairs)?$/.exec(share)?.map(Number) ?? []
   if (first < 1 || first > count) throw usageError('--share is K/N, such as 1/3')
+  const pairsFrom = share.endsWith(':pairs') ? 2 * count : Infinity
+  const turnOf = (row: number) => (row < pairsFrom ? row : Math.floor(row / 2))
   return {
     ...table,
     async *batches(options) {
       let before = 0
       for await (const { rows, texts, lines, progress } of table.batches(options)) {
-        const isOwn = (_: unknown, at: number) => (before + at) % count === first - 1
+        const isOwn = (_: unknown, at: number) => turnOf(before + at) % count === first - 1
         yield {
           rows: rows.filter(isOwn),
           lines: lines.filter(isOwn),

@@ -24,7 +24,7 @@ export async function swarmOnTable(
   if (page !== undefined) await requireWritable(page, data)
   await openSiteTable(data, options)
   const own = Array.from({ length: plan.sites }, (_, at) => [
-    ...[`--data=${data}`, `--name=site-${at + 1}`, `--share=${at + 1}/${plan.sites}`],
+    ...[`--data=${data}`, `--name=site-${at + 1}`, `--share=${at + 1}/${plan.sites}:pairs`],
     ...readingWords(options),
   ])
   const note = (text: string) => void (output.isJson || output.note(text))

@@ -2,6 +2,7 @@
 
 import { statSync } from 'node:fs'
 import { type OptionSpecs, usageError } from '@myelin/command'
+import { weightsFor } from '../../tables/class-weights.ts'
 import { cleanText, columnName } from '../../tables/files/cell-text.ts'
 import { type TableOptionValues, tableOptions } from '../../tables/files/table-options.ts'
 import { keyOf } from '../../tables/schema.ts'
@@ -120,6 +121,10 @@ export function tablePlanOf(given: Values): TablePlan {
     throw usageError('--classes takes two or more different names, with commas between them')
   if (classes !== undefined && task === 'regression')
     throw usageError('a regression has no --classes')
+  // Found after the survey, these mistakes would have cost most of a budget.
+  if (decision && classes) weightsFor({ kind: 'classes', name: target, classes }, decision)
+  if (decision && task === 'regression')
+    throw usageError('a regression has no --class-weight or --threshold')
   const sites = wholeNumber('agents', given.agents, 1, 256) ?? 3
   const defences = { isPrivate: given.private === true, ...ruleOf(given.average) }
   refuseConflicts('tables', { ...defences, workers: sites })

@@ -78,5 +78,7 @@ export function amountOf(text: string, decimal?: Mark): Amount | undefined {
 
 function unitOf(written: string): string {
   if (isCurrency(written)) return symbols.get(written) ?? written
+  // Milli is not mega, and a bit is no byte.
+  if (/^(?:[mM](?:Wh?|V|Pa|J|Hz)|[MGT][bB])$/.test(written)) return written
   return written.toLowerCase().replace(/(?<=\p{L}{2})s?\.?$/u, '')
 }

@@ -85,8 +85,7 @@ export function targetKindOf(
 
 /** A doubt about such a column ends the training. Any other one can still be read as texts. */
 export function holdsNumbers({ forms, declared }: ColumnFacts): boolean {
-  const areMost = 2 * forms.numbers > filledOf(forms) + forms.blanks && forms.manyNumbers > 0
-  return declared === 'number' || areMost || forms.manyAmounts > 0
+  return declared === 'number' || forms.numericSites > 0
 }
 
 export function holdsDates({ name, forms }: ColumnFacts): boolean {
@@ -150,7 +149,7 @@ function numberKindOf({ forms, units, declared }: ColumnFacts, rules: ReadingRul
     rules: {
       ...(unit && { unit }),
       ...(decimal && { decimal }),
-      ...(texts > 0 && { skipsTexts: true }),
+      ...((texts > 0 || declared === 'number') && { skipsTexts: true }),
     },
   }
 }

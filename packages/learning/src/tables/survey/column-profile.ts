@@ -41,8 +41,8 @@ export function noForms() {
     manyNumbers: 0,
     manyTexts: 0,
     manyValues: 0,
-    /** Sites with many different texts, nearly all of them numbers with a sign or a short unit. */
-    manyAmounts: 0,
+    /** Sites with many different values, which are mostly numbers, or nearly all have a sign or a short unit. */
+    numericSites: 0,
     /** The values that repeat an earlier one, and how many whole numbers would if they were measurements. */
     repeats: 0,
     likelyRepeats: 0,
@@ -100,7 +100,8 @@ export class ColumnProfile {
 
   /** Returns the bucket of a text for a survey with a budget. It depends on this cell alone. */
   add(cell: Cell, text: string | undefined, line: number): number | undefined {
-    if (typeof cell !== 'number' || !this.isFull || this.#someTexts.size > 0)
+    const mayBeId = this.#forms.fractions === 0 && this.#forms.repeats < distinctMax
+    if (typeof cell !== 'number' || !this.isFull || mayBeId || this.#someTexts.size > 0)
       this.#count(codeOf(cell, text))
     if (typeof cell === 'string') return this.#addText({ cell, line })
     const forms = this.#forms
@@ -132,11 +133,9 @@ export class ColumnProfile {
     const spread = 2 * (wholes[Math.floor(0.75 * length)]! - wholes[Math.floor(0.25 * length)]!)
     const count = this.#forms.numbers + this.#forms.amounts
     const isSerial = this.rises === count - 1 && 2 * wholes[0]! > this.#lastWhole
-    const texts = [...this.values.keys()].filter((cell) => typeof cell === 'string')
-    const amounts = texts.filter((text) => shortAmount.test(text)).length
     return {
       ...this.#forms,
-      manyAmounts: Number(texts.length > numberedClassesMax && amounts > 0.9 * texts.length),
+      numericSites: Number(this.#isNumeric()),
       serials: isSerial ? count : 0,
       manyNumbers: Number(this.#someNumbers.size > fewValues),
       manyTexts: Number(this.#someTexts.size > fewValues),
@@ -159,6 +158,15 @@ export class ColumnProfile {
     )
     this.#sorted = { key, parts }
     return parts
+  }
+
+  #isNumeric(): boolean {
+    const { numbers, blanks, amounts, dates, codes, words } = this.#forms
+    const others = blanks + amounts + dates + codes + words
+    if (numbers > others) return this.values.size > (others > 0 ? fewValues : numberedClassesMax)
+    const texts = [...this.values.keys()].filter((cell) => typeof cell === 'string')
+    const short = texts.filter((text) => shortAmount.test(text))
+    return texts.length > numberedClassesMax && short.length > 0.9 * texts.length
   }
 
   #count(value: Cell): void {

@@ -3,7 +3,13 @@
 import { daySeconds } from '../cells/dates.ts'
 import { readingBy } from '../cells/readings.ts'
 import { shown, unusable } from '../files/refusal.ts'
-import { binsMax, columnBinsMax, dateBinsMax, numberedClassesMax } from '../limits.ts'
+import {
+  binsMax,
+  columnBinsMax,
+  columnSampleMax,
+  dateBinsMax,
+  numberedClassesMax,
+} from '../limits.ts'
 import type { Setup, Sum } from '../questions.ts'
 import { dateOrders, type ReadingRules } from '../reading-rules.ts'
 import type { InputColumn, NumberRules, ScaledColumn } from '../schema.ts'
@@ -248,7 +254,7 @@ function notesOn(column: Measured, isTarget: boolean): string[] {
   const notes = [
     marker !== 0 && `${marker} lies far from all other values, and counts as an empty cell`,
     outliers > 0 &&
-      `values far from all others are cut off${isTarget ? ', also for the figures of this report' : ''}; check these cells: ${outliers}`,
+      `values far from all others are cut off${isTarget ? ', also for the figures of this report' : ''}; check them (${column.rows > columnSampleMax ? 'by a sample, about ' : ''}${outliers} of ${Math.round(column.rows)} cells)`,
     skipped > 0 &&
       `cells that are no ${rules.date ? 'dates' : 'numbers'} count as empty: ${skipped}`,
   ]

@@ -75,16 +75,15 @@ export function surveyOf(
     if (twins !== undefined)
       notes.push(`in ${shown(column.name)}, ${twins} count as different categories`)
   }
-  const weights = decision && {
-    weights: weightsFor(findings.target, decision, classRows(findings)),
-  }
+  const counts = decision?.kind === 'balanced' ? classRows(findings, notes) : []
+  const weights = decision && { weights: weightsFor(findings.target, decision, counts) }
   const rules = (missing || decimal) && {
     rules: { ...(missing && { missing }), ...(decimal && { decimal }) },
   }
   return {
     schema: { inputs, target: { ...findings.target, ...weights }, ...rules },
     rows,
-    notes: [...findings.notes, ...notes],
+    notes: [...notes, ...findings.notes],
   }
 }
 
@@ -163,9 +162,17 @@ function equalNumbersIn(labels: readonly string[]): string | undefined {
     .join(' and ')
 }
 
-function classRows({ target, counts = new Map() }: Findings): number[] {
+/** A budget or a robust rule hides rare classes. They share the rows that are left, which noise can make too few. */
+function classRows({ target, rows, counts = new Map() }: Findings, notes: string[]): number[] {
+  if (target.kind !== 'classes') return []
   const byKey = Map.groupBy(counts, ([label]) => keyOf(label))
-  return target.kind === 'classes'
-    ? target.classes.map((label) => totalOf(new Map(byKey.get(keyOf(label)))))
-    : []
+  const unseen = target.classes.filter((label) => !byKey.has(keyOf(label)))
+  const left = Math.max(rows - totalOf(counts), rows / 100)
+  if (unseen.length > 0)
+    notes.push(
+      `the rows of ${unseen.slice(0, 5).map(shown).join(', ')} are too few to count, so the class weights are estimates; --class-weight CLASS=N sets them`,
+    )
+  return target.classes.map(
+    (label) => totalOf(new Map(byKey.get(keyOf(label)))) || left / unseen.length,
+  )
 }

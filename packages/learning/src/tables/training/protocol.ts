@@ -123,7 +123,8 @@ export function setupOf(body: Uint8Array): Setup {
   )
     throw new Refusal('the setup is malformed')
   const layout = isLayout && { layout: { schema: schema.value, parts, heldOutShare } }
-  return { id, seed, columns, categorical, hasBudget: hasBudget === true, ...layout }
+  const robust = fields.isRobust === true && { isRobust: true as const }
+  return { id, seed, columns, categorical, hasBudget: hasBudget === true, ...robust, ...layout }
 }
 
 export function presenceOf(body: Uint8Array): Presence {
@@ -147,7 +148,14 @@ export function siteReportOf(body: Uint8Array, name: string): SiteReport | undef
   const fields = fieldsIn(body)
   if (!isWhole(fields.rows, 0, 2 ** 53)) return undefined
   const [together, alone] = [fields.together, fields.alone].map(qualityIn)
-  return { name, rows: fields.rows, ...(together && { together }), ...(alone && { alone }) }
+  const leftOut = isWhole(fields.leftOut, 1, 2 ** 53) && { leftOut: fields.leftOut }
+  return {
+    name,
+    rows: fields.rows,
+    ...leftOut,
+    ...(together && { together }),
+    ...(alone && { alone }),
+  }
 }
 
 function qualityIn(value: unknown): Quality | undefined {

@@ -73,7 +73,7 @@ export function robustSum(
 
 /**
  * Sites differ in size, so their figures are compared as shares of their rows. The rows of a subject are counted once,
- * or a liar could announce more than any rank reaches. They are 0 if the honest sites that have some may be a minority.
+ * or a liar could announce more than any rank reaches. They are 0 if no more sites have some than can lie.
  */
 function shareSums() {
   const totals = new Map<string, number>()
@@ -85,8 +85,7 @@ function shareSums() {
   ): number => {
     const holders = all.filter((one) => rowsOf(one) >= 1)
     const [liars, minority] = [liarsAmong(all.length), Math.floor((holders.length - 1) / 2)]
-    if (!totals.has(subject))
-      totals.set(subject, liars > minority ? 0 : winsorisedSum(all.map(rowsOf)))
+    if (!totals.has(subject)) totals.set(subject, winsorisedSum(all.map(rowsOf)))
     const shares = holders.map((one) => one[at]! / rowsOf(one))
     const mean = winsorisedSum(shares, Math.min(liars, minority)) / Math.max(1, holders.length)
     return mean * Math.round(totals.get(subject)!)
@@ -99,7 +98,11 @@ function commonLabels(
   [, cells = 0, bytes = 0, salt = 0]: Float64Array,
 ): Float64Array {
   const size = { cells, bytes, salt }
-  const lists = answers.map((one) => readUnion(one, size) ?? new Map<string, number>())
+  const read = answers.map((one) => readUnion(one, size))
+  // Labels can collide at honest sites too. A vector that cannot be read makes the caller try another salt.
+  const failed = answers.filter((_, at) => read[at] === undefined)
+  if (failed.length > liarsAmong(answers.length)) return failed[0]!.fill(-1)
+  const lists = read.map((list) => list ?? new Map<string, number>())
   const countOf = (label: string) => winsorisedSum(lists.map((list) => list.get(label) ?? 0))
   const labels = new Set(lists.flatMap((list) => [...list.keys()]))
   return writeUnion(new Map(Array.from(labels, (one) => [one, Math.round(countOf(one))])), size)

@@ -3,6 +3,7 @@
 import { parameterCount } from '../../network.ts'
 import type { SeededRandom } from '../../seeded-random.ts'
 import { coderOf } from '../cells/coder.ts'
+import { markersOf } from '../files/cell-text.ts'
 import { shown } from '../files/refusal.ts'
 import { type Layout, type Question, type Setup, SiteError } from '../questions.ts'
 import { type TableSchema, withoutBins } from '../schema.ts'
@@ -29,8 +30,10 @@ export class SiteExamples implements Disposable {
   readonly layout: Layout
   rows = 0
   heldOut = 0
-  /** Rows whose target is not among the classes. Only a training with a budget leaves them out. */
+  /** Rows whose target is not among the classes. Only a training with a budget or a robust rule leaves them out. */
   unknown = 0
+  /** All rows without a usable target. */
+  leftOut = 0
   /** Changes with any cell that is used. */
   checksum = 0
   /** Rows whose target is a marker such as `-`. */
@@ -38,8 +41,8 @@ export class SiteExamples implements Disposable {
   readonly #store: RowStore
   /** The inputs of a slice without the bins, and with them. */
   readonly #inputs: readonly SparseRows[]
-  /** For each column: the cells that cannot be read, and the count, sum and squares of the others. */
-  readonly #tallies: readonly Record<'count' | 'squares' | 'sum' | 'unread', number>[]
+  /** For each column: the cells that cannot be read, those that another site calls empty, and the count, sum and squares of the others. */
+  readonly #tallies: readonly Record<'count' | 'marked' | 'squares' | 'sum' | 'unread', number>[]
   #learners: { readonly hidden: string; readonly all: readonly Learner[] } | undefined
 
   private constructor(layout: Layout) {
@@ -49,13 +52,19 @@ export class SiteExamples implements Disposable {
     this.#inputs = [withoutBins(layout.schema), layout.schema].map(
       (schema) => new SparseRows(schema),
     )
-    this.#tallies = layout.schema.inputs.map(() => ({ unread: 0, count: 0, sum: 0, squares: 0 }))
+    this.#tallies = layout.schema.inputs.map(() => ({
+      unread: 0,
+      marked: 0,
+      count: 0,
+      sum: 0,
+      squares: 0,
+    }))
   }
 
   /** With a budget, `random` must be secret: otherwise one more row would move all later ones. */
   static async read(
     source: RowSource,
-    { layout, hasBudget }: Setup & { readonly layout: Layout },
+    { layout, hasBudget, isRobust }: Setup & { readonly layout: Layout },
     random: SeededRandom,
   ): Promise<SiteExamples> {
     const { schema, parts, heldOutShare } = layout
@@ -67,16 +76,21 @@ export class SiteExamples implements Disposable {
     const last = columns.length - 1
     using failure = new DisposableStack()
     const examples = failure.use(new SiteExamples(layout))
-    await eachRow(source, names, ({ cells, texts, line }) => {
+    // The model takes the markers of all sites for empty cells, so it has to learn them as such.
+    const markers = schema.rules?.missing && markersOf(schema.rules.missing)
+    const empty = await eachRow(source, names, ({ cells, texts, line }) => {
       for (let at = 0; at <= last; at += 1) {
-        const cell = cells[at] ?? null
-        const code = coders[at]!(cell, cell === null ? undefined : texts[at])
+        const found = cells[at] ?? null
+        const cell = at < last && markers?.has(found ?? '') ? null : found
+        if (cell !== found) examples.#tallies[at]!.marked += 1
+        const code = coders[at]!(cell, found === null ? undefined : texts[at])
         const isUnknown = at === last && schema.target.kind === 'classes' && code === -1
         codes[at] = code ?? Number.NaN
         if (code !== undefined && !isUnknown) continue
         const fault = isUnknown ? 'is no class of this training' : 'is no number'
-        if (!hasBudget) throw cellError(source.table, { column: names[at]!, line, cell }, fault)
-        // A refusal would reveal the row.
+        if (!hasBudget && !isRobust)
+          throw cellError(source.table, { column: names[at]!, line, cell }, fault)
+        // With a budget, a refusal would reveal the row.
         if (at < last) examples.#tallies[at]!.unread += 1
         else {
           examples.unknown += 1
@@ -96,6 +110,7 @@ export class SiteExamples implements Disposable {
       examples.rows += 1
       examples.heldOut += Number(isHeldOut)
     })
+    examples.leftOut = empty + examples.#unlabelled + examples.unknown
     examples.#store.finish()
     failure.move()
     return examples
@@ -104,9 +119,11 @@ export class SiteExamples implements Disposable {
   /** What the user of this site should know. It is not for the coordinator. */
   notes(hasBudget: boolean): string[] {
     const notes = this.layout.schema.inputs.flatMap((column, at) => {
-      const { unread, count, sum, squares } = this.#tallies[at]!
+      const { unread, marked, count, sum, squares } = this.#tallies[at]!
       const name = shown(column.name)
       if (unread > 0) return [`in ${name}, cells that cannot be read count as empty: ${unread}`]
+      if (marked > 0 && column.kind === 'number')
+        return [`in ${name}, cells count as empty by the --missing of another site: ${marked}`]
       if (hasBudget || column.kind !== 'number' || column.date || !column.edges || count < 30)
         return []
       const mean = sum / count

@@ -105,11 +105,12 @@ export class Site implements Disposable {
   async report(name: string, model: Question): Promise<SiteReport> {
     const [examples, setup] = [this.#examples, this.#setup]
     if (examples === undefined || setup === undefined) throw outOfTurn()
-    const { layout, rows, heldOut } = examples
+    const { layout, rows, heldOut, leftOut } = examples
+    const counts = { name, rows, ...(leftOut > 0 && { leftOut }) }
     const measure = (question: Question) =>
       qualityOf(examples.scores(question), layout.schema.target)
     const together = measure(model)
-    if (together === undefined || heldOut === rows) return { name, rows }
+    if (together === undefined || heldOut === rows) return counts
     const plan = { layout, rows, rounds: aloneRounds, seed: setup.seed, noise: 0 }
     const fit = new Fit(plan, async (question) => {
       await this.#parts.pause()
@@ -119,7 +120,7 @@ export class Site implements Disposable {
     })
     for (let round = 1; round <= aloneRounds; round += 1) await fit.round(round)
     const alone = measure({ kind: 'scores', ...asked([(await fit.choose()).chosen]) })
-    return { name, rows, together, ...(alone && { alone }) }
+    return { ...counts, together, ...(alone && { alone }) }
   }
 
   [Symbol.dispose](): void {

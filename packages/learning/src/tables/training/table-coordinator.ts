@@ -110,6 +110,10 @@ async function train(parts: Parts): Promise<TableOutcome> {
     isOver: () => isSpent,
     async load() {
       const saved = await loadCheckpoint(store)
+      if (saved !== undefined && account?.uses.length === 0)
+        throw unusable(
+          'the privacy account of this training is missing; put it back, or start anew with another --home',
+        )
       if (saved !== undefined) state = saved
       return saved !== undefined
     },
@@ -219,6 +223,7 @@ async function survey(
     id: hexEncode(random.fill(new Uint8Array(16))),
     seed,
     hasBudget: epsilon !== undefined,
+    ...(plan.rule && { isRobust: true }),
     columns: agreeOnColumns(plan, roster),
     categorical: isNamed ? [...plan.categorical, target] : plan.categorical,
   }

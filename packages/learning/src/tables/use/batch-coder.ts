@@ -1,10 +1,11 @@
 // Finds the columns of a model in a table by their names, and codes their cells.
 
+import { isBlankWord } from '../cells/amounts.ts'
 import { coderOf, valueIn } from '../cells/coder.ts'
 import { markersOf } from '../files/cell-text.ts'
 import { refusal, shown } from '../files/refusal.ts'
-import { inputNames, type TableSchema } from '../schema.ts'
-import type { BatchOptions, RowBatch, Table } from '../table.ts'
+import { inputNames, type NumberRules, type TableSchema } from '../schema.ts'
+import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
 
 /** An error names at most so many missing columns. */
 const namedColumnsMax = 10
@@ -51,11 +52,18 @@ export function batchCoder(schema: TableSchema, table: Table): BatchCoder {
             `${shown(`${cell}`)} ${value}`,
           )
         const { hasGaps, range } = column
-        if (Number.isNaN(value) && !hasGaps) unknownCells[at]! += 1
+        if (Number.isNaN(value) && (!hasGaps || isUnread(column, cell))) unknownCells[at]! += 1
         if (range && (value < range[0] || value > range[1])) farCells[at]! += 1
       }
     return { codes, unknownCells, farCells }
   }
+}
+
+/** Whether a cell that counts as empty has something in it. */
+function isUnread(column: NumberRules, cell: Cell): boolean {
+  return (
+    cell !== null && column.marker !== cell && column.skipsTexts === true && !isBlankWord(`${cell}`)
+  )
 }
 
 function demandColumns(schema: TableSchema, { name, columns }: Table): void {

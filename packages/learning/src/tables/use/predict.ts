@@ -37,8 +37,9 @@ export interface Prediction {
 export interface PredictedBatch extends RowBatch {
   readonly predictions: readonly Prediction[]
   /**
-   * For each input of the schema, how many of these cells the model does not know: new categories, and empty cells in a
-   * column that had none. The former count as no category, and empty numbers as the mean.
+   * For each input of the schema, how many of these cells the model does not know: new categories, unreadable cells
+   * that count as empty, and empty cells in a column that had none.
+   * The former count as no category, and empty numbers as the mean.
    */
   readonly unknownCells: readonly number[]
   /** For each input, how many of these numbers and dates lie far outside those of the training. */

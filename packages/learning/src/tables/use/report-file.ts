@@ -30,8 +30,12 @@ function isRound(value: unknown): boolean {
 }
 
 function isSite(value: unknown): boolean {
-  const { name, rows, together, alone } = fieldsOf(value)
-  return typeof name === 'string' && isNumber(rows) && [together, alone].every(isQualityIfAny)
+  const { name, rows, leftOut = 0, together, alone } = fieldsOf(value)
+  return (
+    typeof name === 'string' &&
+    [rows, leftOut].every(isNumber) &&
+    [together, alone].every(isQualityIfAny)
+  )
 }
 
 function isQualityIfAny(value: unknown): boolean {

@@ -2,7 +2,7 @@
 
 import { printable } from '@myelin/command'
 import type { TableModel } from '../table-model.ts'
-import type { Quality, TableReport } from '../table-report.ts'
+import type { Quality, SiteReport, TableReport } from '../table-report.ts'
 import { columnReadings } from './report-columns.ts'
 import { counted, metricName, metricText, qualitySentence } from './report-facts.ts'
 
@@ -67,7 +67,17 @@ export function warningsOf(report: TableReport): string[] {
       qualityWarnings(quality).map((one) => (report.quality ? one : `at ${owner}, ${one}`)),
     ),
     ...(measured.length === 0 ? [unmeasured] : []),
+    ...report.sites.flatMap((site) =>
+      rowWarnings(site).map((one) => `at ${printable(site.name)}, ${one}`),
+    ),
     ...biasWarnings(report),
+  ]
+}
+
+export function rowWarnings({ rows, leftOut }: SiteReport): string[] {
+  if (!leftOut) return []
+  return [
+    `the training leaves out ${leftOut.toLocaleString('en-US')} of ${counted(rows + leftOut, 'row')} with an empty or unknown target; if a text such as NA is a class, pass --missing ''`,
   ]
 }
 
@@ -94,7 +104,9 @@ export function qualityWarnings(quality: Quality): string[] {
   const more =
     missed.length > found.length ? `, and few of ${missed.length - found.length} more classes` : ''
   const isGuess = isLikeGuessing(quality)
-  const hasNoGain = missed.length > 0 && metrics.accuracy! <= guessing.accuracy!
+  const unseen = classes.filter(({ recall }) => recall === undefined)
+  const names = unseen.slice(0, namedClassesMax).map(({ name }) => `"${printable(name)}"`)
+  const hasNoGain = missed.length + unseen.length > 0 && metrics.accuracy! <= guessing.accuracy!
   return [
     isGuess && 'the model is no better than guessing, as far as the held-out rows show',
     !isGuess &&
@@ -102,6 +114,8 @@ export function qualityWarnings(quality: Quality): string[] {
       "the model's accuracy is no better than guessing the most common class",
     missed.length > 0 &&
       `the model finds ${found.join(', ')}${more}; --class-weight balanced or --threshold finds more, with more false alarms`,
+    unseen.length > 0 &&
+      `too few held-out rows show whether the model finds ${names.join(', ')}${unseen.length > names.length ? ' and other classes' : ''}`,
     rows < judgedRowsMin &&
       `the figures are uncertain, because they come from only ${counted(rows, 'row')}`,
   ].filter((one) => one !== false)

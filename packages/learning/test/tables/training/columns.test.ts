@@ -2,9 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { shareOf } from '../../../src/feature/tables/join-tables.ts'
 import { type NumberColumn, predict, predictRows, tableOfRows } from '../../../src/tables/index.ts'
 import { inputNames } from '../../../src/tables/schema.ts'
-import { madeUp, planned, trained } from './sites.ts'
+import { gatherLabels } from '../../../src/tables/survey/labels.ts'
+import { robustSum } from '../../../src/tables/training/robust-sum.ts'
+import { alone, madeUp, planned, setupOf, siteOf, trained } from './sites.ts'
 
 const slow = { tags: ['slow'] }
 const hourOf = (at: number) => new Date(Date.UTC(2024, 0, 1, at))
@@ -134,7 +137,7 @@ test('a doubtful column that can be texts gets a note, and no refusal', slow, as
   assert.deepEqual(inputNames(schema), ['x', 'quarter', 'level'])
   assert.match(
     notes.join(),
-    /"month".*--date-order.*"level".*--numeric.*"fee".*units.*"month" is left out/,
+    /"month" is left out.*"month".*--date-order.*"level".*--numeric.*"fee".*units/,
   )
   assert.match((await planned([table], { epsilon: 8 })).notes.join(), /"month".*--date-order/)
   const prices = madeUp('t', 40, (_, at) => ({ x: at % 3, fee: `${'$€'[at % 2]}${at}`, y: at % 2 }))
@@ -223,4 +226,48 @@ test('codes that are the same number stay different classes', slow, async () => 
     predictions.map(({ prediction }) => prediction),
     [1.1, '1.10', 2],
   )
+})
+
+test('numbers that repeat are no ids, however they are sorted and dealt', slow, async () => {
+  const tableOf = (rows: number, doseOf: (at: number) => number) =>
+    madeUp('t', rows, (random, at) => ({ dose: doseOf(at), x: random.normal(), y: at / 7 }))
+  const sorted = tableOf(300, (at) => Math.floor(at / 3))
+  const dealt = [1, 2, 3].map((site) => shareOf(sorted, `${site}/3:pairs`))
+  for (const tables of [dealt, [tableOf(5000, (at) => at % 2500)]])
+    assert.deepEqual(inputNames((await planned(tables)).schema), ['dose', 'x'])
+})
+
+test('a site is told when the marker of another one empties its cells', slow, async () => {
+  const table = madeUp('t', 40, (_, at) => ({ children: at % 4, y: at }))
+  const other = madeUp('t', 40, (_, at) => ({ children: at % 4 || null, y: at }))
+  const { told } = await planned([table, { ...other, rules: { missing: ['0'] } }])
+  assert.deepEqual(told, [
+    'in "children", cells count as empty by the --missing of another site: 10',
+  ])
+})
+
+test('a prediction counts the cells that it cannot read', slow, async () => {
+  const table = madeUp('t', 40, (_, at) => ({ day: at ? hourOf(24 * at) : 'pending', y: at }))
+  const { model } = await trained([table], { activation: 'none' })
+  const rows = [45_322, null, '-', hourOf(48)].map((day) => ({ day }))
+  const [batch] = await Array.fromAsync(predict(model, tableOfRows('new', rows)))
+  assert.equal(batch?.unknownCells[0], 1)
+})
+
+test('milliwatts are no megawatts', slow, () =>
+  assert.rejects(
+    planned([madeUp('t', 40, (_, at) => ({ x: `${at} ${'mM'[at % 2]}W`, y: at }))]),
+    /units "MW" and "mW"/,
+  ),
+)
+
+test('a robust survey asks again for labels that no site could list', slow, async () => {
+  using site = siteOf(madeUp('t', 4, (_, at) => ({ x: at, y: 'a' })))
+  await site.setUp(setupOf(['x', 'y']))
+  const sum = robustSum(async (question) => {
+    const answer = await site.answer(question, alone)
+    if (question.kind === 'labels' && question.numbers[3] === 0) answer.fill(2)
+    return [answer, answer.slice(), answer.slice()]
+  }, 'median')
+  assert.equal((await gatherLabels(sum, [1])).get(1)?.get('a'), 12)
 })

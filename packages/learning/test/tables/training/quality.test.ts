@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { tablePlanOf } from '../../../src/feature/tables/table-plan.ts'
 import { withDecision } from '../../../src/tables/class-weights.ts'
 import { predictRows, reportLines, reportPage, type TableModel } from '../../../src/tables/index.ts'
 import { Learner } from '../../../src/tables/training/learner.ts'
@@ -111,4 +112,46 @@ test('with a budget, no class is invented', slow, async () => {
     const { target } = (await planned([table], { epsilon: 3 })).schema
     assert.deepEqual(target.kind === 'classes' && target.classes, ['0', '1'])
   }
+})
+
+test('a class that was not measured does not pass for one that is found', () => {
+  const classes = [
+    { name: 'no', rows: 98, recall: 1 },
+    { name: 'yes', rows: 2 },
+  ]
+  const metrics = { accuracy: 0.98 }
+  assert.match(
+    `${qualityWarnings({ rows: 100, metrics, guessing: metrics, classes })}`,
+    /no better than guessing.*whether the model finds "yes"/,
+  )
+})
+
+test('balanced weights favour a class that a budget hides', slow, async () => {
+  const table = madeUp('t', 3000, (random, at) => ({
+    x: random.normal(),
+    y: at < 9 ? 'yes' : 'no',
+  }))
+  const {
+    schema: { target },
+    notes,
+  } = await planned([table], { epsilon: 1, classes: ['no', 'yes'], decision: { kind: 'balanced' } })
+  assert.ok(target.kind === 'classes' && target.weights![1]! > 10 * target.weights![0]!)
+  assert.match(`${notes}`, /"yes" are too few to count/)
+})
+
+test('a misspelt class is refused before it costs a budget', () =>
+  assert.throws(
+    () => tablePlanOf({ target: 'y', classes: 'no,yes', threshold: 'Yes=0.1' }),
+    /names "Yes"/,
+  ))
+
+test('the report of a site counts the rows without a target', slow, async () => {
+  const { sites } = await planned([
+    madeUp('t', 9, (_, at) => ({ x: at, y: ['EU', 'NA', 'AS'][at % 3] })),
+  ])
+  const site = await sites[0]!.report('t', { kind: 'scores', numbers: new Float64Array(4) })
+  assert.match(
+    `${withVerdict({ ...report, sites: [site] }).warnings}`,
+    /leaves out 3 of 9 rows.*NA/,
+  )
 })

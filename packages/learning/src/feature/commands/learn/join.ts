@@ -31,7 +31,8 @@ export const learnJoin = define({
     share: {
       kind: 'text',
       value: 'K/N',
-      describes: 'Use only every Nth row of the table, from row K on.',
+      describes:
+        'Use only every Nth row of the table, from row K on. K/N:pairs takes pairs of rows.',
     },
     ...tableOptions,
   },
