@@ -94,15 +94,12 @@ export function trainBatch(bench: Bench, start: number): Totals {
 
 /** Returns a function that makes a step on a random sample, by the rules of example-privacy.ts. */
 export function hiddenSteps(bench: Bench, hiding: StepPrivacy & { draw(): number }): () => Totals {
-  const { weights, layers, activations, rates } = bench
+  const { weights, rates } = bench
   const sum = new Float32Array(weights.length)
   const optimise = openOptimiser('sgd', rates, weights.length)
   return () => {
     const rows = hiding.draw()
-    const { batch, deltas } = deltasOf(bench, { start: 0, rows, divisor: 1 })
-    const parts = layers.map((layer, index) => {
-      return { layer, input: activations.inputs[index]!, delta: deltas[index]! }
-    })
+    const { batch, deltas, parts } = deltasOf(bench, { start: 0, rows, divisor: 1 })
     clipRows(parts, rows, hiding.clip)
     // A step from zero with a rate of -1 leaves the sum of the gradients.
     descend(bench, sum.fill(0), { rows, deltas, rates: { learningRate: -1, momentum: 0 } })
@@ -114,10 +111,10 @@ export function hiddenSteps(bench: Bench, hiding: StepPrivacy & { draw(): number
 }
 
 /** The delta of a layer is the gradient for its outputs, which are the inputs of the next one. */
-function deltasOf(
-  bench: Bench,
+export function deltasOf(
+  bench: Pick<Bench, 'activations' | 'data' | 'deltas' | 'layers' | 'order' | 'weights'>,
   { start, rows, divisor }: Readonly<Record<'start' | 'rows' | 'divisor', number>>,
-): { readonly batch: BatchLoss; readonly deltas: readonly Float64Array[] } {
+) {
   const { weights, layers, data, order, activations } = bench
   loadPixels(data, order, start, rows, activations.inputs[0]!)
   const output = forward(weights, layers, activations, rows)
@@ -129,7 +126,9 @@ function deltasOf(
     const input = activations.inputs[index]!
     backwardLayer(weights, layers[index]!, input, rows, deltas[index]!, deltas[index - 1]!)
   }
-  return { batch, deltas }
+  const { inputs } = activations
+  const parts = layers.map((layer, at) => ({ layer, input: inputs[at]!, delta: deltas[at]! }))
+  return { batch, deltas, parts }
 }
 
 /** Moves `target` against the gradients. */

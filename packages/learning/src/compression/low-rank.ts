@@ -102,26 +102,18 @@ function factors(matrix: Float32Array, { inputs, outputs }: Matrix): Float32Arra
   const random = new SeededRandom(rank)
   const right = Float32Array.from({ length: outputs * rank }, () => random.normal())
   const left = new Float32Array(inputs * rank)
-  for (let step = 0; step < steps; step += 1) {
-    left.fill(0)
-    for (let row = 0; row < inputs; row += 1) {
+  for (let step = 0; step < 2 * steps; step += 1) {
+    const isLeft = step % 2 === 0
+    const [target, source] = isLeft ? [left.fill(0), right] : [right.fill(0), left]
+    for (let row = 0; row < inputs; row += 1)
       for (let column = 0; column < outputs; column += 1) {
         const value = matrix[row * outputs + column]!
         if (value === 0) continue
-        for (let of = 0; of < rank; of += 1)
-          left[row * rank + of]! += value * right[column * rank + of]!
+        const to = rank * (isLeft ? row : column)
+        const from = rank * (isLeft ? column : row)
+        for (let of = 0; of < rank; of += 1) target[to + of]! += value * source[from + of]!
       }
-    }
-    orthonormalise(left)
-    right.fill(0)
-    for (let row = 0; row < inputs; row += 1) {
-      for (let column = 0; column < outputs; column += 1) {
-        const value = matrix[row * outputs + column]!
-        if (value === 0) continue
-        for (let of = 0; of < rank; of += 1)
-          right[column * rank + of]! += value * left[row * rank + of]!
-      }
-    }
+    if (isLeft) orthonormalise(left)
   }
   return [left, right]
 }

@@ -25,35 +25,28 @@ export type IdxFault =
  * gzipped.
  */
 export function parseIdxImages(file: Uint8Array): Result<Uint8Array, IdxFault> {
-  const unpacked = unpack(file)
-  if (!unpacked.ok) return unpacked
-  const reader = new ByteReader(unpacked.value)
-  const magic = reader.u32()
-  const count = reader.u32()
-  const rows = reader.u32()
-  const columns = reader.u32()
-  if (!reader.isValid) return err('idx_truncated')
-  if (magic !== imagesMagic) return err('idx_magic_invalid')
-  if (rows !== digitSide || columns !== digitSide) return err('idx_shape_unsupported')
-  if (count === 0 || count > datasetExamplesMax) return err('idx_count_out_of_bounds')
-  if (reader.remaining !== count * rows * columns) return err('idx_length_mismatch')
-  return ok(reader.rest())
+  return parse(file, imagesMagic, [digitSide, digitSide])
 }
 
 /** Returns the labels 0 to 9 of all pictures. They are a view of `file` unless it was gzipped. */
 export function parseIdxLabels(file: Uint8Array): Result<Uint8Array, IdxFault> {
+  const labels = parse(file, labelsMagic, [])
+  return labels.ok && labels.value.some((label) => label >= digitClasses)
+    ? err('idx_label_invalid')
+    : labels
+}
+
+function parse(file: Uint8Array, wanted: number, sides: number[]): Result<Uint8Array, IdxFault> {
   const unpacked = unpack(file)
   if (!unpacked.ok) return unpacked
   const reader = new ByteReader(unpacked.value)
-  const magic = reader.u32()
-  const count = reader.u32()
+  const [magic, count, found] = [reader.u32(), reader.u32(), sides.map(() => reader.u32())]
   if (!reader.isValid) return err('idx_truncated')
-  if (magic !== labelsMagic) return err('idx_magic_invalid')
+  if (magic !== wanted) return err('idx_magic_invalid')
+  if (found.some((side, at) => side !== sides[at])) return err('idx_shape_unsupported')
   if (count === 0 || count > datasetExamplesMax) return err('idx_count_out_of_bounds')
-  if (reader.remaining !== count) return err('idx_length_mismatch')
-  const labels = reader.rest()
-  for (const label of labels) if (label >= digitClasses) return err('idx_label_invalid')
-  return ok(labels)
+  const bytes = sides.reduce((product, side) => product * side, count)
+  return reader.remaining === bytes ? ok(reader.rest()) : err('idx_length_mismatch')
 }
 
 function unpack(file: Uint8Array): Result<Uint8Array, IdxFault> {

@@ -2,9 +2,9 @@
 // everything that is computed with it then hide the examples from all others.
 
 import { err, ok, type Random } from '@myelin/base'
-import type { ClippedGradient } from '../privacy/clipped-gradient.ts'
 import { GaussianNoise } from '../privacy/gaussian-noise.ts'
 import { NoisyDescent } from '../privacy/noisy-descent.ts'
+import type { ClippedGradient } from '../privacy/summed-gradients.ts'
 import { countedGradient, exampleReach, readCounted } from '../privacy/summed-gradients.ts'
 import { TreeNoise } from '../privacy/tree-noise.ts'
 import { roundsOfTree, type SwarmPlan, swarmModel } from './plan.ts'

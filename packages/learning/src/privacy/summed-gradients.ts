@@ -5,10 +5,16 @@
 // follow the gradients (Andrew et al. 2021, "Differentially Private Learning with Adaptive Clipping").
 
 import { err, ok, type Random, type Result } from '@myelin/base'
-import type { ClippedGradient } from './clipped-gradient.ts'
 import type { NoisyStep } from './noisy-descent.ts'
 import type { SkellamSteps } from './skellam.ts'
 import { SkellamNoise } from './skellam-noise.ts'
+
+/** The sum of the gradients of many examples. */
+export interface ClippedGradient {
+  readonly sum: Float64Array
+  /** How many examples had a gradient that was not cut off. */
+  readonly short: number
+}
 
 /** What one more example that is not cut off counts, beside a gradient at the limit. */
 const countShare = 0.1

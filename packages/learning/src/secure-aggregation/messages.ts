@@ -94,13 +94,6 @@ export interface SealedShares {
   readonly sealed: Uint8Array[]
 }
 
-export const sharesMessage = schemaType<SealedShares>({
-  name: 'aggregation-shares',
-  schema: { members: places, sealed: listOf(bytes(sealedSharesBytes), sharesMax) },
-  relate: ({ members, sealed }) =>
-    members.length === sealed.length ? undefined : 'lengths_differ',
-})
-
 /** What a member sends for its neighbours, with a hash that shows whether its own seed was restored. */
 export interface SharesOffer extends SealedShares {
   readonly seedHash: Uint8Array

@@ -5,14 +5,9 @@ import type { LayerKind, PlacedLayer } from '../models/model.ts'
 import { valuesOf } from '../models/model-layer.ts'
 import { modelOf, type Network } from '../network.ts'
 import { toRows } from './network-file.ts'
-import { encodeAttention } from './onnx-attention.ts'
-import {
-  encodeModel,
-  encodeTensor,
-  encodeValueInfo,
-  type Fields,
-  type OnnxNode,
-} from './onnx-message.ts'
+import { writeAttention } from './onnx-attention.ts'
+import { GraphWriter } from './onnx-graph.ts'
+import { encodeModel, encodeTensor, encodeValueInfo, type OnnxNode } from './onnx-message.ts'
 
 type NodeOf = Pick<OnnxNode, 'type' | 'attributes'>
 
@@ -42,7 +37,8 @@ const operators: Readonly<
 /** Returns the network as an ONNX file. */
 export function networkToOnnx(network: Network): Uint8Array {
   const model = modelOf(network)
-  const [nodes, tensors]: [OnnxNode[], Fields[]] = [[], []]
+  const graph = new GraphWriter(['inputs'])
+  const { nodes, tensors } = graph
   let last = 'inputs'
   for (const [index, placed] of model.layers.entries()) {
     const { kind, layer } = placed
@@ -67,9 +63,7 @@ export function networkToOnnx(network: Network): Uint8Array {
     const output = index === model.layers.length - 1 ? 'outputs' : `${index}.output`
     if (kind === 'attention') {
       const [heads = 1] = placed.numbers
-      const encoded = encodeAttention({ size: layer.size, heads, input: last, output, names })
-      nodes.push(...encoded.nodes)
-      tensors.push(...encoded.tensors)
+      writeAttention(graph, { size: layer.size, heads, input: last, output, names })
       last = output
       continue
     }

@@ -14,7 +14,7 @@ import {
   train,
 } from '@myelin/learning'
 import { SeededRandom as SeededBytes } from '@myelin/testkit'
-import { clippedGradient } from '../../src/privacy/clipped-gradient.ts'
+import { clippedGradient } from '../../src/digits/clipped-gradient.ts'
 import { quantise } from '../../src/secure-aggregation/quantise.ts'
 
 const trainers: Readonly<Record<string, Partial<TrainingOptions>>> = {

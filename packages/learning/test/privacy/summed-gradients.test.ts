@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createNetwork, generateDigits, SeededRandom, sliceDataset, train } from '@myelin/learning'
 import { SeededRandom as SeededBytes, verifies } from '@myelin/testkit'
-import { clippedGradient } from '../../src/privacy/clipped-gradient.ts'
+import { clippedGradient } from '../../src/digits/clipped-gradient.ts'
 import { hideGradient, readNoisySum } from '../../src/privacy/summed-gradients.ts'
 import { quorumOf } from '../../src/quorum.ts'
 

@@ -2,6 +2,7 @@
 
 import type { OptionSpecs } from '@myelin/command'
 import { usageError } from '@myelin/command'
+import type { OptionValues } from '../../option-values.ts'
 import type { MeshSettings } from '../host.ts'
 
 const ways = ['mdns', 'dht'] as const
@@ -40,11 +41,7 @@ export function discoveryOf(text: string | undefined): SwarmDiscovery | undefine
   throw usageError(`unknown --discovery ${shown}; use ${ways.join(' or ')}`)
 }
 
-export interface SwarmMeshOptions {
-  readonly discovery: string | undefined
-  readonly bootstrap: readonly string[]
-  readonly 'mesh-key': string | undefined
-}
+export type SwarmMeshOptions = OptionValues<typeof swarmMeshOptions>
 
 /** Returns nothing if the swarm uses tokens. `role` says what the agent may do with the others. */
 export function swarmMesh(options: SwarmMeshOptions, role: 'coordinator' | 'worker'): MeshSettings {

@@ -3,6 +3,7 @@
 import type { OptionSpecs } from '@myelin/command'
 import { usageError } from '@myelin/command'
 import type { NoiseSource, PlanPrivacy, SwarmPlan } from '../../digits/plan.ts'
+import type { OptionValues } from '../../option-values.ts'
 import { conflictIn } from '../../rounds/defences.ts'
 
 const noiseNames = ['workers', 'coordinator', 'tree'] as const satisfies readonly (
@@ -39,11 +40,7 @@ export const privacyOptions = {
 } as const satisfies OptionSpecs
 
 /** The options that matter here. Those that are no texts are flags. */
-export interface PrivacyOptionValues {
-  readonly epsilon: string | undefined
-  readonly noise: string | undefined
-  readonly 'noise-by': string | undefined
-  readonly clip: string | undefined
+export interface PrivacyOptionValues extends OptionValues<typeof privacyOptions> {
   readonly rounds: string | undefined
   readonly epochs: string | undefined
   readonly private: boolean

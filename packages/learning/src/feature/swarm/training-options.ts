@@ -6,23 +6,14 @@ import { usageError } from '@myelin/command'
 import type { Compression } from '../../compression/compressions.ts'
 import type { SwarmPlan } from '../../digits/plan.ts'
 import type { models } from '../../models/named-models.ts'
+import type { OptionValues } from '../../option-values.ts'
 import { type RobustRule, robustRules } from '../../robust/rules.ts'
-import type { Strategy } from '../../sessions/server-optimiser.ts'
+import { type Strategy, strategies } from '../../sessions/server-optimiser.ts'
 import { choiceOf, privacyOptions, refuseConflicts, withBudget } from './privacy-options.ts'
 
 const averages = ['mean', ...robustRules] as const
 
-const strategyNames = [
-  'fedavg',
-  'fedprox',
-  'fedavgm',
-  'fedadagrad',
-  'fedadam',
-  'fedyogi',
-  'scaffold',
-  'fedbuff',
-  'diloco',
-] as const satisfies readonly ('fedprox' | Strategy)[]
+const strategyNames: ('fedprox' | Strategy)[] = ['fedavg', 'fedprox', ...strategies.slice(1)]
 const compressionNames = [
   '8-bit',
   '4-bit',
@@ -115,12 +106,7 @@ export const trainingOptions = {
   ...privacyOptions,
 } as const satisfies OptionSpecs
 
-type TrainingSpecs = typeof trainingOptions
-export type TrainingOptionValues = {
-  readonly [Name in keyof TrainingSpecs]: TrainingSpecs[Name]['kind'] extends 'flag'
-    ? boolean
-    : string | undefined
-}
+export type TrainingOptionValues = OptionValues<typeof trainingOptions>
 
 const agentsMax = 256
 const examplesMax = 262_144

@@ -7,10 +7,11 @@ import { tellingStop, usageError } from '@myelin/command'
 import type { PeerInfo } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { WeightUpdate } from '../../federated.ts'
+import type { OptionValues } from '../../option-values.ts'
 import type { Prio3Engine } from '../../prio3/engines/program.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import type { WorkerLine } from './events.ts'
-import { type SwarmMeshOptions, swarmMesh, swarmMeshOptions } from './mesh-options.ts'
+import { swarmMesh, swarmMeshOptions } from './mesh-options.ts'
 import { positiveNumber } from './privacy-options.ts'
 
 /** How much larger a reversed change is than the honest one. */
@@ -56,16 +57,9 @@ export const workerOptions = {
   },
 } as const satisfies OptionSpecs
 
-export interface WorkerOptions extends SwarmMeshOptions {
+export interface WorkerOptions extends OptionValues<typeof workerOptions> {
   readonly token: string | undefined
-  readonly name: string | undefined
-  readonly home: string | undefined
-  readonly data: string | undefined
   readonly reverse: boolean
-  readonly 'second-server': string | undefined
-  readonly private: boolean
-  readonly epsilon: string | undefined
-  readonly fellow: readonly string[]
 }
 
 export interface WorkerParts {

@@ -1,6 +1,7 @@
 // The options that move the decision between classes.
 
 import { type OptionSpecs, usageError } from '@myelin/command'
+import type { OptionValues } from '../../option-values.ts'
 import type { Decision } from '../../tables/class-weights.ts'
 import { cleanText } from '../../tables/files/cell-text.ts'
 import { classWeightMax } from '../../tables/limits.ts'
@@ -19,10 +20,7 @@ export const decisionOptions = {
   },
 } as const satisfies OptionSpecs
 
-export interface DecisionValues {
-  readonly 'class-weight'?: string | undefined
-  readonly threshold?: string | undefined
-}
+type DecisionValues = Partial<OptionValues<typeof decisionOptions>>
 
 export function decisionOf({
   threshold,

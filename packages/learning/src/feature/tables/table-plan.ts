@@ -2,6 +2,7 @@
 
 import { statSync } from 'node:fs'
 import { type OptionSpecs, usageError } from '@myelin/command'
+import type { OptionValues } from '../../option-values.ts'
 import { weightsFor } from '../../tables/class-weights.ts'
 import { cleanText, columnName } from '../../tables/files/cell-text.ts'
 import { type TableOptionValues, tableOptions } from '../../tables/files/table-options.ts'
@@ -9,7 +10,7 @@ import { keyOf } from '../../tables/schema.ts'
 import type { TablePlan } from '../../tables/training/fit-plan.ts'
 import { positiveNumber, refuseConflicts } from '../swarm/privacy-options.ts'
 import { ruleOf, type TrainingOptionValues, wholeNumber } from '../swarm/training-options.ts'
-import { type DecisionValues, decisionOf, decisionOptions } from './decision-options.ts'
+import { decisionOf, decisionOptions } from './decision-options.ts'
 
 const tasks = ['classes', 'regression'] as const
 const activations = ['relu', 'square', 'none'] as const
@@ -57,15 +58,7 @@ export const tableTrainingOptions = {
   ...tableOptions,
 } as const satisfies OptionSpecs
 
-export interface TableTrainingValues extends TableOptionValues, DecisionValues {
-  readonly numeric?: readonly string[] | undefined
-  readonly target?: string | undefined
-  readonly task?: string | undefined
-  readonly activation?: string | undefined
-  readonly classes?: string | undefined
-  readonly ignore?: readonly string[] | undefined
-  readonly categorical?: readonly string[] | undefined
-}
+export type TableTrainingValues = Partial<OptionValues<typeof tableTrainingOptions>>
 
 type Values = TableTrainingValues & Partial<TrainingOptionValues>
 

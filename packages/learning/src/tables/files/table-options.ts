@@ -3,6 +3,7 @@
 
 import type { OptionSpecs } from '@myelin/command'
 import { demand } from '../../errors.ts'
+import type { OptionValues } from '../../option-values.ts'
 import { type DateOrder, dateOrders } from '../reading-rules.ts'
 
 /** Options of `openTable`. Each replaces what would be recognised from the file. */
@@ -73,16 +74,7 @@ export const tableOptions = {
 } as const satisfies OptionSpecs
 
 /** The values of `tableOptions` as a command gets them. */
-export interface TableOptionValues {
-  readonly decimal?: string | undefined
-  readonly delimiter?: string | undefined
-  readonly encoding?: string | undefined
-  readonly header?: string | undefined
-  readonly sheet?: string | undefined
-  readonly 'date-order'?: string | undefined
-  readonly 'header-line'?: string | undefined
-  readonly missing?: readonly string[] | undefined
-}
+export type TableOptionValues = Partial<OptionValues<typeof tableOptions>>
 
 /** Turns the options of a command into those of `openTable`. Throws `LEARNING_OPTION_INVALID`. */
 export function readTableOptions(values: TableOptionValues): TableOptions {

@@ -35,6 +35,7 @@ import {
   gatherRules,
 } from './labels.ts'
 import {
+  declaredAs,
   rowNumberReason,
   type Survey,
   settleDoubts,
@@ -118,11 +119,8 @@ function asText(column: ColumnFacts, isTarget: boolean): ColumnKind {
   }
 }
 
-async function gatherFacts(
-  sum: Sum,
-  { columns, categorical }: Setup,
-  { numeric = [] }: Wishes,
-): Promise<ColumnFacts[]> {
+async function gatherFacts(sum: Sum, setup: Setup, wishes: Wishes): Promise<ColumnFacts[]> {
+  const { columns } = setup
   const keys = Object.keys(noForms())
   const { length } = columns
   const counts = await sum({ kind: 'forms', numbers: new Float64Array() }, keys.length * length)
@@ -133,7 +131,7 @@ async function gatherFacts(
   // A word after a number may be a name, so sites give units only for columns that are mostly numbers.
   const hasUnits = (own: Forms, at: number) =>
     own.amounts > own.padded &&
-    (own.amounts + own.numbers > filledOf(own) / 2 || numeric.includes(columns[at]!))
+    (own.amounts + own.numbers > filledOf(own) / 2 || wishes.numeric?.includes(columns[at]!))
   const units = await gatherLabels(
     sum,
     forms.flatMap((own, at) => (hasUnits(own, at) ? [length + at] : [])),
@@ -142,11 +140,7 @@ async function gatherFacts(
     name,
     forms: forms[at]!,
     units: [...(units.get(length + at)?.keys() ?? [])].sort(),
-    declared: categorical.includes(name)
-      ? 'category'
-      : numeric.includes(name)
-        ? 'number'
-        : undefined,
+    declared: declaredAs(name, setup, wishes),
   }))
 }
 

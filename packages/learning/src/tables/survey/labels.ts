@@ -117,14 +117,14 @@ export function classesIn(name: string, labels: Labels): string[] {
 }
 
 /** Two labels that may mean the same. */
-export function twinsIn(labels: readonly string[]): string | undefined {
-  const senseOf = (label: string) =>
-    label
-      .toLowerCase()
-      .replace(/^true$/, '1')
-      .replace(/^false$/, '0')
+export function twinsIn(labels: readonly string[], senseOf = wordSense): string | undefined {
   const twins = [...Map.groupBy(labels, senseOf).values()].find(({ length }) => length > 1)
   return twins?.slice(0, 2).map(shown).join(' and ')
+}
+
+function wordSense(label: string): unknown {
+  const word = label.toLowerCase()
+  return word === 'true' ? '1' : word === 'false' ? '0' : word
 }
 
 /** The most common labels, each in its most common spelling, and sorted. */

@@ -20,6 +20,7 @@ import * as histogram from './magnitudes.ts'
 import { type NoisyColumn, noisyColumnOf } from './noisy-columns.ts'
 import { noisyRules } from './site-survey.ts'
 import {
+  declaredAs,
   rowNumberReason,
   type Survey,
   settleDoubts,
@@ -111,12 +112,8 @@ export async function surveyWithNoise(
 }
 
 /** `wholes` is there if the target has only small whole numbers, and counts those that are certain. */
-async function readHistogram(
-  sum: Sum,
-  { columns, categorical }: Setup,
-  { numeric = [] }: Wishes,
-  { take, excess }: SurveyNoise,
-) {
+async function readHistogram(sum: Sum, setup: Setup, wishes: Wishes, budget: SurveyNoise) {
+  const [{ columns }, { take, excess }] = [setup, budget]
   const { length } = columns
   const { bucketsCount, tailLength } = histogram
   const rules = await gatherRules(sum)
@@ -132,11 +129,7 @@ async function readHistogram(
   if (tail.at(-1)! < clear) throw unusable('the rows are too few for this budget; raise --epsilon')
   const rows = tail.at(-1)! / weight
   const all = columns.map((name, at) => {
-    const declared = categorical.includes(name)
-      ? 'category'
-      : numeric.includes(name)
-        ? 'number'
-        : undefined
+    const declared = declaredAs(name, setup, wishes)
     const counts = buckets.subarray(at * bucketsCount, (at + 1) * bucketsCount)
     const isTarget = at === length - 1
     const column = noisyColumnOf({ name, declared, counts, isTarget }, { rows, clear, rules })

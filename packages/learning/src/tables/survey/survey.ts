@@ -2,7 +2,7 @@
 
 import { type Decision, weightsFor } from '../class-weights.ts'
 import { shown, unusable } from '../files/refusal.ts'
-import type { Sum } from '../questions.ts'
+import type { Setup, Sum } from '../questions.ts'
 import type { ReadingRules } from '../reading-rules.ts'
 import {
   type CycleColumn,
@@ -71,7 +71,8 @@ export function surveyOf(
         : column.kind === 'classes'
           ? column.classes
           : []
-    const twins = twinsIn(labels) ?? equalNumbersIn(labels)
+    const numbers = labels.filter((label) => /^\d{1,12}(?:\.\d+)?$/.test(label))
+    const twins = twinsIn(labels) ?? twinsIn(numbers, Number)
     if (twins !== undefined)
       notes.push(`in ${shown(column.name)}, ${twins} count as different categories`)
   }
@@ -145,21 +146,12 @@ export function withCycles(
   ]
 }
 
-export function textTarget(name: string): Error {
-  return unusable(`${shown(name)} holds text, so it cannot be a regression`)
+export function declaredAs(name: string, { categorical }: Setup, { numeric }: Wishes) {
+  return categorical.includes(name) ? 'category' : numeric?.includes(name) ? 'number' : undefined
 }
 
-function equalNumbersIn(labels: readonly string[]): string | undefined {
-  const groups = Map.groupBy(
-    labels.filter((label) => /^\d{1,12}(?:\.\d+)?$/.test(label)),
-    Number,
-  )
-  return groups
-    .values()
-    .find(({ length }) => length > 1)
-    ?.slice(0, 2)
-    .map(shown)
-    .join(' and ')
+export function textTarget(name: string): Error {
+  return unusable(`${shown(name)} holds text, so it cannot be a regression`)
 }
 
 /** A budget or a robust rule hides rare classes. They share the rows that are left, which noise can make too few. */

@@ -1,5 +1,6 @@
 // The part of an ONNX graph that does what `coderOf` and `expand` do, in the same precision.
 
+import type { GraphWriter } from '../../tensors/onnx-graph.ts'
 import { types } from '../../tensors/onnx-message.ts'
 import { markersOf } from '../files/cell-text.ts'
 import {
@@ -12,7 +13,6 @@ import {
   scaledMax,
   type TableSchema,
 } from '../schema.ts'
-import type { GraphWriter } from './onnx-graph.ts'
 
 /** A column as the graph gets it, and the cells that stand for an empty one. */
 interface Source {

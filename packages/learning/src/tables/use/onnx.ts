@@ -1,11 +1,11 @@
 // A model for tables as an ONNX file. The graph has the preprocessing, so other programs pass plain values.
 
 import { layersOf, type Network } from '../../network.ts'
+import { GraphWriter, textDomain } from '../../tensors/onnx-graph.ts'
 import { encodeModel, encodeValueInfo, type Fields, types } from '../../tensors/onnx-message.ts'
 import { shiftsOf } from '../class-weights.ts'
 import { inputNames, type TargetColumn } from '../schema.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
-import { GraphWriter, textDomain } from './onnx-graph.ts'
 import { writeInputs } from './onnx-inputs.ts'
 
 const textDomainVersion = 3

@@ -13,7 +13,7 @@ import {
   privacySentences,
   siteCells,
 } from './report-facts.ts'
-import { confusionPlot, roundsPlot, sitesPlot } from './report-plots.ts'
+import { confusionPlot, plotStyle, roundsPlot, sitesPlot } from './report-plots.ts'
 import {
   classCells,
   decisionSentences,
@@ -22,21 +22,11 @@ import {
   warningsOf,
 } from './report-verdict.ts'
 
-const style = `
-:root { color-scheme: light dark; --ink: #1f2933; --line: #cbd2d9; --paper: #fff }
-@media (prefers-color-scheme: dark) { :root { --ink: #e4e7eb; --line: #3e4c59; --paper: #14191f } }
+const style = `${plotStyle}
 body { font: 16px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--paper); max-width: 720px; margin: 2em auto; padding: 0 1em }
 h1, p { overflow-wrap: anywhere }
 table { display: block; overflow-x: auto; border-collapse: collapse; margin: 1em 0 }
 th, td { text-align: left; padding: 0.3em 1.2em 0.3em 0; border-bottom: 1px solid var(--line) }
-svg { font-size: 14px; fill: var(--ink) }
-line { stroke: var(--line) }
-polyline { fill: none; stroke: #2186eb; stroke-width: 2.5 }
-.together { fill: #2186eb }
-.alone { fill: #9aa5b1 }
-.lacking { fill: #e8590c }
-.end { text-anchor: end }
-.middle { text-anchor: middle }
 `
 
 /** Returns the report as an HTML page with plots, which needs no other file. */

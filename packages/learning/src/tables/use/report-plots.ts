@@ -1,4 +1,4 @@
-// The plots of a report as SVG. Their colours and fonts come from the classes of report-page.ts.
+// The plots of a report as SVG.
 
 import { cutText, escapeMarkup, printable } from '@myelin/command'
 import type { TableReport } from '../table-report.ts'
@@ -8,6 +8,18 @@ const width = 720
 /** The room for names at the left, and for figures at the right. */
 const [left, right] = [170, 80]
 const nameLengthMax = 20
+
+export const plotStyle = `
+:root { color-scheme: light dark; --ink: #1f2933; --line: #cbd2d9; --paper: #fff }
+@media (prefers-color-scheme: dark) { :root { --ink: #e4e7eb; --line: #3e4c59; --paper: #14191f } }
+svg { font: 14px system-ui, sans-serif; fill: var(--ink) }
+line { stroke: var(--line) }
+polyline { fill: none; stroke: #2186eb; stroke-width: 2.5 }
+.together { fill: #2186eb }
+.alone { fill: #9aa5b1 }
+.lacking { fill: #e8590c }
+.end { text-anchor: end }
+.middle { text-anchor: middle }`
 
 /** Two bars for each site, from 0. Returns undefined if no site has the metric. */
 export function sitesPlot({ sites }: TableReport, metric: string): string | undefined {
@@ -52,26 +64,35 @@ export function sitesPlot({ sites }: TableReport, metric: string): string | unde
 /** A line over the rounds. Returns undefined if no round has the metric. */
 export function roundsPlot({ rounds }: TableReport, metric: string): string | undefined {
   const measured = rounds.filter(({ metrics }) => Number.isFinite(metrics[metric]))
-  if (measured.length === 0) return undefined
-  const values = measured.map(({ metrics }) => metrics[metric]!)
-  const least = values.reduce((a, b) => Math.min(a, b))
-  const most = values.reduce((a, b) => Math.max(a, b))
-  const [first, last] = [measured[0]!.round, measured.at(-1)!.round]
+  const points = measured.map(({ metrics, ...round }) => ({ ...round, value: metrics[metric]! }))
+  if (points.length === 0) return undefined
+  return linePlot(metricName(metric), points, (value) => metricText(metric, value))
+}
+
+/** Figures by round, for any training. */
+export function linePlot(
+  name: string,
+  measured: readonly { round: number; value: number; missing?: readonly string[] }[],
+  textOf: (value: number) => string,
+): string {
+  const values = measured.map(({ value }) => value).sort((a, b) => a - b)
+  const [least = 0, most = 0] = [values[0], values.at(-1)]
+  const [first, last] = [measured[0]?.round ?? 0, measured.at(-1)?.round ?? 1]
   const [from, to, bottom] = [right, width - 20, 230]
   const down = (value: number) => bottom - shareOf(value, least, most) * (bottom - 30)
-  const spots = measured.map(({ round, missing }, at) => ({
+  const spots = measured.map(({ round, value, missing = [] }) => ({
     cx: from + shareOf(round, first, last) * (to - from),
-    cy: down(values[at]!),
+    cy: down(value),
     class: missing.length === 0 ? 'together' : 'lacking',
-    title: `round ${round}: ${metricText(metric, values[at])}${missing.length === 0 ? '' : `, without ${missing.join(', ')}`}`,
+    title: `round ${round}: ${textOf(value)}${missing.length === 0 ? '' : `, without ${missing.join(', ')}`}`,
   }))
   const grid = [...new Set([least, least / 2 + most / 2, most])].flatMap((value) => [
     shape('line', { x1: from, x2: to, y1: down(value), y2: down(value) }),
-    text({ class: 'end', x: from - 10, y: down(value) + 5 }, metricText(metric, value)),
+    text({ class: 'end', x: from - 10, y: down(value) + 5 }, textOf(value)),
   ])
   const points = spots.map(({ cx, cy }) => `${cx.toFixed(1)},${cy.toFixed(1)}`).join(' ')
-  return picture(`${metricName(metric)} by round`, bottom + 36, [
-    text({ x: from, y: 15 }, metricName(metric)),
+  return picture(`${name} by round`, bottom + 36, [
+    text({ x: from, y: 15 }, name),
     ...grid,
     text({ x: from, y: bottom + 26 }, `round ${first}`),
     text({ class: 'end', x: to, y: bottom + 26 }, `round ${last}`),

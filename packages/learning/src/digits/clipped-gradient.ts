@@ -2,18 +2,13 @@
 // an example does not change them by more than that through rounding.
 
 import type { Dataset } from '../dataset.ts'
+import { deltasOf } from '../dense-trainer.ts'
 import { demand } from '../errors.ts'
 import type { Layer } from '../layer.ts'
-import { backwardLayer, loadPixels, type SparseRows, softmaxLoss } from '../layer-kernels.ts'
-import { createActivations, forward, layersOf, type Network, requireFit } from '../network.ts'
-import { clipRows } from './example-privacy.ts'
-
-/** The sum of the gradients of many examples. */
-export interface ClippedGradient {
-  readonly sum: Float64Array
-  /** How many examples had a gradient that was not cut off. */
-  readonly short: number
-}
+import type { SparseRows } from '../layer-kernels.ts'
+import { createActivations, layersOf, type Network, requireFit } from '../network.ts'
+import { clipRows } from '../privacy/example-privacy.ts'
+import type { ClippedGradient } from '../privacy/summed-gradients.ts'
 
 const rowsAtOnce = 64
 
@@ -29,23 +24,14 @@ export function clippedGradient(
   const { shape, weights } = network
   const layers = layersOf(shape)
   const activations = createActivations(shape, rowsAtOnce)
-  const classes = shape.at(-1) ?? 0
   const order = Uint32Array.from({ length: data.count }, (_, index) => index)
-  const deltas: Float64Array[] = layers.map((layer) => new Float64Array(rowsAtOnce * layer.outputs))
+  const deltas = layers.map(({ inputs }, at) => new Float64Array(at && rowsAtOnce * inputs))
+  const bench = { weights, layers, data, order, activations, deltas }
   const sum = new Float64Array(weights.length)
   let short = 0
   for (let first = start; first < end; first += rowsAtOnce) {
     const rows = Math.min(rowsAtOnce, end - first)
-    loadPixels(data, order, first, rows, activations.inputs[0]!)
-    deltas[layers.length - 1] = forward(weights, layers, activations, rows)
-    softmaxLoss(deltas.at(-1)!, rows, classes, data.labels, order, first)
-    for (let index = layers.length - 1; index > 0; index -= 1) {
-      const input = activations.inputs[index]!
-      backwardLayer(weights, layers[index]!, input, rows, deltas[index]!, deltas[index - 1]!)
-    }
-    const parts = layers.map((layer, index) => {
-      return { layer, input: activations.inputs[index]!, delta: deltas[index]! }
-    })
+    const { parts } = deltasOf(bench, { start: first, rows, divisor: 1 })
     short += clipRows(parts, rows, clip)
     for (const { layer, input, delta } of parts) addProducts(sum, layer, { input, rows, delta })
   }

@@ -1,11 +1,6 @@
 // Collects the operators and constants of an ONNX graph.
 
-import {
-  encodeTensor,
-  type Fields,
-  type OnnxNode,
-  type TensorValues,
-} from '../../tensors/onnx-message.ts'
+import { encodeTensor, type Fields, type OnnxNode, type TensorValues } from './onnx-message.ts'
 
 /** The operators for classical machine learning, which look up texts. */
 export const textDomain = 'ai.onnx.ml'
