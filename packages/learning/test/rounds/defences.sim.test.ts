@@ -7,6 +7,7 @@ import type { Logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
 import { robustRules, SeededRandom } from '@myelin/learning'
+import { joinSession, runSession } from '@myelin/learning/devices'
 import { loadCheckpoint, saveCheckpoint } from '../../src/tables/training/table-checkpoint.ts'
 import type { TableOutcome } from '../../src/tables/training/table-coordinator.ts'
 import { type Cast, withCast } from './cast.ts'
@@ -41,6 +42,7 @@ const hiding: Record<string, Training> = {
   'tables, masks': tables({ isPrivate, sites: 4 }),
   'tables, budget': tables({ epsilon: 20 }),
   'tables, masks and budget': tables({ isPrivate, epsilon: 20, sites: 4 }),
+  'devices, budget': devices({}, modelPrivacy),
   'devices, noise': devices({}, { clip: 1, noise: 0.05 }),
 }
 
@@ -50,6 +52,7 @@ const againstLies: Record<string, Training> = {
   'own model, bounds': ownModel({ examplesMax: 10, weightMax: 10 }),
   'own model, budget and median': ownModel({ privacy: modelPrivacy, rule: 'median' }),
   'tables, budget and median': tables({ epsilon: 20, rule: 'median' }),
+  'devices, budget and median': devices({ rule: 'median' }, modelPrivacy),
   'devices, bounds': devices({ examplesMax: 10, rmsMax: 10 }),
 }
 for (const rule of robustRules) {
@@ -120,6 +123,27 @@ for (const [training, message] of tolerated)
       assert.match(warnings.join(), message)
     }),
   )
+
+test('a device leaves when its budget is spent, and gets none back by a restart', slow, () =>
+  withCast(1, async ({ chief, workers: [phone] }) => {
+    const [sessionId, rounds] = ['test', [] as number[]]
+    const terms = { maxRounds: 9, roundTimeoutSec: 60, targetParticipants: 1, minParticipants: 1 }
+    // The coordinator refuses an update that tells its five examples.
+    const model = { weights: new Float32Array(1), config: { examplesMax: 1 } }
+    runSession(chief.agent, { ...chief.ports, ...terms, ...model, sessionId }).catch(() => {})
+    // By Balle and Wang (2018), two rounds with this noise cost 6.6, and three 8.4.
+    const budget = { clip: 1, noise: 1, epsilon: 7.5, store: memoryStore() }
+    const train = (_: Float32Array, { round }: { round: number }) => {
+      rounds.push(round)
+      return { weights: Float32Array.of(Number.NaN), examples: 5 }
+    }
+    const options = { ...phone!.ports, ...budget, sessionId, coordinator: chief.agent.id, train }
+    await assert.rejects(joinSession(phone!.agent, { ...options, noise: 0 }), /epsilon needs/)
+    for (const _ of ['start', 'restart'])
+      await assert.rejects(joinSession(phone!.agent, options), /exceed the budget/)
+    assert.deepEqual(rounds, [1, 2])
+  }),
+)
 
 const random = new SeededRandom(1)
 const everywhere = (change: (honest: number) => number): Lie => ({

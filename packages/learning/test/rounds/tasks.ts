@@ -98,7 +98,7 @@ export function ownModel(more: Partial<learning.ModelPlan>): Training {
 
 export function devices(
   config: NonNullable<RunSessionOptions['config']>,
-  hiding: Pick<JoinSessionOptions, 'clip' | 'noise'> = {},
+  hiding: Pick<JoinSessionOptions, 'clip' | 'epsilon' | 'noise'> = {},
 ): Training {
   const sessionId = 'test'
   return {
