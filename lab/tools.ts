@@ -208,6 +208,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/tables/rows.ts',
       summary: 'train on ten million rows, and measure memory and time',
     },
+    'table-limits': {
+      file: 'lab/trials/tables/limits.ts',
+      summary: 'try each limit of tables from both sides, and measure the refusals',
+    },
     'training-versions': {
       file: 'lab/trials/versions/trainings.ts',
       summary: 'train with the workers and the coordinator of an earlier checkout',

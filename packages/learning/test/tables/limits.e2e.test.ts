@@ -5,6 +5,7 @@ import { readFileSync, truncateSync } from 'node:fs'
 import { test } from 'node:test'
 import { readInputFile, readProof } from '@myelin/command'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import { sheetOf, workbookOf } from '@myelin/fixtures/tables/workbook'
 import type { RowGroup } from 'hyparquet'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { decisionOf } from '../../src/feature/tables/decision-options.ts'
@@ -20,7 +21,7 @@ import {
   questionOf,
   taskOf,
 } from '../../src/tables/training/protocol.ts'
-import { contentOf, sheetOf, tableFolder, workbookOf } from './files/saved-table.ts'
+import { contentOf, tableFolder } from './files/saved-table.ts'
 import { alone, madeUp, planned, setupOf, siteOf } from './training/sites.ts'
 
 const limits = { ...fileLimits, ...trainingLimits }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { sheetOf, workbookOf } from '@myelin/fixtures/tables/workbook'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { csvLine } from '../../../src/tables/files/csv-line.ts'
 import { openTable } from '../../../src/tables/files/open-table.ts'
@@ -10,7 +11,7 @@ import { openParquetTable } from '../../../src/tables/files/parquet-table.ts'
 import { TableFile } from '../../../src/tables/files/table-file.ts'
 import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
 import type { BatchOptions } from '../../../src/tables/table.ts'
-import { contentOf, sheetOf, tableFolder, workbookOf } from './saved-table.ts'
+import { contentOf, tableFolder } from './saved-table.ts'
 
 const save = tableFolder()
 /** Written by pyarrow from `objects`, in two row groups and with another compression for each column. */
