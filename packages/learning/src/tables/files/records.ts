@@ -36,6 +36,7 @@ export async function* readRecords(
 ): AsyncGenerator<Records & { readonly progress: number }> {
   let rest = ''
   let line = 1
+  let awaitedChars = 0
   for await (const piece of pieces) {
     let text = rest + piece.text
     for (; line < firstLine && text.includes('\n'); line += 1) {
@@ -50,6 +51,10 @@ export async function* readRecords(
     }
     if (piece.fault !== undefined) throw refuseAt(text.length, piece.fault)
     if (line < firstLine) continue
+    if (text.length < awaitedChars && !piece.isLast) {
+      rest = text
+      continue
+    }
     const isTooLong = rest.length > rowCharsMax
     const parsed = parseRecords(text, delimiter, { line, isLast: piece.isLast || isTooLong })
     if (parsed.faultAt !== undefined) throw refuseAt(parsed.faultAt, quoteFault)
@@ -57,6 +62,8 @@ export async function* readRecords(
       throw refuseAt(0, `the row has more than ${rowCharsMax} characters. Check its line breaks.`)
     }
     rest = text.slice(parsed.end)
+    // A long row is parsed again only when it has doubled, or its time would grow with the square of its length.
+    awaitedChars = Math.min(2 * rest.length, rowCharsMax)
     line = parsed.endLine
     yield { records: parsed.records, lines: parsed.lines, progress: piece.progress }
   }
