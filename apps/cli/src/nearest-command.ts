@@ -48,7 +48,8 @@ export async function nearestCommands([first = '', second = '']: readonly string
   const [before = '', after = ''] = first.split(/[-:_ ]/)
   const [pair] = [
     ...pairOf(first, second, nearest),
-    ...pairOf(second, first, nearest),
+    // An argument may look like a group, as "bob" does like "job".
+    ...(firstWords().includes(second) ? pairOf(second, first, nearest) : []),
     ...pairOf(before, after, nearest),
   ]
   if (pair !== undefined) return [pair]
