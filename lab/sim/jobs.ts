@@ -95,9 +95,7 @@ class Trial {
   }
 
   #isOver(): boolean {
-    if (this.#simulation.nowMs <= troubleMs) return false
-    const queues = this.#fleet.backend?.keeper?.queues()
-    return queues?.every((one) => one.waiting + one.delayed + one.running === 0) === true
+    return this.#simulation.nowMs > troubleMs && this.#fleet.isIdle
   }
 
   #after(delayMs: number, step: () => unknown): void {

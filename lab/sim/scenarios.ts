@@ -20,6 +20,7 @@ import { sessionScenario } from './session.ts'
 import { swarmScenario } from './swarm.ts'
 import { vaultScenario } from './vault.ts'
 import { vaultHistoriesScenario } from './vault-histories.ts'
+import { workflowsScenario } from './workflows.ts'
 
 export const scenarios: readonly Scenario[] = [
   sessionScenario,
@@ -28,6 +29,7 @@ export const scenarios: readonly Scenario[] = [
   groupsScenario,
   bundlesScenario,
   jobsScenario,
+  workflowsScenario,
   coordinatorScenario,
   swarmScenario,
   crowdScenario,

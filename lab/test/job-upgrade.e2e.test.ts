@@ -2,10 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setTimeout } from 'node:timers/promises'
 import { insidesOf } from '@myelin/fixtures/jobs/broker-insides'
 import { type BrokerKind, nats, redis } from '@myelin/fixtures/jobs/broker-scene'
 import type { JobStatus } from '@myelin/node'
 import { patientMs } from '@myelin/testkit'
+import { startGraceMs } from '../../packages/jobs/src/limits.ts'
 import { bundlePrograms } from '../../scripts/bundle.ts'
 import {
   type Input,
@@ -33,6 +35,11 @@ const cases: readonly Case[] = [
     title: 'released and current agents work together',
     stores: [...keeper, ...brokers],
     run: together,
+  },
+  {
+    title: 'a released worker gets no job with a step or a message',
+    stores: [...keeper, ...brokers],
+    run: journaledJobs,
   },
   { title: 'current agents use a released keeper', stores: keeper, run: releasedKeeper },
   {
@@ -104,6 +111,30 @@ async function together(stage: Stage, released: string): Promise<void> {
   assert.equal(await stage.myelin('old', ['job', 'submit', 'q', '--wait'], released), 'current')
 }
 
+/** At a broker, the released worker is also the only agent that sees the loss of the current one. */
+async function journaledJobs(stage: Stage, released: string): Promise<void> {
+  const stepped = await stage.submit('step')
+  const first = await stage.start('a')
+  await until('the step', () => stage.read('saved') !== undefined)
+  const ids = [stepped.id]
+  for (const affinity of [undefined, ...'abcdef']) {
+    const job = await stage.submit('answer', { affinity })
+    await job.send('go')
+    ids.push(job.id)
+  }
+  await stage.start('old', { released })
+  await stage.listed('old')
+  await stage.submitter.close()
+  await first[Symbol.asyncDispose]()
+  // No call could show that the registration is dropped without doing that itself.
+  if (stage.broker !== undefined) await setTimeout(startGraceMs + 2000)
+  const { jobs } = (await stage.open()).submitter
+  assert.equal(await resultOf(await stage.submit('answer')), 'old')
+  await stage.start('b')
+  const results = await Promise.all(ids.map(async (id) => await resultOf(await jobs.get(id))))
+  assert.deepEqual([results.join(''), stage.calls('old')], ['abbbbbbb', 1])
+}
+
 async function releasedKeeper(stage: Stage, released: string): Promise<void> {
   const { jobs } = stage.submitter
   const at = await stage.enrol('old', released)
@@ -125,6 +156,9 @@ async function releasedKeeper(stage: Stage, released: string): Promise<void> {
   assert.deepEqual([await resultOf(job), await Array.fromAsync(job)], ['halfway', ['part']])
   assert.partialDeepStrictEqual(await job.status(), { attempt: 2, failures: 0, isPaused: false })
   await assert.rejects(jobs.pause('other', { at }), /upgrade/)
+  await assert.rejects(job.send('go'), /upgrade/)
+  jobs.work('steps', ({ step }) => step('a', () => 1), { at })
+  await assert.rejects(resultOf(await jobs.submit('steps', 0, { at })), /knows no steps.*upgrade/)
 }
 
 async function releasedAgent(stage: Stage, released: string): Promise<void> {
@@ -176,13 +210,13 @@ async function laterFormat(stage: Stage): Promise<void> {
   const later = await stage.submit('answer')
   await using insides = await insidesOf(stage.at ?? '')
   const [key = ''] = await insides.keys()
-  await insides.setFormat(key, 3)
+  await insides.setFormat(key, 4)
   const before = await insides.get(key)
   const worker = await stage.start('a')
   assert.equal(await resultOf(await stage.submit('answer')), 'a')
-  await until('the warning', () => /job-damaged.*format\W+3/.test(worker.output))
+  await until('the warning', () => /job-damaged.*format\W+4/.test(worker.output))
   for (const call of ['status', 'cancel', 'delete'] as const)
-    await assert.rejects(later[call](), { code: 'JOB_PROTOCOL', message: /format 3 .*upgrade/ })
+    await assert.rejects(later[call](), { code: 'JOB_PROTOCOL', message: /format 4 .*upgrade/ })
   assert.equal(await stage.submitter.jobs.delete({ state: 'waiting' }), 0)
   assert.deepEqual([await insides.get(key), stage.calls(later.id)], [before, 0])
 }
@@ -194,7 +228,7 @@ async function lostLaterFormat(stage: Stage): Promise<void> {
   await until('the heartbeat', async () => (await jobs.queues())[0]?.workers[0]?.running === 1)
   await using insides = await insidesOf(stage.at ?? '')
   const [key = ''] = await insides.keys()
-  await insides.setFormat(key, 3)
+  await insides.setFormat(key, 4)
   await worker[Symbol.asyncDispose]()
   jobs.work('q', () => 'next')
   // Some of these keys move only when the loss has been noticed.

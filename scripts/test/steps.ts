@@ -53,7 +53,7 @@ export function buildsFor(file: string): readonly string[] {
   const isInstalling =
     /^(?:apps|lab)\/.*\/(?:bad-input|package|package-inference|projects|samples|samples-heavy|start-page)\.e2e/.test(
       file,
-    ) || file.startsWith('examples/model-workers/')
+    ) || /^examples\/(?:model-workers|research-agent)\//.test(file)
   // MYELIN_COMMAND names another form of the command, such as the executable of a release.
   return [...(process.env.MYELIN_COMMAND ? [] : ['command']), ...(isInstalling ? ['package'] : [])]
 }

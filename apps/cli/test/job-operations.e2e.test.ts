@@ -39,3 +39,11 @@ test('jobs are deleted by id, state and age, but not while they run', async (t) 
   ] as const)
     assert.equal(JSON.parse((await run('job', 'delete', '--json', ...words)).stdout).deleted, count)
 })
+
+test('a command that exits with 75 runs again after a time, at no cost', async (t) => {
+  const { run, start } = await folder(t)
+  await start('work', 'q', '--retry-after-ms', '10', '--', 'sh').line(/working on/)
+  const script = 'test -e seen || { touch seen; exit 75; }; echo $MYELIN_JOB_ATTEMPT'
+  const { stdout, stderr } = await run('job', 'submit', 'q', script, '--attempts', '1', '--wait')
+  assert.equal(stdout, '1\n', stderr)
+})

@@ -25,6 +25,7 @@ export type Input =
   | 'block' // blocks the event loop for a fifth of the lease
   | 'parent' // waits for a job of its own queue
   | 'save' // saves a checkpoint and never ends; the next attempt returns the checkpoint
+  | 'step' // the same with a step, which has the name of the first worker
   | 'helper' // leaves a process behind
   | 'tool' // waits for a process in another group
   | 'hang' // keeps its thread until SIGUSR2

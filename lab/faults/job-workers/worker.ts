@@ -1,5 +1,5 @@
 // The worker in TypeScript. The input of a job names what its handler does (`Input` in stage.ts).
-// It is also bundled with the released sources, so it uses only their API.
+// It is also bundled with the released sources, so it uses only their API, except for `step`.
 
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -28,6 +28,11 @@ async function handle(job: RunningJob): Promise<unknown> {
     await job.save('halfway')
     writeFileSync('saved', '')
     await gate('never', signal)
+  }
+  if (input === 'step') {
+    const first = await job.step('name', () => name)
+    writeFileSync('saved', '')
+    return attempt === 1 ? await gate('never', signal) : first
   }
   writeFileSync(`finished-${id}`, '')
   return name

@@ -23,6 +23,7 @@ import {
 import { encodeField, type Field } from '../../../packages/jobs/src/rpc/fields.ts'
 import { type ByteStream, RpcStream } from '../../../packages/jobs/src/rpc/rpc-stream.ts'
 import { encodeValue } from '../../../packages/jobs/src/values.ts'
+import { journalOf } from './job-journal.ts'
 import type { Liar, Scene } from './scene.ts'
 import { answerMs } from './subject.ts'
 
@@ -69,6 +70,8 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
     submit,
     () => void talk.say(submitterCalls.read, { id: id(), from: { fence: 1, index: 1 } }),
     () => talk.say(random.pick([submitterCalls.cancel, submitterCalls.retry]), id()),
+    () => talk.say(submitterCalls.task, id()),
+    () => talk.say(submitterCalls.send, { id: id(), name: 'a', data: value }),
     () => talk.say(submitterCalls.status, id()),
     () => talk.say(submitterCalls.list, { queue, state, before: id(), limit: 10 }),
     () => talk.say(submitterCalls.queues, undefined),
@@ -95,7 +98,9 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
       const parts = outcome === 'returned' ? [] : [value, value]
       const checkpoint = random.chance(0.5) ? { value, index: index + 1 } : undefined
       const rest = { parts, checkpoint, outcome, error: 'a', stack: 'b', result, proof }
-      const report = { serial: ++serial, index, ...rest }
+      const entries = random.chance(0.3) ? [random.pick(journalOf(queue, value))] : undefined
+      const sleep = { delayMs: 1, messages: ['a'], children: 1, isRetry: random.chance(0.5) }
+      const report = { serial: ++serial, index, entries, sleep, ...rest }
       index += parts.length
       await talk.say(workerCalls.report, { id, fence, report })
     }
@@ -103,6 +108,7 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
       () => report('running'),
       () => report('running'),
       () => report(random.pick(outcomes)),
+      () => talk.say(workerCalls.entries, { id, fence, index: 0 }),
       () => talk.say(workerCalls.stored, { id, fence, index: 0 }),
     ])
   }
@@ -148,6 +154,7 @@ export async function lieAsKeeper(scene: Scene, stream: ByteStream): Promise<voi
       trace,
       checkpoint: { value, index: 1 },
       parts: 3,
+      journal: { length: random.pick([0, 0, 5, 7]), retriedAt: 4, nowMs: Date.now() },
       isOnlyAttempt: random.chance(0.3),
       isolation: random.pick([
         undefined,
@@ -159,6 +166,11 @@ export async function lieAsKeeper(scene: Scene, stream: ByteStream): Promise<voi
     isDurable: random.chance(0.5),
   }))
   talk.rpc.serve(workerCalls.stored, () => Array(random.pick([0, 1, 5])).fill(value))
+  talk.rpc.serve(workerCalls.entries, ({ index }) =>
+    journalOf('a', value)
+      .slice(index)
+      .map((entry) => ({ ...entry, data: talk.sometimes(entry.data) })),
+  )
   talk.rpc.serve(workerCalls.report, () => {
     if (random.chance(0.2)) throw fault()
   })

@@ -13,8 +13,10 @@ import { PeerSource } from '../../../packages/jobs/src/feature/peer-source.ts'
 import type { RunningJob } from '../../../packages/jobs/src/handler.ts'
 import { Keeper } from '../../../packages/jobs/src/keeper/keeper.ts'
 import { LocalBackend } from '../../../packages/jobs/src/keeper/local-backend.ts'
+import { signResults } from '../../../packages/jobs/src/result-proof.ts'
 import { signingInTurns } from '../../../packages/jobs/src/result-signing.ts'
 import type { ByteStream } from '../../../packages/jobs/src/rpc/rpc-stream.ts'
+import type { MessageSigner } from '../../../packages/jobs/src/steps/signed-message.ts'
 import { QueueWorker } from '../../../packages/jobs/src/worker.ts'
 
 export const queue = 'work'
@@ -33,6 +35,8 @@ export interface WorkerProcess {
 export class Fleet {
   /** Undefined while the keeper is away. */
   backend: LocalBackend | undefined
+  /** Signs messages as the keeper, which workers accept. */
+  readonly signer: MessageSigner
   readonly #simulation: Simulation
   readonly #path: string
   readonly #keeper: AgentId
@@ -43,13 +47,24 @@ export class Fleet {
     this.#simulation = simulation
     this.#path = path
     this.#keeper = this.#keysOf('keeper').agent
+    this.signer = {
+      random: simulation.random('messages'),
+      sign: async (leaf) => (await signResults([leaf], this.#keysOf('keeper')))[0] as Uint8Array,
+    }
+  }
+
+  /** Whether the keeper is there, and all its jobs have ended. */
+  get isIdle(): boolean {
+    const queues = this.backend?.keeper?.queues()
+    return queues?.every((one) => one.waiting + one.delayed + one.running === 0) === true
   }
 
   startKeeper(): void {
     const { clock, random } = this.#simulation.host('keeper')
     const [self, path] = [this.#keeper, this.#path]
     const parts = { self, path, bytesMax: 2 ** 30, clock, random, logger: silentLogger }
-    const create = () => new Keeper({ ...parts, isRemoved: () => false, waits: () => {} })
+    const create = () =>
+      new Keeper({ ...parts, isRemoved: () => false, maySubmit: () => true, waits: () => {} })
     const backend = new LocalBackend({ self, isStored: () => true, create, opened: () => {} })
     const settings = { jobs: { leaseMs, servesPeers: true } }
     const host = { clock, judge, settings, home: { path } } as unknown as JobsHost
@@ -103,6 +118,7 @@ export class Fleet {
       admission: new Admission(clock),
       waits: new ChildWaits(clock),
       sharesStacks: false,
+      mayAnswer: (sender) => sender === this.#keeper,
       handler: (job) => (host.isUp ? handler(job, process) : new Promise(() => {})),
       sign: signingInTurns(keys, clock),
       ended: () => {},

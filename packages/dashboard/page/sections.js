@@ -2,7 +2,8 @@
 
 /** @import { View } from './view.js' */
 
-import { Age, html } from './view.js'
+import { act } from './actions.js'
+import { Age, Fault, html, Outcome } from './view.js'
 
 /** @param {{ view: View }} props */
 export function Sections({ view }) {
@@ -16,6 +17,7 @@ function Section({ section: { name: feature, title, tables }, view }) {
   if (tables.length === 0) return null
   return html`<section aria-labelledby=${feature}>
     <h2 id=${feature}>${title}</h2>
+    <${Outcome} of=${feature} view=${view} />
     ${tables.map(
       ({ id, name, rows }) => html`<table key=${id} class="entries">
         <caption>
@@ -23,13 +25,14 @@ function Section({ section: { name: feature, title, tables }, view }) {
         </caption>
         <tbody>
           ${rows.map(
-            ({ key, value, by, atMs }) => html`<tr key=${key}>
+            ({ key, value, by, atMs, question }) => html`<tr key=${question ?? key}>
               <th scope="row"><bdi>${key}</bdi></th>
               <td>
                 <bdi>${value}</bdi>
                 <div class="quiet">
                   <bdi>${by}</bdi>${atMs === undefined ? '' : html`, <${Age} view=${view} atMs=${atMs} />`}
                 </div>
+                ${question && html`<${Answer} ...${{ feature, question, view }} to=${key} />`}
               </td>
             </tr>`,
           )}
@@ -37,4 +40,21 @@ function Section({ section: { name: feature, title, tables }, view }) {
       </table>`,
     )}
   </section>`
+}
+
+/** @param {{ feature: string, question: string, to: string, view: View }} props */
+function Answer({ feature, question, to, view }) {
+  /** @param {SubmitEvent & { currentTarget: HTMLFormElement }} event */
+  const submit = async (event) => {
+    event.preventDefault()
+    const form = event.currentTarget
+    const given = { feature, question, text: String(new FormData(form).get('text')).trim() }
+    const then = { notice: `Sent to ${to}`, shownIn: feature }
+    if ((await act(question, 'answerRow', given, then)) !== undefined) form.reset()
+  }
+  return html`<form class="row" onSubmit=${submit}>
+      <textarea name="text" rows="1" required dir="auto" aria-label=${`Answer to ${to}`}></textarea>
+      <button disabled=${view.busy.has(question)}>Send</button>
+    </form>
+    <${Fault} about=${question} view=${view} />`
 }

@@ -50,6 +50,8 @@ export interface AgentConsole {
   endDeadLetter(number: number, isRevived: boolean): Promise<boolean>
   /** Ends the pause before the next attempt. Returns false if no mail waits for this agent. */
   retryOutbox(agent: AgentId): boolean
+  /** Answers a row in the section of a feature. Resolves with false if that takes no answers. */
+  answerRow?(feature: string, question: string, text: string): Promise<boolean>
 }
 
 type Given = Readonly<Record<string, unknown>>
@@ -57,6 +59,12 @@ type Given = Readonly<Record<string, unknown>>
 const calls: Readonly<Record<string, (agent: AgentConsole, given: Given) => Promise<void>>> = {
   retryDeadLetter: (agent, { number }) => endDeadLetter(agent, number, true),
   deleteDeadLetter: (agent, { number }) => endDeadLetter(agent, number, false),
+  answerRow: async (agent, { feature, question, text }) => {
+    if (typeof feature !== 'string' || typeof question !== 'string' || typeof text !== 'string')
+      throw parameterFault('"feature", "question" and "text" must be texts')
+    if (!(await agent.answerRow?.(feature, question, text)))
+      throw parameterFault('this section takes no answers')
+  },
   retryOutbox: async (agent, { to }) => {
     const id = parseAgentId(typeof to === 'string' ? to : '')
     if (!id.ok) throw parameterFault('"to" must be an agent id')

@@ -6,6 +6,8 @@ export interface DashboardPart<Running> {
   readonly title: string
   /** Called every second while a page is open and the feature is. */
   tables(running: Running, nameOf: (agent: AgentId) => string): Promise<readonly DashboardTable[]>
+  /** Called when a person answers a row. It rejects unless the answer has been stored. */
+  answer?(running: Running, question: string, text: string): Promise<void>
 }
 
 export interface DashboardTable {
@@ -17,6 +19,8 @@ export interface DashboardTable {
     /** The name of the agent that has changed it last, and when. */
     readonly by: string
     readonly atMs?: number
+    /** Gives the row a field for an answer, and tells `answer` which row that is. */
+    readonly question?: string
   }[]
 }
 

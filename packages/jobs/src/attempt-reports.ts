@@ -4,15 +4,15 @@
 // attempts have stored, they are left out, so readers see them once. The first that differs replaces the rest.
 
 import { type Clock, equalBytes } from '@myelin/base'
-import type { Checkpoint, Lease, Report } from './backend.ts'
+import type { Checkpoint, Lease, NewEntry, Report } from './backend.ts'
 import { jobError } from './errors.ts'
 import { isPassing } from './holds.ts'
 import { batchLength } from './job-rules.ts'
-import { unsentBytesMax, unsentPartsMax } from './limits.ts'
+import { reportedEntriesMax, unsentBytesMax, unsentPartsMax } from './limits.ts'
 import { pause } from './retrier.ts'
 
 export type Ending = { readonly outcome: Exclude<Report['outcome'], 'running'> } & Partial<
-  Pick<Report, 'error' | 'stack' | 'result' | 'proof'>
+  Pick<Report, 'error' | 'stack' | 'result' | 'proof' | 'sleep'>
 >
 
 export interface ReportsParts {
@@ -25,9 +25,13 @@ export interface ReportsParts {
 }
 
 export class AttemptReports {
+  /** The index of the last checkpoint. */
+  checkpointAt: number
   readonly #parts: ReportsParts
   readonly #unsent: Uint8Array[] = []
   #unsentBytes = 0
+  readonly #entries: NewEntry[] = []
+  #storedEntries = 0
   /** The index of the first unsent part. */
   #index: number
   /** Up to here, there are stored parts to compare with. */
@@ -46,11 +50,17 @@ export class AttemptReports {
   constructor(parts: ReportsParts) {
     this.#parts = parts
     this.#index = parts.lease.checkpoint?.index ?? 0
+    this.checkpointAt = this.#index
     this.#storedEnd = parts.lease.parts
   }
 
   get isFull(): boolean {
     return this.#unsentBytes >= unsentBytesMax || this.#unsent.length >= unsentPartsMax
+  }
+
+  /** The index that the next part gets. */
+  get nextIndex(): number {
+    return this.#index + this.#unsent.length
   }
 
   add(part: Uint8Array): void {
@@ -73,9 +83,18 @@ export class AttemptReports {
   /** Resolves when this checkpoint or a later one is stored, with all parts before it. */
   async save(value: Uint8Array): Promise<void> {
     if (this.#ending !== undefined) throw jobError('JOB_LOST', 'the attempt has ended')
-    this.#checkpoint = { value, index: this.#index + this.#unsent.length }
+    this.checkpointAt = this.nextIndex
+    this.#checkpoint = { value, index: this.checkpointAt }
     this.#start()
     await this.#untilForHandler(() => this.#checkpoint === undefined)
+  }
+
+  /** Resolves when the journal has these entries, and all before them. */
+  async append(entries: readonly NewEntry[]): Promise<void> {
+    if (this.#ending !== undefined) throw jobError('JOB_LOST', 'the attempt has ended')
+    const count = this.#storedEntries + this.#entries.push(...entries)
+    this.#start()
+    await this.#untilForHandler(() => this.#storedEntries >= count)
   }
 
   /** Resolves when everything is stored. */
@@ -132,6 +151,7 @@ export class AttemptReports {
       if (this.#unsent.length > 0 && this.#index < this.#storedEnd) await this.#skipStored()
       else if (
         this.#unsent.length > 0 ||
+        this.#entries.length > 0 ||
         this.#isConfirming ||
         this.#checkpoint !== undefined ||
         this.#ending !== undefined
@@ -145,7 +165,7 @@ export class AttemptReports {
 
   async #skipStored(): Promise<void> {
     if (this.#stored.length === 0)
-      this.#stored = (await this.#insist(() => this.#parts.lease.stored(this.#index))).toReversed()
+      this.#stored = (await this.insist(() => this.#parts.lease.stored(this.#index))).toReversed()
     let count = 0
     for (const part of this.#unsent) {
       const stored = this.#stored.pop()
@@ -163,28 +183,39 @@ export class AttemptReports {
     const parts = this.#unsent.slice(0, batchLength(this.#unsent))
     const index = this.#index
     const due = this.#checkpoint
-    const checkpoint = due !== undefined && due.index <= index + parts.length ? due : undefined
-    const ending = parts.length === this.#unsent.length ? this.#ending : undefined
-    const { outcome = 'running', error, stack, result, proof } = ending ?? {}
+    const entries = this.#nextEntries()
+    const hasAllEntries = (entries?.length ?? 0) === this.#entries.length
+    const checkpoint = due && hasAllEntries && due.index <= index + parts.length ? due : undefined
+    const ending = parts.length === this.#unsent.length && !entries ? this.#ending : undefined
+    const { outcome = 'running', error, stack, result, proof, sleep } = ending ?? {}
     this.#serial += 1
     const report: Report = {
       serial: this.#serial,
       index,
       parts,
       checkpoint,
+      entries,
       outcome,
+      sleep,
       error,
       stack,
       result,
       proof,
     }
-    const sending = this.#insist(() => this.#parts.lease.report(report))
+    const sending = this.insist(() => this.#parts.lease.report(report))
     if (ending !== undefined) this.#parts.ending()
     await sending
     this.#isConfirming = false
     this.#drop(parts.length)
+    if (entries) this.#storedEntries += this.#entries.splice(0, entries.length).length
     if (checkpoint === this.#checkpoint) this.#checkpoint = undefined
     return ending !== undefined
+  }
+
+  #nextEntries(): readonly NewEntry[] | undefined {
+    if (this.#entries.length === 0) return undefined
+    const first = this.#entries.slice(0, reportedEntriesMax)
+    return first.slice(0, batchLength(first.map(({ data }) => data)))
   }
 
   #drop(count: number): void {
@@ -192,7 +223,8 @@ export class AttemptReports {
     this.#index += count
   }
 
-  async #insist<Value>(call: () => Promise<Value>): Promise<Value> {
+  /** Repeats a call of the lease while the backend is away. */
+  async insist<Value>(call: () => Promise<Value>): Promise<Value> {
     for (let round = 1; ; round += 1)
       try {
         return await call()

@@ -43,7 +43,7 @@ export interface AttemptedJob {
 
 /** The end of an attempt without a result. */
 export interface Failure {
-  readonly outcome: Exclude<Outcome, 'running' | 'done'>
+  readonly outcome: Exclude<Outcome, 'running' | 'done' | 'asleep'>
   readonly reason: string | undefined
   readonly stack?: string | undefined
   /** The `workerKey` of its worker, where that is known. */
@@ -88,6 +88,16 @@ export function withCheckpoint(job: AttemptedJob, value: Uint8Array): AttemptHis
   const checkpointHash = hexEncode(sha256(value).subarray(0, 8))
   if (checkpointHash === history.checkpointHash) return history
   return { ...history, checkpointHash, recentLosses: 0, recentHandovers: 0 }
+}
+
+/** So is a stored step. */
+export function withStep(job: AttemptedJob): AttemptHistory | undefined {
+  return job.history && { ...job.history, recentLosses: 0, recentHandovers: 0 }
+}
+
+/** A run that has reached a sleep has not failed, so any worker may have the next. */
+export function afterSleep(job: AttemptedJob): AttemptHistory {
+  return { ...(withStep(job) ?? historyOf(job)), failedAt: [], lostAt: [], stack: undefined }
 }
 
 /** Whether one more failure of the handler kills the job. */

@@ -1,13 +1,6 @@
 // One run of a handler, from its lease to its last report.
 
-import {
-  type Clock,
-  type Logger,
-  sleep,
-  type Timer,
-  type Tracer,
-  type TraceSpan,
-} from '@myelin/base'
+import type { Clock, Logger, Timer, Tracer, TraceSpan } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { Admission, Applicant } from './admission.ts'
@@ -15,15 +8,19 @@ import { AttemptReports, type Ending } from './attempt-reports.ts'
 import type { Lease, LeasedAttempt } from './backend.ts'
 import type { ChildWaits } from './child-waits.ts'
 import { hasCode, type JobError, jobError, lostLease } from './errors.ts'
-import type { JobHandler, RunningJob } from './handler.ts'
+import type { RunningJob } from './handler.ts'
 import { detailsOf, reasonOf } from './handler-errors.ts'
-import { callMsDefault, lossGraceMs, turnMs } from './limits.ts'
+import { callMsDefault, lossGraceMs } from './limits.ts'
+import { isParts, type PartSink, streamParts } from './part-stream.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
+import { HandlerSteps, stepMethods } from './steps/handler-steps.ts'
+import { Replay, type ReplayParts } from './steps/replay.ts'
 import { decodeValue, encodeValue, type ValueKind } from './values.ts'
 
-export interface AttemptParts {
+export interface AttemptParts extends Pick<ReplayParts, 'mayAnswer'> {
   readonly queue: string
-  readonly handler: JobHandler
+  /** Only one with `decode` gets the second argument, since its program runs the steps. */
+  handler(job: RunningJob, replay?: () => Replay): unknown
   readonly graceMs: number
   readonly concurrency: number
   /** Shared by the workers whose handlers run in one process. */
@@ -43,9 +40,7 @@ export interface AttemptParts {
   ended(attempt: Attempt, outcome: AttemptOutcome | 'returned', durationMs: number): void
 }
 
-export type AttemptOutcome = 'done' | 'failed' | 'cancelled' | 'lost' | 'handover'
-
-type Parts = AsyncGenerator<unknown, unknown> | Generator<unknown, unknown>
+export type AttemptOutcome = 'done' | 'failed' | 'cancelled' | 'lost' | 'handover' | 'asleep'
 
 export class Attempt implements LeasedAttempt {
   readonly id: string
@@ -59,6 +54,8 @@ export class Attempt implements LeasedAttempt {
   readonly #reports: AttemptReports
   readonly #span: TraceSpan
   readonly #startMs: number
+  #replay: Replay | undefined
+  #steps: HandlerSteps | undefined
   #stop: AbortController | undefined
   #aborted: { readonly reason: unknown } | undefined
   /** That of the time limit, and after an abort that of the grace. */
@@ -100,7 +97,7 @@ export class Attempt implements LeasedAttempt {
   }
 
   /** Ends the attempt from this side, unless the handler has ended. */
-  interrupt(outcome: 'failed' | 'lost' | 'handover', reason: JobError): void {
+  interrupt(outcome: 'failed' | 'refused' | 'lost' | 'handover', reason: JobError): void {
     if (!this.#isRunning || this.#aborted !== undefined) return
     void this.#report(this.#hasBegun ? { outcome, error: reason.message } : { outcome: 'returned' })
     this.#abort(reason)
@@ -173,6 +170,8 @@ export class Attempt implements LeasedAttempt {
       )
     const working = this.#parts.waits.parent.run(this.id, () => this.#work())
     const ending = await working.catch((error: unknown) => this.#failureOf(error))
+    // Steps beside the one that has failed are paid for, so they are stored.
+    if (this.#steps !== undefined) await this.#steps.drain()
     this.#isRunning = false
     this.#timer?.cancel()
     if (this.isExpired) this.#vacate()
@@ -191,13 +190,19 @@ export class Attempt implements LeasedAttempt {
   }
 
   async #work(): Promise<Ending> {
-    const { id, fence, input } = this.#lease
-    const { queue, handler, sign } = this.#parts
-    const returned = await handler(this.#describe())
+    const { id, fence, input, journal } = this.#lease
+    const { queue, handler, sign, decode } = this.#parts
+    if (journal?.length) await this.#openReplay().load()
+    if (this.#aborted !== undefined) return { outcome: 'lost' }
+    const job = this.#describe()
+    const returned = await (decode ? handler(job, () => this.#openReplay()) : handler(job))
     const result = encodeOrRefuse(
       'result',
-      isParts(returned) ? await this.#stream(returned) : returned,
+      isParts(returned) ? await streamParts(returned, this.#sink()) : returned,
     )
+    // A step that has lost a race may still be running.
+    if (this.#steps?.isRetrying) await this.#steps.drain()
+    this.#steps?.stop()
     if (this.#aborted !== undefined) return { outcome: 'lost' }
     this.#timer?.cancel()
     const proof = await sign(resultLeaf(id, fence, taskDigest(queue, input), result))
@@ -226,7 +231,9 @@ export class Attempt implements LeasedAttempt {
       get signal() {
         return signalOf()
       },
+      ...stepMethods(() => this.#openSteps()),
       save: (value) => {
+        void this.#replay?.storeCaught()
         const saving = (async () => await this.#reports.save(encodeValue('checkpoint', value)))()
         // A handler may leave the promise alone. The loss of its lease must not end the process then.
         saving.catch((error: unknown) => {
@@ -236,29 +243,49 @@ export class Attempt implements LeasedAttempt {
               reason: error.message,
             })
         })
+        this.#steps?.hold(saving)
         return saving
       },
     }
   }
 
-  async #stream(parts: Parts): Promise<unknown> {
-    const { clock } = this.#parts
-    let turnEndMs = clock.monotonicMs() + turnMs
-    try {
-      while (this.#aborted === undefined) {
-        const next = await parts.next()
-        if (next.done === true || this.#aborted !== undefined) return next.value
-        this.#reports.add(encodeOrRefuse('part', next.value))
-        if (this.#reports.isFull) await this.#reports.room()
-        // A handler that only computes would keep its parts from leaving, and a cancellation from arriving.
-        if (clock.monotonicMs() < turnEndMs) continue
-        await sleep(clock, 0)
-        turnEndMs = clock.monotonicMs() + turnMs
-      }
-      return undefined
-    } finally {
-      await parts.return(undefined)
+  #sink(): PartSink {
+    return {
+      clock: this.#parts.clock,
+      isStopped: () => this.#aborted !== undefined,
+      add: (part) => {
+        this.#replay?.output.catchUp()
+        this.#reports.add(encodeOrRefuse('part', part))
+        return this.#reports.isFull ? this.#reports.room() : undefined
+      },
+      paused: (wait) => this.#steps?.hold(wait),
     }
+  }
+
+  #openReplay(): Replay {
+    this.#replay ??= new Replay({
+      ...this.#parts,
+      lease: this.#lease,
+      reports: this.#reports,
+      startMs: this.#startMs,
+      trace: this.#span.trace,
+      interrupt: (outcome, reason) => this.interrupt(outcome, reason),
+      suspend: (sleep, error) => {
+        if (!this.#isRunning || this.#aborted !== undefined) return
+        this.#isRunning = false
+        void this.#report({ outcome: 'asleep', sleep, error })
+        this.#abort(jobError('JOB_ASLEEP', `the job ${this.id} has gone to sleep`))
+        this.#timer?.cancel()
+        this.#vacate()
+      },
+    })
+    return this.#replay
+  }
+
+  #openSteps(): HandlerSteps {
+    this.#steps ??= new HandlerSteps(this.#openReplay(), this.#parts.clock)
+    if (this.#aborted !== undefined || !this.#isRunning) this.#steps.stop(this.#aborted?.reason)
+    return this.#steps
   }
 
   async #report(ending: Ending): Promise<void> {
@@ -281,6 +308,7 @@ export class Attempt implements LeasedAttempt {
       this.#vacate()
     })
     if (!this.#isHandlerCalled) this.#vacate()
+    this.#steps?.stop(reason)
     this.#stop?.abort(reason)
   }
 
@@ -303,7 +331,7 @@ export class Attempt implements LeasedAttempt {
     if (outcome === 'failed' || outcome === 'lost')
       logger.log('warn', `job-attempt-${outcome}`, { queue, job, attempt, reason: reasonOf(why) })
     // The reason may quote the input, which no span contains.
-    this.#span.end(outcome === 'done' ? undefined : outcome)
+    this.#span.end(outcome === 'done' || outcome === 'asleep' ? undefined : outcome)
     ended(this, outcome, clock.monotonicMs() - this.#startMs)
   }
 }
@@ -319,11 +347,6 @@ export function spanFacts(queue: string, id: string): Record<string, string> {
 
 export function timeLimitText(timeLimitMs: number): string {
   return `the attempt has run for longer than its time limit of ${timeLimitMs} ms`
-}
-
-function isParts(value: unknown): value is Parts {
-  const tag = (value as Partial<Record<symbol, unknown>> | null | undefined)?.[Symbol.toStringTag]
-  return tag === 'AsyncGenerator' || tag === 'Generator'
 }
 
 function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {

@@ -33,6 +33,47 @@ export interface JobOrder {
   readonly trace: string | undefined
 }
 
+interface Expected {
+  /** The types of the messages that wake the job. */
+  readonly messages: readonly string[]
+  /** The number of children for which it waits. */
+  readonly children: number
+}
+
+/** How a run ends that has nothing left to do but wait. */
+export interface Sleep extends Expected {
+  /** Undefined for a sleep without a deadline. */
+  readonly delayMs: number | undefined
+  /** Whether the handler has called `retryAfter`. */
+  readonly isRetry: boolean
+}
+
+/** Workers write the first three, and the backend adds the others. The order is that of the wire. */
+export const entryKinds = ['outcome', 'timer', 'child', 'child-end', 'message'] as const
+
+/** What is appended to the journal of a job. steps/entries.ts has the forms of `data`. */
+export interface NewEntry {
+  readonly kind: (typeof entryKinds)[number]
+  /** That of the step or wait, or the type of the message. */
+  readonly name: string
+  readonly data: Uint8Array
+}
+
+export interface JournalEntry extends NewEntry {
+  /** When it was stored, by the clock of the backend. */
+  readonly atMs: number
+}
+
+export type SentMessage = Omit<NewEntry, 'kind'> & { readonly id: string }
+
+/** The journal as it is when a run begins. The run sees no later message and no later end of a child. */
+export interface JournalView {
+  readonly length: number
+  /** Its length at the last `retry` of the job. */
+  readonly retriedAt: number
+  readonly nowMs: number
+}
+
 /** What the keeper of a job says about it. Times are Unix time in ms, by the keeper's clock. */
 export interface JobStatus {
   readonly id: string
@@ -56,6 +97,12 @@ export interface JobStatus {
   readonly handovers: number
   /** Whether the queue of the job is paused. */
   readonly isPaused: boolean
+  /** The number of stored steps and of waits that have ended. */
+  readonly steps: number
+  /** What a job that has gone to sleep waits for, apart from `dueMs`. Its state is `delayed`. */
+  readonly sleep: Expected | undefined
+  /** The id of the job that has started this one as its child. */
+  readonly parent: string | undefined
   /** The number of stored parts. */
   readonly parts: number
   /** Why the last attempt has failed, with the messages of its causes. */
@@ -143,6 +190,8 @@ export interface Assignment {
   /** With `attempts: 1`, no other worker can get the job, so it need not stop when its lease ends. */
   readonly isOnlyAttempt: boolean
   readonly isolation: Isolation | undefined
+  /** Undefined if the keeper has a version without steps. */
+  readonly journal?: JournalView | undefined
 }
 
 /**
@@ -176,6 +225,7 @@ export const outcomes = [
   'refused',
   'returned',
   'handover',
+  'asleep',
 ] as const
 export type Outcome = (typeof outcomes)[number]
 
@@ -187,7 +237,10 @@ export interface Report {
   readonly index: number
   readonly parts: readonly Uint8Array[]
   readonly checkpoint: Checkpoint | undefined
+  /** Only with the outcome `running`. */
+  readonly entries?: readonly NewEntry[] | undefined
   readonly outcome: Outcome
+  readonly sleep?: Sleep | undefined
   readonly error: string | undefined
   readonly stack: string | undefined
   readonly result: Uint8Array | undefined
@@ -200,6 +253,10 @@ export interface Lease extends Assignment {
   readonly from: AgentId
   /** A batch of stored parts from this index on. */
   stored(index: number): Promise<readonly Uint8Array[]>
+  /** A batch of the journal from this index on, without the data of `child` entries. */
+  entries(index: number): Promise<readonly JournalEntry[]>
+  /** Applies a rule to an agent, with the certificate that the backend has of it. */
+  readonly admits?: ((agent: AgentId, isAllowed: () => boolean) => Promise<boolean>) | undefined
   /** Rejects with `JOB_LOST` or `JOB_CANCELLED` if the job is no longer this attempt's. */
   report(report: Report): Promise<void>
 }
@@ -246,6 +303,10 @@ export interface QueueBackend {
   cancel(id: string): Promise<JobStatus>
   /** Gives a dead or cancelled job all its attempts again, and leaves any other as it is. */
   retry(id: string): Promise<JobStatus>
+  /** The `taskDigest` of a job, to which its messages are bound. */
+  task(id: string): Promise<Uint8Array>
+  /** Throws `JOB_CONFLICT` if the job has ended. Workers ignore a message that is stored twice. */
+  send(message: SentMessage): Promise<void>
   /** The newest first. */
   list(filter: JobFilter): Promise<readonly JobStatus[]>
   queues(): Promise<readonly QueueStatus[]>

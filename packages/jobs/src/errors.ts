@@ -3,6 +3,8 @@
 import { MyelinError } from '@myelin/base'
 
 export type JobErrorCode =
+  /** The job has gone to sleep, so this run of its handler is over. */
+  | 'JOB_ASLEEP'
   /** The job was cancelled. */
   | 'JOB_CANCELLED'
   /** The agent or the worker was closed. */
@@ -23,6 +25,8 @@ export type JobErrorCode =
   | 'JOB_PROTOCOL'
   /** A later attempt has replaced parts that this reader has read. */
   | 'JOB_REWOUND'
+  /** The function of a step has thrown. */
+  | 'JOB_STEP'
   /** The store of the queue is damaged, or cannot be written. */
   | 'JOB_STORE'
   /** The attempt has used up its time. */

@@ -14,6 +14,11 @@ export function reasonOf(error: unknown): string {
   }
 }
 
+/** The same without the logins and queries of URLs. */
+export function redactedReasonOf(error: unknown): string {
+  return redactUrls(reasonOf(error))
+}
+
 /** The message with those of its causes, and the stacks of all, without the logins and queries of URLs. */
 export function detailsOf(thrown: unknown): { error: string; stack: string | undefined } {
   try {

@@ -1,13 +1,87 @@
 // The function that a program gives to `agent.jobs.work`.
 
 import type { AgentId } from '@myelin/identity'
+import type { ChildOptions, ReceiveOptions } from './options.ts'
+
+/** A message whose signature, and the right of whose sender, this worker has checked. */
+interface JobMessage<Value> {
+  readonly value: Value
+  readonly from: AgentId
+}
+
+type StepResult<Given> = Given extends
+  | AsyncGenerator<unknown, infer Result>
+  | Generator<unknown, infer Result>
+  ? Result
+  : Given
+
+/** The steps and waits of a job (docs/guides/workflows.md). Each needs a name that is unique in its job. */
+export interface JobSteps {
+  /**
+   * Runs `work`, stores its result and returns the stored copy. Later runs of the handler get that
+   * copy without running it. A step that was cut off before it was stored runs again. A generator
+   * yields parts of the job first.
+   *
+   * It rejects with `JOB_STEP` if `work` throws. A result that cannot be stored ends the job.
+   *
+   * @example
+   * const plan = await job.step('plan', () => askModel(job.input))
+   */
+  step<Given>(name: string, work: () => Given): Promise<StepResult<Awaited<Given>>>
+  /**
+   * Sleeps for so many ms, or until a date, without a slot. The handler then begins again.
+   *
+   * It rejects only with the reason of an abort, such as `JOB_CANCELLED`.
+   *
+   * @example
+   * await job.sleep('cool down', 60_000)
+   */
+  sleep(name: string, time: number | Date): Promise<void>
+  /**
+   * Sleeps until the job has a message of `send`. After `timeoutMs`, it resolves with undefined.
+   *
+   * It rejects as `sleep` does.
+   *
+   * @example
+   * const answer = await job.receive<string>('approval', { timeoutMs: 86_400_000 })
+   */
+  receive<Value = unknown>(
+    name: string,
+    options?: ReceiveOptions,
+  ): Promise<JobMessage<Value> | undefined>
+  /**
+   * Starts a child job once, sleeps until it has ended, and returns its result.
+   *
+   * It rejects with `JOB_DEAD` or `JOB_CANCELLED` if there is none, and with `JOB_FORBIDDEN` or
+   * `JOB_FULL` if the keeper refuses the child.
+   *
+   * @example
+   * const summary = await job.child<string>('page 1', 'summarise', page)
+   */
+  child<Result = unknown>(
+    name: string,
+    queue: string,
+    input?: unknown,
+    options?: ChildOptions,
+  ): Promise<Result>
+  /**
+   * Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step
+   * that calls it runs again.
+   *
+   * It never resolves, and rejects as `sleep` does.
+   *
+   * @example
+   * if (response.status === 429) await job.retryAfter(60_000)
+   */
+  retryAfter(delayMs: number): Promise<never>
+}
 
 /** What a handler gets. */
-export interface RunningJob<Input = unknown, Saved = unknown> {
+export interface RunningJob<Input = unknown, Saved = unknown> extends JobSteps {
   readonly id: string
   readonly queue: string
   readonly input: Input
-  /** Aborts when the job is cancelled, its time is over, its lease is lost or the worker closes. */
+  /** Aborts when the job is cancelled or goes to sleep, its time is over, its lease is lost or the worker closes. */
   readonly signal: AbortSignal
   /** The agent that has given this worker the job. Its identity is proved. */
   readonly from: AgentId

@@ -1,7 +1,15 @@
 // The attempts that a worker has from one source, until each has ended there.
 
 import type { Clock, Timer } from '@myelin/base'
-import type { Assignment, Consumer, JobSource, Lease, LeasedAttempt, Report } from './backend.ts'
+import type {
+  Assignment,
+  Consumer,
+  JobSource,
+  JournalEntry,
+  Lease,
+  LeasedAttempt,
+  Report,
+} from './backend.ts'
 import { hasCode, type JobError, lostLease } from './errors.ts'
 import { retentionMs } from './limits.ts'
 import type { Hold } from './rpc/calls.ts'
@@ -10,6 +18,8 @@ import type { Hold } from './rpc/calls.ts'
 export interface HoldCalls {
   readonly from: Lease['from']
   stored(hold: Hold, index: number): Promise<readonly Uint8Array[]>
+  entries(hold: Hold, index: number): Promise<readonly JournalEntry[]>
+  readonly admits?: Lease['admits']
   report(hold: Hold, report: Report): Promise<void>
 }
 
@@ -59,6 +69,8 @@ export class Holds {
       ...assignment,
       from: calls.from,
       stored,
+      entries: (index) => calls.entries(held, index),
+      admits: calls.admits,
       report,
     })
   }

@@ -15,9 +15,15 @@ export function newJobId(nowMs: number, random: Random): string {
   )
 }
 
-/** Only these ids begin with `f`, so no submitter can take the id that another's key will have. */
+/** Only these ids and those of children begin with `f`, so no submitter can take the id that another's key will have. */
 export function keyedJobId(submitter: AgentId, queue: string, key: string): string {
   return `f${hexEncode(sha256(utf8Encode(`myelin job ${submitter} ${queue} ${key}`))).slice(0, 31)}`
+}
+
+/** A later job with the parent's idempotency key has the same id, and other children. */
+export function childJobId(parent: { id: string; createdMs: number }, name: string): string {
+  const text = `myelin child ${parent.id} ${parent.createdMs} ${name}`
+  return `f${hexEncode(sha256(utf8Encode(text))).slice(0, 31)}`
 }
 
 export function isIdOfOrder(

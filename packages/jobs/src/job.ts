@@ -4,10 +4,11 @@ import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { JobEnd, JobStatus, Page, Position, QueueBackend } from './backend.ts'
 import { cancelledJob, hasCode, JobError, jobError, unknownJob } from './errors.ts'
-import { checkOptions, text, type WaitOptions, waitRules } from './options.ts'
+import { check, checkOptions, stepName, text, type WaitOptions, waitRules } from './options.ts'
 import { checkResult } from './result-proof.ts'
 import type { Retrier } from './retrier.ts'
-import { decodeValue } from './values.ts'
+import { type MessageSigner, signMessage } from './steps/signed-message.ts'
+import { decodeValue, encodeValue } from './values.ts'
 
 /** `cursor` can be stored. `events({ after: cursor })` goes on right behind the event. */
 export type JobEvent<Part = unknown> =
@@ -42,6 +43,7 @@ export interface JobParts {
   readonly task: Uint8Array | undefined
   readonly backend: QueueBackend
   readonly retrier: Retrier
+  readonly signer: MessageSigner
   /** Called when a wait for news of the job begins. The result is disposed when it ends. */
   waiting?(): Disposable | undefined
   /** What `result` gives for the stored bytes. */
@@ -195,6 +197,27 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   }
 
   /**
+   * Signs a message for the job's `receive`, and resolves when it is stored. It is kept until the
+   * handler asks for it.
+   *
+   * It rejects with `JOB_CONFLICT` if the job has ended, with `JOB_FULL` after 1,000 messages, and
+   * otherwise as `status` does.
+   *
+   * @example
+   * await job.send('approval', 'yes')
+   */
+  async send(type: string, value?: unknown, options: WaitOptions = {}): Promise<void> {
+    check('the type of a message', stepName, type)
+    checkOptions('job.send', options, waitRules)
+    const { id, backend, retrier, signer } = this.#parts
+    if (this.#isDeleted) throw unknownJob(id)
+    const content = { type, value: encodeValue('message', value) }
+    const task = this.#parts.task ?? (await retrier.call(() => backend.task(id), options))
+    const message = await signMessage({ id, task }, content, signer)
+    await retrier.call(() => backend.send(message), options, '; the message may have been stored')
+  }
+
+  /**
    * Cancels the job and aborts its handler. Loops over this handle then end without an error. It
    * resolves with false if the job is already done or dead.
    *
@@ -210,7 +233,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   }
 
   /**
-   * Gives a dead or cancelled job all its attempts again. The job keeps its checkpoint.
+   * Gives a dead or cancelled job all its attempts again. The job keeps its checkpoint and steps.
    *
    * It rejects with `JOB_CONFLICT` if the job is done, and otherwise as `status` does.
    *
@@ -319,7 +342,15 @@ export function describeWait({
   attempt,
   error,
   isPaused,
+  sleep,
+  dueMs,
 }: JobStatus): string {
+  if (sleep !== undefined) {
+    const ends = sleep.messages.map((type) => `a message "${type}"`)
+    if (sleep.children > 0) ends.push('the end of a child')
+    if (dueMs !== undefined) ends.push(new Date(dueMs).toISOString())
+    return `it sleeps until ${ends.join(' or ')}${error === undefined ? '' : `; ${error}`}`
+  }
   if (state === 'running') return `attempt ${attempt} is running`
   if (state === 'delayed')
     return error === undefined ? 'it is delayed' : `it waits for its next attempt, after: ${error}`

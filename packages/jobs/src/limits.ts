@@ -66,6 +66,33 @@ export const retentionMs = {
 /** How long all slots must wait for jobs of their own queue before health warns, in ms. */
 export const deadlockMs = 2 * second
 
+/** Bytes of the name of a step or wait, and of the type of a message. */
+export const stepNameBytesMax = 128
+/** The steps and waits of one job. */
+export const stepsMax = 10_000
+/** Bytes of a step's result with its parts, and what each part counts beside its value. */
+export const stepBytesMax = 8 * mib
+export const stepPartBytes = 12
+/** The messages to one job, and the bytes of each. */
+export const messagesMax = 1000
+export const messageBytesMax = 64 * kib
+/** The types of messages that a sleeping job names. With so many, any message wakes it. */
+export const awaitedTypesMax = 16
+/** The children of one job that have not ended, and the generations below a submitted job. */
+export const childrenMax = 1000
+export const childDepthMax = 16
+/** Bytes of all steps, messages and children's inputs and results of one job. A run has them in memory. */
+export const journalBytesMax = 64 * mib
+/** A child takes three entries, and one more or two after each `retry` of its parent. */
+export const journalLengthMax = 5 * stepsMax
+export const entryBytesMax = valueBytesMax + 16 * kib
+/** The entries in one report, and in one page. */
+export const reportedEntriesMax = 32
+export const pageEntriesMax = 1024
+/** The longest delay of `retryAfter` in ms, and how often it is free without a new step. */
+export const retryAfterMsMax = day
+export const freeRetriesMax = 100
+
 export const concurrencyMax = 10_000
 /** How long a handler keeps its slot after its signal has aborted, in ms. */
 export const graceMsDefault = 5 * second
@@ -98,7 +125,9 @@ export const marksMax = 64
 export const lanesCount = 256
 /** Retries wait in this lane, so that a worker can pass over them. */
 export const retryLane = lanesCount + 1
-/** The next jobs of each such lane that a keeper has in memory. */
+/** Jobs with a journal wait in lanes that are higher by this, where earlier versions do not look. */
+export const journalLane = retryLane + 1
+/** The next jobs of each lane with keys that a keeper has in memory. */
 export const cachedTurnsMax = 16
 /** The queues of one keeper, and the workers that one peer has there. */
 export const queuesMax = 1000
@@ -130,5 +159,10 @@ assert(
   valueBytesMax + checkpointBytesMax + partBytesMax + 2 * batchBytes < frameBytesMax,
   'a frame holds a last report, with its result, a checkpoint and parts',
 )
+assert(
+  entryBytesMax + checkpointBytesMax + partBytesMax + 3 * batchBytes < frameBytesMax,
+  'a frame holds a report with entries, which has no result',
+)
+assert(stepBytesMax <= valueBytesMax, 'an entry holds a step')
 assert(9 * concurrencyMax < unreadAnswersMax, 'a worker has one call under way for each attempt')
 assert(signedResultsMax <= 255 && lanesCount <= 256, 'each fits in a byte')

@@ -70,9 +70,26 @@ export interface DeleteOptions extends PlaceOptions, WaitOptions {
   readonly olderThanMs?: number | undefined
 }
 
+/** A child is kept for as long as its parent would be, and has the same keeper. */
+export type ChildOptions = Pick<
+  SubmitOptions,
+  'priority' | 'delayMs' | 'attempts' | 'backoffMs' | 'timeLimitMs' | 'affinity'
+>
+
+export interface ReceiveOptions {
+  /** The type of the message. The default is the name of the wait. */
+  readonly type?: string | undefined
+  /** The ids of the agents whose message counts. By default, the roles at the worker decide. */
+  readonly from?: readonly string[] | undefined
+  /** There is no limit by default. */
+  readonly timeoutMs?: number | undefined
+}
+
 export const deletableStates = jobStates.filter((state) => state !== 'running')
 
 export const queuePattern = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.:/-]*$/u
+export const namePattern = /^[^\p{Cc}\p{Cs}]+$/u
+export const agentPattern = /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/
 export const tracePattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/
 
 export const whole = (min: number, max: number): OptionRule => ({
@@ -103,16 +120,36 @@ export const waitRules: OptionRules<WaitOptions> = {
 const at = text('an agent, or the address of a broker', /^.+$/)
 export const callRules: OptionRules<PlaceOptions & WaitOptions> = { ...waitRules, at }
 
-export const submitRules: OptionRules<SubmitOptions> = {
-  ...callRules,
+export const stepName = text(
+  `one line of 1 to ${limits.stepNameBytesMax} bytes`,
+  namePattern,
+  limits.stepNameBytesMax,
+)
+
+export const receiveRules: OptionRules<ReceiveOptions> = {
+  type: stepName,
+  from: {
+    expects: 'a list of one or more agent ids',
+    accepts: (ids) =>
+      Array.isArray(ids) && ids.length > 0 && ids.every((one) => agentPattern.test(one)),
+  },
+  timeoutMs: span,
+}
+
+export const childRules: OptionRules<ChildOptions> = {
   priority: whole(-limits.priorityMax, limits.priorityMax),
   delayMs: span,
   attempts: whole(1, limits.attemptsMax),
   backoffMs: span,
   timeLimitMs: whole(1, limits.spanMsMax),
+  affinity: key,
+}
+
+export const submitRules: OptionRules<SubmitOptions> = {
+  ...callRules,
+  ...childRules,
   keepMs: whole(limits.keepMsMin, limits.spanMsMax),
   idempotencyKey: key,
-  affinity: key,
   trace: text('the value of a header traceparent', tracePattern),
 }
 
@@ -137,7 +174,7 @@ export const deleteRules: OptionRules<DeleteOptions> = {
   olderThanMs: span,
 }
 
-/** Throws `JOB_INPUT`, as do the next two. */
+/** Throws `JOB_INPUT`, as do the next three. */
 export const checkOptions: OptionCheck = optionCheck(
   (message) => jobError('JOB_INPUT', message),
   true,
@@ -151,6 +188,6 @@ export function checkId(given: unknown): void {
   check('the id', id, given)
 }
 
-function check(name: string, { accepts, expects }: OptionRule, value: unknown): void {
+export function check(name: string, { accepts, expects }: OptionRule, value: unknown): void {
   if (!accepts(value)) throw jobError('JOB_INPUT', `${name} must be ${expects}`)
 }

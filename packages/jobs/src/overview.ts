@@ -16,6 +16,6 @@ export interface Overview {
   /** Names a broker. The agent's own store has none. */
   readonly title?: string
   readonly queues: readonly QueueLoad[]
-  /** The newest jobs, or the newest dead ones of a queue. */
-  latest(limit: number, deadOf?: string): Promise<readonly JobStatus[]>
+  /** The newest jobs, of all or of one queue and state. */
+  latest(limit: number, among?: Pick<JobStatus, 'queue' | 'state'>): Promise<readonly JobStatus[]>
 }

@@ -1,17 +1,25 @@
 // Inputs, parts, checkpoints and results as bytes: MessagePack, and no bytes for `undefined`. After
 // `plainMark`, which MessagePack never uses, no form stands for a bigint (exact-msgpack.ts of wire).
 
-import { describeError, emptyBytes, mib } from '@myelin/base'
+import { describeError, emptyBytes, kib, mib } from '@myelin/base'
 import { decodeExactMsgpack, decodeWholeMsgpack, encodeExactMsgpack } from '@myelin/wire'
 import { refusedField } from '@myelin/wire/values'
 import { jobError } from './errors.ts'
-import { checkpointBytesMax, partBytesMax, valueBytesMax } from './limits.ts'
+import {
+  checkpointBytesMax,
+  messageBytesMax,
+  partBytesMax,
+  stepBytesMax,
+  valueBytesMax,
+} from './limits.ts'
 
 const bytesMax = {
   input: valueBytesMax,
   result: valueBytesMax,
   checkpoint: checkpointBytesMax,
   part: partBytesMax,
+  'step result': stepBytesMax,
+  message: messageBytesMax,
 } as const
 
 export type ValueKind = keyof typeof bytesMax
@@ -53,7 +61,8 @@ export function encodeValue(kind: ValueKind, value: unknown): Uint8Array {
     )
   }
   if (bytes.length <= bytesMax[kind]) return bytes
-  const limit = `the limit is ${bytesMax[kind] / mib} MiB`
+  const most = bytesMax[kind]
+  const limit = `the limit is ${most < mib ? `${most / kib} KiB` : `${most / mib} MiB`}`
   const mend = kind === 'result' ? 'yield it in parts' : 'split it, or pass where it is stored'
   throw jobError('JOB_INPUT', `the ${kind} has ${bytes.length} bytes, and ${limit}; ${mend}`)
 }

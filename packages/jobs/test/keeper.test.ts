@@ -48,6 +48,7 @@ function linkOf(give: (assignment: Assignment) => void = () => {}): WorkerLink {
     concurrency: 1,
     number: 0,
     canIsolate: true,
+    canReplay: true,
     mayWork: () => true,
     give: (assignment) => void give(assignment),
     revoke: () => {},
@@ -63,7 +64,9 @@ function keepers(t: TestContext, bytesMax = 2 ** 30) {
   const open = ({ hasHome = true } = {}) => {
     const path = hasHome ? file : undefined
     const parts = { self, path, bytesMax, clock, random: systemRandom, logger: silentLogger }
-    opened.push(new Keeper({ ...parts, isRemoved: () => false, waits: () => {} }))
+    opened.push(
+      new Keeper({ ...parts, isRemoved: () => false, maySubmit: () => true, waits: () => {} }),
+    )
     return opened.at(-1) as Keeper
   }
   return { clock, open }

@@ -67,6 +67,7 @@ test('a handle refuses a result that its keeper has changed, or taken from anoth
       queue: 'queue',
       task: given,
       backend,
+      signer: { random: systemRandom, sign: () => assert.fail() },
       retrier: new Retrier(systemClock),
     }).result()
   }

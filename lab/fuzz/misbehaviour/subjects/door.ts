@@ -96,6 +96,8 @@ async function jobParams({ agent }: Scene): Promise<Record<string, object>> {
     'job-queues': { at: 'ann', timeoutMs },
     'job-work': { queue, concurrency: 2, graceMs: 10, leaseMs: 200 },
     'job-yield': { run, parts: ['a'] },
+    'job-step': { run, action: 'receive', name: 'a', options: { timeoutMs: 1 } },
+    'job-send': { id, type: 'a', value: 1 },
     'job-save': { run, checkpoint: 1 },
     'job-finish': { run, error: 'a', isFinal: true },
     'job-beat': { worker: 1 },

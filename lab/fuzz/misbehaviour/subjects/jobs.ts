@@ -59,12 +59,15 @@ export const openJobs: OpenSubject = async (scene) => {
       },
     ],
     start: async () => {
-      const worker = scene.agent.jobs.work('errands', async function* ({ from, input, save }) {
-        if (!scene.isMember(from)) scene.find('a worker runs the job of a peer without the right')
-        yield* [input, input]
-        await save(input)
-        return input
-      })
+      const worker = scene.agent.jobs.work(
+        'errands',
+        async function* ({ from, input, save, step }) {
+          if (!scene.isMember(from)) scene.find('a worker runs the job of a peer without the right')
+          yield* [input, input]
+          await save(input)
+          return await step('a', () => input)
+        },
+      )
       await worker.ready
     },
     work: async () => {

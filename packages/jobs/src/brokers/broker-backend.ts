@@ -1,6 +1,6 @@
 // Queues in a broker. No agent keeps them: each reads and changes the sealed records by itself.
 
-import { emptyBytes, hexEncode, withDeadline } from '@myelin/base'
+import { emptyBytes, withDeadline } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -17,29 +17,29 @@ import {
   type Position,
   type QueueBackend,
   type QueueStatus,
+  type SentMessage,
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
 import { resume } from '../job-rules.ts'
-import { type JobEntry, newEntry, statusOf } from '../keeper/job-entry.ts'
+import { type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
+import { BrokerFamily } from './broker-family.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { BrokerOverview } from './broker-overview.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
 import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
-import { keep } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
-import { type JobRecord, orderLeaf } from './job-record.ts'
+import { orderLeaf } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
 import { Maintenance } from './maintenance.ts'
 import { type Found, RecordStore } from './record-store.ts'
-import { WorkerRegistry } from './worker-registry.ts'
+import { canReplay, WorkerRegistry } from './worker-registry.ts'
 
 export interface BrokerBackendParts
   extends Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange'> {
   readonly credentials: AgentCredentials
-  sign(leaf: Uint8Array): Promise<Uint8Array>
   /** Whether the rules of this agent accept the results of that one. */
   mayWork(worker: AgentId, queue: string): boolean
 }
@@ -54,7 +54,7 @@ export class BrokerBackend implements QueueBackend {
   readonly #exchange: CredentialExchange
   readonly #news: JobNews
   readonly #sources = new Set<BrokerSource>()
-  #seq = 0
+  readonly #family: BrokerFamily
 
   constructor(link: BrokerLink, parts: BrokerBackendParts) {
     this.link = link
@@ -63,7 +63,9 @@ export class BrokerBackend implements QueueBackend {
       ...parts,
       link,
       scheduled: (dueMs, state) => this.#maintenance.sweeper.scheduled(dueMs, state),
+      followUp: (found) => this.#family.followUp(found),
     })
+    this.#family = new BrokerFamily(this.#records)
     this.#registry = new WorkerRegistry(link)
     this.overview = new BrokerOverview(link, this.#registry, (filter) => this.list(filter))
     this.#news = new JobNews(link)
@@ -85,12 +87,8 @@ export class BrokerBackend implements QueueBackend {
     const watched = this.#news.expect(name)
     const signed = await this.link.use(() => this.#parts.sign(orderLeaf(order, task)))
     for (;;) {
-      const values = new Map<string, Uint8Array>()
-      const record = this.#newRecord(order, { task, order: signed, values })
-      if (
-        await watched(() => records.write({ name, before: undefined, record, values, drops: [] }))
-      )
-        return
+      const job = records.newJob(order, this.#parts.self, { task, order: signed })
+      if (await watched(() => records.write({ ...job, name }))) return
       const found = await records.get(name)
       if (found === undefined) throw records.undecided()
       const { entry, task: known } = found.record
@@ -125,6 +123,22 @@ export class BrokerBackend implements QueueBackend {
 
   retry(id: string): Promise<JobStatus> {
     return this.#act(id, 'retry')
+  }
+
+  async task(id: string): Promise<Uint8Array> {
+    return (await this.#find(id)).record.task
+  }
+
+  async send(message: SentMessage): Promise<void> {
+    const { id } = message
+    await this.#exchange.sync()
+    const after = await this.#records.change(await this.#find(id), ({ states, entry, record }) => {
+      // That worker could not open the record any more.
+      if (entry.state === 'running' && !canReplay(record.registration ?? ''))
+        throw jobError('JOB_CONFLICT', `the worker of the job ${id} knows no messages; upgrade it`)
+      states.journals.send(entry, message)
+    })
+    if (after === undefined) throw unknownJob(id)
   }
 
   async list({ before, ...filter }: JobFilter): Promise<readonly JobStatus[]> {
@@ -182,31 +196,12 @@ export class BrokerBackend implements QueueBackend {
     for (const source of this.#sources) source.close()
     const left = Promise.all(Array.from(this.#sources, (source) => source.left))
     const terms = { clock: this.link.clock, timeoutMs: courtesyMs, what: 'the broker' }
-    await withDeadline(left, terms).catch(() => {})
+    await withDeadline(
+      left.then(() => this.#family.idle()),
+      terms,
+    ).catch(() => {})
     await this.link.close()
     this.#maintenance.stop()
-  }
-
-  #newRecord(
-    order: JobOrder,
-    { values, ...signed }: Pick<JobRecord, 'task' | 'order'> & { values: Map<string, Uint8Array> },
-  ): JobRecord {
-    const { self, random } = this.#parts
-    const nowMs = this.link.clock.wallMs()
-    const bytes = random.fill(new Uint8Array(9))
-    // Microseconds, with a random start in each ms, so that two submitters rarely have the same.
-    this.#seq = Math.max(this.#seq + 1, nowMs * 1000 + 3 * (bytes[8] as number))
-    return {
-      entry: newEntry(order, this.#seq, self, nowMs),
-      group: hexEncode(bytes.subarray(0, 8)),
-      ...signed,
-      input: keep(values, 'input', order.input),
-      stretches: [],
-      checkpoint: undefined,
-      result: undefined,
-      proof: undefined,
-      registration: undefined,
-    }
   }
 
   async #find(id: string): Promise<Found> {
@@ -224,6 +219,7 @@ export class BrokerBackend implements QueueBackend {
       states[step](entry)
     })
     if (after === undefined) throw unknownJob(id)
+    await this.#records.followUp(after)
     return await this.#statusOf(after)
   }
 

@@ -66,12 +66,12 @@ export class BrokerOverview {
         oldestAgeMs: Math.max(0, Math.floor(nowMs - oldestMs)),
       }
     })
-    const latest: Overview['latest'] = async (limit, queue) => {
+    const latest: Overview['latest'] = async (limit, among) => {
       if (estimate !== undefined) return []
       const listing = this.#list({
         limit,
-        queue,
-        state: queue === undefined ? undefined : 'dead',
+        queue: among?.queue,
+        state: among?.state,
         before: undefined,
       })
       return await withDeadline(listing, {

@@ -2,12 +2,13 @@
 
 import { equalConstantTime } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
-import type { Assignment, Report } from '../backend.ts'
+import type { Assignment, JournalEntry, Report } from '../backend.ts'
 import { cancelledJob, hasCode, JobError, jobError, lostLease } from '../errors.ts'
 import { isPassing } from '../holds.ts'
 import { taskDigest } from '../result-proof.ts'
 import { pause } from '../retrier.ts'
-import { isSignedBySubmitter } from './job-record.ts'
+import { signIfChild } from './broker-family.ts'
+import { signerOf } from './job-record.ts'
 import type { Found, RecordStore } from './record-store.ts'
 import type { WorkerStanding } from './worker-standing.ts'
 
@@ -16,6 +17,7 @@ export interface RunParts {
   readonly self: AgentId
   readonly registration: string
   readonly standing: WorkerStanding
+  sign(leaf: Uint8Array): Promise<Uint8Array>
   /** False once the worker has given the attempt up. */
   isRegistered(): boolean
 }
@@ -26,12 +28,15 @@ export class BrokerRun {
   readonly id: string
   /** 0 until the attempt is about to begin. */
   fence = 0
+  /** The agent that has signed the order. */
+  readonly from: AgentId | undefined
   readonly #parts: RunParts
   #found: Found
   #input: Uint8Array | undefined
 
   constructor(found: Found, parts: RunParts) {
     this.id = found.record.entry.id
+    this.from = signerOf(found.record)
     this.#found = found
     this.#parts = parts
   }
@@ -48,7 +53,7 @@ export class BrokerRun {
     const { record, values, drops, entry, states } = draft
     const assignment = states.begin(entry, self)
     record.registration = registration
-    if (!isSignedBySubmitter(record)) states.fail(entry, { outcome: 'refused', reason: unsigned })
+    if (this.from === undefined) states.fail(entry, { outcome: 'refused', reason: unsigned })
     this.fence = entry.fence
     // A change without an answer may yet take effect, so it is repeated until there is one.
     const found = await this.#insist(
@@ -56,6 +61,10 @@ export class BrokerRun {
         (await records.write({ name: before.name, before, record, values, drops })) ??
         (await records.get(before.name)),
     )
+    if (found !== undefined && this.#hasOnlyGrown(found)) {
+      this.#found = found
+      return await this.begin()
+    }
     if (found?.record.registration !== registration || this.#lossIn(found) !== undefined)
       return undefined
     this.#found = found
@@ -80,8 +89,16 @@ export class BrokerRun {
     await this.#fail('lost', 'its worker was told that it had lost its lease')
   }
 
-  async stored(index: number): Promise<readonly Uint8Array[]> {
-    return await this.#parts.records.parts(this.#found, index).catch(async (error) => {
+  stored(index: number): Promise<readonly Uint8Array[]> {
+    return this.#failIfDamaged(this.#parts.records.parts(this.#found, index))
+  }
+
+  entries(index: number): Promise<readonly JournalEntry[]> {
+    return this.#failIfDamaged(this.#parts.records.entries(this.#found, index, 'others'))
+  }
+
+  async #failIfDamaged<Value>(reading: Promise<Value>): Promise<Value> {
+    return await reading.catch(async (error) => {
       if (!hasCode(error, 'JOB_PROTOCOL')) throw passing(error)
       await this.#fail('failed', error.message).catch((cause) => Promise.reject(passing(cause)))
       throw jobError('JOB_LOST', error.message)
@@ -89,8 +106,10 @@ export class BrokerRun {
   }
 
   /** With `hasResult`, the report also counts if the job was reclaimed and no other attempt has begun. */
-  async report(report: Report, { hasResult }: { readonly hasResult: boolean }): Promise<void> {
-    const { records, self, standing } = this.#parts
+  async report(given: Report, { hasResult }: { readonly hasResult: boolean }): Promise<void> {
+    const { records, self, standing, sign } = this.#parts
+    const signing = given.entries?.map((one) => signIfChild(this.#found.record.entry, one, sign))
+    const report = signing ? { ...given, entries: await Promise.all(signing) } : given
     const blame = await standing
       .assess(this.id, report.outcome)
       .catch((error) => Promise.reject(passing(error)))
@@ -114,6 +133,17 @@ export class BrokerRun {
     if (found === undefined) throw lostLease(this.id)
     if (objection !== undefined) throw objection
     this.#found = found
+    if (signing) this.#found = (await this.#failIfDamaged(records.followUp(found))) ?? found
+  }
+
+  /** Whether the job that was picked still waits, and a message or the end of a child has come. */
+  #hasOnlyGrown({ record }: Found): boolean {
+    const { state, fence, submitter, queue, journal } = record.entry
+    const picked = this.#found.record.entry
+    const isSame =
+      fence === picked.fence && submitter === picked.submitter && queue === picked.queue
+    const hasGrown = (journal?.length ?? 0) > (picked.journal?.length ?? 0)
+    return state === 'waiting' && isSame && hasGrown && signerOf(record) === this.from
   }
 
   async #load(assignment: Assignment): Promise<Assignment | undefined> {
@@ -125,6 +155,7 @@ export class BrokerRun {
         return await this.#fail('refused', unsigned)
       const value = kept.checkpoint && (await records.value(this.#found, kept.checkpoint))
       this.#input = input
+      if (entry.journal !== undefined) await records.followUp(this.#found)
       return {
         ...assignment,
         input,

@@ -20,6 +20,7 @@ export interface SourceParts extends PickerParts {
   readonly leaseMs: number
   readonly random: Random
   readonly maintenance: Maintenance
+  sign(leaf: Uint8Array): Promise<Uint8Array>
 }
 
 export class BrokerSource implements JobSource, Member {
@@ -267,7 +268,7 @@ export class BrokerSource implements JobSource, Member {
   }
 
   async #begin(found: Found): Promise<void> {
-    const { records, self } = this.#parts
+    const { records, self, sign, exchange } = this.#parts
     // The job has come again while its first beginning has no answer.
     for (const other of this.#beginning.keys()) if (other.name === found.name) return
     // A new attempt would fence off the result that this worker is about to report.
@@ -280,6 +281,7 @@ export class BrokerSource implements JobSource, Member {
       registration: this.registration,
       standing: this.#standing,
       isRegistered,
+      sign,
     })
     const beginning = { isDoubted: false }
     this.#runs.add(run)
@@ -301,7 +303,13 @@ export class BrokerSource implements JobSource, Member {
     const stored = (_: unknown, index: number) => run.stored(index).catch(ended)
     this.#wanted -= 1
     this.#loop.activeMs = records.link.clock.monotonicMs()
-    this.#holds.take(assignment, { from: assignment.submitter, stored, report })
+    this.#holds.take(assignment, {
+      from: run.from ?? assignment.submitter,
+      stored,
+      report,
+      entries: (_, index) => run.entries(index).catch(ended),
+      admits: (agent, isAllowed) => exchange.admits(agent, isAllowed),
+    })
     if (beginning.isDoubted) this.#check(run)
   }
 }

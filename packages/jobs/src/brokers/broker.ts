@@ -27,8 +27,11 @@ export interface Filing {
   /** Orders jobs by age: about the time of the submit, in microseconds. */
   readonly seq: number
   readonly priority: number
+  /** From `journalLane` on, the job and its time are filed where earlier versions do not look. */
   readonly lane: number
   readonly dueMs: number | undefined
+  /** Whether `dueMs` of a job that has ended is that of its follow-up, and not its expiry. */
+  readonly needsFollowUp?: boolean
   readonly fence: number
   /** The worker of a running job. */
   readonly registration: string | undefined

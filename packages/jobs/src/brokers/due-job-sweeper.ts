@@ -3,8 +3,10 @@
 
 import type { Timer } from '@myelin/base'
 import type { JobState } from '../backend.ts'
+import { hasCode } from '../errors.ts'
+import { needsFollowUp } from '../keeper/job-family.ts'
 import type { Stored } from './broker.ts'
-import { pollMs, probeMs } from './limits.ts'
+import { damagedMs, pollMs, probeMs } from './limits.ts'
 import type { RecordStore } from './record-store.ts'
 
 /** A poll finds later times soon enough. */
@@ -77,6 +79,11 @@ export class DueJobSweeper {
     const records = this.#records
     const found = await records.openOrDefer(stored)
     if (found === undefined) return
+    if (needsFollowUp(found.record.entry))
+      return void (await records.followUp(found).catch((error: unknown) => {
+        if (!hasCode(error, 'JOB_PROTOCOL')) throw error
+        return records.link.use((broker) => broker.putBack(found.name, damagedMs))
+      }))
     if (records.isExpired(found)) return void (await records.remove(found))
     const { state, dueMs = 0 } = found.record.entry
     const leftMs = Math.max(0, dueMs - records.link.clock.wallMs())

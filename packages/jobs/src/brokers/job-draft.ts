@@ -5,6 +5,7 @@ import type { JobEntry } from '../keeper/job-entry.ts'
 import { JobStates, type StateRows } from '../keeper/job-states.ts'
 import type { JobRecord, Kept } from './job-record.ts'
 import { inlineBytesMax } from './limits.ts'
+import { appendTo } from './stored-journal.ts'
 import { batchKey, encodeBatch } from './stored-parts.ts'
 
 export interface DraftParts {
@@ -30,11 +31,11 @@ export class JobDraft {
     const changed = () => {
       this.isChanged = true
     }
-    this.states = new JobStates({ rows: this.#rows(), clock, random, changed })
+    this.states = new JobStates({ rows: this.#rows(random), clock, random, changed })
   }
 
   /** Values are fetched when they are needed, so the store reads none here. */
-  #rows(): StateRows {
+  #rows(random: Random): StateRows {
     const { record, entry, values } = this
     const nothing = () => {}
     return {
@@ -62,6 +63,9 @@ export class JobDraft {
         putResult: (_, result, proof) => {
           record.result = keep(values, `result-${entry.fence}`, result)
           record.proof = proof
+        },
+        putEntries: (_, __, entries) => {
+          record.tail = appendTo(record.tail, entries, { values, random })
         },
         putParts: (_, index, parts) => this.#putParts(index, parts),
       },

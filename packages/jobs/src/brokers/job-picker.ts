@@ -5,10 +5,12 @@ import type { Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { waitingLane } from '../attempt-rules.ts'
 import type { Consumer } from '../backend.ts'
+import { filedLane } from '../keeper/job-entry.ts'
 import { dealAgainMs, queuesMax, retryLane } from '../limits.ts'
 import type { Feed, Picked, PickRequest, Stored } from './broker.ts'
 import type { CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
+import { signerOf } from './job-record.ts'
 import * as limits from './limits.ts'
 import type { Found, RecordStore } from './record-store.ts'
 import { isActive, type RegistryView, type WorkerRegistry } from './worker-registry.ts'
@@ -144,8 +146,8 @@ export class JobPicker {
   }
 
   async #consider(found: Found, lanes: string, declined: Found[]): Promise<unknown> {
-    const { records, mayGive, logger, exchange } = this.#parts
-    const { state, fence, queue, submitter } = found.record.entry
+    const { records, mayGive, exchange } = this.#parts
+    const { state, fence, queue, submitter, journal } = found.record.entry
     if (state === 'running')
       return await records.change(found, ({ states, entry }) => {
         if (entry.state === 'running' && entry.fence === fence)
@@ -157,26 +159,35 @@ export class JobPicker {
       })
     if (state !== 'waiting' || queue !== this.#consumer.queue)
       return await this.#putBack(found, limits.damagedMs)
-    if (!(await exchange.admits(submitter, () => mayGive(submitter, queue)))) {
-      const isKnown = this.#excluded.has(submitter)
-      if (!isKnown && this.#excluded.size >= queuesMax)
-        return await this.#putBack(found, limits.tickMs)
-      if (!isKnown) logger.log('warn', 'job-submitter-refused', { queue, submitter })
-      this.#excluded.set(submitter, records.link.clock.monotonicMs() + limits.excludedMs)
-      return await this.#move(found, 'submitter')
-    }
+    // A child needs the rights of its submitter, and of the worker that has started it.
+    const starter = journal?.parent && signerOf(found.record)
+    for (const agent of starter === undefined ? [submitter] : [submitter, starter])
+      if (!(await exchange.admits(agent, () => mayGive(agent, queue))))
+        return await this.#exclude(found, agent)
     const lane = waitingLane(found.record.entry)
     if (lane === retryLane && !(await this.#work.standing.takesRetry(found.record.entry)))
       return declined.push(found)
-    const isOwn = lane === retryLane || lanes[lane] === '1'
+    const isOwn = lane === retryLane || lanes[filedLane(found.record.entry)] === '1'
     return (isOwn && this.#work.begin(found)) || (await this.#putBack(found, 0))
   }
 
-  #move({ name, record }: Found, kind: 'submitter' | 'retries'): Promise<void> {
+  #exclude(found: Found, submitter: AgentId): Promise<void> {
+    const { records, logger } = this.#parts
+    const isKnown = this.#excluded.has(submitter)
+    if (!isKnown && this.#excluded.size >= queuesMax) return this.#putBack(found, limits.tickMs)
+    if (!isKnown)
+      logger.log('warn', 'job-submitter-refused', { queue: this.#consumer.queue, submitter })
+    this.#excluded.set(submitter, records.link.clock.monotonicMs() + limits.excludedMs)
+    return this.#move(found, 'submitter', submitter)
+  }
+
+  #move(
+    { name, record }: Found,
+    kind: 'submitter' | 'retries',
+    agent: AgentId = record.entry.submitter,
+  ): Promise<void> {
     const { records } = this.#parts
-    return records.link.use((broker) =>
-      broker.move(name, records.sourceOf(record.entry.submitter, kind)),
-    )
+    return records.link.use((broker) => broker.move(name, records.sourceOf(agent, kind)))
   }
 
   #putBack({ name }: Stored, delayMs: number): Promise<void> {

@@ -20,9 +20,11 @@ import {
   optional,
   record,
   text,
+  trailing,
   whole,
 } from '../rpc/fields.ts'
 import { inlineBytesMax } from './limits.ts'
+import { emptyTail, type JournalTail, journalField, tailField } from './stored-journal.ts'
 
 /** A value that is in the record, or else stored under the key. */
 export interface Kept {
@@ -48,6 +50,7 @@ export interface JobRecord {
   stretches: readonly Stretch[]
   /** That of the last attempt. */
   registration: string | undefined
+  tail: JournalTail
 }
 
 type Terms = Pick<
@@ -73,7 +76,7 @@ const terms: Fields<Terms> = {
 }
 const termsField = record<Terms>(terms)
 
-export const recordField: Field<JobRecord> = record<JobRecord>({
+const plainField = record<JobRecord>({
   entry: record<JobEntry>({
     id: text(32, jobIdPattern),
     ...terms,
@@ -94,6 +97,7 @@ export const recordField: Field<JobRecord> = record<JobRecord>({
     marks: listOf(record<Position>({ fence: count, index: count }), marksMax),
     checkpointAt: time,
     history: absent<JobEntry['history']>(undefined),
+    journal: absent<JobEntry['journal']>(undefined),
   }),
   group: word,
   task: bytes(32),
@@ -104,7 +108,25 @@ export const recordField: Field<JobRecord> = record<JobRecord>({
   proof: optional(bytes(proofBytesMax)),
   stretches: listOf(record<Stretch>({ fence: count, index: count, batches: count }), 2 ** 20),
   registration: optional(word),
+  tail: absent(emptyTail),
 })
+const journaledField = trailing(record({ journal: journalField, tail: tailField }))
+
+/** A journal makes the record longer. Earlier versions then cannot open it, and so cannot drop the journal. */
+export const recordField: Field<JobRecord> = {
+  write: (writer, job) => {
+    const { journal } = job.entry
+    plainField.write(writer, job)
+    journaledField.write(writer, journal && { journal, tail: job.tail })
+  },
+  read: (reader) => {
+    const job = plainField.read(reader)
+    const journaled = journaledField.read(reader)
+    job.entry.journal = journaled?.journal
+    job.tail = journaled?.tail ?? emptyTail
+    return job
+  },
+}
 
 /** No queue has this name, and no attempt the fence 0, so an order never passes for a result. */
 const orderContext = utf8Encode('myelin job order\0')
@@ -114,8 +136,21 @@ export function orderLeaf(order: Terms & { readonly id: string }, task: Uint8Arr
   return resultLeaf(order.id, 0, sha256(orderContext, task), encodeField(termsField, order))
 }
 
-export function isSignedBySubmitter({ entry, task, order }: JobRecord): boolean {
-  const result = encodeField(termsField, entry)
-  const proven = checkResult(order, { id: entry.id, task: sha256(orderContext, task), result })
-  return proven.ok && proven.value.worker === entry.submitter
+/** What stands for the task in the order of a child, which the worker of its parent signs. */
+export function childTask(task: Uint8Array, submitter: AgentId): Uint8Array {
+  return sha256(utf8Encode(`myelin child of ${submitter}\0`), task)
+}
+
+/** The submitter, or for a child the worker that has started it. Undefined without its valid signature. */
+export function signerOf({ entry, task, order }: JobRecord): AgentId | undefined {
+  const isChild = entry.journal?.parent !== undefined
+  const signed = sha256(orderContext, isChild ? childTask(task, entry.submitter) : task)
+  const proven = checkResult(order, {
+    id: entry.id,
+    task: signed,
+    result: encodeField(termsField, entry),
+  })
+  return proven.ok && (isChild || proven.value.worker === entry.submitter)
+    ? proven.value.worker
+    : undefined
 }

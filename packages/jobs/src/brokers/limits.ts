@@ -50,6 +50,14 @@ export const excludedMs = 120_000
 export const documentKeptMs = 7 * 86_400_000
 /** A value up to this size is kept in the record of its job. */
 export const inlineBytesMax = kib
+/** The same for the data of an entry in a journal, and the entries that leave the record together. */
+export const inlineEntryBytesMax = 256
+export const journalPageLength = 16
+/** Pages of a journal that are fetched at once, and children that are started or cancelled at once. */
+export const journalPagesMax = 8
+export const followedChildrenMax = 32
+/** After this time, other agents do what the end of a parent or a child has left to do, in ms. */
+export const followUpMs = 2000
 /** Stored batches of parts that are fetched for one page. */
 export const pageBatchesMax = 64
 /** Characters that the file with the key must have. */

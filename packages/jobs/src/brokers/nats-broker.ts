@@ -3,7 +3,7 @@
 
 import { type Clock, emptyBytes, utf8Encode } from '@myelin/base'
 import type { NatsLink, NatsMessage } from '@myelin/engines/brokers'
-import { isEnd, type JobFilter } from '../backend.ts'
+import type { JobFilter } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import type {
   Backlog,
@@ -23,6 +23,7 @@ import { ticketMs } from './limits.ts'
 import { NatsCensus } from './nats-census.ts'
 import { NatsFeed } from './nats-feed.ts'
 import { type Message, NatsStreams } from './nats-streams.ts'
+import { isExpiring } from './nats-ticket-format.ts'
 import { NatsTickets } from './nats-tickets.ts'
 import { NatsValues } from './nats-values.ts'
 
@@ -95,7 +96,7 @@ export class NatsBroker implements Broker {
     const startMs = this.#clock.monotonicMs()
     const issuing = this.#tickets.issue(change)
     // The ticket of an end only frees room later, so the result need not wait for it.
-    const before = isEnd(filing.state) ? void issuing.catch(() => {}) : issuing
+    const before = isExpiring(filing) ? void issuing.catch(() => {}) : issuing
     const values = Array.from(change.values, ([key, value]) =>
       this.#values.put(`${name}.${group}.${key}`, value),
     )

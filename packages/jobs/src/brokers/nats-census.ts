@@ -1,10 +1,12 @@
 // Lists and counts of the jobs in NATS, which has neither. The first call reads how each job is filed,
 // and later ones read what has changed since. Agents that only submit and work never need it.
 
+import { RecentMap } from '@myelin/base'
 import type { NatsMessage } from '@myelin/engines/brokers'
 import { isEnd, type JobFilter, jobStates } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
 import { type Tally, tallyOf } from '../keeper/job-rows.ts'
+import { queuesMax } from '../limits.ts'
 import type { Counts, Filing } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 import { censusBatch, monitoredJobsMax, silenceMs } from './limits.ts'
@@ -23,6 +25,7 @@ export class NatsCensus {
   readonly #streams: NatsStreams
   readonly #nowMs: () => number
   readonly #rows = new Map<string, Row>()
+  readonly #queues = new RecentMap<string, string>(queuesMax)
   /** Changes when the stream is made anew, and when jobs are deleted, which leaves no message. */
   #generation = ''
   #revision = 0
@@ -119,8 +122,16 @@ export class NatsCensus {
   /** Returns how many messages follow. */
   #note({ subject, reply = '', headers }: NatsMessage): number {
     const { queue, state, seq, dueMs } = decodeFiling(headers?.get(filingHeader)).filing
-    if (jobStates.includes(state))
-      this.#rows.set(subject.slice(subject.lastIndexOf('.') + 1), { queue, state, seq, dueMs })
+    // A piece of a text would keep all of that in memory, so the name is copied and the rest shared.
+    const name = Buffer.from(subject.slice(subject.lastIndexOf('.') + 1)).toString()
+    const known = jobStates.find((one) => one === state)
+    if (known !== undefined)
+      this.#rows.set(name, {
+        queue: this.#queues.take(queue, () => queue),
+        state: known,
+        seq,
+        dueMs: isEnd(known) ? dueMs : undefined,
+      })
     const { sequence, pending } = deliveryOf(reply)
     this.#revision = sequence
     return pending

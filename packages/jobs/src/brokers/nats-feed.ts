@@ -4,6 +4,7 @@
 //   idle.QUEUE      nothing, to one of the idle workers, which form a queue group, for a job without a key
 
 import type { Clock } from '@myelin/base'
+import { journalLane } from '../limits.ts'
 import {
   commonSource,
   type Feed,
@@ -140,7 +141,7 @@ export class NatsFeed implements Feed {
     const [lane = 0, priority = 0] = numbers.map(Number)
     const isUsual = source === commonSource && Math.abs(priority) <= consumerPriorityMax
     // A lane with keys has one worker, so nobody competes for its tickets.
-    const hasConsumer = lane === 0 && (isUsual || count >= consumerBacklogMin)
+    const hasConsumer = lane % journalLane === 0 && (isUsual || count >= consumerBacklogMin)
     const list = { key, source, lane, priority, hasConsumer }
     this.#lists.set(key, list)
     return list

@@ -2,12 +2,15 @@
 //
 //   ticket.wait.QUEUE.SOURCE.LANE.PRIORITY   one, until the job has begun and the heartbeat of its worker names it
 //   ticket.due.delay.N                       one, for a time that is 2^N to 2^(N+1) seconds ahead
+//   ticket.wake.delay.N                      the same for a job with a journal
 //   ticket.expiry.N                          several, for the jobs that have ended together
 //
 // Agents with format 1 write single tickets to ticket.due.end.N in place of the last.
 
 import { utf8Encode } from '@myelin/base'
-import { commonSource, type Filing } from './broker.ts'
+import { isEnd } from '../backend.ts'
+import { journalLane } from '../limits.ts'
+import { type Change, commonSource, type Filing } from './broker.ts'
 import { tokenOf } from './nats-streams.ts'
 import type { Delivery } from './nats-ticket-reader.ts'
 
@@ -61,6 +64,17 @@ export function waitSubject({ queue, lane, priority }: Filing): string {
   return `wait.${tokenOf(queue)}.${commonSource}.${lane}.${priority}`
 }
 
-export function timedSubject(start: 'due.delay' | 'expiry', { madeMs, dueMs = 0 }: Ticket): string {
+export function timedSubject(start: string, { madeMs, dueMs = 0 }: Ticket): string {
   return `${start}.${Math.floor(Math.log2(Math.max(1, (dueMs - madeMs) / 1000)))}`
+}
+
+/** Whether the time of the job is that of its deletion. */
+export function isExpiring({ state, needsFollowUp }: Filing): boolean {
+  return isEnd(state) && needsFollowUp !== true
+}
+
+/** Whether only the journal has changed, so that the ticket of the record before still stands. */
+export function keepsTicket({ filing, before }: Change): boolean {
+  const facts = ['state', 'lane', 'dueMs', 'needsFollowUp'] as const
+  return filing.lane >= journalLane && facts.every((fact) => filing[fact] === before?.[fact])
 }

@@ -1,9 +1,12 @@
 // The order of jobs in NATS, which cannot change a record and a list in one step. So a ticket is stored
 // before each record that somebody must come back to. It is deleted only when a later record makes it
 // needless, or when its own can no longer come. A spare ticket costs one look at the record.
+//
+// A job with a journal keeps its ticket while it runs, because an agent with format 1 drops the
+// registration of a lost worker although it cannot take back such a job.
 
 import { type Clock, sleep } from '@myelin/base'
-import { isEnd } from '../backend.ts'
+import { journalLane } from '../limits.ts'
 import { type Backlog, type Broker, type Change, commonSource } from './broker.ts'
 import * as limits from './limits.ts'
 import type { Filed, NatsStreams } from './nats-streams.ts'
@@ -11,6 +14,8 @@ import {
   type Drawn,
   decodeTickets,
   encodeTickets,
+  isExpiring,
+  keepsTicket,
   type Ticket,
   timedSubject,
   waitSubject,
@@ -22,6 +27,7 @@ interface Open {
   readonly ticket: Drawn
   readonly revision: number
   readonly drawnMs: number
+  readonly hasJournal: boolean
   fence?: number
 }
 
@@ -51,18 +57,22 @@ export class NatsTickets {
   }
 
   /** Resolves with its place in the stream, if the change has a message of its own there. */
-  async issue({ name, group, revision: base, filing }: Change): Promise<number | undefined> {
-    if (filing.state === 'running') return undefined
-    const { dueMs } = filing
+  async issue(change: Change): Promise<number | undefined> {
+    const { name, group, revision: base, filing, before } = change
+    const { state, dueMs } = filing
+    const hasJournal = filing.lane >= journalLane
+    const isFirstEntry = hasJournal && (before?.lane ?? 0) < journalLane
+    if ((state === 'running' && !isFirstEntry) || keepsTicket(change)) return undefined
     const ticket: Ticket = { name, group, base, dueMs, madeMs: this.#parts.nowMs() }
-    if (isEnd(filing.state)) return void (await this.#putExpiry(ticket))
-    return await this.#put(
-      dueMs === undefined ? waitSubject(filing) : timedSubject('due.delay', ticket),
-      ticket,
-    )
+    if (isExpiring(filing)) return void (await this.#putExpiry(ticket))
+    if (dueMs !== undefined)
+      return await this.#put(timedSubject(hasJournal ? 'wake.delay' : 'due.delay', ticket), ticket)
+    return state === 'delayed' ? undefined : await this.#put(waitSubject(filing), ticket)
   }
 
-  committed({ name, revision, filing }: Change): void {
+  committed(change: Change): void {
+    const { name, revision, filing } = change
+    if (keepsTicket(change)) return
     if (filing.state === 'waiting') this.#announce(waitSubject(filing))
     const open = this.#open.get(name)
     if (open === undefined || revision < open.revision) return
@@ -76,8 +86,9 @@ export class NatsTickets {
 
   /** Call it when a heartbeat with these jobs is stored. */
   heartbeatStored(held: ReadonlyMap<string, number>): void {
-    for (const [name, { fence }] of this.#open)
-      if (fence !== undefined && held.get(name) === fence) this.settle(name)
+    for (const [name, { fence, hasJournal }] of this.#open)
+      if (fence !== undefined && held.get(name) === fence)
+        this.settle(name, hasJournal ? limits.pollMs : undefined)
   }
 
   /** Deletes the drawn ticket of a job, or has it come again after a delay. */
@@ -168,12 +179,12 @@ export class NatsTickets {
         nextMs = Math.min(nextMs, ripeMs)
         if (ripeMs > nowMs()) return ticket.answer(ripeMs - nowMs())
         const next = { ...ticket, madeMs: nowMs() }
-        await this.#put(timedSubject('due.delay', next), next)
+        await this.#put(timedSubject(subject.slice(0, subject.lastIndexOf('.')), next), next)
         ticket.answer()
       }
       await Promise.all(drawn.map(advance))
     }
-    for (const start of isEndsTurn ? ['due', 'expiry'] : ['due'])
+    for (const start of isEndsTurn ? ['due', 'wake', 'expiry'] : ['due', 'wake'])
       await Promise.all((await this.counts(start)).keys().map((level) => look(`${start}.${level}`)))
     const jobs = await this.#redeem(ripe, ({ dueMs }, { filing }) => filing.dueMs === dueMs)
     return { jobs, nextMs }
@@ -204,7 +215,12 @@ export class NatsTickets {
       if (found === undefined || verdict === undefined) return
       if (verdict !== true) return ticket.answer(verdict === false ? undefined : verdict)
       const drawnMs = this.#parts.clock.monotonicMs()
-      this.#open.set(found.name, { ticket, revision: found.revision, drawnMs })
+      this.#open.set(found.name, {
+        ticket,
+        revision: found.revision,
+        drawnMs,
+        hasJournal: found.filing.lane >= journalLane,
+      })
       jobs.set(found.name, found)
     }
     await Promise.all(tickets.map(redeem))
@@ -233,10 +249,11 @@ export class NatsTickets {
 
   async #isToPick({
     name,
-    filing: { state, registration = '', fence },
+    filing: { state, registration = '', fence, lane },
   }: Filed): Promise<boolean | number> {
     if (state !== 'running') return state === 'waiting'
     const held = await this.#parts.heldBy(registration)
+    if (held?.[name] === fence && lane >= journalLane) return limits.pollMs
     return held === undefined || (held[name] !== fence && limits.tickMs / 2)
   }
 

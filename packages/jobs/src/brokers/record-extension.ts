@@ -1,12 +1,14 @@
 // What format 2 stores beside the sealed record of a job, so that agents with format 1 can still
 // read the record itself.
 //
-//   extension = version(u8 = 2) ‖ sealed history, if the job has one
+//   extension = version(u8) ‖ sealed history, if the job has one
 //
 // The history is bound to one record. When an agent with format 1 has replaced that, it is ignored.
+// A job has format 3 if it has a journal (job-record.ts), and otherwise format 2.
 
 import { concatBytes, hexEncode } from '@myelin/base'
 import type { AttemptHistory } from '../attempt-rules.ts'
+import type { JobEntry } from '../keeper/job-entry.ts'
 import { failedWorkersMax, isolationMs } from '../limits.ts'
 import { stackField } from '../rpc/calls.ts'
 import {
@@ -22,9 +24,8 @@ import {
 import type { Stored } from './broker.ts'
 import type { QueueKey } from './queue-key.ts'
 
-export const formatVersion = 2
+export const formatVersion = 3
 
-const versionByte = Uint8Array.of(formatVersion)
 const count = whole()
 const historyField = record<AttemptHistory>({
   failures: count,
@@ -49,8 +50,9 @@ export function formatOf({ extension }: Stored): number {
 export function sealExtension(
   key: QueueKey,
   sealed: Uint8Array,
-  history: AttemptHistory | undefined,
+  { history, journal }: JobEntry,
 ): Uint8Array {
+  const versionByte = Uint8Array.of(journal === undefined ? 2 : formatVersion)
   if (history === undefined) return versionByte
   return concatBytes(versionByte, key.seal(bindingOf(sealed), encodeField(historyField, history)))
 }

@@ -1,18 +1,27 @@
 // Reads and changes the sealed records of jobs. A step is taken again if another agent was faster.
 
-import type { Logger, Random } from '@myelin/base'
+import { hexEncode, type Logger, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { waitingLane } from '../attempt-rules.ts'
-import { isEnd, type JobInState, type JobState } from '../backend.ts'
+import {
+  isEnd,
+  type JobInState,
+  type JobOrder,
+  type JobState,
+  type JournalEntry,
+} from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
+import { filedLane, newEntry } from '../keeper/job-entry.ts'
+import { needsFollowUp } from '../keeper/job-family.ts'
 import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 import type { Filing, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { JobDraft } from './job-draft.ts'
+import { JobDraft, keep } from './job-draft.ts'
 import { type JobRecord, type Kept, recordField } from './job-record.ts'
-import { damagedMs } from './limits.ts'
+import { damagedMs, followUpMs } from './limits.ts'
 import { formatOf, formatVersion, openHistory, sealExtension } from './record-extension.ts'
+import { emptyTail, readJournal } from './stored-journal.ts'
 import { StoredParts } from './stored-parts.ts'
 
 export interface Found extends Stored {
@@ -25,6 +34,8 @@ export interface RecordStoreParts {
   readonly logger: Logger
   /** Called when this agent has given a job a time, at which its delay ends or it expires. */
   scheduled(dueMs: number, state: JobState): void
+  /** Does what a job has left to do for its parent and its children, and resolves with it after that. */
+  followUp(found: Found): Promise<Found | undefined>
 }
 
 interface Writing extends Pick<JobDraft, 'record' | 'values' | 'drops'> {
@@ -38,6 +49,7 @@ export class RecordStore {
   readonly link: BrokerLink
   readonly #parts: RecordStoreParts
   readonly #storedParts = new StoredParts()
+  #seq = 0
 
   constructor(parts: RecordStoreParts) {
     this.link = parts.link
@@ -81,7 +93,9 @@ export class RecordStore {
   }
 
   isExpired({ record: { entry } }: Found): boolean {
-    return isEnd(entry.state) && (entry.dueMs ?? 0) <= this.link.clock.wallMs()
+    return (
+      isEnd(entry.state) && !needsFollowUp(entry) && (entry.dueMs ?? 0) <= this.link.clock.wallMs()
+    )
   }
 
   draft({ record }: Found): JobDraft {
@@ -116,26 +130,60 @@ export class RecordStore {
       values.set(at, key.seal(`value ${name} ${group} ${at}`, value))
     const [filing, old] = [this.#filingOf(record), before && this.#filingOf(before.record)]
     const revokes = rest.isOwn || filing.state === 'running' ? undefined : old?.registration
-    const extension = sealExtension(key, sealed, entry.history)
+    const extension = sealExtension(key, sealed, entry)
     const change = { name, sealed, extension, filing, before: old, group, values, drops, revokes }
     const revision = await this.link.use((broker) =>
       broker.commit({ ...change, revision: before?.revision ?? 0 }),
     )
     if (revision === undefined) return undefined
-    const { state, queue, id: job, error: reason, dueMs } = entry
-    if (dueMs !== undefined) this.#parts.scheduled(dueMs, state)
+    const { state, queue, id: job, error: reason } = entry
+    if (filing.dueMs !== undefined) this.#parts.scheduled(filing.dueMs, state)
     if (state === 'dead' && old?.state !== 'dead')
       this.#parts.logger.log('warn', 'job-dead', { queue, job, reason })
-    return { name, revision, sealed, record }
+    const found = { name, revision, sealed, record }
+    // If this fails, the job is due soon.
+    if (filing.needsFollowUp) this.followUp(found).catch(() => {})
+    return found
+  }
+
+  async followUp(found: Found): Promise<Found | undefined> {
+    return found.record.entry.journal === undefined ? found : await this.#parts.followUp(found)
+  }
+
+  /** What `write` needs for a new job. */
+  newJob(
+    order: JobOrder,
+    submitter: AgentId,
+    signed: Pick<JobRecord, 'task' | 'order'>,
+  ): Omit<Writing, 'name'> {
+    const nowMs = this.link.clock.wallMs()
+    const bytes = this.#parts.random.fill(new Uint8Array(9))
+    const values = new Map<string, Uint8Array>()
+    // Microseconds, with a random start in each ms, so that two submitters rarely have the same.
+    this.#seq = Math.max(this.#seq + 1, nowMs * 1000 + 3 * (bytes[8] as number))
+    const record: JobRecord = {
+      entry: newEntry(order, this.#seq, submitter, nowMs),
+      group: hexEncode(bytes.subarray(0, 8)),
+      ...signed,
+      input: keep(values, 'input', order.input),
+      stretches: [],
+      checkpoint: undefined,
+      result: undefined,
+      proof: undefined,
+      registration: undefined,
+      tail: emptyTail,
+    }
+    return { before: undefined, record, values, drops: [] }
   }
 
   /** Deletes a job that is still in this state. One that has not ended is cancelled first, for its readers. */
   async delete({ id, state }: JobInState): Promise<boolean> {
     const found = await this.get(this.nameOf(id))
     if (found?.record.entry.state !== state) return false
-    const ended = await this.change(found, ({ states, entry }) => {
+    const changed = await this.change(found, ({ states, entry }) => {
       if (entry.state === state) states.cancel(entry)
     })
+    const ended = changed && (await this.followUp(changed))
     if (ended?.record.entry.state !== (isEnd(state) ? state : 'cancelled')) return false
     return await this.remove(ended)
   }
@@ -146,6 +194,7 @@ export class RecordStore {
     // An attempt that was cut off may have left values of which the record knows nothing.
     const hasValues =
       stretches.length > 0 ||
+      found.record.entry.journal !== undefined ||
       [input, checkpoint, result].some(isApart) ||
       found.record.entry.attempt > 1 ||
       found.record.entry.state !== 'done'
@@ -158,6 +207,17 @@ export class RecordStore {
 
   parts(found: Found, index: number): Promise<readonly Uint8Array[]> {
     return this.#storedParts.read(found.record, index, (keys) => this.#values(found, keys))
+  }
+
+  /** A batch of the journal, with the data of the `child` entries or with that of the others. */
+  entries(
+    found: Found,
+    index: number,
+    dataOf: 'children' | 'others',
+  ): Promise<readonly JournalEntry[]> {
+    const isWanted = ({ kind }: JournalEntry): boolean =>
+      (kind === 'child') === (dataOf === 'children')
+    return readJournal(found.record.tail, { index, isWanted }, (keys) => this.#values(found, keys))
   }
 
   undecided(): JobError {
@@ -189,8 +249,15 @@ export class RecordStore {
   #filingOf({ entry, registration }: JobRecord): Filing {
     const { queue, state, seq, priority, dueMs, fence } = entry
     // Workers with format 1 know no retry lane.
-    const lane = waitingLane(entry) === retryLane ? 0 : entry.lane
+    const lane = filedLane(entry, waitingLane(entry) === retryLane ? 0 : entry.lane)
     const filing = { queue, state, seq, priority, lane, dueMs, fence }
+    if (needsFollowUp(entry))
+      return {
+        ...filing,
+        registration: undefined,
+        needsFollowUp: true,
+        dueMs: (entry.endedMs ?? 0) + followUpMs,
+      }
     return { ...filing, registration: state === 'running' ? registration : undefined }
   }
 }

@@ -111,15 +111,21 @@ export class RedisBroker implements Broker {
   }
 
   async due(nowMs: number): ReturnType<Broker['due']> {
+    const all = await Promise.all(['due', 'wake'].map((list) => this.#dueIn(list, nowMs)))
+    const nextMs = Math.min(...all.map((one) => one.nextMs ?? Infinity))
+    return { jobs: all.flatMap(({ jobs }) => jobs), nextMs }
+  }
+
+  async #dueIn(list: string, nowMs: number): ReturnType<Broker['due']> {
     const [, firstMs = Infinity] = await this.#send<Buffer[]>(
       'ZRANGE',
-      `${this.#prefix}due`,
+      this.#prefix + list,
       '0',
       '0',
       'WITHSCORES',
     )
     if (Number(firstMs) > nowMs) return { jobs: [], nextMs: Number(firstMs) }
-    const [rows, nextMs] = await this.#run<[Row[], Buffer?]>('due', dueMax, pickMs)
+    const [rows, nextMs] = await this.#run<[Row[], Buffer?]>('due', dueMax, pickMs, list)
     return { jobs: rows.map(storedOf), nextMs: nextMs && Number(nextMs) }
   }
 

@@ -6,6 +6,7 @@
 //   list:STATE[:QUEUE]       all jobs by age
 //   wait:SOURCE.LANE:QUEUE   waiting jobs by priority and age; lanes:QUEUE names those that have any
 //   due                      jobs by the time at which somebody must look at them
+//   wake                     the same for jobs with a journal, which earlier versions cannot open
 //   shifts, held:WORKER      the heartbeats of workers, and their running jobs
 //   idle:QUEUE               the workers whose last pick has left them room
 //   document:NAME            a certificate or a revocation list; `documents` has their times
@@ -14,6 +15,7 @@
 // Picking moves a job from `wait` to `due`, from where it comes back unless it begins. The channel
 // waiting:QUEUE names the lane of a new job, or the idle worker that is to take it. An empty message wakes all.
 
+import { journalLane } from '../limits.ts'
 import { commonSource } from './broker.ts'
 
 const common = `
@@ -27,11 +29,15 @@ local function filed(name)
   local f = call('HMGET', p .. 'job:' .. name, 'revision', 'queue', 'state', 'rank', 'priority', 'lane', 'shift')
   return { revision = f[1] or '0', queue = f[2], state = f[3], rank = f[4], priority = f[5], lane = f[6], shift = f[7] }
 end
+local function timed(lane)
+  return p .. (lane and tonumber(string.match(lane, '%.(%d+)')) >= ${journalLane} and 'wake' or 'due')
+end
 local function stored(names)
   local all = {}
   for _, name in ipairs(names) do
     local f = call('HMGET', p .. 'job:' .. name, 'revision', 'sealed', 'extension')
-    if f[1] then all[#all + 1] = { name, f[1], f[2] or '', f[3] or '' } else call('ZREM', p .. 'due', name) end
+    if f[1] then all[#all + 1] = { name, f[1], f[2] or '', f[3] or '' }
+    else call('ZREM', p .. 'due', name) call('ZREM', p .. 'wake', name) end
   end
   return all
 end
@@ -47,7 +53,7 @@ local function enqueue(f)
   if isFirst or not lane then call('PUBLISH', p .. 'waiting:' .. f.queue, lane and 'lane ' .. lane or '') end
 end
 local function unfile(name, f)
-  call('ZREM', p .. 'due', name)
+  call('ZREM', timed(f.lane), name)
   call('ZREM', p .. 'list:' .. f.state, f.rank)
   call('ZREM', p .. 'list:' .. f.state .. ':' .. f.queue, f.rank)
   if f.state == 'running' then call('SREM', p .. 'held:' .. f.shift, name) end
@@ -78,7 +84,7 @@ for i = 15, 14 + drops do call('HDEL', p .. 'values:' .. name, ARGV[i]) end
 for i = 15 + drops, #ARGV, 2 do call('HSET', p .. 'values:' .. name, ARGV[i], ARGV[i + 1]) end
 call('ZADD', p .. 'list:' .. f.state, 0, f.rank)
 call('ZADD', p .. 'list:' .. f.state .. ':' .. f.queue, 0, f.rank)
-if due ~= '' then call('ZADD', p .. 'due', due, name) end
+if due ~= '' then call('ZADD', timed(f.lane), due, name) end
 if f.state == 'waiting' then enqueue(f) end
 if f.state == 'running' then
   call('SADD', p .. 'held:' .. f.shift, name)
@@ -124,7 +130,7 @@ while #names < count and next(heads) do
   end
   names[#names + 1] = string.sub(best.rank, ${seqDigits + 1})
   call('ZREM', best.key, best.rank)
-  call('ZADD', p .. 'due', back, names[#names])
+  call('ZADD', timed(lane), back, names[#names])
   look(lane)
 end
 if #names < count then
@@ -140,19 +146,19 @@ call('SREM', p .. 'idle:' .. ARGV[2], ARGV[3])
 if call('EXISTS', p .. 'wait:${commonSource}.0:' .. ARGV[2]) == 1 then choose(ARGV[2]) end`,
 
   due: `${common}
-local time = now()
-local names = call('ZRANGEBYSCORE', p .. 'due', '-inf', time, 'LIMIT', 0, ARGV[2])
+local time, key = now(), p .. ARGV[4]
+local names = call('ZRANGEBYSCORE', key, '-inf', time, 'LIMIT', 0, ARGV[2])
 for _, name in ipairs(names) do
-  call('ZREM', p .. 'due', name)
-  call('ZADD', p .. 'due', time + ARGV[3], name)
+  call('ZREM', key, name)
+  call('ZADD', key, time + ARGV[3], name)
 end
-return { stored(names), call('ZRANGE', p .. 'due', 0, 0, 'WITHSCORES')[2] }`,
+return { stored(names), call('ZRANGE', key, 0, 0, 'WITHSCORES')[2] }`,
 
   putBack: `${common}
 local name, delay, source = ARGV[2], tonumber(ARGV[3]), ARGV[4]
 local f = filed(name)
-if call('ZREM', p .. 'due', name) == 0 or not f.state or f.state == 'running' then return end
-if f.state ~= 'waiting' or delay > 0 then return call('ZADD', p .. 'due', now() + delay, name) end
+if call('ZREM', timed(f.lane), name) == 0 or not f.state or f.state == 'running' then return end
+if f.state ~= 'waiting' or delay > 0 then return call('ZADD', timed(f.lane), now() + delay, name) end
 if source then
   f.lane = source .. string.match(f.lane, '%.%d+')
   call('HSET', p .. 'job:' .. name, 'lane', f.lane)

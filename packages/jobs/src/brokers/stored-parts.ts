@@ -9,14 +9,12 @@ import { partsField } from '../rpc/calls.ts'
 import { decodeField, encodeField, record, whole } from '../rpc/fields.ts'
 import type { JobRecord, Stretch } from './job-record.ts'
 import { pageBatchesMax } from './limits.ts'
+import type { Fetch } from './stored-journal.ts'
 
 interface Batch {
   readonly index: number
   readonly parts: readonly Uint8Array[]
 }
-
-/** Returns the opened values of the job. */
-export type Fetch = (keys: readonly string[]) => Promise<readonly Uint8Array[]>
 
 const batchField = record<Batch>({ index: whole(), parts: partsField })
 

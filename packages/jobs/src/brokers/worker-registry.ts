@@ -3,7 +3,7 @@
 import { hexEncode, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { laneWeights } from '../job-rules.ts'
-import { lanesCount } from '../limits.ts'
+import { journalLane, lanesCount } from '../limits.ts'
 import { decodeField, encodeField, record, whole } from '../rpc/fields.ts'
 import type { Standing } from '../worker-choice.ts'
 import type { Broker, RegistrationState } from './broker.ts'
@@ -45,6 +45,13 @@ export function isActive({ flags }: RegistryView, name: string): boolean {
   return !flags.has(workerFlag(name, 'draining')) && !flags.has(workerFlag(name, 'cooling'))
 }
 
+/** Ends the registration of a worker that takes jobs with a journal. */
+const replayMark = 'j'
+
+export function canReplay(registration: string): boolean {
+  return registration.endsWith(replayMark)
+}
+
 /** Announced when a worker comes or goes, and when a flag changes who may take a job. */
 export const registryChanged = 'registry'
 
@@ -76,7 +83,7 @@ export class WorkerRegistry {
   }
 
   newName(queue: string, random: Random): string {
-    return this.#prefixOf(queue) + hexEncode(random.fill(new Uint8Array(8)))
+    return this.#prefixOf(queue) + hexEncode(random.fill(new Uint8Array(8))) + replayMark
   }
 
   async beat(name: string, heartbeat: Heartbeat, held: ReadonlyMap<string, number>): Promise<void> {
@@ -172,9 +179,12 @@ export class WorkerRegistry {
   ): Promise<string> {
     const mine = laneWeights(own.agent, own.number)
     await this.get(others.filter((name) => !this.#heartbeats.has(name)))
-    const rivals = others.map((name) => this.#weightsOf(name))
-    const isMine = (at: number) => rivals.every((one) => (one?.[at] ?? 0) <= (mine[at] as number))
-    return `1${Array.from({ length: lanesCount }, (_, at) => (isMine(at) ? 1 : 0)).join('')}`
+    const among = (names: readonly string[]): string => {
+      const rivals = names.map((name) => this.#weightsOf(name))
+      const isMine = (at: number) => rivals.every((one) => (one?.[at] ?? 0) <= (mine[at] as number))
+      return `1${Array.from({ length: lanesCount }, (_, at) => (isMine(at) ? 1 : 0)).join('')}`
+    }
+    return among(others).padEnd(journalLane, '0') + among(others.filter(canReplay))
   }
 
   /** It is also announced beforehand, so that nobody can see the change and keep an older view. */

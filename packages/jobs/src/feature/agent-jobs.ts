@@ -7,12 +7,12 @@ import type { HealthLine, RemainingParts } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { restoreHold } from '@myelin/storage'
-import { spanFacts } from '../attempt.ts'
+import { type AttemptParts, spanFacts } from '../attempt.ts'
 import type { JobOrder, JobStatus, QueueBackend, QueueStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import type { JobHandler } from '../handler.ts'
 import { Job, type JobParts } from '../job.ts'
-import { keyedJobId, laneOf, newJobId } from '../job-rules.ts'
+import { termsOf } from '../job-order.ts'
+import { keyedJobId, newJobId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
 import { LocalBackend } from '../keeper/local-backend.ts'
 import * as limits from '../limits.ts'
@@ -35,7 +35,6 @@ import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
 import { Retrier } from '../retrier.ts'
 import type { ByteStream } from '../rpc/rpc-stream.ts'
-import { encodeValue } from '../values.ts'
 import { Backends } from './backends.ts'
 import { deleteAll } from './delete-all.ts'
 import { WorkerSearch } from './discovery.ts'
@@ -43,7 +42,8 @@ import type { JobsHost } from './host.ts'
 import { measureQueues } from './job-gauges.ts'
 import { jobsHealth } from './jobs-health.ts'
 import { KeeperServer } from './keeper-server.ts'
-import { callType, jobsFile } from './names.ts'
+import { callType, jobsFile, submitType } from './names.ts'
+import { maySend } from './rights.ts'
 import { type StartedWorker, type WorkerHooks, Workers } from './workers.ts'
 
 export async function openJobs(host: JobsHost): Promise<Jobs> {
@@ -84,6 +84,7 @@ export class Jobs {
           random: host.random,
           logger: host.logger,
           isRemoved: (submitter) => blockOf(host.guard, submitter) === 'removed',
+          maySubmit: maySend(host, submitType),
           isHeld: restoreHold(host.home.path, 'jobs'),
           waits: () => search.start(),
         }),
@@ -158,6 +159,15 @@ export class Jobs {
     const backend = await this.#backends.of(options.at, options)
     const { queue } = await this.#retrier.call(() => backend.status(id), options)
     return new Job(this.#partsAt(backend, { id, queue }))
+  }
+
+  /** The handle of a job in one of the `overviews`. Throws `JOB_UNKNOWN`. */
+  async shown(id: string): Promise<Job> {
+    checkId(id)
+    const finding = [this.own, ...this.#backends.brokers.open].map(
+      async (backend) => new Job(this.#partsAt(backend, await backend.status(id))),
+    )
+    return await Promise.any(finding).catch(({ errors }) => Promise.reject(errors.at(-1)))
   }
 
   async isOwn(at: string | undefined): Promise<boolean> {
@@ -254,7 +264,7 @@ export class Jobs {
   /** The arguments have been checked. */
   async startWorker(
     queue: string,
-    handler: JobHandler,
+    handler: AttemptParts['handler'],
     options: WorkOptions,
     hooks: WorkerHooks = {},
   ): Promise<StartedWorker> {
@@ -323,8 +333,9 @@ export class Jobs {
   }
 
   #partsAt(backend: QueueBackend, { id, queue }: Pick<JobParts, 'id' | 'queue'>): JobParts {
+    const signer = { random: this.#host.random, sign: this.workers.sign }
     const waiting = () => this.workers.waits.begin(queue)
-    return { id, queue, task: undefined, backend, retrier: this.#retrier, waiting }
+    return { id, queue, task: undefined, backend, retrier: this.#retrier, waiting, signer }
   }
 
   async #setPaused(
@@ -342,20 +353,11 @@ export class Jobs {
     checkQueue(queue)
     checkOptions('jobs.submit', options, submitRules)
     const { fabric, clock, random, settings } = this.#host
-    const { idempotencyKey: key, timeLimitMs, trace } = options
+    const { idempotencyKey: key } = options
     return {
       id: key === undefined ? newJobId(clock.wallMs(), random) : keyedJobId(fabric.id, queue, key),
-      queue,
-      input: encodeValue('input', input),
-      priority: options.priority ?? 0,
-      delayMs: options.delayMs ?? 0,
-      attempts: options.attempts ?? limits.attemptsDefault,
-      backoffMs: options.backoffMs ?? limits.backoffMsDefault,
-      timeLimitMs,
       keepMs: options.keepMs ?? settings.jobs.keepMs,
-      lane: laneOf(options.affinity),
-      idempotencyKey: key,
-      trace,
+      ...termsOf(queue, input, options),
     }
   }
 }

@@ -6,7 +6,8 @@ import type { BrokerBackend } from '../brokers/broker-backend.ts'
 import type { Overview } from '../overview.ts'
 import { signingInTurns } from '../result-signing.ts'
 import type { JobsHost } from './host.ts'
-import { isBrokerAddress, resourceOf, workType } from './names.ts'
+import { isBrokerAddress, workType } from './names.ts'
+import { mayGive, maySend } from './rights.ts'
 
 /** How long health waits for new figures, in ms. A whole report may take two seconds. */
 const refreshMs = 1200
@@ -31,6 +32,10 @@ export class BrokerBackends {
     this.#opening.set(url, opening)
     opening.catch(() => this.#opening.delete(url))
     return opening
+  }
+
+  get open(): readonly BrokerBackend[] {
+    return [...this.#open]
   }
 
   /** As of the last call of `health`. */
@@ -75,7 +80,7 @@ export class BrokerBackends {
   }
 
   async #openAt(url: string): Promise<BrokerBackend> {
-    const { fabric, home, settings, clock, random, logger, judge } = this.#host
+    const { fabric, home, settings, clock, random, logger } = this.#host
     const { keyFile, leaseMs } = settings.jobs
     const self = fabric.id
     const { openBroker } = await import('../brokers/open-broker.ts')
@@ -88,10 +93,8 @@ export class BrokerBackends {
       logger,
       credentials: this.#host.core.credentials,
       sign: signingInTurns(home.keys, clock),
-      mayGive: (agent, queue) =>
-        agent === self || judge.gateOf(agent)?.hears(workType, resourceOf(queue)) === 'allowed',
-      mayWork: (agent, queue) =>
-        agent === self || judge.gateOf(agent)?.maySend(workType, resourceOf(queue)) === true,
+      mayGive: (agent, queue) => mayGive(this.#host, agent, queue),
+      mayWork: maySend(this.#host, workType),
     })
     this.#open.add(backend)
     return backend

@@ -21,6 +21,7 @@ import { changeAll } from './change-all.ts'
 import { lending } from './lending.ts'
 import { isBrokerAddress } from './names.ts'
 import type { ProgramRun } from './program-run.ts'
+import { takeStep } from './program-steps.ts'
 import { fromProgram, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
 import { type AboutJob, type Awaiting, type JobMethods, jobSchemas } from './protocol.ts'
@@ -46,6 +47,12 @@ const calls: MethodCalls<JobMethods, Call> = {
   'job-status': (asked, call) => ask('status', asked, call),
   'job-cancel': (asked, call) => ask('cancel', asked, call),
   'job-retry': (asked, call) => ask('retry', asked, call),
+  'job-send': async ({ type, value: _, ...asked }, call) => {
+    const value = fromProgram('message', call.values.packed('value'))
+    const job = new Job(await partsOf(asked, call))
+    await job.send(type, value, { timeoutMs: asked.timeoutMs, signal: call.signal })
+    return {}
+  },
   'job-result': async (asked, call) => {
     const parts = await partsOf(asked, call)
     const job = new Job({ ...parts, decode: (kind, bytes) => toProgram(call.values, kind, bytes) })
@@ -90,14 +97,21 @@ const calls: MethodCalls<JobMethods, Call> = {
     const { leaseMs, signal: _, ...options } = permitted(given, call)
     return await new ProgramWorker(await call.slot.open(), call, { queue, options, leaseMs }).open()
   },
-  'job-yield': async ({ run, parts }, call) => {
-    await runOf(run, call).add(parts.map((_, at) => call.values.packed('parts', at)))
+  'job-yield': async ({ run, parts, step }, call) => {
+    const packed = parts.map((_, at) => call.values.packed('parts', at))
+    if (step === undefined) await runOf(run, call).add(packed)
+    else
+      await runOf(run, call).replay(async (replay) => {
+        for (const part of packed) await replay.add(step, fromProgram('part', part))
+      })
     return {}
   },
   'job-save': async ({ run }, call) => {
     await runOf(run, call).save(call.values.packed('checkpoint'))
     return {}
   },
+  'job-step': (asked, call) =>
+    runOf(asked.run, call).replay((replay) => takeStep(replay, asked, call.values)),
   'job-finish': async (asked, call) => {
     if (asked.error === undefined ? asked.isFinal === true : (asked.result ?? null) !== null)
       throw jobError('JOB_INPUT', 'pass a "result", or an "error" with or without "isFinal"')

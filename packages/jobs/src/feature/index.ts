@@ -86,6 +86,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job-status': 'whole',
     'job-cancel': 'whole',
     'job-retry': 'whole',
+    'job-send': 'whole',
     'job-result': 'whole',
     'job-events': 'whole',
     'job-list': 'whole',
@@ -96,6 +97,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job-work': 'whole',
     'job-yield': 'whole',
     'job-save': 'whole',
+    'job-step': 'whole',
     'job-finish': 'whole',
     'job-beat': 'whole',
     'job-drain': 'whole',
@@ -106,6 +108,8 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
       await running.health()
       return await (await import('./job-tables.ts')).jobTables(running.overviews(), nameOf)
     },
+    answer: async (running, about, text) =>
+      await (await import('./job-tables.ts')).answerJob(running, about, text),
   },
   commandGroups: { job: 'Durable jobs that stream, can be cancelled and survive restarts' },
   commands: {
@@ -114,6 +118,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job queues': async () => (await import('./commands/queues.ts')).jobQueues,
     'job show': async () => (await import('./commands/show.ts')).jobShow,
     'job watch': async () => (await import('./commands/watch.ts')).jobWatch,
+    'job send': async () => (await import('./commands/send.ts')).jobSend,
     'job cancel': async () => (await import('./commands/change.ts')).jobCancel,
     'job retry': async () => (await import('./commands/change.ts')).jobRetry,
     'job delete': async () => (await import('./commands/delete.ts')).jobDelete,

@@ -1,13 +1,18 @@
 // What people see of the jobs in the dashboard. It shows no input or result.
 
+import { utf8Encode } from '@myelin/base'
+import { typedValue } from '@myelin/command'
 import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { isEnd, type JobStatus, jobStates, type QueueStatus } from '../backend.ts'
 import { describeWait } from '../job.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
+import type { Jobs } from './agent-jobs.ts'
 
 const queuesMax = 50
 const jobsMax = 10
+/** The newest delayed jobs of all queues together, among which it looks for those that need an answer. */
+const delayedMax = 200
 const workersMax = 10
 const reasonLengthMax = 200
 
@@ -28,6 +33,12 @@ export async function jobTables(
   return (await Promise.all(all)).flat()
 }
 
+/** Sends a person's answer to a job. As for the command, JSON is passed as such. */
+export async function answerJob(jobs: Jobs, question: string, text: string): Promise<void> {
+  const [id = '', ...type] = question.split(' ')
+  await (await jobs.shown(id)).send(type.join(' '), typedValue(utf8Encode(text), undefined))
+}
+
 async function tablesOf(
   { queues: all, latest }: Overview,
   nameOf: NameOf,
@@ -36,7 +47,9 @@ async function tablesOf(
   const busiest = new Set(all.toSorted((a, b) => load(b) - load(a)).slice(0, queuesMax))
   const queues = all.filter((one) => busiest.has(one))
   const dead = (
-    await Promise.all(queues.map((one) => (one.dead ? latest(jobsMax, one.queue) : [])))
+    await Promise.all(
+      queues.map((one) => (one.dead ? latest(jobsMax, { queue: one.queue, state: 'dead' }) : [])),
+    )
   )
     .flat()
     .sort((a, b) => (b.endedMs ?? 0) - (a.endedMs ?? 0))
@@ -45,10 +58,37 @@ async function tablesOf(
   const name =
     all.length > queuesMax ? `The busiest ${queuesMax} of ${all.length} queues` : 'Queues'
   return [
+    {
+      id: 'asking',
+      name: 'Jobs that wait for a message',
+      rows: await askingRows(queues, latest, nameOf),
+    },
     { id: 'queues', name, rows: queues.map((queue) => queueRow(queue, nameOf)) },
     { id: 'recent', name: 'Recent jobs', rows: rowsOf(await latest(jobsMax)) },
     { id: 'dead', name: 'Dead jobs', rows: rowsOf(dead) },
   ].filter(({ rows }) => rows.length > 0)
+}
+
+async function askingRows(
+  queues: readonly QueueLoad[],
+  latest: Overview['latest'],
+  nameOf: NameOf,
+): Promise<readonly Row[]> {
+  const sleepy = queues.filter(({ delayed }) => delayed)
+  const limit = Math.ceil(delayedMax / sleepy.length)
+  const jobs = await Promise.all(
+    sleepy.map(({ queue }) => latest(limit, { queue, state: 'delayed' })),
+  )
+  return jobs
+    .flat()
+    .flatMap((job) =>
+      (job.sleep?.messages ?? []).map((type) => ({
+        ...jobRow(job, nameOf),
+        value: `${job.queue}: ${type}${job.error === undefined ? '' : ` (${job.error})`}`,
+        question: `${job.id} ${type}`,
+      })),
+    )
+    .slice(0, delayedMax)
 }
 
 function queueRow(status: QueueLoad, nameOf: NameOf): Row {

@@ -134,7 +134,7 @@ function* deadlocks({ all, waits }: Workers): Generator<HealthLine> {
       yield warning(
         'slots',
         `all slots of "${queue}" at this agent wait for jobs of the same queue`,
-        'give the child jobs a queue of their own, or start another worker',
+        'use job.child, give the child jobs a queue of their own, or start another worker',
       )
   }
 }

@@ -7,7 +7,7 @@ import type { WorkerLink } from '../keeper/dispatcher.ts'
 import type { Caller, Keeper } from '../keeper/keeper.ts'
 import { keeperWasAway, type Loss, type Registration, workerLost } from '../keeper/leases.ts'
 import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
-import { reasonLengthMax, workersPerPeerMax } from '../limits.ts'
+import { reasonLengthMax, stepNameBytesMax, workersPerPeerMax } from '../limits.ts'
 import { beat, type Greeting, keeperNotices, submitterCalls, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import { type Answering, type ByteStream, RpcStream } from '../rpc/rpc-stream.ts'
@@ -68,6 +68,8 @@ export class KeeperServer {
     )
     for (const step of ['status', 'cancel', 'retry'] as const)
       rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step))
+    rpc.serve(submitterCalls.task, (id) => keeperOf(id).task(caller, id))
+    rpc.serve(submitterCalls.send, (message) => keeperOf(message.id).send(caller, message))
     rpc.serve(submitterCalls.list, (filter, { hold }) => {
       hold(filter.limit * listedBytes)
       return backend.openIfUsed()?.list(caller, filter) ?? []
@@ -110,6 +112,13 @@ export class KeeperServer {
       const { keeper, link } = served()
       return keeper.stored(link, query, (parts) => hold(bytesOf(parts)))
     })
+    rpc.serve(workerCalls.entries, (query, { hold }) => {
+      if (rpc.isFull) throw jobError('JOB_FULL', 'the line is full')
+      const { keeper, link } = served()
+      return keeper.entries(link, query, (entries) =>
+        hold(entries.reduce((sum, { data }) => sum + stepNameBytesMax + data.length, 0)),
+      )
+    })
     rpc.serve(beat, () => {})
     const lose = (loss: Loss) =>
       serving?.registration.close(alive.wasFrozen() ? keeperWasAway : loss)
@@ -129,7 +138,8 @@ export class KeeperServer {
       queue,
       concurrency,
       number,
-      canIsolate: !rpc.isLegacy,
+      canIsolate: rpc.version >= 2,
+      canReplay: rpc.version >= 3,
       mayWork: () => {
         if (!this.#may(agent, workType, queue)) rpc.close(notWorker(queue))
         return !rpc.isEnded

@@ -13,6 +13,7 @@ import type {
   PageQuery,
   QueueBackend,
   QueueStatus,
+  SentMessage,
 } from '../backend.ts'
 import { closed, jobError } from '../errors.ts'
 import { rpcIdleMs } from '../limits.ts'
@@ -73,6 +74,14 @@ export class PeerBackend implements QueueBackend {
 
   retry(id: string): Promise<JobStatus> {
     return this.#call(calls.retry, id)
+  }
+
+  task(id: string): Promise<Uint8Array> {
+    return this.#call(calls.task, id)
+  }
+
+  send(message: SentMessage): Promise<void> {
+    return this.#call(calls.send, message)
   }
 
   list(filter: JobFilter): Promise<readonly JobStatus[]> {

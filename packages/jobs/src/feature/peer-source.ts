@@ -50,6 +50,7 @@ export class PeerSource implements JobSource {
     this.#calls = {
       from: parts.keeper,
       stored: ({ id, fence }, index) => this.#call(workerCalls.stored, { id, fence, index }),
+      entries: ({ id, fence }, index) => this.#call(workerCalls.entries, { id, fence, index }),
       report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
     }
     void this.#run()

@@ -1,23 +1,25 @@
 // One attempt whose handler is a program at the door. Its calls take effect in their order.
 
 import type { RunningJob } from '../handler.ts'
+import type { Replay } from '../steps/replay.ts'
 import type { ValueKind } from '../values.ts'
 import { programFailure } from './program-failure.ts'
 import { fromProgram } from './program-values.ts'
 import type { Finishing } from './protocol.ts'
 
-interface Step {
+interface Call {
   readonly parts: readonly unknown[]
   readonly taken: PromiseWithResolvers<void>
   /** Runs when the attempt has the parts before it, and settles `taken` in its place. */
-  readonly save?: () => Promise<void>
+  readonly act?: () => Promise<void>
 }
 
 type Ending = { readonly result: unknown } | { readonly error: unknown }
 
 export class ProgramRun {
   readonly #job: RunningJob
-  readonly #steps: Step[] = []
+  readonly #replay: () => Replay
+  readonly #calls: Call[] = []
   readonly #finished = Promise.withResolvers<void>()
   readonly #over = Promise.withResolvers<void>()
   #ending: Ending | undefined
@@ -26,7 +28,8 @@ export class ProgramRun {
   #refusal: Error | undefined
   #wake: (() => void) | undefined
 
-  constructor(job: RunningJob) {
+  constructor(job: RunningJob, replay: () => Replay) {
+    this.#replay = replay
     this.#job = job
   }
 
@@ -34,11 +37,11 @@ export class ProgramRun {
   async *handle(): AsyncGenerator<unknown, unknown> {
     try {
       for (;;) {
-        const step = this.#steps[0]
-        if (step !== undefined) {
-          yield* step.parts
-          this.#steps.shift()
-          step.taken.resolve(step.save?.())
+        const call = this.#calls[0]
+        if (call !== undefined) {
+          yield* call.parts
+          this.#calls.shift()
+          call.taken.resolve(call.act?.())
         } else if (this.#ending !== undefined) break
         else await new Promise<void>((resolve) => (this.#wake = resolve))
       }
@@ -60,7 +63,22 @@ export class ProgramRun {
   /** Resolves when the checkpoint is on disk. */
   save(packed: Uint8Array | undefined): Promise<void> {
     const checkpoint = fromProgram('checkpoint', packed)
-    return this.#push({ parts: [], save: () => this.#job.save(checkpoint) })
+    return this.#push({ parts: [], act: () => this.#job.save(checkpoint) })
+  }
+
+  /** Uses the steps of the job, after the parts so far. A failure ends the attempt. */
+  async replay<Answer>(use: (replay: Replay) => Promise<Answer>): Promise<Answer> {
+    let answer: Answer | undefined
+    const act = async (): Promise<void> => {
+      try {
+        answer = await use(this.#replay())
+      } catch (error) {
+        this.#replay().fail(error)
+        throw error
+      }
+    }
+    await this.#push({ parts: [], act })
+    return answer as Answer
   }
 
   /** Resolves when the attempt has the ending, and all parts before it. */
@@ -77,7 +95,7 @@ export class ProgramRun {
   /** Calls that wait, and later ones, fail with the reason. */
   abort(reason: unknown): void {
     this.#failure ??= { reason }
-    for (const { taken } of this.#steps.splice(0)) taken.reject(reason)
+    for (const { taken } of this.#calls.splice(0)) taken.reject(reason)
   }
 
   /** The program will say nothing more. */
@@ -87,10 +105,10 @@ export class ProgramRun {
     this.#wake?.()
   }
 
-  #push(step: Omit<Step, 'taken'>): Promise<void> {
+  #push(call: Omit<Call, 'taken'>): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure.reason
     const taken = Promise.withResolvers<void>()
-    this.#steps.push({ ...step, taken })
+    this.#calls.push({ ...call, taken })
     this.#wake?.()
     return taken.promise
   }

@@ -5,6 +5,7 @@ import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
 import type { WorkOptions } from '../options.ts'
+import type { Replay } from '../steps/replay.ts'
 import type { ValueKind } from '../values.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { JobsHost } from './host.ts'
@@ -91,22 +92,30 @@ export class ProgramWorker {
 
   #start(): Promise<StartedWorker> {
     const { queue, options } = this.#terms
-    const started = this.#jobs.startWorker(queue, (job) => this.#handle(job), options, {
-      program: this.#own,
-      decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
-      ended: () => {
-        if (this.#started === started && !this.#isClosing) this.#stop({ failure: closed('agent') })
+    const started = this.#jobs.startWorker(
+      queue,
+      (job, replay) => this.#handle(job, replay as () => Replay),
+      options,
+      {
+        program: this.#own,
+        decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
+        ended: () => {
+          if (this.#started === started && !this.#isClosing)
+            this.#stop({ failure: closed('agent') })
+        },
       },
-    })
+    )
     this.#started = started
     return started
   }
 
-  async *#handle(job: RunningJob): AsyncGenerator<unknown, unknown> {
+  async *#handle(job: RunningJob, replay: () => Replay): AsyncGenerator<unknown, unknown> {
     // Only the program can tell the message of an error from those of its causes.
     const { sharesStacks } = this.#call.host.settings.jobs
-    const { signal, save: _, ...facts } = { ...job, stackSeparator, sharesStacks }
-    const [run, number] = [new ProgramRun(job), nextNumber(this.#call.host)]
+    const { signal, id, queue, input, from, submitter, attempt, fence, checkpoint, trace } = job
+    const facts = { id, queue, input, from, submitter, attempt, fence, checkpoint, trace }
+    const terms = { stackSeparator, sharesStacks }
+    const [run, number] = [new ProgramRun(job, replay), nextNumber(this.#call.host)]
     let isAborted = false
     const abort = (reason: JobError) => {
       run.abort(reason)
@@ -120,7 +129,7 @@ export class ProgramWorker {
     })
     this.#runs.set(run, abort)
     this.#own.runs.set(number, run)
-    this.#say({ kind: 'job', run: number, ...facts })
+    this.#say({ kind: 'job', run: number, ...facts, ...terms })
     try {
       return yield* run.handle()
     } finally {

@@ -4,7 +4,7 @@ import type { MethodSchemas } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type Check, checks, type Schema } from '@myelin/wire'
 import type { JobStatus, QueueStatus } from '../backend.ts'
-import type { RunningJob } from '../handler.ts'
+import type { JobSteps, RunningJob } from '../handler.ts'
 import type { JobEvent } from '../job.ts'
 import { yieldedPartsMax } from '../limits.ts'
 import {
@@ -44,7 +44,39 @@ export interface Finishing {
   readonly isFinal?: boolean | undefined
 }
 
-export interface GivenJob extends Omit<RunningJob, 'signal' | 'save'> {
+const stepActions = [
+  'begin',
+  'finish',
+  'sleep',
+  'receive',
+  'child',
+  'deliver',
+  'suspend',
+  'retry',
+] as const
+
+export interface StepCall extends Omit<Finishing, 'result'> {
+  readonly action: (typeof stepActions)[number]
+  readonly name?: string | undefined
+  readonly value?: unknown
+  readonly queue?: string | undefined
+  readonly options?: object | undefined
+  readonly delayMs?: number | undefined
+  readonly untilMs?: number | undefined
+}
+
+/** Empty if the step has to run, or the wait is open. */
+export interface StepAnswer {
+  readonly order?: number
+  readonly value?: unknown
+  readonly from?: AgentId | undefined
+  readonly code?: string
+  readonly message?: string
+  readonly isFinal?: boolean
+  readonly needsDelivery?: boolean
+}
+
+export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof JobSteps> {
   readonly kind: 'job'
   readonly run: number
 }
@@ -75,6 +107,10 @@ export interface JobMethods {
   'job-status': { params: AboutJob; result: JobStatus }
   'job-cancel': { params: AboutJob; result: JobStatus }
   'job-retry': { params: AboutJob; result: JobStatus }
+  'job-send': {
+    params: AboutJob & { readonly type: string; readonly value?: unknown }
+    result: object
+  }
   'job-result': {
     params: Awaiting
     result: { readonly value: unknown; readonly worker: AgentId; readonly proof: Uint8Array }
@@ -97,10 +133,15 @@ export interface JobMethods {
   'job-resume': { params: Asking & { readonly queue: string }; result: object }
   'job-work': { params: Working; result: AsyncIterable<WorkNews> }
   'job-yield': {
-    params: { readonly run: number; readonly parts: readonly unknown[] }
+    params: {
+      readonly run: number
+      readonly parts: readonly unknown[]
+      readonly step?: string | undefined
+    }
     result: object
   }
   'job-save': { params: { readonly run: number; readonly checkpoint?: unknown }; result: object }
+  'job-step': { params: StepCall; result: StepAnswer }
   'job-finish': { params: Finishing; result: object }
   'job-beat': { params: { readonly worker: number }; result: object }
   'job-drain': {
@@ -127,6 +168,11 @@ function named<Options>(rules: Options): Schema<Record<Exclude<keyof Options, 's
 }
 
 const aboutJob = { ...named(callRules), id: later }
+const ending = {
+  run: count,
+  error: optional(kind<string>('a text', (value) => typeof value === 'string')),
+  isFinal: optional(kind<boolean>('true or false', (value) => typeof value === 'boolean')),
+}
 
 export const jobSchemas: MethodSchemas<JobMethods> = {
   'job-place': { at: later, keyFile: later },
@@ -135,6 +181,7 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
   'job-status': aboutJob,
   'job-cancel': aboutJob,
   'job-retry': aboutJob,
+  'job-send': { ...aboutJob, type: later, value: later },
   'job-result': { ...aboutJob, parent: later },
   'job-events': { id: later, at: later, after: later, parent: later },
   'job-list': named(listRules),
@@ -145,18 +192,24 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
   'job-work': { ...named(workRules), queue: later, leaseMs: later },
   'job-yield': {
     run: count,
+    step: later,
     parts: kind(
       `a list of at most ${yieldedPartsMax} parts`,
       (value) => Array.isArray(value) && value.length <= yieldedPartsMax,
     ),
   },
   'job-save': { run: count, checkpoint: later },
-  'job-finish': {
-    run: count,
-    result: later,
-    error: optional(kind<string>('a text', (value) => typeof value === 'string')),
-    isFinal: optional(kind<boolean>('true or false', (value) => typeof value === 'boolean')),
+  'job-step': {
+    ...ending,
+    action: checks.oneOf(...stepActions),
+    name: later,
+    value: later,
+    queue: later,
+    options: later,
+    delayMs: later,
+    untilMs: optional(kind<number>('a whole number', Number.isSafeInteger)),
   },
+  'job-finish': { ...ending, result: later },
   'job-beat': { worker: count },
   'job-drain': { worker: count, drainMs: later },
 }

@@ -2,10 +2,13 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { systemClock, systemRandom } from '@myelin/base/system'
 import type { Restoring } from '@myelin/feature'
 import { type Database, readDatabaseCopy } from '@myelin/storage'
 import { isEnd, jobStates } from '../backend.ts'
+import { followUp } from '../keeper/job-family.ts'
 import { JobRows } from '../keeper/job-rows.ts'
+import { JobStates } from '../keeper/job-states.ts'
 import { jobsFile } from './names.ts'
 
 const goneBack =
@@ -23,15 +26,17 @@ export async function restoreJobs({ folder, original }: Restoring): Promise<read
   const rows = JobRows.open(path, () => {})
   let count = 0
   try {
+    const states: JobStates = new JobStates({
+      rows,
+      clock: systemClock,
+      random: systemRandom,
+      changed: (entry) => followUp(states, entry),
+    })
     for (const id of saved) {
       // A job that the original has deleted may have been cancelled, too.
-      const entry = wanted.has(id) ? undefined : rows.find(id)
+      const entry = wanted.has(id) ? undefined : states.find(id)
       if (entry === undefined || isEnd(entry.state)) continue
-      const endedMs = Date.now()
-      rows.update(
-        { ...entry, state: 'cancelled', endedMs, dueMs: endedMs + entry.keepMs },
-        entry.state,
-      )
+      states.cancel(entry)
       count += 1
     }
     await rows.settled()

@@ -7,7 +7,6 @@ import type { AttemptParts } from '../attempt.ts'
 import type { QueueBackend } from '../backend.ts'
 import { ChildWaits } from '../child-waits.ts'
 import { closed } from '../errors.ts'
-import type { JobHandler } from '../handler.ts'
 import { graceMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import { signingInTurns } from '../result-signing.ts'
@@ -15,6 +14,7 @@ import type { Retrier } from '../retrier.ts'
 import { QueueWorker } from '../worker.ts'
 import { KeeperSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
+import { mayAnswer } from './rights.ts'
 
 export interface WorkersParts {
   readonly host: JobsHost
@@ -31,7 +31,7 @@ export interface WorkerHooks extends Pick<AttemptParts, 'decode'> {
 
 export interface WorkerTerms extends WorkerHooks {
   readonly queue: string
-  readonly handler: JobHandler
+  readonly handler: AttemptParts['handler']
   readonly options: WorkOptions
   readonly backend: QueueBackend
   /** Whether it also takes the jobs of peers. */
@@ -51,7 +51,7 @@ export class Workers {
   readonly waits: ChildWaits
   readonly #parts: WorkersParts
   readonly #admissions = new WeakMap<object, Admission>()
-  readonly #sign: (leaf: Uint8Array) => Promise<Uint8Array>
+  readonly sign: (leaf: Uint8Array) => Promise<Uint8Array>
   readonly #started = new Map<
     QueueWorker,
     StartedWorker & { readonly search: KeeperSearch | undefined }
@@ -61,7 +61,7 @@ export class Workers {
   constructor(parts: WorkersParts) {
     this.#parts = parts
     this.waits = new ChildWaits(parts.host.clock)
-    this.#sign = signingInTurns(parts.host.home.keys, parts.host.clock)
+    this.sign = signingInTurns(parts.host.home.keys, parts.host.clock)
   }
 
   get all(): readonly QueueWorker[] {
@@ -89,8 +89,9 @@ export class Workers {
       decode,
       clock: host.clock,
       logger: host.logger,
-      sign: this.#sign,
+      sign: this.sign,
       admission,
+      mayAnswer: (sender, claim) => mayAnswer(host, queue, { sender, claim }),
       waits: this.waits,
       sharesStacks: host.settings.jobs.sharesStacks,
       ended: (outcome, durationMs) => {

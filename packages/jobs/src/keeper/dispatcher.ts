@@ -5,7 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Assignment } from '../backend.ts'
 import type { JobError } from '../errors.ts'
 import { laneWeights } from '../job-rules.ts'
-import { retriesLookedMax, retryLane, rpcBytesMax } from '../limits.ts'
+import { journalLane, retriesLookedMax, retryLane, rpcBytesMax } from '../limits.ts'
 import type { Hold } from '../rpc/calls.ts'
 import {
   type Candidate,
@@ -25,6 +25,8 @@ export interface WorkerLink {
   readonly number: number
   /** False for a worker with version 1 of the protocol. */
   readonly canIsolate: boolean
+  /** False before version 3. Such a worker gets no job with a journal. */
+  readonly canReplay: boolean
   /** Asked before it gets jobs. */
   mayWork(): boolean
   /** A promise resolves when there is room for more. */
@@ -68,7 +70,7 @@ export class RegisteredWorker {
 
   weightFor(lane: number): number {
     this.#weights ??= laneWeights(this.link.agent, this.link.number)
-    return this.#weights[lane - 1] as number
+    return this.#weights[(lane % journalLane) - 1] as number
   }
 }
 
@@ -122,20 +124,22 @@ export class Dispatcher {
     const isCooling = this.#updateActive()
     const all = lanes.size === 0 ? [] : [...this.workers]
     const ready = all.filter((worker) => worker.room > 0 && worker.link.mayWork())
+    const replaying = ready.filter(({ link }) => link.canReplay)
     for (const { seq, lane } of this.#nextTurns(backlog, ready)) {
-      const worker =
-        lane === retryLane
-          ? this.#takerOfRetry(backlog, seq, ready)
-          : (this.#ownerOf(lane) ?? leastBusy(ready))
+      const able = lane < journalLane ? ready : replaying
+      const worker = isRetryLane(lane)
+        ? this.#takerOfRetry(backlog, seq, able)
+        : (this.#ownerOf(lane) ?? leastBusy(able))
       if (worker === undefined || worker.room <= 0) lanes.add(lane)
       else {
         backlog.give(worker, backlog.entryAt(seq))
         if (this.workers.delete(worker)) this.workers.add(worker)
       }
     }
-    const hasPassedOver = lanes.has(retryLane) && leastBusy(ready) !== undefined
-    this.#tellMore(lanes, lanes.has(0) || (lanes.has(retryLane) && !hasPassedOver))
-    return hasPassedOver || (isCooling && lanes.size > 0)
+    const plain = leftIn(lanes, 0, ready)
+    const journaled = leftIn(lanes, journalLane, replaying)
+    this.#tellMore(lanes, ({ link }) => plain.hasMore || (journaled.hasMore && link.canReplay))
+    return plain.hasPassedOver || journaled.hasPassedOver || (isCooling && lanes.size > 0)
   }
 
   /** Returns whether any worker cools down. */
@@ -160,7 +164,7 @@ export class Dispatcher {
         if (owner !== undefined)
           return ready.includes(owner) ? firstTurns(backlog, lanes, owner.room) : []
         return lanes.flatMap((lane) =>
-          firstTurns(backlog, [lane], lane === retryLane ? room + retriesLookedMax : room),
+          firstTurns(backlog, [lane], isRetryLane(lane) ? room + retriesLookedMax : room),
         )
       })
       .sort(byTurn)
@@ -181,26 +185,42 @@ export class Dispatcher {
 
   /** Undefined for the lanes whose jobs go to any worker. */
   #ownerOf(lane: number): RegisteredWorker | undefined {
-    if (lane === 0 || lane === retryLane) return undefined
+    if (lane % journalLane === 0 || isRetryLane(lane)) return undefined
     let owner = this.#owners.get(lane)
     if (owner !== undefined) return owner
-    for (const worker of this.workers)
-      if (worker.isActive && worker.weightFor(lane) >= (owner?.weightFor(lane) ?? 0)) owner = worker
+    for (const worker of this.workers) {
+      const isAble = worker.isActive && (lane < journalLane || worker.link.canReplay)
+      if (isAble && worker.weightFor(lane) >= (owner?.weightFor(lane) ?? 0)) owner = worker
+    }
     if (owner !== undefined) this.#owners.set(lane, owner)
     return owner
   }
 
   /** Tells each worker whether jobs wait that it could have had. */
-  #tellMore(lanes: ReadonlySet<number>, isForAll: boolean): void {
-    const owners = isForAll
-      ? this.workers
-      : new Set(Array.from(lanes, (lane) => this.#ownerOf(lane)))
+  #tellMore(lanes: ReadonlySet<number>, hasShared: (worker: RegisteredWorker) => boolean): void {
+    const owners = new Set(Array.from(lanes, (lane) => this.#ownerOf(lane)))
     for (const worker of this.workers) {
-      if (worker.hasMore === (worker.isActive && owners.has(worker))) continue
+      if (worker.hasMore === (worker.isActive && (hasShared(worker) || owners.has(worker))))
+        continue
       worker.hasMore = !worker.hasMore
       worker.link.more(worker.hasMore)
     }
   }
+}
+
+function isRetryLane(lane: number): boolean {
+  return lane % journalLane === retryLane
+}
+
+/** What a deal has left in the lane `first` and in its lane of retries, which belong to no worker. */
+function leftIn(
+  lanes: ReadonlySet<number>,
+  first: number,
+  workers: readonly RegisteredWorker[],
+): { readonly hasPassedOver: boolean; readonly hasMore: boolean } {
+  const hasRetries = lanes.has(first + retryLane)
+  const hasPassedOver = hasRetries && leastBusy(workers) !== undefined
+  return { hasPassedOver, hasMore: lanes.has(first) || (hasRetries && !hasPassedOver) }
 }
 
 /** The first `count` jobs of these lanes together. Lanes that have no others are removed from the backlog. */

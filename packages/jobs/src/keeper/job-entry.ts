@@ -1,9 +1,11 @@
 // A job as its keeper has it, without its values.
 
 import type { AgentId } from '@myelin/identity'
-import { type AttemptHistory, historyOf } from '../attempt-rules.ts'
+import { type AttemptHistory, historyOf, waitingLane } from '../attempt-rules.ts'
 import type { JobOrder, JobState, JobStatus, Position } from '../backend.ts'
 import { isEnd } from '../backend.ts'
+import { journalLane } from '../limits.ts'
+import type { JournalState } from './journal-state.ts'
 
 export interface JobEntry
   extends Pick<
@@ -40,6 +42,8 @@ export interface JobEntry
   /** The index of the checkpoint, if there is one. */
   checkpointAt: number | undefined
   history: AttemptHistory | undefined
+  /** Undefined until the job has a step, a sleep, a message or a parent. */
+  journal: JournalState | undefined
 }
 
 export function newEntry(
@@ -77,7 +81,13 @@ export function newEntry(
     marks: [],
     checkpointAt: undefined,
     history: undefined,
+    journal: undefined,
   }
+}
+
+/** The lane in which a job is filed while it waits. */
+export function filedLane(entry: JobEntry, lane: number = waitingLane(entry)): number {
+  return entry.journal === undefined ? lane : journalLane + lane
 }
 
 export function statusOf(
@@ -101,6 +111,9 @@ export function statusOf(
     losses,
     handovers,
     isPaused,
+    steps: entry.journal?.steps ?? 0,
+    sleep: state === 'delayed' ? entry.journal?.sleep : undefined,
+    parent: entry.journal?.parent?.id,
     parts,
     error,
     stack,

@@ -153,12 +153,12 @@ export class JobRows {
     return this.#entries(sql, [afterSeq, submitter, limit])
   }
 
-  /** The newest jobs, or dead ones of a queue, in a time that does not grow with the jobs. */
-  latest(limit: number, deadOf?: string): readonly JobEntry[] {
-    if (deadOf === undefined)
+  /** The newest jobs, of all or of one queue and state, in a time that does not grow with the jobs. */
+  latest(limit: number, among?: Pick<JobEntry, 'queue' | 'state'>): readonly JobEntry[] {
+    if (among === undefined)
       return this.#entries('SELECT * FROM job ORDER BY seq DESC LIMIT ?', [limit])
-    const sql = 'SELECT * FROM job WHERE state = 4 AND queue = ? ORDER BY seq DESC LIMIT ?'
-    return this.#entries(sql, [deadOf, limit])
+    const sql = 'SELECT * FROM job WHERE state = ? AND queue = ? ORDER BY seq DESC LIMIT ?'
+    return this.#entries(sql, [jobStates.indexOf(among.state), among.queue, limit])
   }
 
   /** When the oldest waiting job of a queue was submitted. */

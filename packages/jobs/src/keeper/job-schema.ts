@@ -2,12 +2,11 @@
 
 import type { SQLInputValue } from 'node:sqlite'
 import type { Row } from '@myelin/storage'
-import { waitingLane } from '../attempt-rules.ts'
 import { jobStates, type Position } from '../backend.ts'
-import type { JobEntry } from './job-entry.ts'
-import { valuesSchema } from './job-values.ts'
+import { filedLane, type JobEntry } from './job-entry.ts'
+import { journalSchema, valuesSchema } from './job-values.ts'
 
-/** What format 2 has added, apart from the last two columns of `job`. */
+/** What format 2 has added, apart from two columns of `job`. */
 const additions = `
   CREATE INDEX job_turn ON job (queue, waiting_lane, priority DESC) WHERE state = 0;
   CREATE INDEX job_age ON job (state, queue);
@@ -21,13 +20,14 @@ const schema = `
     state INTEGER NOT NULL, due INTEGER, attempt INTEGER NOT NULL, fence INTEGER NOT NULL,
     serial INTEGER NOT NULL, worker TEXT, started INTEGER, ended INTEGER, error TEXT,
     parts INTEGER NOT NULL, part_bytes INTEGER NOT NULL, marks TEXT, checkpoint_at INTEGER,
-    waiting_lane INTEGER, history TEXT);
+    waiting_lane INTEGER, history TEXT, journal TEXT);
   ${additions};
   CREATE INDEX job_due ON job (due) WHERE due IS NOT NULL;
   CREATE TABLE tally (
     queue TEXT PRIMARY KEY, waiting INTEGER, delayed INTEGER, running INTEGER,
     done INTEGER, dead INTEGER, cancelled INTEGER) WITHOUT ROWID;
-  ${valuesSchema}`
+  ${valuesSchema};
+  ${journalSchema}`
 
 const fromFormat1 = `
   ALTER TABLE job ADD COLUMN waiting_lane INTEGER;
@@ -36,17 +36,19 @@ const fromFormat1 = `
   DROP INDEX job_turn;
   ${additions}`
 
+const fromFormat2 = `ALTER TABLE job ADD COLUMN journal TEXT; ${journalSchema}`
+
 export const format = {
-  version: 2,
+  version: 3,
   schema,
-  migrations: { 1: fromFormat1 },
+  migrations: { 1: `${fromFormat1}; ${fromFormat2}`, 2: fromFormat2 },
   unknown: (found: number): Error => new Error(`its format ${found} is that of a newer Myelin`),
 }
 
-export const insert = `INSERT INTO job VALUES (${Array(27).fill('?').join()})`
+export const insert = `INSERT INTO job VALUES (${Array(28).fill('?').join()})`
 export const update = `UPDATE job SET state = ?, due = ?, attempt = ?, fence = ?, serial = ?, worker = ?, started = ?,
-  ended = ?, error = ?, parts = ?, part_bytes = ?, marks = ?, checkpoint_at = ?, waiting_lane = ?, history = ?
-  WHERE seq = ?`
+  ended = ?, error = ?, parts = ?, part_bytes = ?, marks = ?, checkpoint_at = ?, waiting_lane = ?, history = ?,
+  journal = ? WHERE seq = ?`
 
 export function changingOf(entry: JobEntry): readonly SQLInputValue[] {
   const { state, dueMs, attempt, fence, serial, worker, startedMs, endedMs, error, marks } = entry
@@ -64,8 +66,9 @@ export function changingOf(entry: JobEntry): readonly SQLInputValue[] {
     entry.partBytes,
     marks.length === 0 ? null : JSON.stringify(marks),
     entry.checkpointAt ?? null,
-    waitingLane(entry),
+    filedLane(entry),
     entry.history === undefined ? null : JSON.stringify(entry.history),
+    entry.journal === undefined ? null : JSON.stringify(entry.journal),
   ]
 }
 
@@ -97,5 +100,6 @@ export function entryOf(row: Row): JobEntry {
     marks: row[23] === null ? [] : (JSON.parse(row[23] as string) as Position[]),
     checkpointAt: row[24] ?? undefined,
     history: row[26] === null ? undefined : JSON.parse(row[26] as string),
+    journal: row[27] === null ? undefined : JSON.parse(row[27] as string),
   } as JobEntry
 }

@@ -8,7 +8,6 @@ import {
   type Failure,
   isolationOf,
   judgeFailure,
-  waitingLane,
   withCheckpoint,
 } from '../attempt-rules.ts'
 import {
@@ -20,14 +19,30 @@ import {
   type Page,
   type Position,
   type Report,
+  type Sleep,
 } from '../backend.ts'
 import { cancelledJob, jobError, lostLease } from '../errors.ts'
 import { nextFence, resume, withMark } from '../job-rules.ts'
-import { partsBytesMax, partsMax, queuesMax, reasonLengthMax, sweptMax } from '../limits.ts'
+import {
+  freeRetriesMax,
+  partsBytesMax,
+  partsMax,
+  queuesMax,
+  reasonLengthMax,
+  sweptMax,
+} from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
-import { type JobEntry, newEntry } from './job-entry.ts'
+import { filedLane, type JobEntry, newEntry } from './job-entry.ts'
+import { JobJournals } from './job-journals.ts'
 import type { JobRows } from './job-rows.ts'
+import {
+  emptyJournal,
+  type JournalState,
+  journalObjection,
+  type Objection,
+  type ParentLink,
+} from './journal-state.ts'
 
 /** What a store needs of its file. */
 export interface StateRows
@@ -37,7 +52,7 @@ export interface StateRows
   > {
   readonly values: Pick<
     JobRows['values'],
-    | `put${'Input' | 'Checkpoint' | 'Result' | 'Parts'}`
+    | `put${'Input' | 'Checkpoint' | 'Result' | 'Parts' | 'Entries'}`
     | ('input' | 'checkpoint' | 'result' | 'parts' | 'cutParts')
   >
 }
@@ -55,6 +70,7 @@ export type Blame = Pick<Failure, 'worker' | 'isExcused'>
 
 export class JobStates<Rows extends StateRows = JobRows> {
   readonly rows: Rows
+  readonly journals: JobJournals
   readonly #parts: StatesParts<Rows>
   /** The running jobs, each with the digest of its task once that is known. */
   readonly #running = new Map<string, { readonly entry: JobEntry; task?: Uint8Array }>()
@@ -63,6 +79,11 @@ export class JobStates<Rows extends StateRows = JobRows> {
   constructor(parts: StatesParts<Rows>) {
     this.#parts = parts
     this.rows = parts.rows
+    this.journals = new JobJournals({
+      nowMs: () => this.#nowMs,
+      put: (seq, first, entries) => this.rows.values.putEntries(seq, first, entries),
+      move: (entry, state, dueMs) => this.#move(entry, state, dueMs),
+    })
     for (const entry of this.rows.running()) this.#running.set(entry.id, { entry })
   }
 
@@ -90,11 +111,12 @@ export class JobStates<Rows extends StateRows = JobRows> {
     throw conflict(order)
   }
 
-  add(order: JobOrder, submitter: AgentId): void {
+  add(order: JobOrder, submitter: AgentId, journal?: JournalState): void {
     const { rows } = this
     if (rows.tallies.size >= queuesMax && !rows.tallies.has(order.queue))
       throw jobError('JOB_FULL', `the keeper has ${queuesMax} queues; use one of them`)
     const entry = newEntry(order, rows.nextSeq(), submitter, this.#nowMs)
+    entry.journal = journal
     rows.insert(entry)
     rows.values.putInput(entry.seq, order.input)
     this.#changed(entry, undefined)
@@ -109,7 +131,9 @@ export class JobStates<Rows extends StateRows = JobRows> {
     const input = values.input(seq)
     const checkpoint = index === undefined ? undefined : { value: values.checkpoint(seq), index }
     entry.startedMs = this.#nowMs
-    entry.attempt += 1
+    const { length, retriedAt, sleep } = entry.journal ?? emptyJournal
+    if (sleep === undefined) entry.attempt += 1
+    entry.journal &&= { ...entry.journal, sleep: undefined, hasNews: false }
     entry.fence = nextFence(entry.fence, entry.startedMs)
     entry.serial = 0
     entry.worker = worker
@@ -128,6 +152,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
       parts,
       isOnlyAttempt: entry.attempts === 1,
       isolation,
+      journal: { length, retriedAt, nowMs: entry.startedMs },
     }
   }
 
@@ -160,7 +185,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
   report(entry: JobEntry, report: Report, blame: Blame = {}): void {
     const { outcome, parts, checkpoint, result = emptyBytes, proof = emptyBytes } = report
     const bytes = parts.reduce((sum, part) => sum + part.length + 4, 0)
-    const objection = this.#objection(entry, report, bytes)
+    const objection = journalObjection(entry, report) ?? this.#objection(entry, report, bytes)
     if (objection !== undefined) {
       this.fail(entry, { ...objection, ...blame })
       throw jobError('JOB_LOST', objection.reason)
@@ -175,7 +200,9 @@ export class JobStates<Rows extends StateRows = JobRows> {
       entry.checkpointAt = checkpoint.index
       entry.history = withCheckpoint(entry, checkpoint.value)
     }
+    if (report.entries?.length) this.journals.append(entry, report.entries)
     if (outcome === 'running') this.#move(entry, 'running', undefined)
+    else if (outcome === 'asleep') this.#sleep(entry, report.sleep as Sleep, report.error)
     else if (outcome !== 'done')
       this.fail(entry, { outcome, reason: report.error, stack: report.stack, ...blame })
     else {
@@ -215,8 +242,21 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (entry.state !== 'dead' && entry.state !== 'cancelled') return
     entry.attempt = 0
     entry.history = undefined
+    entry.journal &&= {
+      ...entry.journal,
+      retriedAt: entry.journal.length,
+      freeRetries: 0,
+      sleep: undefined,
+    }
     entry.endedMs = undefined
     this.#move(entry, 'waiting', undefined)
+  }
+
+  /** The parent was retried, and has started the child again. One that is done only tells it so. */
+  restartChild(child: JobEntry, parent: ParentLink): void {
+    if (parent.index <= (child.journal?.parent?.index ?? Infinity)) return
+    this.retry(child)
+    this.journals.amend(child, { parent, isReported: false })
   }
 
   /** Ends the delay of a job. */
@@ -259,11 +299,19 @@ export class JobStates<Rows extends StateRows = JobRows> {
     return Math.floor(this.#parts.clock.wallMs())
   }
 
+  #sleep(entry: JobEntry, sleep: Sleep, remark: string | undefined): void {
+    const reason = `it has asked for a retry more than ${freeRetriesMax} times without a new step`
+    entry.error = remark
+    if (sleep.isRetry && (entry.journal?.freeRetries ?? 0) >= freeRetriesMax)
+      this.fail(entry, { outcome: 'refused', reason })
+    else this.journals.sleep(entry, sleep)
+  }
+
   #objection(
     entry: JobEntry,
     { outcome, index, parts, checkpoint, serial, result = emptyBytes, proof = emptyBytes }: Report,
     bytes: number,
-  ): { readonly outcome: 'failed' | 'refused'; readonly reason: string } | undefined {
+  ): Objection | undefined {
     // An attempt replaces neither its own parts nor those before the checkpoint.
     const floor =
       entry.marks.at(-1)?.fence === entry.fence ? entry.parts : (entry.checkpointAt ?? 0)
@@ -313,7 +361,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
   }
 
   #changed(entry: JobEntry, before: JobState | undefined): void {
-    if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(waitingLane(entry))
+    if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(filedLane(entry))
     this.#parts.changed(entry, before)
   }
 }

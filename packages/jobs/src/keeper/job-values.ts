@@ -1,10 +1,11 @@
-// The inputs, checkpoints, results and parts of a keeper's jobs. They lie apart from the rows that change.
+// The inputs, checkpoints, results, parts and journals of a keeper's jobs. They lie apart from the rows that change.
 
 import type { SQLInputValue } from 'node:sqlite'
 import { emptyBytes } from '@myelin/base'
 import type { Database } from '@myelin/storage'
+import { entryKinds, type JournalEntry } from '../backend.ts'
 import { batchLength } from '../job-rules.ts'
-import { batchBytes, batchPartsMax } from '../limits.ts'
+import { batchBytes, batchPartsMax, pageEntriesMax } from '../limits.ts'
 import { partsField } from '../rpc/calls.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 
@@ -14,6 +15,11 @@ export const valuesSchema = `
   CREATE TABLE checkpoint (seq INTEGER PRIMARY KEY, value BLOB);
   CREATE TABLE result (seq INTEGER PRIMARY KEY, proof BLOB NOT NULL, value BLOB);
   CREATE TABLE part (seq INTEGER NOT NULL, first INTEGER NOT NULL, parts BLOB NOT NULL, UNIQUE (seq, first))`
+
+export const journalSchema = `
+  CREATE TABLE journal (
+    seq INTEGER NOT NULL, number INTEGER NOT NULL, kind INTEGER NOT NULL, name TEXT NOT NULL,
+    at INTEGER NOT NULL, data BLOB, UNIQUE (seq, number))`
 
 const fromIndex = `SELECT first, parts FROM part WHERE seq = ?1
   AND first >= (SELECT max(first) FROM part WHERE seq = ?1 AND first <= ?2) ORDER BY first`
@@ -58,6 +64,32 @@ export class JobValues {
     return parts.slice(0, batchLength(parts))
   }
 
+  /** One batch of the journal. */
+  entries(seq: number, index: number): readonly JournalEntry[] {
+    const sql =
+      'SELECT kind, name, at, data FROM journal WHERE seq = ? AND number >= ? ORDER BY number'
+    const entries: JournalEntry[] = []
+    let bytes = 0
+    for (const [kind, name, atMs, stored] of this.#database.iterate(sql, [seq, index])) {
+      const data = bytesOf(stored)
+      entries.push({ kind: entryKinds[Number(kind)], name, atMs, data } as JournalEntry)
+      bytes += data.length
+      if (bytes >= batchBytes || entries.length >= pageEntriesMax) break
+    }
+    return entries
+  }
+
+  /** A child has its own copy of its input. */
+  putEntries(seq: number, first: number, entries: readonly JournalEntry[]): void {
+    for (const [at, { kind, name, atMs, data }] of entries.entries()) {
+      const row = [seq, first + at, entryKinds.indexOf(kind), name, atMs]
+      this.#write('INSERT INTO journal VALUES (?, ?, ?, ?, ?, ?)', [
+        ...row,
+        kind === 'child' ? null : data,
+      ])
+    }
+  }
+
   putInput(seq: number, value: Uint8Array): void {
     this.#write('INSERT INTO input VALUES (?, ?)', [seq, value])
   }
@@ -83,7 +115,7 @@ export class JobValues {
   }
 
   delete(seq: number): void {
-    for (const table of ['input', 'checkpoint', 'result', 'part'])
+    for (const table of ['input', 'checkpoint', 'result', 'part', 'journal'])
       this.#write(`DELETE FROM ${table} WHERE seq = ?`, [seq])
   }
 

@@ -9,18 +9,22 @@ import {
   type JobOrder,
   type JobState,
   type JobStatus,
+  type JournalEntry,
   type Page,
   type PageQuery,
   type QueueStatus,
   type Report,
+  type SentMessage,
 } from '../backend.ts'
 import { jobError, lostLease, unknownJob } from '../errors.ts'
 import { isIdOfOrder } from '../job-rules.ts'
 import { queuesMax, sweptMax } from '../limits.ts'
 import type { Overview } from '../overview.ts'
+import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
+import { followUp, startChildren } from './job-family.ts'
 import { tallyOf } from './job-rows.ts'
 import type { JobStates } from './job-states.ts'
 import { Leases, type Registration } from './leases.ts'
@@ -35,6 +39,7 @@ export interface KeeperParts {
   readonly random: Random
   readonly logger: Logger
   isRemoved(submitter: AgentId): boolean
+  maySubmit(agent: AgentId, queue: string): boolean
   /** Whether a restore holds the jobs back, because some may have been cancelled since the backup. */
   isHeld?(): boolean
   /** Called when a job has begun to wait for its turn. */
@@ -60,7 +65,8 @@ export class Keeper {
   /** Readers that wait, by the ids of their jobs. Each says whether the change ends its wait. */
   readonly #readers = new Map<string, Set<(entry: JobEntry | undefined) => void>>()
   #sweep: { readonly dueMs: number; readonly timer: Timer } | undefined
-  #isReporting = false
+  /** The job whose report is being stored. */
+  #reporting: string | undefined
 
   /** Throws `JOB_STORE`. */
   constructor(parts: KeeperParts) {
@@ -132,6 +138,21 @@ export class Keeper {
       const entry = this.#find(states, caller, id)
       if (step !== 'status') states[step](entry)
       return this.#statusOf(entry)
+    })
+  }
+
+  task(caller: Caller, id: string): Promise<Uint8Array> {
+    return this.#store.confirm((states) => {
+      const { queue, seq } = this.#find(states, caller, id)
+      return taskDigest(queue, states.rows.values.input(seq))
+    })
+  }
+
+  send(caller: Caller, message: SentMessage): Promise<void> {
+    return this.#store.confirm((states) => {
+      const entry = this.#find(states, caller, message.id)
+      this.#store.reserve(caller.agent, rowBytes + message.data.length, 2)
+      states.journals.send(entry, message)
     })
   }
 
@@ -213,8 +234,8 @@ export class Keeper {
         ...one,
         oldestAgeMs: Math.max(0, nowMs - oldestMs(one.queue)),
       })),
-      latest: async (limit, deadOf) =>
-        this.#store.use(({ rows }) => rows.latest(limit, deadOf)).map((one) => this.#statusOf(one)),
+      latest: async (limit, among) =>
+        this.#store.use(({ rows }) => rows.latest(limit, among)).map((one) => this.#statusOf(one)),
     }
   }
 
@@ -227,16 +248,21 @@ export class Keeper {
       if (states.isRepeated(hold, worker.agent, report)) return false
       const entry = heldBy(states, worker, hold)
       // Empty parts take room too.
-      const framing = 4 * report.parts.length
+      const { entries = [] } = report
+      const framing = entries.reduce(
+        (sum, { data }) => sum + rowBytes + data.length,
+        4 * report.parts.length,
+      )
       const values = [...report.parts, report.result, report.checkpoint?.value]
       const bytes = values.reduce((sum, value) => sum + (value?.length ?? 0), framing)
       if (bytes > 0) this.#store.reserve(worker.agent, bytes, 2)
-      this.#isReporting = true
+      this.#reporting = entry.id
       try {
         states.report(entry, report, this.#leases.assess(entry.id, report.outcome))
       } finally {
-        this.#isReporting = false
+        this.#reporting = undefined
       }
+      startChildren(states, { parent: entry, entries }, this.#parts.maySubmit)
       return true
     })
     if (isNew) this.#store.recovered()
@@ -253,6 +279,19 @@ export class Keeper {
       const parts = hold.index < count ? states.rows.values.parts(seq, hold.index) : []
       sized?.(parts)
       return parts
+    })
+  }
+
+  /** The same for its journal. */
+  entries(
+    worker: Reporter,
+    hold: Hold & { readonly index: number },
+    sized?: (entries: readonly JournalEntry[]) => void,
+  ): Promise<readonly JournalEntry[]> {
+    return this.#store.confirm((states) => {
+      const entries = states.rows.values.entries(heldBy(states, worker, hold).seq, hold.index)
+      sized?.(entries)
+      return entries
     })
   }
 
@@ -295,16 +334,17 @@ export class Keeper {
   #changed(entry: JobEntry, before: JobState | undefined): void {
     const { id, queue, state, dueMs } = entry
     if (before === 'running' && state !== 'running')
-      this.#leases.ended(entry, { isReported: this.#isReporting })
+      this.#leases.ended(entry, { isReported: this.#reporting === id })
     if (state === 'waiting') {
       this.#leases.wake(queue)
       this.#parts.waits(queue)
     }
-    if (state === 'dead')
+    if (state === 'dead' && before !== state)
       this.#parts.logger.log('warn', 'job-dead', { queue, job: id, reason: entry.error })
     if (dueMs !== undefined) this.#sweepAt(dueMs)
     if (state === 'running' || isEnd(state))
       for (const reader of this.#readers.get(id) ?? []) reader(entry)
+    if (entry.journal !== undefined) this.#store.use((states) => followUp(states, entry))
   }
 
   #load(isStart: boolean): void {

@@ -12,6 +12,7 @@ import type {
   PageQuery,
   QueueBackend,
   QueueStatus,
+  SentMessage,
 } from '../backend.ts'
 import { closed, hasCode, jobError, unknownJob } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
@@ -97,6 +98,14 @@ export class LocalBackend implements QueueBackend {
     return await this.#keeperOf(id).act(this.#caller, id, 'retry')
   }
 
+  async task(id: string): Promise<Uint8Array> {
+    return await this.#keeperOf(id).task(this.#caller, id)
+  }
+
+  async send(message: SentMessage): Promise<void> {
+    await this.#keeperOf(message.id).send(this.#caller, message)
+  }
+
   async list(filter: JobFilter): Promise<readonly JobStatus[]> {
     return (await this.openIfUsed()?.list(this.#caller, filter)) ?? []
   }
@@ -160,6 +169,7 @@ class LocalSource implements JobSource {
     const calls: HoldCalls = {
       from,
       stored: ({ id, fence }, index) => keeper.stored(link, { id, fence, index }),
+      entries: ({ id, fence }, index) => keeper.entries(link, { id, fence, index }),
       report: (hold, report) => keeper.report(link, hold, report),
     }
     const link: WorkerLink = {
@@ -168,6 +178,7 @@ class LocalSource implements JobSource {
       concurrency,
       number,
       canIsolate: true,
+      canReplay: true,
       mayWork: () => true,
       give: (assignment) => {
         this.#received += 1

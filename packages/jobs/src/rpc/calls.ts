@@ -4,13 +4,17 @@ import type { AgentId } from '@myelin/identity'
 import {
   type Assignment,
   type Checkpoint,
+  entryKinds,
   type Isolation,
   type JobEnd,
   type JobFilter,
   type JobInState,
   type JobOrder,
   type JobStatus,
+  type JournalEntry,
+  type JournalView,
   jobStates,
+  type NewEntry,
   type Outcome,
   outcomes,
   type Page,
@@ -18,11 +22,13 @@ import {
   type Position,
   type QueueStatus,
   type Report,
+  type SentMessage,
+  type Sleep,
 } from '../backend.ts'
 import type { JobErrorCode } from '../errors.ts'
 import { jobIdPattern } from '../job-rules.ts'
 import * as limits from '../limits.ts'
-import { queuePattern, tracePattern } from '../options.ts'
+import { agentPattern, namePattern, queuePattern, tracePattern } from '../options.ts'
 import { proofBytesMax } from '../result-proof.ts'
 import {
   absent,
@@ -44,7 +50,8 @@ export interface Call<Params, Result = never> {
   readonly number: number
   readonly params: Field<Params>
   readonly result?: Field<Result>
-  /** The form that the call has in version 1 of the protocol, where that differs. */
+  /** For a call whose fields differ between versions of the protocol: its version, and the form before. */
+  readonly version?: Version
   readonly legacy?: Call<Params, Result>
 }
 
@@ -77,7 +84,7 @@ export interface Fault {
 
 const id = text(32, jobIdPattern)
 const queue = text(limits.queueBytesMax, queuePattern)
-const agent = text<AgentId>(52, /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/)
+const agent = text<AgentId>(52, agentPattern)
 const count = whole()
 const time = optional(whole(0, 8.64e15))
 const span = whole(0, limits.spanMsMax)
@@ -114,11 +121,27 @@ export const orderField = record<JobOrder>({
   trace,
 })
 
-type Version = 1 | 2
+export const nameField = text(limits.stepNameBytesMax, namePattern)
+const newEntry = { kind: oneOf(entryKinds), name: nameField, data: bytes(limits.entryBytesMax) }
+const expected = { messages: listOf(nameField, limits.awaitedTypesMax), children: count }
+export const expectedField: Field<JobStatus['sleep']> = optional(record(expected))
+const sleep = record<Sleep>({ ...expected, delayMs: optional(span), isRetry: flag })
+const journalView = record<JournalView>({
+  length: whole(0, 2 * limits.journalLengthMax),
+  retriedAt: count,
+  nowMs: count,
+})
+
+export type Version = 1 | 2 | 3
+export const latestVersion: Version = 3
 
 /** A field that version 2 has added, and what it is in version 1. */
 const added = <Value>(version: Version, field: Field<Value>, before: Value): Field<Value> =>
   version === 1 ? absent(before) : field
+
+/** The same for version 3, which has steps. */
+const addedIn3 = <Value>(version: Version, field: Field<Value>, before: Value): Field<Value> =>
+  version < 3 ? absent(before) : field
 
 const status = (version: Version) =>
   record<JobStatus>({
@@ -144,6 +167,9 @@ const status = (version: Version) =>
     handovers: added(version, count, 0),
     isPaused: added(version, flag, false),
     stack: added(version, stackField, undefined),
+    steps: addedIn3(version, count, 0),
+    sleep: addedIn3(version, expectedField, undefined),
+    parent: addedIn3(version, optional(id), undefined),
   })
 
 const queueStatus = (version: Version) =>
@@ -193,6 +219,12 @@ const report = (version: Version) =>
     result: optional(value),
     proof,
     stack: added(version, stackField, undefined),
+    entries: addedIn3(
+      version,
+      optional(listOf(record<NewEntry>(newEntry), limits.reportedEntriesMax)),
+      undefined,
+    ),
+    sleep: addedIn3(version, optional(sleep), undefined),
   })
 
 const isolation = record<Isolation>({
@@ -220,6 +252,7 @@ const assignment = (version: Version) =>
     parts: count,
     isOnlyAttempt: added(version, flag, false),
     isolation: added(version, optional(isolation), undefined),
+    journal: addedIn3(version, optional(journalView), undefined),
   })
 
 const filter = record<JobFilter>({
@@ -243,12 +276,17 @@ const call = <Params, Result = never>(
   result?: Field<Result>,
 ): Call<Params, Result> => ({ number, params, ...(result && { result }) })
 
-/** A call whose fields differ between the versions. Its number in version 2 is higher by 64. */
+/** A call whose fields differ between the versions. Its number rises by 64 with each. */
 function versioned<Params, Result>(
   formIn: (version: Version) => Call<Params, Result>,
 ): Call<Params, Result> {
-  const legacy = formIn(1)
-  return { ...formIn(2), number: legacy.number + 64, legacy }
+  const after = (legacy: Call<Params, Result>, version: Version): Call<Params, Result> => ({
+    ...formIn(version),
+    number: legacy.number + 64,
+    version,
+    legacy,
+  })
+  return after(after({ ...formIn(1), version: 1 }, 2), 3)
 }
 
 /** On a stream of the type `myelin-job-submit`. */
@@ -270,6 +308,16 @@ export const submitterCalls = {
     count,
   ),
   setPaused: call(9, record({ queue, isPaused: flag }), nothing),
+  task: call(10, id, bytes(32)),
+  send: call(
+    11,
+    record<SentMessage>({
+      id,
+      name: nameField,
+      data: bytes(limits.messageBytesMax + 2 * proofBytesMax),
+    }),
+    nothing,
+  ),
 } as const
 
 /** On a stream of the type `myelin-job-work`, from the worker. */
@@ -284,6 +332,11 @@ export const workerCalls = {
   stored: call(20, record<Hold & { index: number }>({ ...hold, index: count }), partsField),
   /** The worker takes no more jobs. */
   drain: call(21, nothing),
+  entries: call(
+    22,
+    record<Hold & { index: number }>({ ...hold, index: count }),
+    listOf(record<JournalEntry>({ ...newEntry, atMs: count }), limits.pageEntriesMax),
+  ),
 } as const
 
 /** Both ends of that stream show that they are alive. Any other bytes do so too. */

@@ -99,6 +99,16 @@ export function optional<Value>(field: Field<Value>): Field<Value | undefined> {
   }
 }
 
+/** An optional field at the very end, which takes no bytes when it is missing. */
+export function trailing<Value>(field: Field<Value>): Field<Value | undefined> {
+  return {
+    write: (writer, value) => {
+      if (value !== undefined) field.write(writer, value)
+    },
+    read: (reader) => (reader.remaining > 0 ? field.read(reader) : undefined),
+  }
+}
+
 export function listOf<Item>(item: Field<Item>, lengthMax: number): Field<readonly Item[]> {
   return {
     write: (writer, items) => {

@@ -7,7 +7,7 @@
 import { type ByteReader, ByteWriter, type Clock, describeError } from '@myelin/base'
 import { JobError, jobError } from '../errors.ts'
 import { reasonLengthMax, rpcBytesMax, rpcCallsMax, turnMs, unreadAnswersMax } from '../limits.ts'
-import { type Call, type Fault, faultField } from './calls.ts'
+import { type Call, type Fault, faultField, latestVersion, type Version } from './calls.ts'
 import { type Field, nothing, readField } from './fields.ts'
 import { Frames } from './frames.ts'
 
@@ -54,8 +54,8 @@ export class RpcStream {
   readonly ended: Promise<JobError>
   /** When the last bytes came, by the monotonic clock. */
   heardMs: number
-  /** Whether the peer has turned out to speak version 1 of the protocol. */
-  isLegacy = false
+  /** Falls when the peer turns out to speak an earlier version of the protocol. */
+  version: Version = latestVersion
   readonly #stream: ByteStream
   readonly #clock: Clock
   readonly #peer: string
@@ -113,9 +113,10 @@ export class RpcStream {
     ) => [Result] extends [never] ? unknown : Result | Promise<Result>,
   ): void {
     this.#served.set(call.number, { call, run } as Served)
-    if (call.legacy === undefined) return
-    this.serve(call.legacy, (params, answering) => {
-      this.isLegacy = true
+    const { legacy } = call
+    if (legacy === undefined) return
+    this.serve(legacy, (params, answering) => {
+      this.#fallBackTo(legacy)
       return run(params, answering)
     })
   }
@@ -133,13 +134,23 @@ export class RpcStream {
     params: Params,
     signal?: AbortSignal,
   ): Promise<Result> {
-    const { legacy } = call
-    if (legacy === undefined || this.isLegacy) return this.#call(legacy ?? call, params, signal)
-    return this.#call(call, params, signal).catch((error: unknown) => {
+    const form = this.#formOf(call)
+    const { legacy } = form
+    if (legacy === undefined) return this.#call(form, params, signal)
+    return this.#call(form, params, signal).catch((error: unknown) => {
       if (!(error instanceof JobError) || error.message !== unknownCall.message) throw error
-      this.isLegacy = true
-      return this.#call(legacy, params, signal)
+      this.#fallBackTo(legacy)
+      return this.call(legacy, params, signal)
     })
+  }
+
+  #formOf<Params, Result>(call: Call<Params, Result>): Call<Params, Result> {
+    const { legacy, version = 1 } = call
+    return legacy !== undefined && version > this.version ? this.#formOf(legacy) : call
+  }
+
+  #fallBackTo({ version = 1 }: { readonly version?: Version }): void {
+    if (version < this.version) this.version = version
   }
 
   #call<Params, Result>(
@@ -169,7 +180,7 @@ export class RpcStream {
   }
 
   tell<Params>(notice: Call<Params>, params: Params): void {
-    const form = this.isLegacy ? (notice.legacy ?? notice) : notice
+    const form = this.#formOf(notice)
     this.#write(form.number, 0, form.params, params)
   }
 

@@ -41,7 +41,10 @@ export function featureDaemon(agent: NodeAgent, clock: Clock): Omit<Needed, keyo
         [Symbol.dispose]: () => events[Symbol.dispose](),
       }
     },
-    openConsole: async () => daemonConsole(agent, clock),
+    openConsole: async () => ({
+      ...daemonConsole(agent, clock),
+      answerRow: (feature, question, text) => runnerOf(agent).answer(feature, question, text),
+    }),
     topology: async () => new PeerNames(agent).within(await topologyOf(agent)),
     sections: () => {
       const names = new PeerNames(agent)

@@ -189,6 +189,14 @@ export class FeatureRunner implements AgentFeatures {
     return settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
   }
 
+  /** Passes an answer from the dashboard on. False if the feature takes none. */
+  async answer(name: string, question: string, text: string): Promise<boolean> {
+    const { feature, running } = this.#slots.find((slot) => slot.feature.name === name) ?? {}
+    if (feature?.dashboard?.answer === undefined || running === undefined) return false
+    await feature.dashboard.answer(running, question, text)
+    return true
+  }
+
   /** Starts what the features run in a daemon. If one fails, none stays. */
   async serve(daemon: object): Promise<AsyncDisposable> {
     await using services = new AsyncDisposableStack()

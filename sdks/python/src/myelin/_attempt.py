@@ -24,10 +24,10 @@ from ._callbacks import in_thread, passable
 from ._calls import call
 from ._child import mark_logged, until
 from ._failures import reason_of, stack_of
-from ._job_values import Kind, pack
+from ._job_values import Unstorable, pack_or_refuse
 from ._link import Link
-from ._msgpack import Packed
 from ._reports import Reports
+from ._step_scheduler import StepScheduler
 from ._threads import Threads
 from .errors import AgentGone, MyelinError, Refused
 from .running_job import RunningJob
@@ -51,10 +51,6 @@ current: ContextVar[Attempt | None] = ContextVar("attempt", default=None)
 """The attempt whose handler is calling."""
 
 
-class _Unstorable(Refused):
-    """Another attempt would fail at the same value."""
-
-
 class Attempt:
     def __init__(self, link: Link, told: dict[str, Any], is_closing: Callable[[], bool]) -> None:
         self._is_closing = is_closing
@@ -63,7 +59,8 @@ class Attempt:
         self._stack_separator: str | None = told.get("stackSeparator")
         self._shares_stacks: bool = told.get("sharesStacks", True)
         self._reports = Reports(link, self._run, self.abort)
-        self.job = RunningJob(told, Signal(), self._reports)
+        self._scheduler = StepScheduler(self._reports, link.loop, self.abort)
+        self.job = RunningJob(told, Signal(), self._reports, self._scheduler)
         self._aborted: MyelinError | None = None
         self._task: asyncio.Task[Any] | None = None
         self.is_dropped = False
@@ -76,22 +73,26 @@ class Attempt:
         current.set(self)
         ending: dict[str, Any]
         try:
-            ending = {"result": _packed("result", await self._work(handler, threads, spawn))}
+            ending = {"result": pack_or_refuse("result", await self._work(handler, threads, spawn))}
         except Exception as error:
             if isinstance(error, subprocess.CalledProcessError) and error.returncode in _INTERRUPTIONS:
                 await self._hand_over_if_closing()
             ending = self._failure(error)
+            # Steps beside the one that has failed are paid for, so they are stored.
+            await self._scheduler.drain()
+        ended = MyelinError("JOB_LOST", "the attempt has ended", "recoverable")
+        self._scheduler.stop(ended)
         await self._reports.flush()
         if self._aborted is not None:
             ending = {"error": self._aborted.message, "isFinal": self._aborted.code == "JOB_INPUT"}
-        self._reports.stop(MyelinError("JOB_LOST", "the attempt has ended", "recoverable"))
+        self._reports.stop(ended)
         if self.is_dropped:
             return
         try:
             await call(self._link, "job-finish", {"run": self._run, **ending})
         except MyelinError as error:
             if "result" in ending and not isinstance(error, AgentGone):
-                refusal = self._failure(_Unstorable(f"the result cannot be stored: {error.message}"))
+                refusal = self._failure(Unstorable(f"the result cannot be stored: {error.message}"))
                 with contextlib.suppress(MyelinError):
                     await call(self._link, "job-finish", {"run": self._run, **refusal})
 
@@ -116,6 +117,7 @@ class Attempt:
         if (task := self._task) is not None:
             with contextlib.suppress(RuntimeError):
                 task.get_loop().call_soon_threadsafe(self._cancel)
+        self._scheduler.stop(reason)
         self._reports.stop(reason)
 
     def _cancel(self) -> None:
@@ -173,6 +175,7 @@ class Attempt:
             return None, passable(error)
         finally:
             self._task = None
+            self._scheduler.close()
 
     async def _stream(self, parts: AsyncGenerator[Any, Any]) -> Any:
         busy_until = 0.0
@@ -190,11 +193,13 @@ class Attempt:
             await parts.aclose()
 
     def _add(self, part: Any) -> Future[None] | None:
-        return self._reports.add(_packed("part", part))
+        room = self._reports.add(pack_or_refuse("part", part))
+        self._scheduler.hold(room)
+        return room
 
     def _failure(self, error: Exception) -> dict[str, Any]:
         text, is_refusal = reason_of(error, with_causes=self._shares_stacks), isinstance(error, Refused)
-        if self._aborted is None and (not is_refusal or isinstance(error, _Unstorable)):
+        if self._aborted is None and (not is_refusal or isinstance(error, Unstorable)):
             mark_logged(self.job.id, text)
             if is_refusal:
                 log.error("%r has failed: %s", self.job, text)
@@ -203,10 +208,3 @@ class Attempt:
         if self._shares_stacks and self._stack_separator is not None and not is_refusal:
             text += self._stack_separator + stack_of(error)
         return {"error": text, "isFinal": is_refusal}
-
-
-def _packed(kind: Kind, value: Any) -> Packed:
-    try:
-        return pack(kind, value)
-    except MyelinError as error:
-        raise _Unstorable(error.message) from None

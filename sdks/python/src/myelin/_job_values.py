@@ -8,12 +8,23 @@ from typing import Any, Literal
 from ._calls import exact, milliseconds
 from ._msgpack import Packed, encode
 from ._plain import plain, refused_field
-from .errors import MyelinError
+from .errors import MyelinError, Refused
 
-Kind = Literal["input", "part", "checkpoint", "result"]
+Kind = Literal["input", "part", "checkpoint", "result", "step result", "message"]
 
 # The limits of docs/reference/jobs.md.
-_MIB_MAX: dict[Kind, int] = {"input": 8, "part": 1, "checkpoint": 4, "result": 8}
+_KIB_MAX: dict[Kind, int] = {
+    "input": 8192,
+    "part": 1024,
+    "checkpoint": 4096,
+    "result": 8192,
+    "step result": 8192,
+    "message": 64,
+}
+
+
+class Unstorable(Refused):
+    """Another attempt would fail at the same value."""
 
 
 def pack(kind: Kind, value: Any) -> Packed:
@@ -25,11 +36,19 @@ def pack(kind: Kind, value: Any) -> Packed:
         place = place or refused_field(value, _encode)
         reason = f"{place}, {error}" if place else f" {error}"
         raise MyelinError("JOB_INPUT", f"the {kind} cannot be stored:{reason}", "usage") from None
-    if len(data) > _MIB_MAX[kind] << 20:
+    if len(data) > (most := _KIB_MAX[kind]) << 10:
+        limit = f"{most} KiB" if most < 1024 else f"{most >> 10} MiB"
         mend = "yield it in parts" if kind == "result" else "split it, or pass where it is stored"
-        message = f"the {kind} has {len(data)} bytes, and the limit is {_MIB_MAX[kind]} MiB; {mend}"
+        message = f"the {kind} has {len(data)} bytes, and the limit is {limit}; {mend}"
         raise MyelinError("JOB_INPUT", message, "usage")
     return Packed(data)
+
+
+def pack_or_refuse(kind: Kind, value: Any) -> Packed:
+    try:
+        return pack(kind, value)
+    except MyelinError as error:
+        raise Unstorable(error.message) from None
 
 
 def _encode(value: Any) -> bytes:

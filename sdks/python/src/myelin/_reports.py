@@ -10,9 +10,9 @@ import threading
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import Any
+from typing import Any, NamedTuple
 
-from ._calls import call
+from ._calls import call, given
 from ._link import Link
 from ._msgpack import Packed
 from .errors import MyelinError
@@ -24,44 +24,61 @@ _UNSENT_BYTES_MAX = 2 * _BATCH_BYTES
 _PART_BYTES = 32
 
 
+class _Part(NamedTuple):
+    value: Packed
+    step: str | None
+
+
+class _Request(NamedTuple):
+    method: str
+    params: dict[str, Any]
+    answer: Future[Any]
+
+
 class Reports:
-    """Any thread may call ``add`` and ``save``. The rest is for the agent's loop."""
+    """Any thread may call ``add``, ``save`` and ``ask``. The rest is for the agent's loop."""
 
     def __init__(self, link: Link, run: int, refused: Callable[[MyelinError], None]) -> None:
         self._link = link
         self._run = run
         self._refused = refused
         self._lock = threading.Lock()
-        # Parts, and checkpoints with what waits for them.
-        self._unsent: deque[tuple[Packed, Future[None] | None]] = deque()
+        self._unsent: deque[_Part | _Request] = deque()
         self._unsent_bytes = 0
         self._room: Future[None] | None = None
-        self._saving: Future[None] | None = None
+        self._unanswered: set[Future[Any]] = set()
+        self._asking: set[asyncio.Task[None]] = set()
         self._is_sending = False
         self._sending: asyncio.Task[None] | None = None
         self._failure: MyelinError | None = None
 
-    def add(self, part: Packed) -> Future[None] | None:
+    def add(self, part: Packed, step: str | None = None) -> Future[None] | None:
         """Returns what the handler has to wait for, if it is too far ahead."""
         with self._lock:
             if self._failure is not None:
                 return None
-            self._append(part, None)
+            self._append(_Part(part, step))
+            self._unsent_bytes += len(part.data) + _PART_BYTES
             if self._unsent_bytes >= _UNSENT_BYTES_MAX and self._room is None:
                 self._room = promise()
             return self._room
 
     def save(self, checkpoint: Packed) -> Future[None]:
+        return self.ask("job-save", checkpoint=checkpoint)
+
+    def ask(self, method: str, **params: Any) -> Future[Any]:
+        """Makes a call about the run, after the parts so far."""
         if not self._link.is_open and self._failure is None:
             # In a forked process, no loop would take it.
             self._link.check()
-        saved = promise()
+        answer = promise()
         with self._lock:
             if self._failure is not None:
-                saved.set_exception(copy.copy(self._failure))
+                answer.set_exception(copy.copy(self._failure))
             else:
-                self._append(checkpoint, saved)
-        return saved
+                self._unanswered.add(answer)
+                self._append(_Request(method, params, answer))
+        return answer
 
     async def flush(self) -> None:
         """Returns when everything has left, or nothing more will."""
@@ -77,19 +94,18 @@ class Reports:
             if self._failure is not None:
                 return
             self._failure = reason
-            saves = [self._saving, *(saved for _, saved in self._unsent)]
+            unanswered, self._unanswered = self._unanswered, set()
             self._unsent.clear()
-            room, self._room, self._saving = self._room, None, None
+            room, self._room = self._room, None
         if self._sending is not None:
             self._sending.cancel()
-        for saved in filter(None, saves):
-            saved.set_exception(copy.copy(reason))
+        for answer in unanswered:
+            answer.set_exception(copy.copy(reason))
         if room is not None:
             room.set_result(None)
 
-    def _append(self, value: Packed, saved: Future[None] | None) -> None:
-        self._unsent.append((value, saved))
-        self._unsent_bytes += len(value.data) + _PART_BYTES
+    def _append(self, item: _Part | _Request) -> None:
+        self._unsent.append(item)
         if not self._is_sending:
             self._is_sending = True
             # A thread may outlive the loop.
@@ -100,37 +116,53 @@ class Reports:
         self._sending = asyncio.ensure_future(self._send())
 
     async def _send(self) -> None:
-        while (params := self._take()) is not None:
-            failure = None
-            try:
-                await call(self._link, "job-yield" if "parts" in params else "job-save", params)
-            except MyelinError as error:
-                failure = error
-            saved, self._saving = self._saving, None
-            if saved is None and failure is not None:
-                self._refused(failure)
-                return
-            if saved is not None and failure is not None:
-                saved.set_exception(failure)
-            elif saved is not None:
-                saved.set_result(None)
+        while (taken := self._take()) is not None:
+            if not isinstance(taken, _Request):
+                try:
+                    await call(self._link, "job-yield", taken)
+                except MyelinError as error:
+                    return self._refused(error)
+            elif taken.params.get("action") in (None, "deliver"):
+                await self._request(taken)
+            else:
+                # Steps that run in parallel share a write to the disk.
+                asking = asyncio.ensure_future(self._request(taken))
+                self._asking.add(asking)
+                asking.add_done_callback(self._asking.discard)
 
-    def _take(self) -> dict[str, Any] | None:
-        """The parameters of the next call."""
+    async def _request(self, request: _Request) -> None:
+        answer, failure = None, None
+        try:
+            answer = await call(self._link, request.method, {"run": self._run, **request.params})
+        except MyelinError as error:
+            failure = error
+        except (TypeError, ValueError) as error:
+            failure = MyelinError("JOB_INPUT", str(error), "usage")
+        if request.answer in self._unanswered:
+            self._unanswered.discard(request.answer)
+            if failure is None:
+                request.answer.set_result(answer or None)
+            else:
+                request.answer.set_exception(failure)
+
+    def _take(self) -> _Request | dict[str, Any] | None:
+        """The next request, or the parameters for the next parts."""
         with self._lock:
             unsent, size = self._unsent, 0
             if not unsent:
                 self._is_sending, self._sending = False, None
                 return None
-            params: dict[str, Any] = {"run": self._run}
-            if unsent[0][1] is not None:
-                params["checkpoint"], self._saving = unsent.popleft()
-                size = len(params["checkpoint"].data) + _PART_BYTES
-            else:
-                parts = params["parts"] = []
-                while unsent and unsent[0][1] is None and size < _BATCH_BYTES:
-                    parts.append(unsent.popleft()[0])
-                    size += len(parts[-1].data) + _PART_BYTES
+            if isinstance(first := unsent[0], _Request):
+                unsent.popleft()
+                return first
+            parts: list[Packed] = []
+            params = given(run=self._run, parts=parts, step=first.step)
+            while unsent and size < _BATCH_BYTES:
+                if not isinstance(part := unsent[0], _Part) or part.step != first.step:
+                    break
+                unsent.popleft()
+                parts.append(part.value)
+                size += len(part.value.data) + _PART_BYTES
             self._unsent_bytes -= size
             if self._room is not None and self._unsent_bytes < _UNSENT_BYTES_MAX:
                 self._room.set_result(None)
@@ -138,8 +170,8 @@ class Reports:
             return params
 
 
-def promise() -> Future[None]:
+def promise() -> Future[Any]:
     """A future that a cancelled waiter leaves alone."""
-    future: Future[None] = Future()
+    future: Future[Any] = Future()
     future.set_running_or_notify_cancel()
     return future

@@ -34,6 +34,7 @@ class Job(Twin[job.Job], of=job.Job):
     queue: str
 
     status = blocking(job.Job.status)
+    send = blocking(job.Job.send)
     cancel = blocking(job.Job.cancel)
     retry = blocking(job.Job.retry)
     delete = blocking(job.Job.delete)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from ._attempt import current
 from ._calls import call, follow, given
-from ._job_values import span
+from ._job_values import pack, span
 from .errors import MyelinError
 
 if TYPE_CHECKING:
@@ -19,6 +19,14 @@ if TYPE_CHECKING:
 
 JobState = Literal["waiting", "delayed", "running", "done", "dead", "cancelled"]
 OnRewind = Callable[[int], object]
+
+
+@dataclass(frozen=True)
+class JobSleep:
+    """The types of the messages, and the number of children, for which a job waits."""
+
+    messages: tuple[str, ...]
+    children: int
 
 
 @dataclass(frozen=True)
@@ -58,6 +66,12 @@ class JobStatus:
     """The stack trace of ``error``, unless the worker keeps it to itself."""
     is_paused: bool = False
     """Whether the queue of the job is paused."""
+    steps: int = 0
+    """The number of stored steps and of waits that have ended."""
+    sleep: JobSleep | None = None
+    """What a job that has gone to sleep waits for, apart from ``due``. Its state is ``delayed``."""
+    parent: str | None = None
+    """The id of the job that has started this one as its child."""
 
 
 @dataclass(frozen=True)
@@ -137,6 +151,11 @@ class Job:
         """Returns the state of the job. Raises ``JOB_UNKNOWN`` if it has expired or was deleted."""
         return status_from(await self._call("job-status", timeout))
 
+    async def send(self, type: str, value: Any = None, *, timeout: float | None = None) -> None:
+        """Signs a message for the job's ``receive``, and returns when it is stored. Raises ``JOB_CONFLICT``
+        if the job has ended."""
+        await self._call("job-send", timeout, type=type, value=pack("message", value))
+
     async def cancel(self, timeout: float | None = None) -> bool:
         """Aborts the handler. False if the job is done or dead. Loops over this handle then end without
         an error."""
@@ -153,8 +172,8 @@ class Job:
         """Deletes the job with its input, parts and result. Raises ``JOB_CONFLICT`` if it is running."""
         await self._call("job-delete", timeout)
 
-    async def _call(self, method: str, timeout: float | None, parent: str | None = None) -> Any:
-        params = given(id=self.id, at=self._at, timeoutMs=span(timeout), parent=parent)
+    async def _call(self, method: str, timeout: float | None, **more: Any) -> Any:
+        params = given(id=self.id, at=self._at, timeoutMs=span(timeout), **more)
         return await call(self._agent.link, method, params)
 
     def _parent(self) -> str | None:
@@ -186,8 +205,10 @@ class Job:
 def status_from(told: dict[str, Any]) -> JobStatus:
     names = ("id", "queue", "state", "submitter", "workers", "priority", "attempt", "attempts", "parts")
     fields = {name: told[name] for name in names}
-    fields |= {name: told.get(name) for name in ("worker", "error", "stack", "trace")}
-    fields |= {name: told.get(name, 0) for name in ("failures", "losses", "handovers")}
+    fields |= {name: told.get(name) for name in ("worker", "error", "stack", "trace", "parent")}
+    fields |= {name: told.get(name, 0) for name in ("failures", "losses", "handovers", "steps")}
+    if sleep := told.get("sleep"):
+        fields["sleep"] = JobSleep(tuple(sleep["messages"]), sleep["children"])
     for name in ("created", "started", "due", "ended", "expires"):
         ms = told.get(f"{name}Ms")
         fields[name] = None if ms is None else ms / 1000

@@ -3,24 +3,42 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Generator
+import math
+from collections.abc import Awaitable, Callable, Generator, Sequence
 from concurrent.futures import Future
+from dataclasses import dataclass
+from datetime import datetime
+from functools import partial
 from typing import Any
 
-from ._job_values import pack
+from ._calls import given
+from ._job_values import pack, pack_or_refuse, span, span_from
 from ._reports import Reports
+from ._step_scheduler import StepScheduler
+from ._steps import Steps
 from .signals import Signal
 
 
+@dataclass(frozen=True)
+class JobMessage:
+    """A message whose signature, and the right of whose sender, the agent has checked."""
+
+    value: Any
+    sender: str
+
+
 class RunningJob:
-    """One attempt at a job."""
+    """One run of a job's handler. Its steps and waits (docs/guides/workflows.md) block in a plain function,
+    and have to be awaited in an ``async`` one. Each needs a name that is unique in its job."""
 
     __slots__ = (
-        *("_reports", "_result", "attempt", "checkpoint", "fence", "id"),
+        *("_reports", "_result", "_steps", "attempt", "checkpoint", "fence", "id"),
         *("input", "keeper", "queue", "signal", "submitter", "trace"),
     )
 
-    def __init__(self, told: dict[str, Any], signal: Signal, reports: Reports) -> None:
+    def __init__(
+        self, told: dict[str, Any], signal: Signal, reports: Reports, scheduler: StepScheduler
+    ) -> None:
         self.id: str = told["id"]
         self.queue: str = told["queue"]
         self.input: Any = told.get("input")
@@ -39,6 +57,7 @@ class RunningJob:
         self.trace: str | None = told.get("trace")
         """The span of this attempt, as the header ``traceparent`` has it."""
         self._reports = reports
+        self._steps = Steps(scheduler, reports, signal)
         self._result: Any = None
 
     def __repr__(self) -> str:
@@ -51,13 +70,74 @@ class RunningJob:
         one, await it for that.
         """
         saved = self._reports.save(pack("checkpoint", checkpoint))
+        self._steps.scheduler.hold(saved)
         if asyncio._get_running_loop() is None:
             saved.result()
         return _Saving(saved)
 
+    def step(self, name: str, work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+        """Calls ``work`` with the arguments, stores its result and returns the stored copy. Later runs get
+        that copy without the call. A step that was cut off before it was stored runs again.
+
+        A generator yields parts of the job first. An asynchronous one has the list of them as its result.
+        Raises ``JOB_STEP`` if ``work`` raises.
+        """
+        return self._steps.step(name, partial(work, *args, **kwargs))
+
+    def sleep(self, name: str, time: float | datetime) -> Any:
+        """Sleeps for so many seconds, or until a time, without a slot. The handler then begins again."""
+        if isinstance(time, datetime):
+            return self._steps.wait("sleep", name, {"untilMs": max(0, math.ceil(time.timestamp() * 1000))})
+        return self._steps.wait("sleep", name, {"delayMs": math.ceil(float(time) * 1000)})
+
+    def receive(
+        self,
+        name: str,
+        *,
+        type: str | None = None,
+        senders: Sequence[str] | None = None,
+        timeout: float | None = None,
+    ) -> Any:
+        """Sleeps until the job has a message, and returns it as a ``JobMessage``, or None after ``timeout``.
+
+        :param type: the default is the name of the wait.
+        :param senders: the ids of the agents whose message counts. By default, the roles decide.
+        """
+        options = given(type=type, timeoutMs=span(timeout), **{"from": senders})
+        return self._steps.wait("receive", name, {"options": options}, _message_from)
+
+    def child(
+        self,
+        name: str,
+        queue: str,
+        input: Any = None,
+        *,
+        priority: int | None = None,
+        delay: float | None = None,
+        attempts: int | None = None,
+        backoff: float | None = None,
+        time_limit: float | None = None,
+        affinity: str | None = None,
+    ) -> Any:
+        """Starts a child job once, sleeps until it has ended, and returns its result. Raises ``JOB_DEAD`` or
+        ``JOB_CANCELLED`` if there is none. The options are those of ``submit``."""
+        options = given(priority=priority, delayMs=span(delay), attempts=attempts, backoffMs=span(backoff))
+        options |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit), affinity=affinity)
+        params = {"queue": queue, "value": pack_or_refuse("input", input), "options": options}
+        return self._steps.wait("child", name, params)
+
+    def retry_after(self, seconds: float) -> Any:
+        """Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step that
+        calls it runs again."""
+        return self._steps.retry(math.ceil(float(seconds) * 1000))
+
     def set_result(self, value: Any) -> None:
         """Sets the result of a handler that returns none, as an asynchronous generator has to."""
         self._result = value
+
+
+def _message_from(outcome: dict[str, Any]) -> JobMessage | None:
+    return JobMessage(outcome.get("value"), outcome["from"]) if outcome.get("from") else None
 
 
 class _Saving:

@@ -26,7 +26,7 @@ class Signal:
         """Why it is set. The ``code`` is ``SESSION_REQUEST_CANCELLED`` if the caller has cancelled,
         ``SESSION_REQUEST_TIMEOUT`` at the deadline, ``FABRIC_CLOSED`` or ``DOOR_CLOSED`` if this agent
         closes or has gone, and otherwise what has ended the caller's session. For a job it is
-        ``JOB_CANCELLED``, ``JOB_TIME_LIMIT``, ``JOB_LOST`` or ``JOB_CLOSED``."""
+        ``JOB_CANCELLED``, ``JOB_TIME_LIMIT``, ``JOB_LOST``, ``JOB_ASLEEP`` or ``JOB_CLOSED``."""
         self._event = threading.Event()
         self._lock = threading.Lock()
         self._wakers: set[Callable[[], None]] = set()

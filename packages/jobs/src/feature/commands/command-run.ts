@@ -29,7 +29,7 @@ export interface RunParts {
 
 export type CommandEnding =
   | { readonly result: unknown }
-  | { readonly error: string; readonly stack?: string }
+  | { readonly error: string; readonly stack?: string; readonly isTemporary?: boolean }
 
 /** The words before it take the rest of a reason. */
 const tailLengthMax = reasonLengthMax - 100
@@ -39,6 +39,9 @@ const sentPartsMax = 2048
 
 /** The exit codes are those of a shell or runtime that has caught one of the signals. */
 const interruptions: readonly unknown[] = ['SIGINT', 'SIGTERM', 130, 143]
+
+/** EX_TEMPFAIL of sysexits.h. */
+const temporaryFailure = 75
 
 /** Never rejects. Resolves when nothing of the command runs any more. */
 export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<CommandEnding> {
@@ -81,7 +84,11 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     if (interruptions.includes(code ?? killer)) parts.interrupted()
     const how = code === null ? `was killed by ${killer}` : `has ended with the exit code ${code}`
     const words = tail.trim().toWellFormed()
-    return { error: `the command ${how}${words === '' ? '' : `: ${words}`}`, stack: words }
+    return {
+      error: `the command ${how}${words === '' ? '' : `: ${words}`}`,
+      stack: words,
+      isTemporary: code === temporaryFailure,
+    }
   } catch (error) {
     return { error: describeError(signal.aborted ? signal.reason : error) }
   } finally {

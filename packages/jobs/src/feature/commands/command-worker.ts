@@ -12,6 +12,7 @@ import { inTurn, type JobCalls } from './job-agent.ts'
 export interface CommandWorkerTerms extends CommandTerms {
   readonly asked: Working & { readonly leaseMs: number }
   readonly drainMs: number
+  readonly retryAfterMs: number | undefined
   readonly output: Output
   /** Begins the drain. */
   readonly signal: AbortSignal
@@ -100,6 +101,7 @@ export class CommandWorker {
       const interrupted = () => (isInterrupted = true)
       const ending = await runCommand(this.#terms, { job, signal: stop.signal, send, interrupted })
       if (isInterrupted) await this.#handOverIfStopping(stop.signal)
+      if ('error' in ending && ending.isTemporary) await this.#retryLater(run, stop)
       const told =
         'error' in ending ? { error: failureText(job, ending.error, ending.stack) } : ending
       const finishing = this.#limited(() => this.#calls.call('job-finish', { run, ...told }))
@@ -116,6 +118,15 @@ export class CommandWorker {
       this.#shortenDrain()
     })
     this.#runs.set(run, { stop, over })
+  }
+
+  async #retryLater(run: number, stop: AbortController): Promise<void> {
+    const { retryAfterMs: delayMs, output } = this.#terms
+    if (delayMs === undefined) return
+    await this.#limited(() => this.#calls.call('job-step', { run, action: 'retry', delayMs })).then(
+      () => stop.abort('the job has gone to sleep'),
+      (error: Error) => output.note(printableReason(`the job cannot sleep: ${error.message}`)),
+    )
   }
 
   /** The job is not at fault then, so it is left to the close of the worker, which aborts it. */

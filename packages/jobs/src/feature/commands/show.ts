@@ -66,6 +66,8 @@ export const jobShow = defineCommand({
         handovers: count(job.handovers),
         priority: `${job.priority}`,
         parts: `${job.parts}`,
+        steps: count(job.steps),
+        parent: job.parent,
         submitter: nameOf(job.submitter),
         worker: job.worker && nameOf(job.worker),
         submitted: time(job.createdMs),

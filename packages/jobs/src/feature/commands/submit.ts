@@ -3,11 +3,8 @@
 import {
   defineCommand,
   numberOption,
-  printable,
   tellingStop,
-  textOrInput,
   timeoutOf,
-  typedValue,
   usageError,
   valueForms,
 } from '@myelin/command'
@@ -15,8 +12,8 @@ import { isEnd } from '../../backend.ts'
 import * as limits from '../../limits.ts'
 import { tracePattern } from '../../options.ts'
 import { exitDetails, followJob, waitOption, withoutAgent } from './following.ts'
+import { inputOf } from './given-value.ts'
 import { inTurn, placeOptions, type Reaching, runningAgent, withJobs } from './job-agent.ts'
-import { textOrBytes } from './job-output.ts'
 
 const text = <Value extends string>(value: Value, describes: string) =>
   ({ kind: 'text', value, describes }) as const
@@ -104,19 +101,6 @@ export const jobSubmit = defineCommand({
     return 0
   },
 })
-
-async function inputOf(word: string | undefined, as: string | undefined): Promise<unknown> {
-  const form = valueForms.find((name) => name === as)
-  if (as !== form)
-    throw usageError(`--as must be text, json or bytes, not "${printable(as ?? '')}"`)
-  if (word === undefined) {
-    if (form === undefined) return undefined
-    throw usageError('INPUT is missing; write "-" for the standard input')
-  }
-  // Indented JSON is much longer than what is stored of it.
-  const written = await textOrInput(word, (form === 'json' ? 4 : 1) * limits.valueBytesMax)
-  return word === '-' && form === undefined ? textOrBytes(written) : typedValue(written, form)
-}
 
 function priorityOf(written: string | undefined): number | undefined {
   if (written === undefined) return undefined

@@ -11,7 +11,7 @@ import {
   usageError,
 } from '@myelin/command'
 import { ProcessGroups, requireProgram } from '@myelin/command/processes'
-import { concurrencyMax, graceMsDefault, spanMsMax } from '../../limits.ts'
+import { concurrencyMax, graceMsDefault, retryAfterMsMax, spanMsMax } from '../../limits.ts'
 import { callRules, checkOptions, checkQueue } from '../../options.ts'
 import type { WorkHost } from '../host.ts'
 import { jobVariables } from '../names.ts'
@@ -39,6 +39,12 @@ const ownOptions = {
     kind: 'text',
     value: 'MS',
     describes: 'After Ctrl-C, abort the jobs that run longer than this (default: never).',
+  },
+  'retry-after-ms': {
+    kind: 'text',
+    value: 'MS',
+    describes:
+      'After the exit code 75, wait so long and use no attempt (default: it is a failure).',
   },
   'wait-for-agent': { kind: 'flag', describes: 'Never start the agent, because a service does.' },
   check: { kind: 'flag', describes: 'Only check the queue name, the options and the program.' },
@@ -82,6 +88,10 @@ export const work = define({
       graceMsDefault
     const drainMs =
       numberOption('drain-ms', own['drain-ms'], { min: 0, max: spanMsMax }) ?? spanMsMax
+    const retryAfterMs = numberOption('retry-after-ms', own['retry-after-ms'], {
+      min: 0,
+      max: retryAfterMsMax,
+    })
     checkQueue(queue)
     requireProgram(command[0] ?? '', environment)
     checkOptions('jobs', { at: own.at }, callRules)
@@ -91,7 +101,17 @@ export const work = define({
     const log = output.logStream
     const complains = (text: string) =>
       void log.write(log.isTTY === true ? forTerminal(text) : text)
-    const terms = { asked, drainMs, command, environment, groups, complains, output, signal }
+    const terms = {
+      asked,
+      drainMs,
+      retryAfterMs,
+      command,
+      environment,
+      groups,
+      complains,
+      output,
+      signal,
+    }
     const known = { ...ownOptions, ...agentOptions, ...commonOptions }
     const needsOwn = Object.entries<unknown>(own).some(
       ([name, value]) =>

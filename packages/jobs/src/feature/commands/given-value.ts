@@ -1,0 +1,18 @@
+// The input of a job or the value of a message, from a word of the command or its standard input.
+
+import { printable, textOrInput, typedValue, usageError, valueForms } from '@myelin/command'
+import * as limits from '../../limits.ts'
+import { textOrBytes } from './job-output.ts'
+
+export async function inputOf(word: string | undefined, as: string | undefined): Promise<unknown> {
+  const form = valueForms.find((name) => name === as)
+  if (as !== form)
+    throw usageError(`--as must be text, json or bytes, not "${printable(as ?? '')}"`)
+  if (word === undefined) {
+    if (form === undefined) return undefined
+    throw usageError('INPUT is missing; write "-" for the standard input')
+  }
+  // Indented JSON is much longer than what is stored of it.
+  const written = await textOrInput(word, (form === 'json' ? 4 : 1) * limits.valueBytesMax)
+  return word === '-' && form === undefined ? textOrBytes(written) : typedValue(written, form)
+}

@@ -1,0 +1,32 @@
+// What the roles at this agent allow others to do with the jobs of a queue.
+
+import type { AgentId } from '@myelin/identity'
+import type { SenderClaim } from '../steps/replay.ts'
+import type { JobsHost } from './host.ts'
+import { manageType, resourceOf, workType } from './names.ts'
+
+export function maySend(
+  { fabric, judge }: JobsHost,
+  type: string,
+): (agent: AgentId, queue: string) => boolean {
+  return (agent, queue) =>
+    agent === fabric.id || judge.gateOf(agent)?.maySend(type, resourceOf(queue)) === true
+}
+
+/** Whether the workers of this agent run the jobs of that one. */
+export function mayGive({ fabric, judge }: JobsHost, agent: AgentId, queue: string): boolean {
+  return (
+    agent === fabric.id || judge.gateOf(agent)?.hears(workType, resourceOf(queue)) === 'allowed'
+  )
+}
+
+/** Whether a message to a job counts. The store names the submitter, so that needs a role here too. */
+export function mayAnswer(
+  host: JobsHost,
+  queue: string,
+  { sender, claim }: { readonly sender: AgentId; readonly claim: SenderClaim },
+): boolean {
+  if (claim === 'named') return !host.judge.isShut(sender)
+  if (claim === 'submitter' && mayGive(host, sender, queue)) return true
+  return maySend(host, manageType)(sender, queue)
+}

@@ -1,0 +1,310 @@
+// The steps and waits of one run, for handlers in every language. It says what is stored and stores
+// what is new, and never waits for the future: a wait is decided by the journal and the time as they were
+// when the run began. Its caller hands out the outcomes in their order, and says when the handler is idle.
+
+import { type Clock, describeError, emptyBytes } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { AttemptReports } from '../attempt-reports.ts'
+import type { JobOrder, Lease, NewEntry, Sleep } from '../backend.ts'
+import { hasCode, type JobError, jobError } from '../errors.ts'
+import * as limits from '../limits.ts'
+import { check, checkOptions, type ReceiveOptions, receiveRules, stepName } from '../options.ts'
+import { taskDigest } from '../result-proof.ts'
+import { encodeField } from '../rpc/fields.ts'
+import { encodeValue } from '../values.ts'
+import {
+  type CallKind,
+  childStartField,
+  type Output,
+  outcomeField,
+  type StoredOutcome,
+  timerField,
+} from './entries.ts'
+import { Inbox } from './inbox.ts'
+import { JournalIndex } from './journal-index.ts'
+import { ReplayedParts } from './replayed-parts.ts'
+
+/** `named` is in the option `from` of the wait. */
+export type SenderClaim = 'named' | 'submitter' | 'other'
+
+export interface ReplayParts {
+  readonly queue: string
+  readonly lease: Lease
+  readonly reports: AttemptReports
+  readonly clock: Clock
+  /** When the lease arrived, by the monotonic clock. */
+  readonly startMs: number
+  readonly trace: string | undefined
+  mayAnswer(sender: AgentId, claim: SenderClaim): boolean
+  /** Ends the run, whatever its handler catches. So does the next. */
+  interrupt(outcome: 'failed' | 'refused', reason: JobError): void
+  suspend(sleep: Sleep, remark: string | undefined): void
+}
+
+export interface Outcome extends StoredOutcome {
+  /** The sender of a message. */
+  readonly from?: AgentId
+}
+
+export type StepEnding =
+  | { readonly result: unknown }
+  | { readonly error: string; readonly isRefusal: boolean }
+
+interface OpenWait {
+  readonly untilMs: number
+  readonly type?: string
+  readonly isChild?: boolean
+}
+
+const blank = {
+  value: emptyBytes,
+  fault: undefined,
+  isRefusal: false,
+  source: undefined,
+  output: undefined,
+}
+
+export class Replay {
+  readonly output: ReplayedParts
+  readonly #parts: ReplayParts
+  readonly #journal = new JournalIndex()
+  readonly #names = new Set<string>()
+  readonly #running = new Map<string, { parts: Output['parts'][number][]; bytes: number }>()
+  readonly #open = new Map<string, OpenWait>()
+  /** A failure is stored only if the handler gets it and goes on. Otherwise the next attempt tries again. */
+  readonly #failures = new Map<string, NewEntry>()
+  readonly #caught: NewEntry[] = []
+  #inbox: Inbox | undefined
+  #stored: Promise<void> = Promise.resolve()
+
+  constructor(parts: ReplayParts) {
+    this.#parts = parts
+    this.output = new ReplayedParts(parts.reports, parts.lease.checkpoint?.index ?? 0)
+  }
+
+  async load(): Promise<void> {
+    const { lease, reports } = this.#parts
+    if (lease.journal === undefined) return
+    await this.#journal.load(lease.journal, (index) => reports.insist(() => lease.entries(index)))
+  }
+
+  /** Call it with whatever another method throws. A misuse would recur in each attempt, so it ends the job. */
+  fail(error: unknown): void {
+    const outcome = hasCode(error, 'JOB_INPUT') ? 'refused' : 'failed'
+    const isOwn = hasCode(error, 'JOB_INPUT', 'JOB_PROTOCOL', 'JOB_FORBIDDEN')
+    this.#parts.interrupt(outcome, isOwn ? error : jobError('JOB_LOST', describeError(error)))
+  }
+
+  /** Undefined if the step has to run. */
+  async begin(name: string): Promise<Outcome | undefined> {
+    const outcome = this.#claim('step', name)
+    if (outcome?.output !== undefined) this.output.begin(outcome.output)
+    if (outcome !== undefined) return outcome
+    this.#running.set(name, { parts: [], bytes: 0 })
+    await this.storeCaught()
+    return undefined
+  }
+
+  /** Takes a part of a running step. */
+  async add(name: string, part: unknown): Promise<void> {
+    const { reports } = this.#parts
+    const value = encodeValue('part', part)
+    const parts = this.#grow(name, value.length + limits.stepPartBytes)
+    this.output.flush()
+    parts.push({ index: reports.nextIndex, value })
+    reports.add(value)
+    if (reports.isFull) await reports.room()
+  }
+
+  async finish(name: string, ending: StepEnding): Promise<Outcome> {
+    const { lease, reports } = this.#parts
+    const value = 'result' in ending ? encodeValue('step result', ending.result) : emptyBytes
+    const parts = this.#grow(name, value.length)
+    const { checkpointAt } = reports
+    const output = parts.length === 0 ? undefined : { fence: lease.fence, checkpointAt, parts }
+    this.#running.delete(name)
+    if ('result' in ending) return await this.#decide('step', name, { value, output })
+    const { error, isRefusal } = ending
+    const text = isRefusal ? error : `the step "${name}" has failed: ${error}`
+    const message = text.slice(0, limits.reasonLengthMax).toWellFormed()
+    return await this.#decide('step', name, {
+      fault: { code: 'JOB_STEP', message },
+      isRefusal,
+      output,
+    })
+  }
+
+  /** Undefined while the wait is open, as for the next two. */
+  async sleep(name: string, time: number | Date): Promise<Outcome | undefined> {
+    const outcome = this.#claim('sleep', name)
+    if (outcome !== undefined) return outcome
+    const delayMs = time instanceof Date ? time.getTime() - this.#nowMs : time
+    const untilMs = await this.#deadline(name, delayOf('a sleep', delayMs, limits.spanMsMax))
+    if (this.#isOver(name)) return await this.#decide('sleep', name, {})
+    return void this.#open.set(name, { untilMs })
+  }
+
+  async receive(name: string, options: ReceiveOptions = {}): Promise<Outcome | undefined> {
+    let outcome = this.#claim('receive', name)
+    checkOptions('job.receive', options, receiveRules)
+    const { type = name, from, timeoutMs } = options ?? {}
+    const wanted = { type, accepts: (sender: AgentId) => this.#accepts(sender, from) }
+    const inbox = this.#openInbox()
+    if (outcome === undefined) {
+      const source = await inbox.next(name, wanted, this.#journal.deadlines.get(name) ?? Infinity)
+      if (source === undefined && !this.#isOver(name))
+        return void this.#open.set(name, { type, untilMs: await this.#deadline(name, timeoutMs) })
+      outcome = await this.#decide('receive', name, { source })
+    }
+    // Only its order and its source are taken from the store.
+    const bare = { ...blank, call: outcome.call, order: outcome.order }
+    if (outcome.source === undefined && timeoutMs !== undefined) return bare
+    const message = await inbox.take(name, wanted, outcome.source ?? -1)
+    if (message !== undefined) return { ...bare, value: message.value, from: message.from }
+    const why = inbox.refusal ?? 'another wait has its message'
+    throw jobError('JOB_FORBIDDEN', `the wait "${name}" cannot be replayed: ${why}`)
+  }
+
+  async child(name: string, terms: Omit<JobOrder, 'id' | 'keepMs'>): Promise<Outcome | undefined> {
+    const outcome = this.#claim('child', name)
+    const source = outcome?.source ?? this.#journal.children.get(name)
+    if (source !== undefined) {
+      const { value, fault } = this.#journal.childEnd(source)
+      return { ...(outcome ?? (await this.#decide('child', name, { source, fault }))), value }
+    }
+    if (!this.#journal.children.has(name)) {
+      const { lease, trace } = this.#parts
+      const order = { ...terms, id: lease.id, keepMs: limits.keepMsMin, trace }
+      const data = encodeField(childStartField, { order, proof: undefined })
+      await this.#append(...this.#caught.splice(0), { kind: 'child', name, data })
+    }
+    return void this.#open.set(name, { untilMs: Infinity, isChild: true })
+  }
+
+  /** The handler gets this outcome now. It matters only for one with a fault or with parts. */
+  deliver(name: string): void {
+    const output = this.#journal.outcomes.get(name)?.output
+    if (output !== undefined) this.output.end(output)
+    const failure = this.#failures.get(name)
+    if (failure !== undefined) this.#caught.push(failure)
+    this.#failures.delete(name)
+  }
+
+  /** The handler goes on, so the failures that it has got are final. */
+  storeCaught(): Promise<void> | undefined {
+    return this.#caught.length === 0 ? undefined : this.#append(...this.#caught.splice(0))
+  }
+
+  /** Ends the run until one of its open waits may be over. */
+  suspend(): void {
+    const open = [...this.#open.values()]
+    if (open.length === 0) throw jobError('JOB_INPUT', 'the job has no open wait')
+    const untilMs = Math.min(...open.map((wait) => wait.untilMs))
+    const leftMs = Math.min(Math.max(0, Math.ceil(untilMs - this.#nowMs)), limits.spanMsMax)
+    const sleep = {
+      delayMs: untilMs === Infinity ? undefined : leftMs,
+      messages: [...new Set(open.flatMap(({ type }) => type ?? []))].slice(
+        0,
+        limits.awaitedTypesMax,
+      ),
+      children: open.filter(({ isChild }) => isChild).length,
+      isRetry: false,
+    }
+    void this.storeCaught()
+    this.#parts.suspend(sleep, this.#inbox?.refusal)
+  }
+
+  retryAfter(givenMs: number): void {
+    this.#requireJournal()
+    const delayMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
+    this.#parts.suspend({ delayMs, messages: [], children: 0, isRetry: true }, undefined)
+  }
+
+  /** The time of the backend, or a little less. */
+  get #nowMs(): number {
+    const { lease, clock, startMs } = this.#parts
+    return (lease.journal?.nowMs ?? 0) + clock.monotonicMs() - startMs
+  }
+
+  #requireJournal(): void {
+    if (this.#parts.lease.journal === undefined)
+      throw jobError('JOB_INPUT', 'the keeper of the queue knows no steps or waits; upgrade it')
+  }
+
+  #claim(call: CallKind, name: string): StoredOutcome | undefined {
+    this.#requireJournal()
+    check('the name of a step or wait', stepName, name)
+    const outcome = this.#journal.outcomes.get(name)
+    if (this.#names.has(name) || (outcome?.call ?? call) !== call)
+      throw jobError('JOB_INPUT', `the name "${name}" is used twice; in a loop, add a number to it`)
+    if (this.#names.add(name).size > limits.stepsMax)
+      throw jobError('JOB_INPUT', `it has more than ${limits.stepsMax} steps and waits`)
+    return outcome
+  }
+
+  #grow(name: string, bytes: number): Output['parts'][number][] {
+    const step = this.#running.get(name)
+    if (step === undefined) throw jobError('JOB_INPUT', 'that step is not running')
+    step.bytes += bytes
+    if (step.bytes <= limits.stepBytesMax) return step.parts
+    const message = `the result and parts of the step "${name}" exceed ${limits.stepBytesMax} bytes`
+    throw jobError('JOB_INPUT', message)
+  }
+
+  /** Resolves in the order of its calls. */
+  async #decide(call: CallKind, name: string, facts: Partial<StoredOutcome>): Promise<Outcome> {
+    const outcome = { ...blank, ...facts, call, order: ++this.#journal.lastOrder }
+    const entry: NewEntry = { kind: 'outcome', name, data: encodeField(outcomeField, outcome) }
+    if (outcome.fault !== undefined) this.#failures.set(name, entry)
+    else void this.#append(...(call === 'step' ? [] : this.#caught.splice(0)), entry)
+    await this.#stored
+    return outcome
+  }
+
+  async #deadline(name: string, delayMs: number | undefined): Promise<number> {
+    const known = this.#journal.deadlines.get(name)
+    if (known !== undefined || delayMs === undefined) return known ?? Infinity
+    await this.#append({ kind: 'timer', name, data: encodeField(timerField, delayMs) })
+    return this.#nowMs + delayMs
+  }
+
+  #isOver(name: string): boolean {
+    return (
+      (this.#journal.deadlines.get(name) ?? Infinity) <= (this.#parts.lease.journal?.nowMs ?? 0)
+    )
+  }
+
+  #append(...entries: readonly NewEntry[]): Promise<void> {
+    this.#stored = this.#parts.reports.append(entries)
+    // The attempt learns of a refusal by itself.
+    this.#stored.catch(() => {})
+    return this.#stored
+  }
+
+  #openInbox(): Inbox {
+    const { queue, lease } = this.#parts
+    const { entries, received } = this.#journal
+    this.#inbox ??= new Inbox(
+      { id: lease.id, task: taskDigest(queue, lease.input) },
+      entries,
+      received,
+    )
+    return this.#inbox
+  }
+
+  async #accepts(sender: AgentId, from: ReceiveOptions['from']): Promise<boolean> {
+    const { lease, reports, mayAnswer } = this.#parts
+    if (from?.includes(sender) === false) return false
+    const claim = from ? 'named' : sender === lease.submitter ? 'submitter' : 'other'
+    const isAllowed = (): boolean => mayAnswer(sender, claim)
+    return await reports.insist(
+      async () => (await lease.admits?.(sender, isAllowed)) ?? isAllowed(),
+    )
+  }
+}
+
+/** A time in the past is no delay. */
+function delayOf(what: string, delayMs: unknown, maxMs: number): number {
+  if (typeof delayMs === 'number' && delayMs <= maxMs) return Math.max(0, Math.ceil(delayMs))
+  throw jobError('JOB_INPUT', `the delay of ${what} must be a number of at most ${maxMs} ms`)
+}

@@ -1,0 +1,120 @@
+// Steps, waits and children in the queues that an agent keeps: the suite, and who may do what.
+
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { test } from 'node:test'
+import { systemRandom as random, systemClock } from '@myelin/base/system'
+import { scene } from '@myelin/fixtures/jobs/job-scene'
+import { AgentKeys } from '@myelin/identity'
+import type { RunningJob } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
+import { taskDigest } from '../../src/result-proof.ts'
+import { signingInTurns } from '../../src/result-signing.ts'
+import { signMessage } from '../../src/steps/signed-message.ts'
+import { encodeValue } from '../../src/values.ts'
+import { asleep, hasSteps } from './cases.ts'
+import { workflowSuite } from './suite.ts'
+
+const slow = { tags: ['slow'] }
+
+workflowSuite(
+  'SQLite',
+  async (t) => {
+    const { boot, guestOf } = scene(t)
+    const keeper = await boot('hub')
+    const jobs = { at: keeper.id }
+    return {
+      submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
+      hand: await guestOf(keeper, 'hand', { jobs, roles: ['worker', 'coordinator'] }),
+    }
+  },
+  slow,
+)
+
+async function approveTwice({ receive }: RunningJob): Promise<void> {
+  for (const name of ['first', 'second']) await receive(name, { type: 'approval' })
+}
+
+test('an approval that was written into the store does not count', slow, async (t) => {
+  const stranger = AgentKeys.generate(random)
+  const signer = { random, sign: signingInTurns(stranger, systemClock) }
+  const content = { type: 'approval', value: encodeValue('message', 'yes') }
+  const second = 'WHERE seq = 1 AND number = 1'
+  const copyOf = (row: string) =>
+    `UPDATE journal SET name = 'approval', data = (SELECT data FROM journal WHERE ${row}) ${second}`
+  const forgeries: Record<string, [steps: number, sql: string]> = {
+    'a copy': [1, copyOf('seq = 1 AND number = 0')],
+    'another type': [1, copyOf('seq = 1 AND number = 1')],
+    'another job': [1, copyOf('seq = 2')],
+    'another input': [0, `UPDATE input SET value = x'02'`],
+    'another submitter': [
+      1,
+      `UPDATE job SET submitter = '${stranger.agent}'; UPDATE journal SET name = 'approval', data = x'SIGNED' ${second}`,
+    ],
+  }
+  for (const [name, [steps, sql]] of Object.entries(forgeries)) {
+    const { bootAtHome, folder } = scene(t)
+    const before = await bootAtHome('solo')
+    const [job, other] = [await before.jobs.submit('q', 1), await before.jobs.submit('q', 1)]
+    for (const type of ['approval', 'remark']) await job.send(type, 'yes')
+    await other.send('approval', 'yes')
+    await before.close()
+    const { data } = await signMessage(
+      { id: job.id, task: taskDigest('q', encodeValue('input', 1)) },
+      content,
+      signer,
+    )
+    const file = new DatabaseSync(join(folder, 'solo', 'jobs.sqlite'))
+    file.exec(sql.replace('SIGNED', Buffer.from(data).toString('hex')))
+    file.close()
+    const { jobs } = await bootAtHome('solo')
+    jobs.work('q', approveTwice)
+    const again = await jobs.get(job.id)
+    await eventually(async () => /delayed|done/.test((await again.status()).state))
+    assert.equal((await again.status()).steps, steps, name)
+  }
+})
+
+test('each replay checks the right of a sender again', slow, async (t) => {
+  const { boot, guestOf } = scene(t)
+  const keeper = await boot('hub')
+  const [boss, outsider] = [
+    await guestOf(keeper, 'boss'),
+    await guestOf(keeper, 'other', { roles: ['coordinator'] }),
+  ]
+  const first = keeper.jobs.work('q', approveTwice)
+  const job = await keeper.jobs.submit('q', 0, { attempts: 1 })
+  await assert.rejects(outsider.jobs.get(job.id, { at: keeper.id }), { code: 'JOB_UNKNOWN' })
+  await (await boss.jobs.get(job.id, { at: keeper.id })).send('approval')
+  await hasSteps(job, 1)
+  await asleep(job)
+  await first.close()
+  // The sender has no role at this worker.
+  ;(await guestOf(keeper, 'hand')).jobs.work('q', approveTwice)
+  await job.send('approval')
+  await assert.rejects(job.result(), /"first" cannot be replayed: .* does not accept/)
+})
+
+test('a child needs the right to submit of both its submitter and its worker', slow, async (t) => {
+  const { boot, guestOf } = scene(t)
+  const roles = {
+    worker: { sends: ['myelin-job-work', 'mesh-*'], receives: ['mesh-*'] },
+    narrow: { sends: ['myelin-job-submit'], receives: ['*'], resources: ['job/q'] },
+  }
+  const keeper = await boot('hub', { policy: roles })
+  const boss = await guestOf(keeper, 'boss', { roles: ['narrow'], jobs: { at: keeper.id } })
+  const hand = await guestOf(keeper, 'hand', { roles: ['worker'] })
+  const handler = ({ child }: RunningJob) => child('a', 'secret').catch(({ message }) => message)
+  keeper.jobs.work('q', handler)
+  hand.jobs.work('other', handler)
+  assert.match(
+    await (await boss.jobs.submit<string>('q')).result(),
+    /no role of the job's submitter/,
+  )
+  assert.match(
+    await (await keeper.jobs.submit<string>('other')).result(),
+    /no role of the job's worker/,
+  )
+  assert.deepEqual(await keeper.jobs.list({ queue: 'secret' }), [])
+})

@@ -1,0 +1,129 @@
+"""Steps, sleeps, messages and children, in plain and in async handlers."""
+
+import asyncio
+from collections.abc import AsyncGenerator, Generator
+from datetime import datetime
+from typing import Any
+
+from job_case import JobCase, read
+
+from myelin import MyelinError, RunningJob
+
+
+class Steps(JobCase):
+    async def test_a_plain_handler_passes_its_steps_and_cannot_swallow_a_sleep(self) -> None:
+        calls: list[str] = []
+
+        def talk(word: str) -> Generator[str, None, Any]:
+            calls.append(word)
+            yield word
+            return [1.0, word]
+
+        def handler(job: RunningJob) -> Generator[str, None, Any]:
+            yield "first"
+            said = job.step("talk", talk, "hello")
+            try:
+                job.sleep("nap", 0.01)
+                job.sleep("past", datetime(2020, 1, 1))
+                late, answer = job.receive("never", timeout=0.01), job.receive("go")
+            except Exception:
+                calls.append("caught")
+            finally:
+                job.step("destroy", calls.append, "destroyed")
+            yield "last"
+            return [repr(said), late, answer.value, answer.sender, job.attempt]
+
+        job = await self.run_job(handler, attempts=1)
+        while (status := await job.status()).sleep is None or status.sleep.messages != ("go",):
+            self.assertIsNone(status.ended, status.error)
+            await asyncio.sleep(0.01)
+        self.assertEqual(calls, ["hello"])
+        await asyncio.to_thread(lambda: self.blocking.jobs.get(job.id).send("go", b"yes"))
+        self.assertEqual(await read(job), ["first", "hello", "last"])
+        self.assertEqual(await job.result(), ["[1.0, 'hello']", None, b"yes", self.agent.id, 1])
+        self.assertEqual(calls, ["hello", "destroyed"])
+
+    async def test_a_tree_finishes_on_one_slot(self) -> None:
+        async def handler(job: RunningJob) -> int:
+            children = [job.child(name, job.queue, job.input - 1) for name in "ab" if job.input]
+            return sum(await asyncio.gather(*children)) or 1
+
+        self.assertEqual(await (await self.run_job(handler, 3)).result(), 8)
+        self.assertEqual(sum(bool(one.parent) for one in await self.jobs.list(self.queue)), 14)
+        # This agent runs such a handler in another loop than its own.
+        with self.blocking.jobs.work("blocking", handler):
+            self.assertEqual(await (await self.jobs.submit("blocking", 2)).result(), 4)
+
+    async def test_parallel_steps_end_in_the_same_order_in_each_run(self) -> None:
+        order: list[str] = []
+        fast_is_over = asyncio.Event()
+
+        async def talk(name: str) -> AsyncGenerator[str, None]:
+            if name == "slow":
+                await fast_is_over.wait()
+            yield name
+
+        async def handler(job: RunningJob) -> None:
+            async def branch(name: str) -> None:
+                order.extend(await job.step(name, talk, name))
+                fast_is_over.set()
+
+            await asyncio.gather(branch("slow"), branch("fast"), job.sleep("nap", 0))
+
+        self.assertEqual(await read(await self.run_job(handler)), ["fast", "slow"])
+        self.assertEqual(order, ["fast", "slow"] * 2)
+
+    async def test_only_a_failure_that_is_not_caught_runs_again(self) -> None:
+        calls: list[str] = []
+
+        async def work(name: str, fails: bool) -> None:
+            calls.append(name)
+            if fails:
+                raise ValueError(name)
+            await asyncio.sleep(0.05)
+
+        async def handler(job: RunningJob) -> str:
+            try:
+                await job.step("caught", work, "caught", True)
+            except MyelinError as error:
+                caught = str(error)
+            flaky = job.step("flaky", work, "flaky", job.attempt == 1)
+            await asyncio.gather(job.step("slow", work, "slow", False), flaky)
+            return caught
+
+        result = await (await self.run_job(handler, backoff=0)).result()
+        self.assertEqual(result, 'JOB_STEP: the step "caught" has failed: ValueError: caught')
+        self.assertEqual(sorted(calls), ["caught", "flaky", "flaky", "slow"])
+
+    async def test_a_retry_after_a_time_costs_no_attempt(self) -> None:
+        calls: list[int] = []
+
+        def ask(job: RunningJob) -> Any:
+            calls.append(job.attempt)
+            return job.retry_after(0.001) if len(calls) % 3 else "answer"
+
+        async def in_task(job: RunningJob) -> Any:
+            return await job.step("ask", ask, job)
+
+        for handler in (lambda job: job.step("ask", ask, job), in_task):
+            self.assertEqual(await (await self.run_job(handler, attempts=1)).result(), "answer")
+        self.assertEqual(calls, [1] * 6)
+
+    async def test_a_misuse_ends_the_job_at_once(self) -> None:
+        for words, handler in {
+            "used twice": lambda job: [job.step("a", int) for _ in "12"],
+            "cannot be stored": lambda job: job.step("a", object),
+            "cannot contain": lambda job: job.step("a", job.sleep, "b", 1),
+            "agent ids": lambda job: job.receive("a", senders="alice"),
+            "limit is 8 MiB": lambda job: job.step("a", bytes, (8 << 20) - 4),
+        }.items():
+            await self.fails("JOB_DEAD", (await self.run_job(handler, backoff=3600)).result(), words)
+
+    async def test_the_largest_values_pass(self) -> None:
+        def handler(job: RunningJob) -> list[int]:
+            return [len(job.step("a", bytes, (8 << 20) - 5)), len(job.receive("go").value)]
+
+        job = await self.run_job(handler)
+        await self.fails("JOB_INPUT", job.send("go", bytes(65534)), "64 KiB")
+        await job.send("go", bytes(65533))
+        self.assertEqual(await job.result(), [(8 << 20) - 5, 65533])
