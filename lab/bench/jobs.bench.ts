@@ -12,6 +12,7 @@ import {
   median,
 } from './harness.ts'
 import { Crew, type Place, type Turn } from './jobs/crew.ts'
+import { sleeping, stepping, stepsTitle } from './jobs/workflows.ts'
 
 const rivals = { bullmq: 'BullMQ', jetStream: 'JetStream' } as const
 const peers = Object.values(rivals)
@@ -35,8 +36,23 @@ async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
   const backlog = `${size.toLocaleString('en-US')} jobs waiting`
   const keyedCount = options.isQuick ? 1000 : 20_000
   const keyed = `${keyedCount.toLocaleString('en-US')} jobs with keys`
-  if (only === '' || ![backlog, keyed].some((title) => title.includes(only)))
+  const count = options.isQuick ? 100 : 100_000
+  const sleepers = (['submitter', 'Redis', 'NATS'] as const).map((place) => ({
+    place,
+    title: `${count.toLocaleString('en-US')} jobs asleep in ${place === 'submitter' ? 'SQLite' : place}`,
+  }))
+  const asleep = sleepers.filter(
+    ({ title }) => only === '' || (/asleep/.test(only) && title.includes(only)),
+  )
+  if (
+    only === '' ||
+    ![backlog, keyed, stepsTitle, ...asleep.map(({ title }) => title)].some((title) =>
+      title.includes(only),
+    )
+  )
     yield* running(options, ['submitter', 'third', 'Redis', 'NATS'])
+  if (stepsTitle.includes(only)) yield* stepping(options)
+  for (const { title, place } of asleep) yield* sleeping(title, { place, count }, options)
   if (keyed.includes(only)) yield* growing(keyed, keyedCount)
   if (backlog.includes(only)) yield* waiting(backlog, size)
 }

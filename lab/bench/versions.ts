@@ -18,6 +18,8 @@ const software: readonly (readonly [rival: RegExp, name: string, probe: Probe])[
   [/nats-py/i, 'nats-py', ofPython],
   [/bullmq/i, 'bullmq', ofPackage],
   [/bullmq/i, 'redis-server', ofProgram],
+  [/dbos/i, '@dbos-inc/dbos-sdk', ofPackage],
+  [/dbos/i, 'postgres', ofProgram],
   [/zeromq/i, 'zeromq', ofPackage],
   [/pyzmq/i, 'pyzmq', ofPython],
   [/zenoh/i, 'eclipse-zenoh', ofPython],

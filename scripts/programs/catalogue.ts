@@ -38,6 +38,7 @@ export const fromDebian: readonly Server[] = [
   { package: 'etcd-client', program: 'etcdctl', for: 'keys as other clients of etcd read them' },
   { package: 'mosquitto', program: 'mosquitto', for: 'the bridge to MQTT' },
   { package: 'redis-server', program: 'redis-server', for: 'mail in Redis Streams' },
+  { package: 'postgresql', program: 'pg_ctlcluster', for: 'the speed of steps beside DBOS' },
   { package: 'tshark', program: 'tshark', for: 'bundles as others read them' },
   { package: 'lz4', program: 'lz4', for: 'compression' },
   { package: 'zstd', program: 'zstd', for: 'compression' },

@@ -7,6 +7,7 @@ import { Child } from '../../child.ts'
 import { processorUsOf } from '../peers/processor-time.ts'
 import { temporaryFolder } from '../peers/temporary.ts'
 import { startJetStream } from '../rivals/jetstream.ts'
+import { startPostgres } from '../rivals/postgres.ts'
 import { startRedis } from '../rivals/redis.ts'
 import type { Rival, Start } from './party.ts'
 
@@ -52,12 +53,32 @@ export class Crew implements AsyncDisposable {
     })
   }
 
+  /** One agent submits, keeps and works. */
+  static solo(): Promise<Crew> {
+    return Crew.#build(async (crew) => {
+      crew.submitter = await crew.addWorker()
+    })
+  }
+
+  static dbos(): Promise<Crew> {
+    return Crew.#build(async (crew) => {
+      const address = await crew.#broker(startPostgres)
+      crew.submitter = await crew.#party()
+      await crew.submitter.ask('dbos', address)
+    })
+  }
+
   static async #build(build: (crew: Crew) => Promise<void>): Promise<Crew> {
     await using undo = new AsyncDisposableStack()
     const crew = undo.use(new Crew())
     await build(crew)
     undo.move()
     return crew
+  }
+
+  /** The processor time of all processes so far. */
+  get usedUs(): number {
+    return this.#pids.reduce((sum, pid) => sum + processorUsOf(pid), 0)
   }
 
   async addWorker(): Promise<Child> {
@@ -68,10 +89,9 @@ export class Crew implements AsyncDisposable {
 
   /** With the processor time of all processes for one job, in µs. */
   async jobs(flying: number, turnMs: number): Promise<Turn & { readonly costUs: number }> {
-    const usedUs = () => this.#pids.reduce((sum, pid) => sum + processorUsOf(pid), 0)
-    const beforeUs = usedUs()
+    const beforeUs = this.usedUs
     const turn = await this.submitter.ask<Turn>('jobs', { flying, turnMs })
-    return { ...turn, costUs: (usedUs() - beforeUs) / turn.count }
+    return { ...turn, costUs: (this.usedUs - beforeUs) / turn.count }
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -3,9 +3,11 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { setTimeout } from 'node:timers/promises'
 import { createAgent, type NodeAgent, type RunningJob } from '@myelin/node'
 import { serve } from '../../child.ts'
 import { median } from '../harness.ts'
+import { dbos, type Step, type Workflow } from '../rivals/dbos.ts'
 import { bullmq, jetStream, type RunJob } from '../rivals/job-queues.ts'
 
 export interface Start {
@@ -21,6 +23,7 @@ export type Rival = keyof typeof rivals
 
 const rivals = { bullmq, jetStream }
 const concurrency = 100
+const stepsCount = 50
 const inputs = Array.from({ length: 256 }, () => randomBytes(128).toString('hex'))
 const handle = (input: string) => input.slice(0, 32)
 /** One clock for all processes of a machine. */
@@ -29,7 +32,15 @@ const nowMs = () => Number(process.hrtime.bigint()) / 1e6
 let agent: NodeAgent
 let at: string | undefined
 let run: RunJob
+let workflow: Workflow = async (input) =>
+  await (await agent.jobs.submit('steps', input, { at })).result()
 let aborted = Promise.withResolvers<number>()
+
+async function takeSteps(step: Step, input: string): Promise<string> {
+  let value = input
+  for (let i = 0; i < stepsCount; i += 1) value = await step(`step ${i}`, async () => value)
+  return value
+}
 
 async function* waitForAbort({ signal, attempt }: RunningJob): AsyncGenerator<unknown> {
   aborted = Promise.withResolvers()
@@ -70,6 +81,10 @@ serve({
   invite: () => agent.invite(),
   work() {
     agent.jobs.work<string>('bench', ({ input }) => handle(input), { concurrency, at })
+    agent.jobs.work<string>('steps', ({ step, input }) => takeSteps(step, input), {
+      concurrency,
+      at,
+    })
     agent.jobs.work('wait', waitForAbort, { at })
     agent.jobs.work<number>(
       'parts',
@@ -91,6 +106,35 @@ serve({
       () => nowMs() >= untilMs,
       async (input) => assert.equal(await run(input), handle(input)),
     )
+  },
+  async dbos(address: string) {
+    workflow = await dbos(address, takeSteps)
+  },
+  /** Returns steps a second. */
+  async steps({ flying, turnMs }: { flying: number; turnMs: number }) {
+    const untilMs = nowMs() + turnMs
+    const call = async (input: string) => assert.equal(await workflow(input), input)
+    return stepsCount * (await repeat(flying, () => nowMs() >= untilMs, call)).perSecond
+  },
+  /** Lets so many more jobs sleep, half of them with a deadline, and lists them. The worker stays. */
+  async sleep(count: number) {
+    const { jobs } = agent
+    const delayed = async () =>
+      (await jobs.queues()).find(({ queue }) => queue === 'sleep')?.delayed ?? 0
+    const wanted = count + (await delayed())
+    if (wanted === count)
+      jobs.work<string>(
+        'sleep',
+        ({ input, receive }) => receive('go', { timeoutMs: input < '8' ? 86_400_000 : undefined }),
+        { concurrency },
+      )
+    await repeat(
+      100,
+      (done) => done >= count,
+      (input) => jobs.submit('sleep', input),
+    )
+    while ((await delayed()) < wanted) await setTimeout(1000)
+    assert.ok((await jobs.list({ queue: 'sleep', limit: 1000 })).every(({ sleep }) => sleep))
   },
   /** Returns parts a second. */
   async parts(count: number) {
