@@ -46,6 +46,8 @@ const contained = [
   /^@noble\/(?:curves|post-quantum)\b/,
   // Installed, the reader of workbooks would take 4.7 MB.
   /^(?:read-excel-file|fflate)(?:$|\/)/,
+  // Luxon comes in several builds, of which schedules need one.
+  /^(?:cron-parser|luxon)(?:$|\/)/,
   // Every agent reads addresses, and these are fifty files. They stay dependencies, so that `npm audit` sees them.
   /^(?:@multiformats\/multiaddr|@chainsafe\/is-ip|multiformats|uint8arrays|uint8-varint)(?:$|\/)/,
 ]

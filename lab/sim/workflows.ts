@@ -1,6 +1,7 @@
 // Trees of jobs with steps, sleeps, retries and messages, while workers are killed and deployed and the
 // keeper restarts. No wake-up may be lost or early, no step may run again after the handler has got its
 // result, each run must see what the first saw, and a cancellation must reach all descendants.
+// The queue also has a rate limit, an ordering key and a schedule.
 
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,6 +15,7 @@ import { newJobId } from '../../packages/jobs/src/job-rules.ts'
 import { signMessage } from '../../packages/jobs/src/steps/signed-message.ts'
 import { decodeValue, encodeValue } from '../../packages/jobs/src/values.ts'
 import { Fleet, leaseMs, queue, type WorkerProcess } from './jobs/fleet.ts'
+import { QueueRules } from './jobs/queue-rules.ts'
 import { must, resultOf, type Scenario, type ScenarioResult } from './scenario.ts'
 
 const troubleMs = 90_000
@@ -39,6 +41,7 @@ class Trial {
   readonly #simulation: Simulation
   readonly #fleet: Fleet
   readonly #random: SeededRandom
+  readonly #rules: QueueRules
   readonly #workers: WorkerProcess[] = []
   /** What handlers have got, by job and name. */
   readonly #seen = new Map<string, unknown>()
@@ -51,12 +54,15 @@ class Trial {
   constructor(simulation: Simulation, fleet: Fleet) {
     this.#simulation = simulation
     this.#fleet = fleet
+    this.#rules = new QueueRules(simulation)
     this.#random = simulation.random('troubles')
   }
 
   async run(): Promise<ScenarioResult['facts']> {
     const [simulation, fleet] = [this.#simulation, this.#fleet]
     fleet.startKeeper()
+    await this.#rules.start(fleet)
+    simulation.schedule(troubleMs, () => this.#due.push((backend) => this.#rules.stop(backend)))
     for (const at of [0, 1]) this.#startWorker(at)
     for (const depth of [0, 1, 2, 2])
       this.#within(troubleMs / 2, (backend) => this.#submit(backend, depth))
@@ -69,7 +75,7 @@ class Trial {
     }
     const backend = fleet.backend as QueueBackend
     const all = await backend.list({ queue, state: undefined, before: undefined, limit: 1000 })
-    for (const job of all.toReversed()) await this.#judge(backend, job)
+    for (const job of this.#rules.judge(all)) await this.#judge(backend, job)
     must(this.#faults.length === 0, this.#faults.join('; '), simulation)
     return { ...this.#facts, jobs: all.length }
   }
@@ -88,6 +94,8 @@ class Trial {
 
   async #handle(job: RunningJob, { host }: WorkerProcess): Promise<number> {
     const [simulation, random] = [this.#simulation, this.#random]
+    this.#rules.started(job)
+    if (job.input === 'tick') return await job.sleep('nap', random.pick([0, 12_000])).then(() => 0)
     const saw = (name: string, value: unknown): void => {
       const key = `${job.id} ${name}`
       if ((this.#seen.get(key) ?? value) !== value) this.#faults.push(`${key} has changed`)
@@ -136,7 +144,12 @@ class Trial {
 
   async #submit(backend: QueueBackend, depth: number): Promise<void> {
     const id = newJobId(this.#simulation.wallMs, this.#random)
-    await backend.submit({ ...termsOf(queue, depth, { attempts: 20 }), id, keepMs: 2 * limitMs })
+    const orderingKey = this.#random.chance(0.6) ? this.#rules.keyFor(id) : undefined
+    await backend.submit({
+      ...termsOf(queue, depth, { attempts: 20, orderingKey }),
+      id,
+      keepMs: 2 * limitMs,
+    })
     if (this.#random.chance(0.25)) this.#within(troubleMs / 2, (later) => this.#cancel(later, id))
   }
 

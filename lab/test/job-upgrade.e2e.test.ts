@@ -130,6 +130,8 @@ async function journaledJobs(stage: Stage, released: string): Promise<void> {
   if (stage.broker !== undefined) await setTimeout(startGraceMs + 2000)
   const { jobs } = (await stage.open()).submitter
   assert.equal(await resultOf(await stage.submit('answer')), 'old')
+  const limiting = jobs.setRateLimit('q', { starts: 100, periodMs: 1000 })
+  await (stage.broker === undefined ? limiting : assert.rejects(limiting, /upgrade/))
   await stage.start('b')
   const results = await Promise.all(ids.map(async (id) => await resultOf(await jobs.get(id))))
   assert.deepEqual([results.join(''), stage.calls('old')], ['abbbbbbb', 1])
@@ -156,6 +158,8 @@ async function releasedKeeper(stage: Stage, released: string): Promise<void> {
   assert.deepEqual([await resultOf(job), await Array.fromAsync(job)], ['halfway', ['part']])
   assert.partialDeepStrictEqual(await job.status(), { attempt: 2, failures: 0, isPaused: false })
   await assert.rejects(jobs.pause('other', { at }), /upgrade/)
+  for (const terms of [{ orderingKey: 'a' }, { cron: '@daily', idempotencyKey: 'a' }])
+    await assert.rejects(jobs.submit('other', 0, { at, ...terms }), /upgrade/)
   await assert.rejects(job.send('go'), /upgrade/)
   jobs.work('steps', ({ step }) => step('a', () => 1), { at })
   await assert.rejects(resultOf(await jobs.submit('steps', 0, { at })), /knows no steps.*upgrade/)

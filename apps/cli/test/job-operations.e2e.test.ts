@@ -47,3 +47,25 @@ test('a command that exits with 75 runs again after a time, at no cost', async (
   const { stdout, stderr } = await run('job', 'submit', 'q', script, '--attempts', '1', '--wait')
   assert.equal(stdout, '1\n', stderr)
 })
+
+test('the commands set a rate limit, an ordering key and a schedule', async (t) => {
+  const { run, submit } = await folder(t)
+  assert.equal((await run('job', 'limit', 'q')).code, 2)
+  await run('job', 'limit', 'q', '--starts', '5')
+  assert.match((await run('job', 'queues')).stdout, /a limit of 5 in 60 s/)
+  await run('job', 'limit', 'q', '--remove')
+  assert.equal((await run('job', 'queues')).stdout, '')
+  await submit('--ordering-key', 'a')
+  const second = await submit('--ordering-key', 'a')
+  assert.match((await run('job', 'show', second)).stdout, /waits for an earlier job/)
+  const id = await submit(
+    '--cron',
+    '30 2 * * *',
+    '--time-zone',
+    'Asia/Tokyo',
+    '--idempotency-key',
+    'a',
+  )
+  assert.match((await run('job', 'show', id)).stdout, /next at .*T17:30:00/)
+  assert.match((await run('job', 'list')).stdout, /delayed \(schedule\)/)
+})

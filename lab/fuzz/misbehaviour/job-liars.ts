@@ -50,7 +50,9 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
   const deletion = () =>
     [{ id: id(), state: random.pick(jobStates) }].filter((job) => job.id !== known.spared)
   const submit = () =>
-    talk.say(submitterCalls.submit, {
+    talk.say(random.pick([submitterCalls.submit, submitterCalls.submitExtended]), {
+      orderingKey: random.pick([undefined, 'a']),
+      schedule: random.chance(0.2) ? { cron: '30 2 * * 1', timeZone: 'Asia/Tokyo' } : undefined,
       id: random.chance(0.9) ? own : id(),
       queue,
       input: value,
@@ -70,6 +72,11 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
     submit,
     () => void talk.say(submitterCalls.read, { id: id(), from: { fence: 1, index: 1 } }),
     () => talk.say(random.pick([submitterCalls.cancel, submitterCalls.retry]), id()),
+    () =>
+      talk.say(submitterCalls.setRateLimit, {
+        queue: 'unused',
+        limit: { starts: 9, periodMs: 100 },
+      }),
     () => talk.say(submitterCalls.task, id()),
     () => talk.say(submitterCalls.send, { id: id(), name: 'a', data: value }),
     () => talk.say(submitterCalls.status, id()),

@@ -15,6 +15,18 @@ export function isEnd(state: JobState): boolean {
   return state === 'done' || state === 'dead' || state === 'cancelled'
 }
 
+/** At most so many runs of a queue start in any period of this length. */
+export interface RateLimit {
+  readonly starts: number
+  readonly periodMs: number
+}
+
+/** A job with a schedule never runs itself. It stays `delayed`, and starts a copy as its child at each time. */
+export interface Schedule {
+  readonly cron: string
+  readonly timeZone: string
+}
+
 /** A job as it is submitted. */
 export interface JobOrder {
   /** With an idempotency key, it is `keyedJobId`. */
@@ -30,6 +42,8 @@ export interface JobOrder {
   /** 0 without affinity. */
   readonly lane: number
   readonly idempotencyKey: string | undefined
+  readonly orderingKey?: string | undefined
+  readonly schedule?: Schedule | undefined
   readonly trace: string | undefined
 }
 
@@ -103,6 +117,10 @@ export interface JobStatus {
   readonly sleep: Expected | undefined
   /** The id of the job that has started this one as its child. */
   readonly parent: string | undefined
+  /** Whether an earlier job with its `orderingKey` has not ended. Its state is `delayed` then. */
+  readonly isBlocked: boolean
+  /** With a schedule, `dueMs` is its next time. */
+  readonly schedule: Schedule | undefined
   /** The number of stored parts. */
   readonly parts: number
   /** Why the last attempt has failed, with the messages of its causes. */
@@ -126,6 +144,7 @@ export interface QueueStatus extends Readonly<Record<JobState, number>> {
   readonly queue: string
   /** A paused queue accepts jobs and starts none. */
   readonly isPaused: boolean
+  readonly rateLimit?: RateLimit | undefined
   readonly workers: readonly {
     readonly agent: AgentId
     readonly concurrency: number
@@ -313,6 +332,8 @@ export interface QueueBackend {
   /** Deletes those of the jobs that are still in the given state, and returns their number. */
   delete(jobs: readonly JobInState[]): Promise<number>
   setPaused(queue: string, isPaused: boolean): Promise<void>
+  /** The starts under an earlier limit still count. */
+  setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void>
   serve(consumer: Consumer): JobSource
   /** Calls that wait reject with `JOB_CLOSED`. */
   close(): Promise<void>

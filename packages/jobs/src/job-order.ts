@@ -1,6 +1,7 @@
 // The order for a new job, from the arguments of `submit` or `child`.
 
-import type { JobOrder } from './backend.ts'
+import type { JobOrder, Schedule } from './backend.ts'
+import { jobError } from './errors.ts'
 import { laneOf } from './job-rules.ts'
 import { attemptsDefault, backoffMsDefault } from './limits.ts'
 import {
@@ -14,7 +15,7 @@ import { encodeValue } from './values.ts'
 
 type Terms = Omit<JobOrder, 'id' | 'keepMs'>
 
-/** The queue and the options have been checked. Throws `JOB_INPUT` for the input. */
+/** The queue and the options have been checked. Throws `JOB_INPUT` for the input, and for options that do not go together. */
 export function termsOf(queue: string, input: unknown, options: SubmitOptions): Terms {
   return {
     queue,
@@ -26,6 +27,8 @@ export function termsOf(queue: string, input: unknown, options: SubmitOptions): 
     timeLimitMs: options.timeLimitMs,
     lane: laneOf(options.affinity),
     idempotencyKey: options.idempotencyKey,
+    orderingKey: options.orderingKey,
+    schedule: scheduleOf(options),
     trace: options.trace,
   }
 }
@@ -35,4 +38,23 @@ export function childTermsOf(queue: string, input: unknown, options: ChildOption
   checkQueue(queue)
   checkOptions('job.child', options, childRules)
   return termsOf(queue, input, options)
+}
+
+function scheduleOf({
+  cron,
+  timeZone,
+  idempotencyKey,
+  delayMs,
+  orderingKey,
+}: SubmitOptions): Schedule | undefined {
+  if (cron === undefined && timeZone === undefined) return undefined
+  if (cron === undefined) throw jobError('JOB_INPUT', 'a time zone needs a cron expression')
+  if (idempotencyKey === undefined)
+    throw jobError(
+      'JOB_INPUT',
+      'a schedule needs an idempotency key as its name, so that a restart adds no second one',
+    )
+  if ((delayMs ?? orderingKey) !== undefined)
+    throw jobError('JOB_INPUT', 'a schedule can have neither a delay nor an ordering key')
+  return { cron, timeZone: timeZone ?? 'UTC' }
 }

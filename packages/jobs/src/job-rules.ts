@@ -34,6 +34,11 @@ export function isIdOfOrder(
   return key === undefined ? !id.startsWith('f') : id === keyedJobId(submitter, queue, key)
 }
 
+/** Stands for an ordering key in its queue. */
+export function orderingId(queue: string, key: string): string {
+  return hexEncode(sha256(utf8Encode(`myelin ordering ${queue} ${key}`))).slice(0, 32)
+}
+
 export function laneOf(affinity: string | undefined): number {
   return affinity === undefined ? 0 : 1 + ((sha256(utf8Encode(affinity))[0] as number) % lanesCount)
 }

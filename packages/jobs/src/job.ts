@@ -344,7 +344,12 @@ export function describeWait({
   isPaused,
   sleep,
   dueMs,
+  isBlocked,
+  schedule,
 }: JobStatus): string {
+  if (schedule !== undefined && dueMs !== undefined)
+    return `it is the schedule "${schedule.cron}" in ${schedule.timeZone}, next at ${new Date(dueMs).toISOString()}`
+  if (isBlocked) return 'it waits for an earlier job with its ordering key'
   if (sleep !== undefined) {
     const ends = sleep.messages.map((type) => `a message "${type}"`)
     if (sleep.children > 0) ends.push('the end of a child')

@@ -93,6 +93,16 @@ export const pageEntriesMax = 1024
 export const retryAfterMsMax = day
 export const freeRetriesMax = 100
 
+/** The starts of a rate limit, and its period in ms. */
+export const rateStartsMax = 1_000_000
+export const ratePeriodMsMin = 100
+export const ratePeriodMsMax = 31 * day
+/** The starts in one of so many slices of a period count as of the last of them. */
+export const rateSlices = 64
+
+/** Bytes of a cron expression, and of the name of a time zone. */
+export const cronBytesMax = 256
+
 export const concurrencyMax = 10_000
 /** How long a handler keeps its slot after its signal has aborted, in ms. */
 export const graceMsDefault = 5 * second

@@ -9,7 +9,7 @@ import {
   type OptionRules,
   optionCheck,
 } from '@myelin/base/options'
-import { type JobState, jobStates } from './backend.ts'
+import { type JobState, jobStates, type RateLimit } from './backend.ts'
 import { jobError } from './errors.ts'
 import { jobIdPattern } from './job-rules.ts'
 import * as limits from './limits.ts'
@@ -41,6 +41,12 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
   readonly idempotencyKey?: string | undefined
   /** Jobs with the same key go to the same worker, as long as the workers stay the same. */
   readonly affinity?: string | undefined
+  /** Jobs of the queue with the same key run one at a time, in the order of their submission. */
+  readonly orderingKey?: string | undefined
+  /** Makes the job a schedule, which starts a copy of it at these times until it is deleted. It needs an `idempotencyKey`. */
+  readonly cron?: string | undefined
+  /** The IANA time zone of `cron`. The default is UTC. */
+  readonly timeZone?: string | undefined
   /** The span that leads to the job, as the header `traceparent` has it. */
   readonly trace?: string | undefined
 }
@@ -73,7 +79,7 @@ export interface DeleteOptions extends PlaceOptions, WaitOptions {
 /** A child is kept for as long as its parent would be, and has the same keeper. */
 export type ChildOptions = Pick<
   SubmitOptions,
-  'priority' | 'delayMs' | 'attempts' | 'backoffMs' | 'timeLimitMs' | 'affinity'
+  'priority' | 'delayMs' | 'attempts' | 'backoffMs' | 'timeLimitMs' | 'affinity' | 'orderingKey'
 >
 
 export interface ReceiveOptions {
@@ -90,6 +96,8 @@ export const deletableStates = jobStates.filter((state) => state !== 'running')
 export const queuePattern = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.:/-]*$/u
 export const namePattern = /^[^\p{Cc}\p{Cs}]+$/u
 export const agentPattern = /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/
+export const cronPattern = /^(?:@[a-z]+|[!-~]+(?: +[!-~]+){4,5})$/
+export const zonePattern = /^[\w/+-]+$/
 export const tracePattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/
 
 export const whole = (min: number, max: number): OptionRule => ({
@@ -143,6 +151,7 @@ export const childRules: OptionRules<ChildOptions> = {
   backoffMs: span,
   timeLimitMs: whole(1, limits.spanMsMax),
   affinity: key,
+  orderingKey: key,
 }
 
 export const submitRules: OptionRules<SubmitOptions> = {
@@ -150,6 +159,16 @@ export const submitRules: OptionRules<SubmitOptions> = {
   ...childRules,
   keepMs: whole(limits.keepMsMin, limits.spanMsMax),
   idempotencyKey: key,
+  cron: text(
+    `a cron expression of up to ${limits.cronBytesMax} bytes with five or six fields, such as "30 2 * * *"`,
+    cronPattern,
+    limits.cronBytesMax,
+  ),
+  timeZone: text(
+    'the name of a time zone, such as "Europe/Berlin"',
+    zonePattern,
+    limits.cronBytesMax,
+  ),
   trace: text('the value of a header traceparent', tracePattern),
 }
 
@@ -174,7 +193,7 @@ export const deleteRules: OptionRules<DeleteOptions> = {
   olderThanMs: span,
 }
 
-/** Throws `JOB_INPUT`, as do the next three. */
+/** Throws `JOB_INPUT`, as do the other checks. */
 export const checkOptions: OptionCheck = optionCheck(
   (message) => jobError('JOB_INPUT', message),
   true,
@@ -182,6 +201,14 @@ export const checkOptions: OptionCheck = optionCheck(
 
 export function checkQueue(name: unknown): void {
   check('the queue', queue, name)
+}
+
+export function checkRateLimit(limit: RateLimit): void {
+  const starts = whole(1, limits.rateStartsMax)
+  const periodMs = whole(limits.ratePeriodMsMin, limits.ratePeriodMsMax)
+  checkOptions('jobs.setRateLimit', limit, { starts, periodMs })
+  check('"starts"', starts, limit?.starts)
+  check('"periodMs"', periodMs, limit?.periodMs)
 }
 
 export function checkId(given: unknown): void {

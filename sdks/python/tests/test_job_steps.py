@@ -127,3 +127,28 @@ class Steps(JobCase):
         await self.fails("JOB_INPUT", job.send("go", bytes(65534)), "64 KiB")
         await job.send("go", bytes(65533))
         self.assertEqual(await job.result(), [(8 << 20) - 5, 65533])
+
+
+class Queues(JobCase):
+    async def test_a_rate_limit_and_an_ordering_key_hold_jobs_back(self) -> None:
+        await asyncio.to_thread(self.blocking.jobs.set_rate_limit, self.queue, 1, 3600)
+        first, second = [await self.jobs.submit(self.queue, at, ordering_key="a") for at in range(2)]
+        self.assertTrue((await second.status()).is_blocked)
+        await self.jobs.work(self.queue, lambda job: job.input)
+        await first.result()
+        [queue] = [one for one in await self.jobs.queues() if one.queue == self.queue]
+        self.assertEqual((queue.rate_limit, queue.waiting), ((1, 3600), 1))
+        await self.jobs.set_rate_limit(self.queue, None)
+        self.assertEqual(await second.result(), 1)
+
+    async def test_a_schedule_starts_jobs(self) -> None:
+        fired = asyncio.Event()
+
+        async def handler(_: RunningJob) -> None:
+            fired.set()
+
+        job = await self.run_job(handler, cron="* * * * * *", time_zone="Asia/Tokyo", idempotency_key="a")
+        await fired.wait()
+        status = await job.status()
+        self.assertEqual((status.cron, status.time_zone), ("* * * * * *", "Asia/Tokyo"))
+        await job.delete()

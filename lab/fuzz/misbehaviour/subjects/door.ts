@@ -98,6 +98,7 @@ async function jobParams({ agent }: Scene): Promise<Record<string, object>> {
     'job-yield': { run, parts: ['a'] },
     'job-step': { run, action: 'receive', name: 'a', options: { timeoutMs: 1 } },
     'job-send': { id, type: 'a', value: 1 },
+    'job-limit': { queue: 'unused', limit: { starts: 9, periodMs: 100 } },
     'job-save': { run, checkpoint: 1 },
     'job-finish': { run, error: 'a', isFinal: true },
     'job-beat': { worker: 1 },

@@ -17,28 +17,30 @@ import {
   type Position,
   type QueueBackend,
   type QueueStatus,
+  type RateLimit,
   type SentMessage,
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
 import { resume } from '../job-rules.ts'
-import { type JobEntry, statusOf } from '../keeper/job-entry.ts'
+import { hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import { BrokerFamily } from './broker-family.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { BrokerOverview } from './broker-overview.ts'
+import { BrokerRates } from './broker-rates.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
 import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
 import { JobNews } from './job-news.ts'
-import { orderLeaf } from './job-record.ts'
+import { orderLeaf, scheduleTask } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
 import { Maintenance } from './maintenance.ts'
 import { type Found, RecordStore } from './record-store.ts'
 import { canReplay, WorkerRegistry } from './worker-registry.ts'
 
 export interface BrokerBackendParts
-  extends Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange'> {
+  extends Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange' | 'rates'> {
   readonly credentials: AgentCredentials
   /** Whether the rules of this agent accept the results of that one. */
   mayWork(worker: AgentId, queue: string): boolean
@@ -52,6 +54,7 @@ export class BrokerBackend implements QueueBackend {
   readonly #registry: WorkerRegistry
   readonly #maintenance: Maintenance
   readonly #exchange: CredentialExchange
+  readonly #rates: BrokerRates
   readonly #news: JobNews
   readonly #sources = new Set<BrokerSource>()
   readonly #family: BrokerFamily
@@ -67,7 +70,12 @@ export class BrokerBackend implements QueueBackend {
     })
     this.#family = new BrokerFamily(this.#records)
     this.#registry = new WorkerRegistry(link)
-    this.overview = new BrokerOverview(link, this.#registry, (filter) => this.list(filter))
+    this.#rates = new BrokerRates(link, this.#registry)
+    this.overview = new BrokerOverview(
+      link,
+      { registry: this.#registry, rates: this.#rates },
+      (filter) => this.list(filter),
+    )
     this.#news = new JobNews(link)
     this.#exchange = new CredentialExchange(link, parts.self, parts.credentials)
     this.#maintenance = new Maintenance({
@@ -84,17 +92,26 @@ export class BrokerBackend implements QueueBackend {
     const name = records.nameOf(order.id)
     const task = taskDigest(order.queue, order.input)
     await this.#exchange.sync()
+    if (order.orderingKey !== undefined) await this.#family.ordering.requireRoom(order)
     const watched = this.#news.expect(name)
-    const signed = await this.link.use(() => this.#parts.sign(orderLeaf(order, task)))
+    const signed = await this.link.use(() =>
+      this.#parts.sign(orderLeaf(order, order.schedule ? scheduleTask(task) : task)),
+    )
     for (;;) {
       const job = records.newJob(order, this.#parts.self, { task, order: signed })
-      if (await watched(() => records.write({ ...job, name }))) return
-      const found = await records.get(name)
+      const written = await watched(() => records.write({ ...job, name }))
+      const found = written ?? (await records.get(name))
       if (found === undefined) throw records.undecided()
       const { entry, task: known } = found.record
       if (records.isExpired(found)) await records.remove(found)
-      else if (entry.submitter === this.#parts.self && equalConstantTime(known, task)) return
-      else throw conflict(order)
+      else if (
+        entry.submitter !== this.#parts.self ||
+        !equalConstantTime(known, task) ||
+        !hasScheduleOf(entry, order)
+      )
+        throw conflict(order)
+      // A job with an ordering key has its place before the next is submitted.
+      else return void (await records.followUp(found))
     }
   }
 
@@ -179,11 +196,16 @@ export class BrokerBackend implements QueueBackend {
     return this.#registry.setFlag(pauseFlag(queue), isPaused)
   }
 
+  setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void> {
+    return this.#rates.set(queue, limit)
+  }
+
   serve(consumer: Consumer): JobSource {
     const shared = {
       records: this.#records,
       registry: this.#registry,
       exchange: this.#exchange,
+      rates: this.#rates,
       maintenance: this.#maintenance,
     }
     const source = new BrokerSource(consumer, { ...this.#parts, ...shared })

@@ -2,18 +2,22 @@
 // follow from it, and says so until that is done. Each of these changes can be repeated by any agent:
 //
 //   start a child     by the parent's worker before its report counts, or else by the next one
+//                     (of a schedule: by the agent that has found it due, or else by any)
 //   cancel children   by the agent that has ended the job, or else by any when the job is due
 //   tell the parent   the same
+//   keep the order    the same, and by the agent that submits a job with a key (broker-ordering.ts)
 
 import { emptyBytes } from '@myelin/base'
 import type { NewEntry } from '../backend.ts'
 import { hasCode } from '../errors.ts'
-import type { JobEntry } from '../keeper/job-entry.ts'
-import { childEndOf, needsFollowUp } from '../keeper/job-family.ts'
-import { type ChildLink, childOf, emptyJournal } from '../keeper/journal-state.ts'
+import { adopt, type JobEntry, orderingTask } from '../keeper/job-entry.ts'
+import { childEndOf, needsFollowUp, scheduledChild } from '../keeper/job-family.ts'
+import { type ChildLink, childOf, emptyJournal, type NewChild } from '../keeper/journal-state.ts'
 import { taskDigest } from '../result-proof.ts'
 import { encodeField } from '../rpc/fields.ts'
 import { childStartField } from '../steps/entries.ts'
+import { BrokerOrdering } from './broker-ordering.ts'
+import { InTurn } from './in-turn.ts'
 import type { JobDraft } from './job-draft.ts'
 import { childTask, orderLeaf } from './job-record.ts'
 import { followedChildrenMax } from './limits.ts'
@@ -33,13 +37,14 @@ export async function signIfChild(
 }
 
 export class BrokerFamily {
+  readonly ordering: BrokerOrdering
   readonly #records: RecordStore
   readonly #following = new Map<string, Promise<Found | undefined>>()
-  /** The last change of each job. Children that end together would all compete for their parent. */
-  readonly #changing = new Map<string, Promise<unknown>>()
+  readonly #changes = new InTurn()
 
   constructor(records: RecordStore) {
     this.#records = records
+    this.ordering = new BrokerOrdering(records)
   }
 
   followUp(found: Found): Promise<Found | undefined> {
@@ -56,13 +61,17 @@ export class BrokerFamily {
   }
 
   async #followUp(found: Found): Promise<Found | undefined> {
+    const placed = await this.ordering.followUp(found)
+    if (placed !== found) return placed && (await this.followUp(placed))
     const { entry: job, tail, group } = found.record
-    const { children, length, parent } = job.journal ?? emptyJournal
+    const { children, parent, schedule } = job.journal ?? emptyJournal
+    const length = (children.at(-1)?.index ?? -1) + 1
     const unstarted = children.filter(({ index }) => index >= tail.startedLength)
     const hasEnded = needsFollowUp(job)
     if (unstarted.length === 0 && !hasEnded) return found
     // Also after the end, since a slower agent would otherwise start a child that nothing cancels.
-    await this.#startAll(found, unstarted)
+    if (schedule === undefined) await this.#startAll(found, unstarted)
+    else for (const link of unstarted) await this.#startScheduled(found, link)
     if (hasEnded) await Promise.all([this.#cancelAll(children), this.#tellParent(found)])
     return await this.#records.change(found, ({ states, entry, record }) => {
       if (record.group !== group) return
@@ -78,30 +87,38 @@ export class BrokerFamily {
   }
 
   async #startAll(parent: Found, children: readonly ChildLink[]): Promise<void> {
+    const job = parent.record.entry
     for (let rest = children; rest[0] !== undefined; ) {
       const first = rest[0].index
       const entries = await this.#records.entries(parent, first, 'children')
       if (entries.length === 0) throw this.#records.damaged('the start of a child')
-      await Promise.all(
-        rest.map(({ index }) => this.#start(parent.record.entry, entries[index - first], index)),
-      )
+      const starts = rest.flatMap(({ index }) => {
+        const entry = entries[index - first]
+        return (entry && childOf(job, entry, index)) ?? []
+      })
+      await Promise.all(starts.map((one) => one.order.orderingKey ?? this.#start(job, one)))
+      // These take their places in the order of the handler's calls.
+      for (const one of starts) if (one.order.orderingKey) await this.#start(job, one)
       rest = rest.filter(({ index }) => index >= first + entries.length)
     }
   }
 
-  async #start(parent: JobEntry, start: NewEntry | undefined, index: number): Promise<void> {
+  async #startScheduled(schedule: Found, link: ChildLink): Promise<void> {
+    const { entry, input, order: proof } = schedule.record
+    const child = scheduledChild(entry, link, await this.#records.value(schedule, input))
+    await this.#start(entry, { ...child, proof })
+  }
+
+  async #start(parent: JobEntry, { order, link, proof = emptyBytes }: NewChild): Promise<void> {
     const records = this.#records
-    const child = start && childOf(parent, start, index)
-    if (child === undefined) return
-    const { order, link, proof = emptyBytes } = child
     const task = taskDigest(order.queue, order.input)
     const job = records.newJob(order, parent.submitter, { task, order: proof })
-    job.record.entry.journal = { ...emptyJournal, parent: link }
-    if (await records.write({ ...job, name: records.nameOf(order.id) })) return
-    const known = await this.#change(order.id, ({ states, entry }) =>
-      states.restartChild(entry, link),
-    )
-    if (known === undefined) throw records.undecided()
+    adopt(job.record.entry, link)
+    const child =
+      (await records.write({ ...job, name: records.nameOf(order.id) })) ??
+      (await this.#change(order.id, ({ states, entry }) => states.restartChild(entry, link)))
+    if (child === undefined) throw records.undecided()
+    if (orderingTask(child.record.entry) === 'join') await this.followUp(child)
   }
 
   async #cancelAll(children: readonly ChildLink[]): Promise<void> {
@@ -127,17 +144,10 @@ export class BrokerFamily {
   }
 
   /** Undefined if there is no such job. */
-  async #change(id: string, step: (draft: JobDraft) => void): Promise<Found | undefined> {
-    const change = async (): Promise<Found | undefined> => {
+  #change(id: string, step: (draft: JobDraft) => void): Promise<Found | undefined> {
+    return this.#changes.run(id, async () => {
       const found = await this.#records.get(this.#records.nameOf(id))
       return found && (await this.#records.change(found, step))
-    }
-    const changing = this.#changing.get(id)?.then(change, change) ?? change()
-    this.#changing.set(id, changing)
-    try {
-      return await changing
-    } finally {
-      if (this.#changing.get(id) === changing) this.#changing.delete(id)
-    }
+    })
   }
 }

@@ -5,21 +5,28 @@ import type { JobState, QueueBackend, QueueStatus } from '../backend.ts'
 import { tallyOf } from '../keeper/job-rows.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { pausedQueues } from './flags.ts'
+import type { BrokerRates } from './broker-rates.ts'
+import { flaggedQueues } from './flags.ts'
 import { courtesyMs, tickMs } from './limits.ts'
 import type { WorkerRegistry } from './worker-registry.ts'
 
 export class BrokerOverview {
   readonly #link: BrokerLink
   readonly #registry: WorkerRegistry
+  readonly #rates: BrokerRates
   readonly #list: QueueBackend['list']
   #last: Overview | undefined
   #reading: Promise<void> | undefined
   #readMs = Number.NEGATIVE_INFINITY
 
-  constructor(link: BrokerLink, registry: WorkerRegistry, list: QueueBackend['list']) {
+  constructor(
+    link: BrokerLink,
+    { registry, rates }: { readonly registry: WorkerRegistry; readonly rates: BrokerRates },
+    list: QueueBackend['list'],
+  ) {
     this.#link = link
     this.#registry = registry
+    this.#rates = rates
     this.#list = list
   }
 
@@ -83,19 +90,24 @@ export class BrokerOverview {
     return { title: link.broker.title, queues, latest }
   }
 
-  /** These queues, and those that have a worker or are paused. */
+  /** These queues, and those that have a worker, a pause or a rate limit. */
   async #served(queues: Iterable<string>): Promise<readonly Omit<QueueStatus, JobState>[]> {
     const view = await this.#registry.view()
-    const paused = pausedQueues(view.flags)
+    const paused = flaggedQueues(view.flags, 'paused')
+    const limited = flaggedQueues(view.flags, 'limited')
+    const limits = await Promise.all(limited.map((queue) => this.#rates.get(queue)))
     const byQueue = Map.groupBy(await this.#registry.present(view, undefined), ({ queue }) => queue)
-    return [...new Set([...queues, ...byQueue.keys(), ...paused])].sort().map((queue) => ({
-      queue,
-      isPaused: paused.includes(queue),
-      workers: (byQueue.get(queue) ?? []).map(
-        ({ agent, concurrency, running, standing, isDraining }) => {
-          return { agent, concurrency, running, isFailing: standing === 'failing', isDraining }
-        },
-      ),
-    }))
+    return [...new Set([...queues, ...byQueue.keys(), ...paused, ...limited])]
+      .sort()
+      .map((queue) => ({
+        queue,
+        isPaused: paused.includes(queue),
+        rateLimit: limits[limited.indexOf(queue)],
+        workers: (byQueue.get(queue) ?? []).map(
+          ({ agent, concurrency, running, standing, isDraining }) => {
+            return { agent, concurrency, running, isFailing: standing === 'failing', isDraining }
+          },
+        ),
+      }))
   }
 }

@@ -30,7 +30,7 @@ export interface Filing {
   /** From `journalLane` on, the job and its time are filed where earlier versions do not look. */
   readonly lane: number
   readonly dueMs: number | undefined
-  /** Whether `dueMs` of a job that has ended is that of its follow-up, and not its expiry. */
+  /** Whether `dueMs` is that of a follow-up (broker-family.ts), and not the job's own. */
   readonly needsFollowUp?: boolean
   readonly fence: number
   /** The worker of a running job. */
@@ -167,6 +167,11 @@ export interface Broker extends AsyncDisposable {
   registrations(names: readonly string[]): Promise<readonly RegistrationState[]>
   areConnected(registrations: readonly string[]): Promise<readonly boolean[]>
   setFlag(flag: string, isSet: boolean): Promise<void>
+
+  /** A small value that belongs to no job (registers.ts). */
+  register(name: string): Promise<Stored | undefined>
+  /** Replaces or deletes this revision, which is 0 for a new one. False if it is another by now. */
+  swapRegister(name: string, revision: number, sealed: Uint8Array | undefined): Promise<boolean>
 
   /** Certificates and revocation lists (credential-exchange.ts). The broker may delete one after its time. */
   document(name: string): Promise<Uint8Array | undefined>

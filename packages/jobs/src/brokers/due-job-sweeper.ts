@@ -4,8 +4,8 @@
 import type { Timer } from '@myelin/base'
 import type { JobState } from '../backend.ts'
 import { hasCode } from '../errors.ts'
-import { needsFollowUp } from '../keeper/job-family.ts'
 import type { Stored } from './broker.ts'
+import { isPending } from './job-record.ts'
 import { damagedMs, pollMs, probeMs } from './limits.ts'
 import type { RecordStore } from './record-store.ts'
 
@@ -79,7 +79,7 @@ export class DueJobSweeper {
     const records = this.#records
     const found = await records.openOrDefer(stored)
     if (found === undefined) return
-    if (needsFollowUp(found.record.entry))
+    if (isPending(found.record))
       return void (await records.followUp(found).catch((error: unknown) => {
         if (!hasCode(error, 'JOB_PROTOCOL')) throw error
         return records.link.use((broker) => broker.putBack(found.name, damagedMs))

@@ -8,6 +8,7 @@ import type { Consumer } from '../backend.ts'
 import { filedLane } from '../keeper/job-entry.ts'
 import { dealAgainMs, queuesMax, retryLane } from '../limits.ts'
 import type { Feed, Picked, PickRequest, Stored } from './broker.ts'
+import type { BrokerRates } from './broker-rates.ts'
 import type { CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
 import { signerOf } from './job-record.ts'
@@ -21,12 +22,16 @@ export interface PickerParts {
   readonly logger: Logger
   readonly records: RecordStore
   readonly registry: WorkerRegistry
+  readonly rates: BrokerRates
   readonly exchange: CredentialExchange
   /** Whether the rules of this agent let its workers run the jobs of that one. */
   mayGive(submitter: AgentId, queue: string): boolean
 }
 
-type Rest = Omit<Picked, 'jobs'>
+interface Rest extends Omit<Picked, 'jobs'> {
+  /** The time until the rate limit may let a job start, in ms. */
+  readonly againMs?: number
+}
 
 interface Work {
   readonly registration: string
@@ -103,10 +108,15 @@ export class JobPicker {
   }
 
   async pick(feed: Feed, count: number, isThorough: boolean): Promise<Rest> {
+    const { count: allowed, againMs } = await this.#parts.rates.look(this.#consumer.queue)
+    if (allowed === 0) return { hasMore: false, againMs }
     // Retries that are left to a better worker stay picked meanwhile, so that those behind them come.
     const declined: Found[] = []
     let rest: Rest = { hasMore: true }
-    for (let wanted = count; rest.hasMore && wanted > 0 && declined.length < limits.declinedMax; ) {
+    for (
+      let wanted = Math.min(count, allowed);
+      rest.hasMore && wanted > 0 && declined.length < limits.declinedMax;
+    ) {
       const before = declined.length
       rest = await this.#pickOnce(feed, { count: wanted, isThorough }, declined)
       wanted = declined.length - before
@@ -131,8 +141,15 @@ export class JobPicker {
     // A worker that has just come owns some of the lanes.
     if (found.some((one) => one?.record.entry.lane))
       lanes = await this.learn(await registry.current())
-    await Promise.all(found.map((one) => one && this.#consider(one, lanes, declined)))
-    return picked
+    const choices = await Promise.all(
+      found.map((one) => one && this.#consider(one, lanes, declined)),
+    )
+    const own = found.flatMap((one, at) => (one && choices[at] === 'own' ? one : []))
+    const granted = await this.#parts.rates.take(this.#consumer.queue, own.length)
+    await Promise.all(
+      own.map((one, at) => (at < granted && this.#work.begin(one)) || this.#putBack(one, 0)),
+    )
+    return granted < own.length ? { ...picked, hasMore: true } : picked
   }
 
   #excludedSources(): readonly string[] {
@@ -145,6 +162,7 @@ export class JobPicker {
     ]
   }
 
+  /** Resolves with `own` for a job that this worker should begin, and deals with any other. */
   async #consider(found: Found, lanes: string, declined: Found[]): Promise<unknown> {
     const { records, mayGive, exchange } = this.#parts
     const { state, fence, queue, submitter, journal } = found.record.entry
@@ -168,7 +186,7 @@ export class JobPicker {
     if (lane === retryLane && !(await this.#work.standing.takesRetry(found.record.entry)))
       return declined.push(found)
     const isOwn = lane === retryLane || lanes[filedLane(found.record.entry)] === '1'
-    return (isOwn && this.#work.begin(found)) || (await this.#putBack(found, 0))
+    return isOwn ? 'own' : await this.#putBack(found, 0)
   }
 
   #exclude(found: Found, submitter: AgentId): Promise<void> {

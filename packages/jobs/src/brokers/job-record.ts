@@ -5,7 +5,8 @@ import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { jobStates, type Position } from '../backend.ts'
 import { jobIdPattern } from '../job-rules.ts'
-import type { JobEntry } from '../keeper/job-entry.ts'
+import { type JobEntry, orderingTask } from '../keeper/job-entry.ts'
+import { needsFollowUp } from '../keeper/job-family.ts'
 import { lanesCount, marksMax, priorityMax, queueBytesMax, reasonLengthMax } from '../limits.ts'
 import { queuePattern, tracePattern } from '../options.ts'
 import { checkResult, proofBytesMax, resultLeaf } from '../result-proof.ts'
@@ -128,6 +129,13 @@ export const recordField: Field<JobRecord> = {
   },
 }
 
+/** Whether a job that is not running has yet to change other jobs (broker-family.ts). */
+export function isPending({ entry, tail }: JobRecord): boolean {
+  const scheduled = entry.journal?.schedule && entry.journal.children[0]
+  if (scheduled !== undefined && scheduled.index >= tail.startedLength) return true
+  return needsFollowUp(entry) || orderingTask(entry) !== undefined
+}
+
 /** No queue has this name, and no attempt the fence 0, so an order never passes for a result. */
 const orderContext = utf8Encode('myelin job order\0')
 
@@ -141,13 +149,19 @@ export function childTask(task: Uint8Array, submitter: AgentId): Uint8Array {
   return sha256(utf8Encode(`myelin child of ${submitter}\0`), task)
 }
 
+/** The same for a schedule, whose signature counts for all its children. */
+export function scheduleTask(task: Uint8Array): Uint8Array {
+  return sha256(utf8Encode('myelin job schedule\0'), task)
+}
+
 /** The submitter, or for a child the worker that has started it. Undefined without its valid signature. */
 export function signerOf({ entry, task, order }: JobRecord): AgentId | undefined {
-  const isChild = entry.journal?.parent !== undefined
-  const signed = sha256(orderContext, isChild ? childTask(task, entry.submitter) : task)
+  const parent = entry.journal?.parent
+  const isChild = parent !== undefined && parent.depth > 0
+  const subject = isChild ? childTask(task, entry.submitter) : parent ? scheduleTask(task) : task
   const proven = checkResult(order, {
-    id: entry.id,
-    task: signed,
+    id: isChild ? entry.id : (parent ?? entry).id,
+    task: sha256(orderContext, subject),
     result: encodeField(termsField, entry),
   })
   return proven.ok && (isChild || proven.value.worker === entry.submitter)

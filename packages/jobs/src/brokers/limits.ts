@@ -58,6 +58,8 @@ export const journalPagesMax = 8
 export const followedChildrenMax = 32
 /** After this time, other agents do what the end of a parent or a child has left to do, in ms. */
 export const followUpMs = 2000
+/** The jobs with one ordering key that have not ended, beyond which `submit` refuses more. */
+export const orderedJobsMax = 1000
 /** Stored batches of parts that are fetched for one page. */
 export const pageBatchesMax = 64
 /** Characters that the file with the key must have. */

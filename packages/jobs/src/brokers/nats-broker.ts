@@ -222,6 +222,23 @@ export class NatsBroker implements Broker {
     if (message !== undefined) await this.#streams.delete('STATE', message.revision)
   }
 
+  async register(name: string): Promise<Stored | undefined> {
+    const message = await this.#streams.last('VALUES', `value.register.${name}`)
+    return message && { name, revision: message.revision, sealed: message.body }
+  }
+
+  async swapRegister(
+    name: string,
+    revision: number,
+    sealed: Uint8Array | undefined,
+  ): Promise<boolean> {
+    const request = { subject: `value.register.${name}`, body: sealed ?? emptyBytes }
+    // Only a write is conditional, so a deletion first stores an empty value.
+    const next = await this.#streams.put(request, revision)
+    if (next !== undefined && sealed === undefined) await this.#streams.delete('VALUES', next)
+    return next !== undefined
+  }
+
   document(name: string): Promise<Uint8Array | undefined> {
     return this.#values.get(`document.${name}`)
   }

@@ -3,6 +3,7 @@
 //   RECORDS   job.NAME                      the last record of each job, which NATS repeats on news.NAME
 //   VALUES    value.NAME.GROUP.KEY.N        what is too large for it, in chunks
 //             value.document.NAME.N         certificates and revocation lists
+//             value.register.NAME           rate windows, and the lists of ordering keys
 //   TICKETS   ticket.…                      the order in which jobs are looked at (nats-tickets.ts)
 //   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the heartbeats of workers
 //             state.flag.FLAG, .deletion    the flags of flags.ts, and the last deletion of jobs

@@ -1,10 +1,11 @@
 // When a worker picks jobs. A new job wakes one worker: an idle one, or the owner of its lane. The others
 // look after a random delay, in case that one hangs.
 
+import type { Timer } from '@myelin/base'
 import type { Feed, FeedOwner, Wake } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import type { JobPicker } from './job-picker.ts'
-import { pickedMax, settleMs } from './limits.ts'
+import { pickedMax, pollMs, settleMs } from './limits.ts'
 import type { RegistryView } from './worker-registry.ts'
 
 export interface PickLoopParts extends Omit<FeedOwner, 'woken'> {
@@ -26,6 +27,7 @@ export class PickLoop {
   /** Whether the broker may choose this worker for a job, or has done so. */
   #isOffered = false
   #hasDeferred = false
+  #limitTimer: Timer | undefined
   #lookMs: number | undefined
   #failedMs = Number.NEGATIVE_INFINITY
 
@@ -58,10 +60,13 @@ export class PickLoop {
       while (this.#mayHave && room() > 0) {
         const isThorough = this.#isThorough
         this.#mayHave = this.#isThorough = this.#isOffered = false
-        const { hasMore, hasDeferred } = await picker.pick(this.feed, room(), isThorough)
+        const { hasMore, hasDeferred, againMs } = await picker.pick(this.feed, room(), isThorough)
         if (hasMore) this.#mayHave = true
         else this.#isOffered = true
         this.#hasDeferred = hasDeferred === true
+        this.#limitTimer?.cancel()
+        if (againMs !== undefined && againMs <= pollMs)
+          this.#limitTimer = link.clock.setTimer(againMs, () => this.#look({ isThorough: true }))
       }
     } catch {
       this.#failed()

@@ -12,13 +12,12 @@ import {
 } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
 import { filedLane, newEntry } from '../keeper/job-entry.ts'
-import { needsFollowUp } from '../keeper/job-family.ts'
 import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 import type { Filing, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { JobDraft, keep } from './job-draft.ts'
-import { type JobRecord, type Kept, recordField } from './job-record.ts'
+import { isPending, type JobRecord, type Kept, recordField } from './job-record.ts'
 import { damagedMs, followUpMs } from './limits.ts'
 import { formatOf, formatVersion, openHistory, sealExtension } from './record-extension.ts'
 import { emptyTail, readJournal } from './stored-journal.ts'
@@ -92,9 +91,10 @@ export class RecordStore {
     throw jobError('JOB_PROTOCOL', message)
   }
 
-  isExpired({ record: { entry } }: Found): boolean {
+  isExpired({ record }: Found): boolean {
+    const { entry } = record
     return (
-      isEnd(entry.state) && !needsFollowUp(entry) && (entry.dueMs ?? 0) <= this.link.clock.wallMs()
+      isEnd(entry.state) && !isPending(record) && (entry.dueMs ?? 0) <= this.link.clock.wallMs()
     )
   }
 
@@ -246,17 +246,18 @@ export class RecordStore {
     })
   }
 
-  #filingOf({ entry, registration }: JobRecord): Filing {
+  #filingOf(record: JobRecord): Filing {
+    const { entry, registration } = record
     const { queue, state, seq, priority, dueMs, fence } = entry
     // Workers with format 1 know no retry lane.
     const lane = filedLane(entry, waitingLane(entry) === retryLane ? 0 : entry.lane)
     const filing = { queue, state, seq, priority, lane, dueMs, fence }
-    if (needsFollowUp(entry))
+    if (isPending(record))
       return {
         ...filing,
         registration: undefined,
         needsFollowUp: true,
-        dueMs: (entry.endedMs ?? 0) + followUpMs,
+        dueMs: (entry.endedMs ?? entry.startedMs ?? entry.createdMs) + followUpMs,
       }
     return { ...filing, registration: state === 'running' ? registration : undefined }
   }

@@ -53,8 +53,28 @@ export class RedisBroker implements Broker {
     return Number(seconds) * 1000 + Number(micros) / 1000
   }
 
-  async get(name: string): Promise<Stored | undefined> {
-    const words = ['HMGET', `${this.#prefix}job:${name}`, 'revision', 'sealed', 'extension']
+  get(name: string): Promise<Stored | undefined> {
+    return this.#stored('job', name)
+  }
+
+  register(name: string): Promise<Stored | undefined> {
+    return this.#stored('register', name)
+  }
+
+  async swapRegister(
+    name: string,
+    revision: number,
+    sealed: Uint8Array | undefined,
+  ): Promise<boolean> {
+    return (
+      (await this.#confirmed(() =>
+        this.#run<number>('swapRegister', name, revision, sealed ?? ''),
+      )) === 1
+    )
+  }
+
+  async #stored(kind: 'job' | 'register', name: string): Promise<Stored | undefined> {
+    const words = ['HMGET', `${this.#prefix}${kind}:${name}`, 'revision', 'sealed', 'extension']
     const [revision, sealed, extension] = await this.#confirmed(() =>
       this.#send<(Buffer | null)[]>(...words),
     )

@@ -10,6 +10,7 @@
 //   shifts, held:WORKER      the heartbeats of workers, and their running jobs
 //   idle:QUEUE               the workers whose last pick has left them room
 //   document:NAME            a certificate or a revocation list; `documents` has their times
+//   register:NAME            hash: revision and sealed value (registers.ts)
 //   flags                    the set of flags.ts
 //
 // Picking moves a job from `wait` to `due`, from where it comes back unless it begins. The channel
@@ -183,6 +184,14 @@ for i, queue in ipairs(call('SMEMBERS', p .. 'queues')) do
   for j, state in ipairs(states) do all[i][j + 2] = call('ZCARD', p .. 'list:' .. state .. ':' .. queue) end
 end
 return all`,
+
+  swapRegister: `
+local key = ARGV[1] .. 'register:' .. ARGV[2]
+if (redis.call('HGET', key, 'revision') or '0') ~= ARGV[3] then return 0 end
+redis.call('DEL', key)
+if ARGV[4] == '' then return 1 end
+redis.call('HSET', key, 'revision', string.format('%d', redis.call('INCR', ARGV[1] .. 'revision')), 'sealed', ARGV[4])
+return 1`,
 
   beatWhenFull: `
 redis.call('HDEL', ARGV[1] .. 'shifts', ARGV[2])

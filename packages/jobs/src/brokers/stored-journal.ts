@@ -7,9 +7,15 @@ import { emptyBytes, hexEncode, type Random } from '@myelin/base'
 import { entryKinds, type JournalEntry } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { jobIdPattern } from '../job-rules.ts'
-import type { ChildLink, JournalState, ParentLink } from '../keeper/journal-state.ts'
-import { childrenMax, reportedEntriesMax } from '../limits.ts'
-import { expectedField, nameField } from '../rpc/calls.ts'
+import {
+  type ChildLink,
+  type JournalState,
+  type Ordering,
+  orderingPhases,
+  type ParentLink,
+} from '../keeper/journal-state.ts'
+import { childDepthMax, childrenMax, reportedEntriesMax } from '../limits.ts'
+import { expectedField, nameField, scheduleField } from '../rpc/calls.ts'
 import {
   bytes,
   decodeField,
@@ -34,7 +40,7 @@ export interface JournalTail {
   /** The index of the first of `entries`. */
   readonly first: number
   readonly entries: readonly KeptEntry[]
-  /** The children of the entries before this index have their records. */
+  /** The children with a lower index have their records. */
   readonly startedLength: number
 }
 
@@ -72,8 +78,19 @@ export const journalField: Field<JournalState> = record<JournalState>({
   hasNews: flag,
   sleep: expectedField,
   children: listOf(record<ChildLink>(link), childrenMax),
-  parent: optional(record<ParentLink>({ ...link, name: nameField, depth: count })),
+  parent: optional(
+    record<ParentLink>({
+      ...link,
+      name: nameField,
+      depth: count,
+      keys: listOf(link.id, childDepthMax),
+    }),
+  ),
   isReported: flag,
+  schedule: scheduleField,
+  ordering: optional(
+    record<Ordering>({ key: link.id, phase: oneOf(orderingPhases), round: count, readyMs: count }),
+  ),
 })
 
 const pageKey = (first: number): string => `journal-${first}`

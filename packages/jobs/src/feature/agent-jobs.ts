@@ -8,7 +8,7 @@ import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { restoreHold } from '@myelin/storage'
 import { type AttemptParts, spanFacts } from '../attempt.ts'
-import type { JobOrder, JobStatus, QueueBackend, QueueStatus } from '../backend.ts'
+import type { JobOrder, JobStatus, QueueBackend, QueueStatus, RateLimit } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job, type JobParts } from '../job.ts'
 import { termsOf } from '../job-order.ts'
@@ -21,6 +21,7 @@ import {
   checkId,
   checkOptions,
   checkQueue,
+  checkRateLimit,
   type DeleteOptions,
   deleteRules,
   type ListOptions,
@@ -259,6 +260,28 @@ export class Jobs {
    */
   async resume(queue: string, options: PlaceOptions & WaitOptions = {}): Promise<void> {
     await this.#setPaused('resume', queue, options)
+  }
+
+  /**
+   * Limits how many runs of a queue start in any period, for all its workers and across restarts.
+   * Retries and wake-ups count too. `null` removes the limit.
+   *
+   * It rejects as `pause` does.
+   *
+   * @example
+   * await agent.jobs.setRateLimit('summarise', { starts: 60, periodMs: 60_000 })
+   */
+  async setRateLimit(
+    queue: string,
+    limit: RateLimit | null,
+    options: PlaceOptions & WaitOptions = {},
+  ): Promise<void> {
+    checkQueue(queue)
+    checkOptions('jobs.setRateLimit', options, callRules)
+    if (limit !== null) checkRateLimit(limit)
+    const copy = limit === null ? undefined : { starts: limit.starts, periodMs: limit.periodMs }
+    const backend = await this.#backends.of(options.at, options)
+    await this.#retrier.call(() => backend.setRateLimit(queue, copy), options)
   }
 
   /** The arguments have been checked. */

@@ -91,6 +91,10 @@ const calls: MethodCalls<JobMethods, Call> = {
     await (await call.slot.open()).resume(queue, permitted(options, call))
     return {}
   },
+  'job-limit': async ({ queue, limit, ...options }, call) => {
+    await (await call.slot.open()).setRateLimit(queue, limit ?? null, permitted(options, call))
+    return {}
+  },
   'job-work': async ({ queue, ...given }, call) => {
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)

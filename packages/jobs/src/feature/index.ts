@@ -23,7 +23,16 @@ export type { JobWorker } from './job-worker.ts'
 /** A shell does not wait long for a keeper that is away. */
 const hurried = { timeoutMs: 1000 }
 
-const methods = ['delete', 'get', 'list', 'pause', 'queues', 'resume', 'submit'] as const
+const methods = [
+  'delete',
+  'get',
+  'list',
+  'pause',
+  'queues',
+  'resume',
+  'setRateLimit',
+  'submit',
+] as const
 
 export interface AgentJobs extends Pick<Jobs, (typeof methods)[number]> {
   /**
@@ -94,6 +103,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job-delete': 'whole',
     'job-pause': 'whole',
     'job-resume': 'whole',
+    'job-limit': 'whole',
     'job-work': 'whole',
     'job-yield': 'whole',
     'job-save': 'whole',
@@ -124,6 +134,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job delete': async () => (await import('./commands/delete.ts')).jobDelete,
     'job pause': async () => (await import('./commands/pause.ts')).jobPause,
     'job resume': async () => (await import('./commands/pause.ts')).jobResume,
+    'job limit': async () => (await import('./commands/limit.ts')).jobLimit,
     work: async () => (await import('./commands/work.ts')).work,
   },
   completions: {

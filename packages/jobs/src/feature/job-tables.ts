@@ -4,7 +4,7 @@ import { utf8Encode } from '@myelin/base'
 import { typedValue } from '@myelin/command'
 import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { isEnd, type JobStatus, jobStates, type QueueStatus } from '../backend.ts'
+import { isEnd, type JobStatus, jobStates, type QueueStatus, type RateLimit } from '../backend.ts'
 import { describeWait } from '../job.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
 import type { Jobs } from './agent-jobs.ts'
@@ -95,6 +95,7 @@ function queueRow(status: QueueLoad, nameOf: NameOf): Row {
   const counts = jobStates.flatMap((state) => (status[state] ? `${status[state]} ${state}` : []))
   const minutes = Math.floor(status.oldestAgeMs / 60_000)
   if (minutes > 0) counts.push(`the oldest waiting job is ${minutes} min old`)
+  if (status.rateLimit !== undefined) counts.push(rateText(status.rateLimit))
   if (status.isPaused) counts.unshift('paused')
   const workers = status.workers
     .slice(0, workersMax)
@@ -105,6 +106,10 @@ function queueRow(status: QueueLoad, nameOf: NameOf): Row {
     value: counts.join(', ') || 'no jobs',
     by: workers.join(', ') || 'no worker',
   }
+}
+
+export function rateText({ starts, periodMs }: RateLimit): string {
+  return `a limit of ${starts} in ${periodMs / 1000} s`
 }
 
 export function remarkOn({ isFailing, isDraining }: QueueStatus['workers'][number]): string {

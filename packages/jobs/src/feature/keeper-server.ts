@@ -3,8 +3,9 @@
 import type { AgentId } from '@myelin/identity'
 import type { Page, PageQuery } from '../backend.ts'
 import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
+import type { Caller } from '../keeper/caller.ts'
 import type { WorkerLink } from '../keeper/dispatcher.ts'
-import type { Caller, Keeper } from '../keeper/keeper.ts'
+import type { Keeper } from '../keeper/keeper.ts'
 import { keeperWasAway, type Loss, type Registration, workerLost } from '../keeper/leases.ts'
 import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
 import { reasonLengthMax, stepNameBytesMax, workersPerPeerMax } from '../limits.ts'
@@ -62,7 +63,8 @@ export class KeeperServer {
       if (keeper === undefined) throw unknownJob(id)
       return keeper
     }
-    rpc.serve(submitterCalls.submit, (order) => backend.open().submit(caller, order))
+    for (const call of [submitterCalls.submit, submitterCalls.submitExtended])
+      rpc.serve(call, (order) => backend.open().submit(caller, order))
     rpc.serve(submitterCalls.read, (query, answering) =>
       read(keeperOf(query.id), { rpc, caller, query, answering }),
     )
@@ -76,6 +78,9 @@ export class KeeperServer {
     })
     rpc.serve(submitterCalls.queues, () => backend.openIfUsed()?.queues(caller) ?? [])
     rpc.serve(submitterCalls.delete, (jobs) => backend.openIfUsed()?.delete(caller, jobs) ?? 0)
+    rpc.serve(submitterCalls.setRateLimit, ({ queue, limit }) =>
+      backend.open().setRateLimit(caller, queue, limit),
+    )
     rpc.serve(submitterCalls.setPaused, ({ queue, isPaused }) =>
       backend.open().setPaused(caller, queue, isPaused),
     )

@@ -13,6 +13,7 @@ import type {
   PageQuery,
   QueueBackend,
   QueueStatus,
+  RateLimit,
   SentMessage,
 } from '../backend.ts'
 import { closed, jobError } from '../errors.ts'
@@ -50,7 +51,9 @@ export class PeerBackend implements QueueBackend {
   }
 
   submit(order: JobOrder): Promise<void> {
-    return this.#call(calls.submit, order, { queue: order.queue })
+    const call =
+      (order.orderingKey ?? order.schedule) === undefined ? calls.submit : calls.submitExtended
+    return this.#call(call, order, { queue: order.queue })
   }
 
   /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */
@@ -98,6 +101,10 @@ export class PeerBackend implements QueueBackend {
 
   setPaused(queue: string, isPaused: boolean): Promise<void> {
     return this.#call(calls.setPaused, { queue, isPaused })
+  }
+
+  setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void> {
+    return this.#call(calls.setRateLimit, { queue, limit })
   }
 
   serve(consumer: Consumer): JobSource {

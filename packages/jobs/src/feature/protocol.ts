@@ -3,7 +3,7 @@
 import type { MethodSchemas } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type Check, checks, type Schema } from '@myelin/wire'
-import type { JobStatus, QueueStatus } from '../backend.ts'
+import type { JobStatus, QueueStatus, RateLimit } from '../backend.ts'
 import type { JobSteps, RunningJob } from '../handler.ts'
 import type { JobEvent } from '../job.ts'
 import { yieldedPartsMax } from '../limits.ts'
@@ -131,6 +131,10 @@ export interface JobMethods {
   }
   'job-pause': { params: Asking & { readonly queue: string }; result: object }
   'job-resume': { params: Asking & { readonly queue: string }; result: object }
+  'job-limit': {
+    params: Asking & { readonly queue: string; readonly limit: RateLimit | null }
+    result: object
+  }
   'job-work': { params: Working; result: AsyncIterable<WorkNews> }
   'job-yield': {
     params: {
@@ -189,6 +193,7 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
   'job-delete': { ...named(deleteRules), id: later },
   'job-pause': { ...named(callRules), queue: later },
   'job-resume': { ...named(callRules), queue: later },
+  'job-limit': { ...named(callRules), queue: later, limit: later },
   'job-work': { ...named(workRules), queue: later, leaseMs: later },
   'job-yield': {
     run: count,

@@ -78,6 +78,8 @@ export class RegisteredWorker {
 export interface Backlog {
   /** Those that turn out to be empty are removed. */
   readonly lanes: Set<number>
+  /** Whether its rate limit lets no further job start now. */
+  isLimited(): boolean
   turns(lane: number, limit: number): readonly Turn[]
   entryAt(seq: number): JobEntry
   /** Whether the retry must wait for workers that may not have connected yet. */
@@ -130,7 +132,7 @@ export class Dispatcher {
       const worker = isRetryLane(lane)
         ? this.#takerOfRetry(backlog, seq, able)
         : (this.#ownerOf(lane) ?? leastBusy(able))
-      if (worker === undefined || worker.room <= 0) lanes.add(lane)
+      if (worker === undefined || worker.room <= 0 || backlog.isLimited()) lanes.add(lane)
       else {
         backlog.give(worker, backlog.entryAt(seq))
         if (this.workers.delete(worker)) this.workers.add(worker)
@@ -138,7 +140,9 @@ export class Dispatcher {
     }
     const plain = leftIn(lanes, 0, ready)
     const journaled = leftIn(lanes, journalLane, replaying)
-    this.#tellMore(lanes, ({ link }) => plain.hasMore || (journaled.hasMore && link.canReplay))
+    // A worker would hold its slots for jobs that cannot start.
+    if (backlog.isLimited()) this.#tellMore(new Set(), () => false)
+    else this.#tellMore(lanes, ({ link }) => plain.hasMore || (journaled.hasMore && link.canReplay))
     return plain.hasPassedOver || journaled.hasPassedOver || (isCooling && lanes.size > 0)
   }
 

@@ -4,8 +4,10 @@ import type { AgentId } from '@myelin/identity'
 import { type AttemptHistory, historyOf, waitingLane } from '../attempt-rules.ts'
 import type { JobOrder, JobState, JobStatus, Position } from '../backend.ts'
 import { isEnd } from '../backend.ts'
+import { orderingId } from '../job-rules.ts'
 import { journalLane } from '../limits.ts'
-import type { JournalState } from './journal-state.ts'
+import { emptyJournal, type JournalState } from './journal-state.ts'
+import { nextTimeMs } from './schedule-times.ts'
 
 export interface JobEntry
   extends Pick<
@@ -42,7 +44,7 @@ export interface JobEntry
   /** The index of the checkpoint, if there is one. */
   checkpointAt: number | undefined
   history: AttemptHistory | undefined
-  /** Undefined until the job has a step, a sleep, a message or a parent. */
+  /** Undefined until the job has a step, a sleep, a message, a parent, an ordering key or a schedule. */
   journal: JournalState | undefined
 }
 
@@ -82,7 +84,48 @@ export function newEntry(
     checkpointAt: undefined,
     history: undefined,
     journal: undefined,
+    ...heldBack(order, nowMs),
   }
+}
+
+/** How a job begins that may not simply wait for its turn. */
+function heldBack(
+  order: JobOrder,
+  nowMs: number,
+): Pick<JobEntry, 'state' | 'dueMs' | 'journal'> | undefined {
+  const { queue, orderingKey, delayMs, schedule } = order
+  if (schedule !== undefined)
+    return {
+      state: 'delayed',
+      dueMs: nextTimeMs(schedule, nowMs),
+      journal: { ...emptyJournal, schedule },
+    }
+  if (orderingKey === undefined) return undefined
+  const key = orderingId(queue, orderingKey)
+  const ordering = { key, phase: 'joining', round: 0, readyMs: delayMs && nowMs + delayMs } as const
+  return { state: 'delayed', dueMs: undefined, journal: { ...emptyJournal, ordering } }
+}
+
+/** Makes a new job the child of another. */
+export function adopt(entry: JobEntry, parent: JournalState['parent']): void {
+  if (parent !== undefined) entry.journal = { ...(entry.journal ?? emptyJournal), parent }
+}
+
+export function hasScheduleOf({ journal }: JobEntry, { schedule }: JobOrder): boolean {
+  const own = journal?.schedule
+  return own?.cron === schedule?.cron && own?.timeZone === schedule?.timeZone
+}
+
+export function isBlocked({ state, journal }: JobEntry): boolean {
+  const phase = journal?.ordering?.phase
+  return state === 'delayed' && (phase === 'joining' || phase === 'blocked')
+}
+
+/** What the job has yet to do in the list of its ordering key. */
+export function orderingTask({ state, journal }: JobEntry): 'join' | 'leave' | undefined {
+  const phase = journal?.ordering?.phase ?? 'left'
+  if (isEnd(state)) return phase === 'left' ? undefined : 'leave'
+  return phase === 'joining' ? 'join' : undefined
 }
 
 /** The lane in which a job is filed while it waits. */
@@ -113,6 +156,8 @@ export function statusOf(
     isPaused,
     steps: entry.journal?.steps ?? 0,
     sleep: state === 'delayed' ? entry.journal?.sleep : undefined,
+    isBlocked: isBlocked(entry),
+    schedule: entry.journal?.schedule,
     parent: entry.journal?.parent?.id,
     parts,
     error,

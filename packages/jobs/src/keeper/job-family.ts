@@ -1,14 +1,15 @@
-// Parents and children at a keeper, where one transaction changes both. For brokers, see broker-family.ts.
+// What the change of one job does to its parent, its children and the jobs with its ordering key.
+// At a keeper, one transaction has all of that. For brokers, see broker-family.ts.
 
 import { emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { isEnd, type NewEntry } from '../backend.ts'
+import { isEnd, type JobOrder, type NewEntry } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
 import { reasonLengthMax } from '../limits.ts'
 import type { ChildEnd } from '../steps/entries.ts'
-import type { JobEntry } from './job-entry.ts'
+import { type JobEntry, orderingTask } from './job-entry.ts'
 import type { JobStates } from './job-states.ts'
-import { childOf, emptyJournal } from './journal-state.ts'
+import { type ChildLink, childOf, emptyJournal, type NewChild } from './journal-state.ts'
 
 /** Starts the children among the entries that a worker has just appended. */
 export function startChildren(
@@ -20,22 +21,54 @@ export function startChildren(
   for (const [at, entry] of entries.entries()) {
     const child = entry.kind === 'child' ? childOf(parent, entry, first + at) : undefined
     if (child === undefined) continue
-    const { order, link } = child
-    try {
+    const { queue } = child.order
+    startChild(states, { parent, child }, () => {
       // The worker chooses the input, so it gets no right from the submitter either.
       for (const role of ['submitter', 'worker'] as const) {
-        const message = `no role of the job's ${role} at the keeper allows "myelin-job-submit" about "job/${order.queue}"`
-        if (!maySubmit(parent[role] as AgentId, order.queue))
-          throw jobError('JOB_FORBIDDEN', message)
+        const message = `no role of the job's ${role} at the keeper allows "myelin-job-submit" about "job/${queue}"`
+        if (!maySubmit(parent[role] as AgentId, queue)) throw jobError('JOB_FORBIDDEN', message)
       }
-      const known = states.find(order.id)
-      if (known === undefined)
-        states.add(order, parent.submitter, { ...emptyJournal, parent: link })
-      else states.restartChild(known, link)
-    } catch (fault) {
-      if (!hasCode(fault, 'JOB_FORBIDDEN', 'JOB_FULL')) throw fault
-      states.journals.childEnded(parent, { id: order.id, link }, { value: emptyBytes, fault })
-    }
+    })
+  }
+}
+
+/** Starts the child that a schedule has just named. `admit` throws if the keeper would refuse its order. */
+export function startScheduled(
+  states: JobStates,
+  parent: JobEntry,
+  admit: (order: JobOrder) => void,
+): void {
+  const link = parent.journal?.schedule && parent.journal.children[0]
+  if (link === undefined || states.find(link.id) !== undefined) return
+  const child = scheduledChild(parent, link, states.rows.values.input(parent.seq))
+  startChild(states, { parent, child }, () => admit(child.order))
+}
+
+export function scheduledChild(
+  schedule: JobEntry,
+  { id, index }: ChildLink,
+  input: Uint8Array,
+): NewChild {
+  return {
+    order: { ...schedule, id, input, delayMs: 0, idempotencyKey: undefined },
+    link: { id: schedule.id, index, name: new Date(index).toISOString(), depth: 0, keys: [] },
+    proof: undefined,
+  }
+}
+
+function startChild(
+  states: JobStates,
+  { parent, child: { order, link } }: { readonly parent: JobEntry; readonly child: NewChild },
+  admit: () => void,
+): void {
+  try {
+    admit()
+    const known = states.find(order.id)
+    if (known === undefined) states.add(order, parent.submitter, link)
+    else states.restartChild(known, link)
+  } catch (fault) {
+    if (!hasCode(fault, 'JOB_FORBIDDEN', 'JOB_FULL')) throw fault
+    states.journals.childEnded(parent, { id: order.id, link }, { value: emptyBytes, fault })
   }
 }
 
@@ -47,6 +80,7 @@ export function needsFollowUp({ state, journal }: JobEntry): boolean {
 
 /** Call it after each change of a job. */
 export function followUp(states: JobStates, job: JobEntry): void {
+  keepOrder(states, job)
   if (!needsFollowUp(job)) return
   const { children, parent: link } = job.journal ?? emptyJournal
   states.journals.amend(job, { children: [], isReported: true })
@@ -58,6 +92,17 @@ export function followUp(states: JobStates, job: JobEntry): void {
   if (link === undefined || parent === undefined) return
   const result = job.state === 'done' ? states.rows.values.result(job.seq).result : emptyBytes
   states.journals.childEnded(parent, { id: job.id, link }, childEndOf(job, result))
+}
+
+function keepOrder(states: JobStates, job: JobEntry): void {
+  const [task, key] = [orderingTask(job), job.journal?.ordering?.key]
+  if (task === undefined || key === undefined) return
+  const { limits } = states.rows
+  limits[task](key, job.id)
+  const firstId = limits.first(key)
+  states.journals.place(job, task === 'leave' ? 'left' : firstId === job.id ? 'first' : 'blocked')
+  const next = task === 'leave' && firstId !== undefined ? states.find(firstId) : undefined
+  if (next !== undefined) states.journals.place(next, 'first')
 }
 
 export function childEndOf({ id, state, error, journal }: JobEntry, value: Uint8Array): ChildEnd {

@@ -11,6 +11,7 @@ import { type JobError, jobError } from '../errors.ts'
 import type { JobEntry } from './job-entry.ts'
 import { changingOf, entryOf, format, insert, update } from './job-schema.ts'
 import { JobValues } from './job-values.ts'
+import { QueueLimits } from './queue-limits.ts'
 import { type Turn, TurnCache } from './turn-cache.ts'
 
 const newest = `SELECT seq FROM job INDEXED BY job_age
@@ -20,6 +21,7 @@ export type Tally = Record<JobState, number>
 
 export class JobRows {
   readonly values: JobValues
+  readonly limits: QueueLimits
   readonly tallies = new Map<string, Tally>()
   readonly paused = new Set<string>()
   readonly #database: Database
@@ -50,6 +52,7 @@ export class JobRows {
       this.tallies.set(String(queue), tallyOf(counts))
     for (const [queue] of database.rows('SELECT queue FROM paused')) this.paused.add(String(queue))
     this.#lastSeq = Number(database.rows('SELECT max(seq) FROM job')[0]?.[0] ?? 0)
+    this.limits = new QueueLimits(database, (sql, values) => this.#run(sql, values))
     this.#commits = new GroupCommit(parts, path === undefined ? inMemory : undefined)
     this.values = new JobValues(database, (sql, values) => this.#run(sql, values))
   }

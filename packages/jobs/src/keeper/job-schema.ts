@@ -5,6 +5,7 @@ import type { Row } from '@myelin/storage'
 import { jobStates, type Position } from '../backend.ts'
 import { filedLane, type JobEntry } from './job-entry.ts'
 import { journalSchema, valuesSchema } from './job-values.ts'
+import { limitsSchema } from './queue-limits.ts'
 
 /** What format 2 has added, apart from two columns of `job`. */
 const additions = `
@@ -27,7 +28,8 @@ const schema = `
     queue TEXT PRIMARY KEY, waiting INTEGER, delayed INTEGER, running INTEGER,
     done INTEGER, dead INTEGER, cancelled INTEGER) WITHOUT ROWID;
   ${valuesSchema};
-  ${journalSchema}`
+  ${journalSchema};
+  ${limitsSchema}`
 
 const fromFormat1 = `
   ALTER TABLE job ADD COLUMN waiting_lane INTEGER;
@@ -36,7 +38,7 @@ const fromFormat1 = `
   DROP INDEX job_turn;
   ${additions}`
 
-const fromFormat2 = `ALTER TABLE job ADD COLUMN journal TEXT; ${journalSchema}`
+const fromFormat2 = `ALTER TABLE job ADD COLUMN journal TEXT; ${journalSchema}; ${limitsSchema}`
 
 export const format = {
   version: 3,

@@ -21,7 +21,7 @@ import {
   type Report,
   type Sleep,
 } from '../backend.ts'
-import { cancelledJob, jobError, lostLease } from '../errors.ts'
+import { cancelledJob, hasCode, jobError, lostLease } from '../errors.ts'
 import { nextFence, resume, withMark } from '../job-rules.ts'
 import {
   freeRetriesMax,
@@ -33,16 +33,10 @@ import {
 } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
-import { filedLane, type JobEntry, newEntry } from './job-entry.ts'
+import { adopt, filedLane, hasScheduleOf, type JobEntry, newEntry } from './job-entry.ts'
 import { JobJournals } from './job-journals.ts'
 import type { JobRows } from './job-rows.ts'
-import {
-  emptyJournal,
-  type JournalState,
-  journalObjection,
-  type Objection,
-  type ParentLink,
-} from './journal-state.ts'
+import { emptyJournal, journalObjection, type Objection, type ParentLink } from './journal-state.ts'
 
 /** What a store needs of its file. */
 export interface StateRows
@@ -106,17 +100,18 @@ export class JobStates<Rows extends StateRows = JobRows> {
   knows(order: JobOrder, submitter: AgentId): boolean {
     const entry = this.find(order.id)
     if (entry === undefined) return false
-    const isOwn = entry.submitter === submitter && entry.queue === order.queue
+    const isOwn =
+      entry.submitter === submitter && entry.queue === order.queue && hasScheduleOf(entry, order)
     if (isOwn && equalBytes(this.rows.values.input(entry.seq), order.input)) return true
     throw conflict(order)
   }
 
-  add(order: JobOrder, submitter: AgentId, journal?: JournalState): void {
+  add(order: JobOrder, submitter: AgentId, parent?: ParentLink): void {
     const { rows } = this
     if (rows.tallies.size >= queuesMax && !rows.tallies.has(order.queue))
       throw jobError('JOB_FULL', `the keeper has ${queuesMax} queues; use one of them`)
     const entry = newEntry(order, rows.nextSeq(), submitter, this.#nowMs)
-    entry.journal = journal
+    adopt(entry, parent)
     rows.insert(entry)
     rows.values.putInput(entry.seq, order.input)
     this.#changed(entry, undefined)
@@ -242,14 +237,8 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (entry.state !== 'dead' && entry.state !== 'cancelled') return
     entry.attempt = 0
     entry.history = undefined
-    entry.journal &&= {
-      ...entry.journal,
-      retriedAt: entry.journal.length,
-      freeRetries: 0,
-      sleep: undefined,
-    }
     entry.endedMs = undefined
-    this.#move(entry, 'waiting', undefined)
+    this.journals.revive(entry)
   }
 
   /** The parent was retried, and has started the child again. One that is done only tells it so. */
@@ -261,7 +250,14 @@ export class JobStates<Rows extends StateRows = JobRows> {
 
   /** Ends the delay of a job. */
   release(entry: JobEntry): void {
-    this.#move(entry, 'waiting', undefined)
+    const schedule = entry.journal?.schedule
+    try {
+      if (schedule === undefined) this.#move(entry, 'waiting', undefined)
+      else this.journals.fire(entry, schedule)
+    } catch (error) {
+      if (!hasCode(error, 'JOB_INPUT')) throw error
+      this.fail(entry, { outcome: 'refused', reason: error.message })
+    }
   }
 
   /** Lets delayed jobs wait for their turn, and deletes those whose time is over. */
@@ -374,6 +370,6 @@ export function conflict({ id, idempotencyKey }: JobOrder): Error {
   const what = idempotencyKey === undefined ? 'the id' : 'the idempotency key'
   return jobError(
     'JOB_CONFLICT',
-    `${what} names the job ${id}, which has another input; use a new key`,
+    `${what} names the job ${id}, which has another input or schedule; use a new key, or delete that job`,
   )
 }

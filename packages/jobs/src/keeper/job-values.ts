@@ -24,7 +24,7 @@ export const journalSchema = `
 const fromIndex = `SELECT first, parts FROM part WHERE seq = ?1
   AND first >= (SELECT max(first) FROM part WHERE seq = ?1 AND first <= ?2) ORDER BY first`
 
-type Write = (sql: string, values: readonly SQLInputValue[]) => void
+export type Write = (sql: string, values: readonly SQLInputValue[]) => void
 
 export class JobValues {
   readonly #database: Database

@@ -2,21 +2,37 @@
 
 import { emptyBytes } from '@myelin/base'
 import type { JobOrder, JobStatus, NewEntry, Report } from '../backend.ts'
-import { childJobId } from '../job-rules.ts'
+import { childJobId, orderingId } from '../job-rules.ts'
 import * as limits from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 import { type ChildEnd, type ChildStart, childEndField, childStartField } from '../steps/entries.ts'
 
 export interface ChildLink {
   readonly id: string
-  /** That of the entry that has started the child. A `retry` of the parent may start it again. */
+  /** That of the entry that has last started the child, or the time of a schedule. */
   readonly index: number
 }
 
 export interface ParentLink extends ChildLink {
   /** The name that the child has there. */
   readonly name: string
+  /** 0 for the child of a schedule. */
   readonly depth: number
+  /** The ordering keys that its ancestors hold. */
+  readonly keys: readonly string[]
+}
+
+/** A job joins the list of its key, is blocked there until it is the first, and leaves after its end. */
+export const orderingPhases = ['joining', 'blocked', 'first', 'left'] as const
+
+export interface Ordering {
+  /** Of `orderingId`. */
+  readonly key: string
+  readonly phase: (typeof orderingPhases)[number]
+  /** Rises with each `retry`, after which the job joins again. */
+  readonly round: number
+  /** When its `delayMs` is over. */
+  readonly readyMs: number
 }
 
 export interface JournalState {
@@ -36,6 +52,12 @@ export interface JournalState {
   readonly parent: ParentLink | undefined
   /** Whether the parent knows that this job has ended. */
   readonly isReported: boolean
+  readonly ordering: Ordering | undefined
+  readonly schedule: JobStatus['schedule']
+}
+
+export interface NewChild extends ChildStart {
+  readonly link: ParentLink
 }
 
 export interface Objection {
@@ -60,6 +82,8 @@ export const emptyJournal: JournalState = {
   children: [],
   parent: undefined,
   isReported: false,
+  ordering: undefined,
+  schedule: undefined,
 }
 
 const tooLarge = `steps, messages and children exceed ${limits.journalBytesMax} bytes`
@@ -97,8 +121,25 @@ export function journalObjection(job: Journaled, report: Report): Objection | un
       : kind === 'outcome' || kind === 'timer')
   if (!entries.every(isOwn) || (outcome === 'asleep' && sleep === undefined))
     return { outcome: 'failed', reason: 'its worker has reported a malformed step or wait' }
+  if (entries.some((entry) => needsHeldKey(job, entry)))
+    return {
+      outcome: 'refused',
+      reason: 'a child has the ordering key of an ancestor, so it could never start',
+    }
   const reason = entries.length === 0 ? undefined : excessOf(withEntries(job, entries))
   return reason === undefined ? undefined : { outcome: 'refused', reason }
+}
+
+function needsHeldKey(job: Journaled, entry: NewEntry): boolean {
+  const order = entry.kind === 'child' ? decodeField(childStartField, entry.data)?.order : undefined
+  return (
+    order?.orderingKey !== undefined &&
+    heldKeys(job).includes(orderingId(order.queue, order.orderingKey))
+  )
+}
+
+function heldKeys({ journal }: Journaled): readonly string[] {
+  return (journal?.parent?.keys ?? []).concat(journal?.ordering?.key ?? [])
 }
 
 /** The limit that a journal exceeds, in words. */
@@ -119,14 +160,14 @@ export function childOf(
   parent: Journaled,
   { name, data }: NewEntry,
   index: number,
-): (ChildStart & { readonly link: ParentLink }) | undefined {
+): NewChild | undefined {
   const start = decodeField(childStartField, data)
   const { id, keepMs, journal } = parent
   return (
     start && {
-      order: { ...start.order, id: childJobId(parent, name), keepMs },
+      order: { ...start.order, id: childJobId(parent, name), keepMs, schedule: undefined },
       proof: start.proof,
-      link: { id, index, name, depth: (journal?.parent?.depth ?? 0) + 1 },
+      link: { id, index, name, depth: (journal?.parent?.depth ?? 0) + 1, keys: heldKeys(parent) },
     }
   )
 }

@@ -1,6 +1,6 @@
 // The keeper of queues: what its own programs and its peers can ask of it. It answers only what is durable.
 
-import type { Clock, Logger, Random, Timer } from '@myelin/base'
+import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   isEnd,
@@ -13,6 +13,7 @@ import {
   type Page,
   type PageQuery,
   type QueueStatus,
+  type RateLimit,
   type Report,
   type SentMessage,
 } from '../backend.ts'
@@ -22,13 +23,15 @@ import { queuesMax, sweptMax } from '../limits.ts'
 import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
+import { type Caller, maySee, requireRight } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
-import { followUp, startChildren } from './job-family.ts'
+import { followUp, startChildren, startScheduled } from './job-family.ts'
 import { tallyOf } from './job-rows.ts'
 import type { JobStates } from './job-states.ts'
 import { Leases, type Registration } from './leases.ts'
 import { ReopeningStore, rowBytes } from './reopening-store.ts'
+import { SweepTimer } from './sweep-timer.ts'
 
 export interface KeeperParts {
   readonly self: AgentId
@@ -46,17 +49,8 @@ export interface KeeperParts {
   waits(queue: string): void
 }
 
-/** Who asks, and which jobs of a queue it may see and change. */
-export interface Caller {
-  readonly agent: AgentId
-  reach(queue: string): 'all' | 'own' | 'none'
-}
-
 /** A worker speaks only about the queue for which its right was checked. */
 export type Reporter = Pick<WorkerLink, 'agent' | 'queue'>
-
-/** A timer that is set further ahead would not notice a step of the clock. */
-const sweepMsMax = 10_000
 
 export class Keeper {
   readonly #parts: KeeperParts
@@ -64,13 +58,19 @@ export class Keeper {
   readonly #leases: Leases
   /** Readers that wait, by the ids of their jobs. Each says whether the change ends its wait. */
   readonly #readers = new Map<string, Set<(entry: JobEntry | undefined) => void>>()
-  #sweep: { readonly dueMs: number; readonly timer: Timer } | undefined
+  readonly #sweep: SweepTimer
   /** The job whose report is being stored. */
   #reporting: string | undefined
 
   /** Throws `JOB_STORE`. */
   constructor(parts: KeeperParts) {
     this.#parts = parts
+    this.#sweep = new SweepTimer(parts.clock, () =>
+      this.#store.tryTo((states) => {
+        states.sweep()
+        this.#sweep.at(states.rows.nextDueMs)
+      }),
+    )
     this.#leases = new Leases({ ...parts, store: () => this.#store })
     this.#store = new ReopeningStore({
       ...parts,
@@ -90,11 +90,7 @@ export class Keeper {
   }
 
   async submit({ agent, reach }: Caller, order: JobOrder): Promise<void> {
-    if (reach(order.queue) === 'none')
-      throw jobError(
-        'JOB_FORBIDDEN',
-        `no role of this agent at the keeper allows "myelin-job-submit" about "job/${order.queue}"`,
-      )
+    requireRight(reach(order.queue) !== 'none', 'submit', order.queue)
     if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', 'the id does not belong to the job')
     const isNew = await this.#store.confirm((states) => {
       if (states.knows(order, agent)) return false
@@ -187,11 +183,7 @@ export class Keeper {
   }
 
   async setPaused(caller: Caller, queue: string, isPaused: boolean): Promise<void> {
-    if (caller.reach(queue) !== 'all')
-      throw jobError(
-        'JOB_FORBIDDEN',
-        `no role of this agent at the keeper allows "myelin-job-manage" about "job/${queue}"`,
-      )
+    requireRight(caller.reach(queue) === 'all', 'manage', queue)
     await this.#store.confirm(({ rows }) => {
       if (isPaused && rows.paused.size >= queuesMax && !rows.paused.has(queue))
         throw jobError('JOB_FULL', `the keeper has ${queuesMax} paused queues; resume one of them`)
@@ -200,17 +192,31 @@ export class Keeper {
     })
   }
 
+  async setRateLimit(caller: Caller, queue: string, limit: RateLimit | undefined): Promise<void> {
+    requireRight(caller.reach(queue) === 'all', 'manage', queue)
+    await this.#store.confirm(({ rows: { limits } }) => {
+      const known = limits.rates.get(queue)
+      if (limit !== undefined && known === undefined && limits.rates.size >= queuesMax)
+        throw jobError('JOB_FULL', `the keeper has ${queuesMax} rate limits; remove one of them`)
+      limits.setRate(queue, limit && { limit, slices: known?.slices ?? [] })
+      this.#leases.wake(queue)
+    })
+  }
+
   /** Without a caller, all of them, as they are in memory. */
   queues(caller?: Caller): readonly QueueStatus[] {
-    const { tallies, paused } = this.#store.use(({ rows }) => rows)
+    const { tallies, paused, limits } = this.#store.use(({ rows }) => rows)
     const { dispatchers } = this.#leases
-    const names = [...new Set([...tallies.keys(), ...dispatchers.keys(), ...paused])].sort()
+    const names = [
+      ...new Set([...tallies.keys(), ...dispatchers.keys(), ...paused, ...limits.rates.keys()]),
+    ].sort()
     return names
       .filter((queue) => caller?.reach(queue) !== 'none')
       .map((queue) => ({
         queue,
         ...(tallies.get(queue) ?? tallyOf([])),
         isPaused: paused.has(queue),
+        rateLimit: limits.rates.get(queue)?.limit,
         workers: Array.from(
           dispatchers.get(queue)?.workers ?? [],
           ({ link, jobs, streak, isDraining }) => {
@@ -310,7 +316,7 @@ export class Keeper {
   }
 
   async close(): Promise<void> {
-    this.#sweep?.timer.cancel()
+    this.#sweep.cancel()
     const closing = this.#store.close()
     this.#leases.close()
     this.#wakeReaders()
@@ -341,15 +347,23 @@ export class Keeper {
     }
     if (state === 'dead' && before !== state)
       this.#parts.logger.log('warn', 'job-dead', { queue, job: id, reason: entry.error })
-    if (dueMs !== undefined) this.#sweepAt(dueMs)
+    this.#sweep.at(dueMs)
     if (state === 'running' || isEnd(state))
       for (const reader of this.#readers.get(id) ?? []) reader(entry)
-    if (entry.journal !== undefined) this.#store.use((states) => followUp(states, entry))
+    if (entry.journal !== undefined) this.#store.use((states) => this.#followUp(states, entry))
+  }
+
+  #followUp(states: JobStates, entry: JobEntry): void {
+    followUp(states, entry)
+    startScheduled(states, entry, ({ queue, input }) => {
+      requireRight(this.#parts.maySubmit(entry.submitter, queue), 'submit', queue)
+      this.#store.reserve(entry.submitter, rowBytes + input.length)
+    })
   }
 
   #load(isStart: boolean): void {
     this.#store.tryTo((states) => this.#leases.load(states, { isStart }))
-    this.#sweepAt(0)
+    this.#sweep.at(0)
     this.#wakeReaders()
   }
 
@@ -357,30 +371,10 @@ export class Keeper {
     for (const readers of [...this.#readers.values()])
       for (const reader of [...readers]) reader(undefined)
   }
-
-  #sweepAt(dueMs: number): void {
-    if (this.#sweep !== undefined && this.#sweep.dueMs <= dueMs) return
-    const { clock } = this.#parts
-    this.#sweep?.timer.cancel()
-    const timer = clock.setTimer(Math.min(Math.max(0, dueMs - clock.wallMs()), sweepMsMax), () => {
-      this.#sweep = undefined
-      this.#store.tryTo((states) => {
-        states.sweep()
-        const { nextDueMs } = states.rows
-        if (nextDueMs !== undefined) this.#sweepAt(nextDueMs)
-      })
-    })
-    this.#sweep = { dueMs, timer }
-  }
 }
 
 function heldBy(states: JobStates, { agent, queue }: Reporter, hold: Hold): JobEntry {
   const entry = states.held(hold, agent)
   if (entry.queue !== queue) throw lostLease(hold.id)
   return entry
-}
-
-function maySee(caller: Caller, { queue, submitter }: JobEntry): boolean {
-  const reach = caller.reach(queue)
-  return reach === 'all' || (reach === 'own' && submitter === caller.agent)
 }

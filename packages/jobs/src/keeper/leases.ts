@@ -8,6 +8,7 @@ import { type Failure, historyOf, isAtLastFailure } from '../attempt-rules.ts'
 import type { Outcome } from '../backend.ts'
 import { cancelledJob, type JobError, lostLease } from '../errors.ts'
 import { dealAgainMs, departureMs, lossGraceMs, rpcBytesMax, startGraceMs } from '../limits.ts'
+import { allowance, renewalMs, withStarts } from '../rate-window.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { Dispatcher, RegisteredWorker, type WorkerLink } from './dispatcher.ts'
 import type { JobEntry } from './job-entry.ts'
@@ -63,7 +64,7 @@ export class Leases {
   #restartMs = Number.NEGATIVE_INFINITY
   /** How long after a restart workers may still be missing. */
   #settlingMs = startGraceMs
-  #dealTimer: Timer | undefined
+  readonly #dealTimers = new Map<string, Timer>()
 
   constructor(parts: LeasesParts) {
     this.#parts = parts
@@ -173,7 +174,7 @@ export class Leases {
   }
 
   close(): void {
-    this.#dealTimer?.cancel()
+    for (const timer of this.#dealTimers.values()) timer.cancel()
     for (const { timer, limit } of this.#runs.values())
       for (const one of [timer, limit]) one?.cancel()
   }
@@ -182,20 +183,39 @@ export class Leases {
     const dispatcher = this.dispatchers.get(queue)
     if (dispatcher === undefined) return
     const { rows } = states
+    const nowMs = Math.floor(this.#parts.clock.wallMs())
+    const window = rows.limits.rates.get(queue)
+    const allowed = window === undefined ? Infinity : allowance(window, nowMs)
+    let given = 0
     const isUnfinished =
       this.#parts.isHeld?.() ||
       dispatcher.deal({
-        lanes: rows.paused.has(queue) ? new Set() : states.lanesOf(queue),
+        lanes: rows.paused.has(queue) || allowed === 0 ? new Set() : states.lanesOf(queue),
+        isLimited: () => given >= allowed,
         turns: (lane, limit) => rows.turns(queue, lane, limit),
         entryAt: (seq) => rows.at(seq),
         awaitsOthers: (worker, entry) => this.#awaitsOthers(worker, entry),
-        give: (worker, entry) => this.#give(states, worker, entry),
+        give: (worker, entry) => {
+          given += 1
+          this.#give(states, worker, entry)
+        },
       })
-    if (!isUnfinished) return
-    this.#dealTimer ??= this.#parts.clock.setTimer(dealAgainMs, () => {
-      this.#dealTimer = undefined
-      for (const one of this.dispatchers.keys()) this.wake(one)
+    const after =
+      window && given > 0
+        ? withStarts(window, given, Math.floor(this.#parts.clock.wallMs()))
+        : window
+    if (after !== window) rows.limits.setRate(queue, after)
+    if (after !== undefined && given >= allowed) this.#dealIn(queue, renewalMs(after, nowMs))
+    else if (isUnfinished) this.#dealIn(queue, dealAgainMs)
+  }
+
+  #dealIn(queue: string, delayMs: number): void {
+    this.#dealTimers.get(queue)?.cancel()
+    const timer = this.#parts.clock.setTimer(delayMs, () => {
+      this.#dealTimers.delete(queue)
+      this.wake(queue)
     })
+    this.#dealTimers.set(queue, timer)
   }
 
   /** After a restart, a broken worker may be the first to connect. It must not get a last attempt. */

@@ -12,12 +12,14 @@ import type {
   PageQuery,
   QueueBackend,
   QueueStatus,
+  RateLimit,
   SentMessage,
 } from '../backend.ts'
 import { closed, hasCode, jobError, unknownJob } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
+import type { Caller } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
-import type { Caller, Keeper } from './keeper.ts'
+import type { Keeper } from './keeper.ts'
 import type { Registration } from './leases.ts'
 
 export interface LocalBackendParts {
@@ -120,6 +122,10 @@ export class LocalBackend implements QueueBackend {
 
   async setPaused(queue: string, isPaused: boolean): Promise<void> {
     await this.open().setPaused(this.#caller, queue, isPaused)
+  }
+
+  async setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void> {
+    await this.open().setRateLimit(this.#caller, queue, limit)
   }
 
   serve(consumer: Consumer): JobSource {

@@ -21,14 +21,23 @@ import {
   type PageQuery,
   type Position,
   type QueueStatus,
+  type RateLimit,
   type Report,
+  type Schedule,
   type SentMessage,
   type Sleep,
 } from '../backend.ts'
 import type { JobErrorCode } from '../errors.ts'
 import { jobIdPattern } from '../job-rules.ts'
 import * as limits from '../limits.ts'
-import { agentPattern, namePattern, queuePattern, tracePattern } from '../options.ts'
+import {
+  agentPattern,
+  cronPattern,
+  namePattern,
+  queuePattern,
+  tracePattern,
+  zonePattern,
+} from '../options.ts'
 import { proofBytesMax } from '../result-proof.ts'
 import {
   absent,
@@ -106,7 +115,7 @@ export const faultField = record<Fault>({
   message: reason,
 })
 
-export const orderField = record<JobOrder>({
+const order = {
   id,
   queue,
   input: value,
@@ -119,6 +128,27 @@ export const orderField = record<JobOrder>({
   lane: whole(0, limits.lanesCount),
   idempotencyKey: optional(text(limits.keyBytesMax)),
   trace,
+}
+export const scheduleField = optional(
+  record<Schedule>({
+    cron: text(limits.cronBytesMax, cronPattern),
+    timeZone: text(limits.cronBytesMax, zonePattern),
+  }),
+)
+const plainOrder = record<JobOrder>({
+  ...order,
+  orderingKey: absent<string | undefined>(undefined),
+  schedule: absent<Schedule | undefined>(undefined),
+})
+export const orderField = record<JobOrder>({
+  ...order,
+  orderingKey: optional(text(limits.keyBytesMax)),
+  schedule: scheduleField,
+})
+
+export const rateLimitField = record<RateLimit>({
+  starts: whole(1, limits.rateStartsMax),
+  periodMs: whole(limits.ratePeriodMsMin, limits.ratePeriodMsMax),
 })
 
 export const nameField = text(limits.stepNameBytesMax, namePattern)
@@ -169,6 +199,8 @@ const status = (version: Version) =>
     stack: added(version, stackField, undefined),
     steps: addedIn3(version, count, 0),
     sleep: addedIn3(version, expectedField, undefined),
+    isBlocked: addedIn3(version, flag, false),
+    schedule: addedIn3(version, scheduleField, undefined),
     parent: addedIn3(version, optional(id), undefined),
   })
 
@@ -192,6 +224,7 @@ const queueStatus = (version: Version) =>
       100_000,
     ),
     isPaused: added(version, flag, false),
+    rateLimit: addedIn3(version, optional(rateLimitField), undefined),
   })
 
 const end = record<JobEnd>({
@@ -291,7 +324,7 @@ function versioned<Params, Result>(
 
 /** On a stream of the type `myelin-job-submit`. */
 export const submitterCalls = {
-  submit: call(1, orderField, nothing),
+  submit: call(1, plainOrder, nothing),
   read: call(
     2,
     record<PageQuery>({ id, from: optional(position) }),
@@ -318,6 +351,9 @@ export const submitterCalls = {
     }),
     nothing,
   ),
+  /** For an order that `submit` cannot express, so that an earlier keeper refuses it. */
+  submitExtended: call(12, orderField, nothing),
+  setRateLimit: call(13, record({ queue, limit: optional(rateLimitField) }), nothing),
 } as const
 
 /** On a stream of the type `myelin-job-work`, from the worker. */

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { insidesOf, storedKeys } from '@myelin/fixtures/jobs/broker-insides'
 import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { eventually } from '@myelin/testkit'
+import { orderedJobsMax } from '../../src/brokers/limits.ts'
 import { asleep, range } from './cases.ts'
 import { workflowSuite } from './suite.ts'
 
@@ -17,7 +18,7 @@ for (const { name, skip, server } of servers) {
     name,
     async (t) => {
       const { submitter, worker } = await brokerScene(t, server.url)
-      return { submitter, hand: await worker() }
+      return { submitter, manager: submitter, worker, hand: await worker() }
     },
     { skip },
   )
@@ -55,6 +56,37 @@ for (const { name, skip, server } of servers) {
     await hand.close()
     await insides.setFormat(key, 3)
     assert.equal(await job.result(), 7)
+  })
+
+  test(`${name}: another agent passes a key on if the worker of its job could not`, {
+    skip,
+  }, async (t) => {
+    const { submitter, worker, settings } = await brokerScene(t, server.url)
+    await using insides = await insidesOf(settings.at)
+    const first = await submitter.jobs.submit('q', 1, { orderingKey: 'a' })
+    const known = await insides.keys()
+    const second = await submitter.jobs.submit('q', 2, { orderingKey: 'a' })
+    const key = (await insides.keys()).find((one) => !known.includes(one)) ?? ''
+    const hand = await worker()
+    await insides.setFormat(key, 4)
+    hand.jobs.work('q', () => {})
+    await first.result()
+    await hand.close()
+    await insides.setFormat(key, 3)
+    submitter.jobs.work('q', () => {})
+    await second.result()
+    await submitter.jobs.delete({ queue: 'q' })
+    await eventually(async () => (await insides.keys()).length === 0)
+  })
+
+  test(`${name}: a key takes a bounded number of jobs`, { skip, tags: ['slow'] }, async (t) => {
+    const { jobs } = (await brokerScene(t, server.url)).submitter
+    const submit = () => jobs.submit('q', 0, { orderingKey: 'a' })
+    for (const _ of range(orderedJobsMax / 10)) await Promise.all(range(10).map(submit))
+    await assert.rejects(submit(), {
+      code: 'JOB_FULL',
+      message: /1000 jobs with this ordering key/,
+    })
   })
 
   test(`${name}: a hundred children end together, and nothing stays after they expire`, {

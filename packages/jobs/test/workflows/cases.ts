@@ -9,6 +9,9 @@ export interface Agents {
   readonly submitter: NodeAgent
   /** A worker that may start children. */
   readonly hand: NodeAgent
+  /** An agent that may manage the queues. */
+  readonly manager: NodeAgent
+  worker(): Promise<NodeAgent>
 }
 
 export type Cases = Readonly<Record<string, (agents: Agents) => Promise<void>>>

@@ -25,12 +25,36 @@ workflowSuite(
     const keeper = await boot('hub')
     const jobs = { at: keeper.id }
     return {
+      manager: keeper,
+      worker: () => guestOf(keeper, 'hand', { jobs, roles: ['worker'] }),
       submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
       hand: await guestOf(keeper, 'hand', { jobs, roles: ['worker', 'coordinator'] }),
     }
   },
   slow,
 )
+
+test('a job in a file of an earlier format takes steps and messages', slow, async (t) => {
+  const toFormat2 = `ALTER TABLE job DROP journal; DROP TABLE journal; DROP TABLE rate; DROP TABLE ordering;
+    PRAGMA user_version = 2`
+  const toFormat1 = `${toFormat2}; DROP INDEX job_turn; DROP INDEX job_age; DROP TABLE paused;
+    ALTER TABLE job DROP waiting_lane; ALTER TABLE job DROP history;
+    CREATE INDEX job_turn ON job (state, queue); PRAGMA user_version = 1`
+  for (const sql of [toFormat1, toFormat2]) {
+    const { bootAtHome, folder } = scene(t)
+    const before = await bootAtHome('solo')
+    const { id } = await before.jobs.submit('q', 7)
+    await before.close()
+    const file = new DatabaseSync(join(folder, 'solo', 'jobs.sqlite'))
+    file.exec(sql)
+    file.close()
+    const { jobs } = await bootAtHome('solo')
+    jobs.work('q', ({ receive, step, input }) => receive('go').then(() => step('a', () => input)))
+    const job = await jobs.get(id)
+    await job.send('go')
+    assert.equal(await job.result(), 7)
+  }
+})
 
 async function approveTwice({ receive }: RunningJob): Promise<void> {
   for (const name of ['first', 'second']) await receive(name, { type: 'approval' })

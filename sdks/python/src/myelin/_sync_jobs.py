@@ -103,6 +103,7 @@ class Jobs(Twin[jobs.Jobs]):
     delete = blocking(jobs.Jobs.delete)
     pause = blocking(jobs.Jobs.pause)
     resume = blocking(jobs.Jobs.resume)
+    set_rate_limit = blocking(jobs.Jobs.set_rate_limit)
     drain = blocking(jobs.Jobs.drain)
 
     def worker(self, queue: str, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:

@@ -72,6 +72,11 @@ class JobStatus:
     """What a job that has gone to sleep waits for, apart from ``due``. Its state is ``delayed``."""
     parent: str | None = None
     """The id of the job that has started this one as its child."""
+    is_blocked: bool = False
+    """Whether an earlier job with its ordering key has not ended."""
+    cron: str | None = None
+    """The times of a schedule, of which ``due`` is the next."""
+    time_zone: str | None = None
 
 
 @dataclass(frozen=True)
@@ -207,12 +212,14 @@ def status_from(told: dict[str, Any]) -> JobStatus:
     fields = {name: told[name] for name in names}
     fields |= {name: told.get(name) for name in ("worker", "error", "stack", "trace", "parent")}
     fields |= {name: told.get(name, 0) for name in ("failures", "losses", "handovers", "steps")}
+    if schedule := told.get("schedule"):
+        fields |= {"cron": schedule["cron"], "time_zone": schedule["timeZone"]}
     if sleep := told.get("sleep"):
         fields["sleep"] = JobSleep(tuple(sleep["messages"]), sleep["children"])
     for name in ("created", "started", "due", "ended", "expires"):
         ms = told.get(f"{name}Ms")
         fields[name] = None if ms is None else ms / 1000
-    return JobStatus(**fields, is_paused=told.get("isPaused", False))
+    return JobStatus(**fields, is_paused=told.get("isPaused", False), is_blocked=told.get("isBlocked", False))
 
 
 def _events_from(told: dict[str, Any]) -> list[JobEvent]:

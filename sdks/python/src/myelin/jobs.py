@@ -71,6 +71,8 @@ class QueueStatus:
     workers: list[QueueWorker]
     is_paused: bool = False
     """A paused queue accepts jobs and starts none."""
+    rate_limit: tuple[int, float] | None = None
+    """At most so many runs start in any period of so many seconds."""
 
 
 class Jobs:
@@ -103,6 +105,9 @@ class Jobs:
         keep: float | None = None,
         idempotency_key: str | None = None,
         affinity: str | None = None,
+        ordering_key: str | None = None,
+        cron: str | None = None,
+        time_zone: str | None = None,
         trace: str | None = None,
         timeout: float | None = None,
     ) -> Job:
@@ -118,6 +123,9 @@ class Jobs:
         :param keep: how long the job is kept after its end. The default is seven days.
         :param idempotency_key: while a job with this key is kept, you get it in place of a new one.
         :param affinity: jobs with the same key go to the same worker.
+        :param ordering_key: jobs of the queue with the same key run one at a time, in order.
+        :param cron: makes the job a schedule, which starts a copy of it at these times until it is deleted.
+            It needs an ``idempotency_key``. The default for ``time_zone`` is UTC.
         :param trace: the ``traceparent`` of the span that leads to the job.
         :param timeout: how long to try to reach the keeper. The default is 30.
         """
@@ -125,6 +133,7 @@ class Jobs:
         params |= given(delayMs=span(delay), backoffMs=span(backoff), keepMs=span_from(1, "keep", keep))
         params |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
         params |= given(idempotencyKey=idempotency_key, affinity=affinity, trace=trace)
+        params |= given(orderingKey=ordering_key, cron=cron, timeZone=time_zone)
         submitted = await self._call("job-submit", timeout, **params)
         return Job(self._agent, submitted["id"], queue, at)
 
@@ -182,6 +191,20 @@ class Jobs:
     async def resume(self, queue: str, *, at: str | None = None, timeout: float | None = None) -> None:
         """Lets a paused queue start jobs again. Raises what ``pause`` would."""
         await self._call("job-resume", timeout, queue=queue, at=at)
+
+    async def set_rate_limit(
+        self,
+        queue: str,
+        starts: int | None,
+        period: float = 60,
+        *,
+        at: str | None = None,
+        timeout: float | None = None,
+    ) -> None:
+        """Limits how many runs of the queue start in any period, for all its workers. Retries and wake-ups
+        count too. None removes the limit. Raises what ``pause`` would."""
+        limit = None if starts is None else {"starts": starts, "periodMs": span_from(0.1, "period", period)}
+        await self._call("job-limit", timeout, queue=queue, limit=limit, at=at)
 
     async def _call(self, method: str, timeout: float | None, **params: Any) -> Any:
         return await call(self._agent.link, method, given(**params, timeoutMs=span(timeout)))
@@ -289,7 +312,9 @@ def _work_params(
 def _queue_from(told: dict[str, Any]) -> QueueStatus:
     counts = {state: told[state] for state in ("waiting", "delayed", "running", "done", "dead", "cancelled")}
     workers = [_worker_from(one) for one in told["workers"]]
-    return QueueStatus(told["queue"], workers=workers, is_paused=told.get("isPaused", False), **counts)
+    is_paused, limit = told.get("isPaused", False), told.get("rateLimit")
+    rate_limit = (limit["starts"], limit["periodMs"] / 1000) if limit else None
+    return QueueStatus(told["queue"], workers=workers, is_paused=is_paused, rate_limit=rate_limit, **counts)
 
 
 def _worker_from(told: dict[str, Any]) -> QueueWorker:

@@ -118,11 +118,13 @@ class RunningJob:
         backoff: float | None = None,
         time_limit: float | None = None,
         affinity: str | None = None,
+        ordering_key: str | None = None,
     ) -> Any:
         """Starts a child job once, sleeps until it has ended, and returns its result. Raises ``JOB_DEAD`` or
         ``JOB_CANCELLED`` if there is none. The options are those of ``submit``."""
         options = given(priority=priority, delayMs=span(delay), attempts=attempts, backoffMs=span(backoff))
         options |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit), affinity=affinity)
+        options |= given(orderingKey=ordering_key)
         params = {"queue": queue, "value": pack_or_refuse("input", input), "options": options}
         return self._steps.wait("child", name, params)
 

@@ -33,7 +33,7 @@ export const jobList = defineCommand({
     const rows = found.jobs.map((job) => [
       job.id,
       storedLine(output, job.queue),
-      job.state,
+      job.state + (job.schedule ? ' (schedule)' : job.sleep ? ' (asleep)' : ''),
       attemptText(job, '/'),
       new Date(job.createdMs).toISOString(),
       job.state === 'done' ? '' : storedLine(output, job.error ?? ''),

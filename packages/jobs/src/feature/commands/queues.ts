@@ -2,7 +2,7 @@
 
 import { agentNaming, defineCommand, storedLine } from '@myelin/command'
 import { jobStates } from '../../backend.ts'
-import { remarkOn } from '../job-tables.ts'
+import { rateText, remarkOn } from '../job-tables.ts'
 import { placeOptions, withJobs } from './job-agent.ts'
 
 export const jobQueues = defineCommand({
@@ -17,7 +17,9 @@ export const jobQueues = defineCommand({
       nameOf: await agentNaming(calls, output),
     }))
     const rows = found.queues.map((one) => [
-      storedLine(output, one.queue) + (one.isPaused ? ' (paused)' : ''),
+      storedLine(output, one.queue) +
+        (one.isPaused ? ' (paused)' : '') +
+        (one.rateLimit ? ` (${rateText(one.rateLimit)})` : ''),
       ...jobStates.map((state) => `${one[state]}`),
       one.workers
         .map(

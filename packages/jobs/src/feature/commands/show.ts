@@ -55,7 +55,11 @@ export const jobShow = defineCommand({
     output.result({ ...job, result }, () => {
       const time = (ms: number | undefined) => (ms === undefined ? ms : new Date(ms).toISOString())
       const count = (times: number) => (times > 0 ? `${times}` : undefined)
-      const why = isAsleep ? `the agent is not running; ${withoutAgent}` : describeWait(job)
+      const hasOwnReason = job.isBlocked || (job.sleep ?? job.schedule) !== undefined
+      const reason = hasOwnReason ? `${describeWait(job)}, and ` : ''
+      const why = isAsleep
+        ? `${reason}the agent is not running; ${withoutAgent}`
+        : describeWait(job)
       const facts = {
         job: job.id,
         queue: job.queue,
@@ -67,6 +71,7 @@ export const jobShow = defineCommand({
         priority: `${job.priority}`,
         parts: `${job.parts}`,
         steps: count(job.steps),
+        schedule: job.schedule && `${job.schedule.cron} (${job.schedule.timeZone})`,
         parent: job.parent,
         submitter: nameOf(job.submitter),
         worker: job.worker && nameOf(job.worker),

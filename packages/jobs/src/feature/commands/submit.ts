@@ -9,6 +9,7 @@ import {
   valueForms,
 } from '@myelin/command'
 import { isEnd } from '../../backend.ts'
+import { describeWait } from '../../job.ts'
 import * as limits from '../../limits.ts'
 import { tracePattern } from '../../options.ts'
 import { exitDetails, followJob, waitOption, withoutAgent } from './following.ts'
@@ -38,6 +39,12 @@ export const jobSubmit = defineCommand({
     'keep-ms': text('MS', 'Keep the job so long after its end (default: the setting jobs.keepMs).'),
     'idempotency-key': text('KEY', 'Submitting again with this key gives the same job.'),
     affinity: text('KEY', 'Jobs with this key go to the same worker.'),
+    'ordering-key': text('KEY', 'Jobs with this key run one at a time, in order.'),
+    cron: text(
+      'TIMES',
+      'Start a copy at these times, until the job is deleted. It needs --idempotency-key.',
+    ),
+    'time-zone': text('ZONE', 'Time zone of --cron, such as Europe/Berlin (default: UTC).'),
     ...waitOption,
     ...placeOptions,
   },
@@ -54,12 +61,17 @@ export const jobSubmit = defineCommand({
     const { operands, options, host, output, environment } = context
     const { at } = options
     const [isWaiting, timeoutMs] = [options.wait || options.watch, timeoutOf(options)]
+    if (isWaiting && options.cron !== undefined)
+      throw usageError('a schedule has no result to wait for; leave out --wait and --watch')
     const span = (name: 'delay-ms' | 'backoff-ms' | 'time-limit-ms' | 'keep-ms', min = 0) =>
       numberOption(name, options[name], { min, max: limits.spanMsMax })
     const order = {
       queue: operands.queue,
       at,
       affinity: options.affinity,
+      orderingKey: options['ordering-key'],
+      cron: options.cron,
+      timeZone: options['time-zone'],
       priority: priorityOf(options.priority),
       attempts: numberOption('attempts', options.attempts, { min: 1, max: limits.attemptsMax }),
       delayMs: span('delay-ms'),
@@ -92,6 +104,7 @@ export const jobSubmit = defineCommand({
     }
     output.result(submitted, () => [id])
     if (output.isJson || state === undefined) return 0
+    if (status?.schedule !== undefined && !isEnd(state)) output.note(describeWait(status))
     if (isEnd(state)) {
       if (order.idempotencyKey !== undefined) output.note(`the job of this key is ${state}`)
     } else if (status?.isPaused)

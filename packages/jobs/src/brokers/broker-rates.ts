@@ -1,0 +1,66 @@
+// The rate limits of queues in a broker. A worker adds its starts to the window before it begins them.
+// A flag says which queues have a limit, so that the others cost no further call.
+
+import type { RateLimit } from '../backend.ts'
+import { jobError } from '../errors.ts'
+import { rateSlices } from '../limits.ts'
+import { allowance, type RateWindow, renewalMs, withStarts } from '../rate-window.ts'
+import { rateLimitField } from '../rpc/calls.ts'
+import { listOf, record, whole } from '../rpc/fields.ts'
+import type { BrokerLink } from './broker-link.ts'
+import { limitFlag } from './flags.ts'
+import { Registers } from './registers.ts'
+import { canReplay, type WorkerRegistry } from './worker-registry.ts'
+
+const windowField = record<RateWindow>({
+  limit: rateLimitField,
+  slices: listOf(record({ atMs: whole(), count: whole() }), 2 * rateSlices),
+})
+
+export class BrokerRates {
+  readonly #link: BrokerLink
+  readonly #registry: WorkerRegistry
+  readonly #windows: Registers<RateWindow>
+
+  constructor(link: BrokerLink, registry: WorkerRegistry) {
+    this.#link = link
+    this.#registry = registry
+    this.#windows = new Registers(link, 'rate limit', windowField)
+  }
+
+  async get(queue: string): Promise<RateLimit | undefined> {
+    return (await this.#windows.get(queue))?.limit
+  }
+
+  async set(queue: string, limit: RateLimit | undefined): Promise<void> {
+    const registry = this.#registry
+    const old = (await registry.present(await registry.view(), queue)).find(
+      ({ name }) => !canReplay(name),
+    )
+    if (limit !== undefined && old !== undefined)
+      throw jobError('JOB_CONFLICT', `the worker ${old.agent} knows no rate limits; upgrade it`)
+    await this.#windows.change(queue, (known) => limit && { limit, slices: known?.slices ?? [] })
+    await registry.setFlag(limitFlag(queue), limit !== undefined)
+  }
+
+  /** How many runs may start now, and in how many ms that rises. */
+  async look(queue: string): Promise<{ readonly count: number; readonly againMs: number }> {
+    const window =
+      this.#registry.last.flags.has(limitFlag(queue)) && (await this.#windows.get(queue))
+    if (!window) return { count: Infinity, againMs: 0 }
+    const nowMs = this.#link.clock.wallMs()
+    return { count: allowance(window, nowMs), againMs: renewalMs(window, nowMs) }
+  }
+
+  /** Resolves with how many of these starts the worker may make. */
+  async take(queue: string, wanted: number): Promise<number> {
+    if (wanted === 0 || !(await this.#registry.current()).flags.has(limitFlag(queue))) return wanted
+    let granted = wanted
+    await this.#windows.change(queue, (window) => {
+      const nowMs = this.#link.clock.wallMs()
+      granted = Math.min(wanted, window ? allowance(window, nowMs) : wanted)
+      return window && granted > 0 ? withStarts(window, granted, nowMs) : window
+    })
+    return granted
+  }
+}

@@ -1,0 +1,41 @@
+// The recent starts of a queue with a rate limit, as a sliding window, in every backend. Pure.
+
+import type { RateLimit } from './backend.ts'
+import { rateSlices } from './limits.ts'
+
+export interface RateWindow {
+  readonly limit: RateLimit
+  /** The oldest first, each with the time of its last start. */
+  readonly slices: readonly { readonly atMs: number; readonly count: number }[]
+}
+
+/** How many runs may start now. */
+export function allowance(window: RateWindow, nowMs: number): number {
+  const used = recent(window, nowMs).reduce((sum, { count }) => sum + count, 0)
+  return Math.max(0, window.limit.starts - used)
+}
+
+/** The time until the oldest start ceases to count, in ms. */
+export function renewalMs(window: RateWindow, nowMs: number): number {
+  const [oldest] = recent(window, nowMs)
+  return oldest === undefined ? 0 : oldest.atMs + window.limit.periodMs + 1 - nowMs
+}
+
+export function withStarts(window: RateWindow, count: number, nowMs: number): RateWindow {
+  const { limit } = window
+  const slices = recent(window, nowMs)
+  const sliceOf = (atMs: number): number => Math.floor((atMs * rateSlices) / limit.periodMs)
+  const last = slices.at(-1)
+  // After a change of the period, the slices of the earlier one may still be there.
+  if (last === undefined || (sliceOf(last.atMs) < sliceOf(nowMs) && slices.length < 2 * rateSlices))
+    return { limit, slices: [...slices, { atMs: nowMs, count }] }
+  return {
+    limit,
+    slices: slices.with(-1, { atMs: Math.max(last.atMs, nowMs), count: last.count + count }),
+  }
+}
+
+/** Starts far in the future are from before the clock was set back, and must not stop the queue. */
+function recent({ limit, slices }: RateWindow, nowMs: number): RateWindow['slices'] {
+  return slices.filter(({ atMs }) => Math.abs(nowMs - atMs) <= limit.periodMs)
+}
