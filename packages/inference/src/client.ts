@@ -178,7 +178,7 @@ export class ModelClient implements EncryptedModel {
     for (const [row, line] of lines.entries()) {
       const norm = Math.hypot(...inputs.subarray(row * layout.inputs, (row + 1) * layout.inputs))
       if (norm <= normMax) continue
-      const fault = `the row is ${norm.toFixed(1)} standard deviations from the mean of the training, and this model takes at most ${normMax} when encrypted`
+      const fault = `the row is at least ${Math.floor(norm * 10) / 10} standard deviations from the mean of the training, and this model takes at most ${normMax} when encrypted`
       throw refusal({ name, line }, `${fault}. Check its numbers, or leave it out.`)
     }
   }

@@ -33,7 +33,7 @@ export const modelAsk = defineCommand({
   },
   operands: {
     peer: { describes: 'Agent id, name or address with /p2p/.' },
-    rows: { describes: 'A CSV, TSV or Parquet file.' },
+    rows: { describes: 'A CSV, TSV, Excel or Parquet file.' },
   },
   examples: [
     'myelin model ask bob rows.csv',
