@@ -49,20 +49,23 @@ export class PeerMemory {
     return this.#document.entries.get(agent)
   }
 
-  /** Whether `remember` would drop no other peer, and leave half of the room to trusted ones. */
+  /** Whether `remember` would drop no other address, and leave half of the room to trusted ones. */
   hasRoomFor(agent: AgentId): boolean {
     const { entries } = this.#document
-    return entries.has(agent) || entries.size < rememberedPeersMax / 2
+    const addressed = () => this.list().filter((peer) => peer.addresses.length > 0)
+    return entries.has(agent) || addressed().length < rememberedPeersMax / 2
   }
 
   list(): RememberedPeer[] {
     return [...this.#document.entries.values()]
   }
 
-  /** Adds or replaces a peer. A peer without an address is not stored. Resolves when the change is durable. */
+  /** Adds or replaces a peer. Without an address, it only adds the name of a new one. Resolves when the change is durable. */
   async remember(peer: KnownPeer, { isJoined = false } = {}): Promise<void> {
-    if (peer.addresses.length === 0) return
     const old = this.#document.entries.get(peer.agent)
+    const isNewName =
+      peer.name && !old?.addresses.length && this.#document.entries.size < rememberedPeersMax / 2
+    if (peer.addresses.length === 0 && !isNewName) return
     const next: RememberedPeer = {
       agent: peer.agent,
       addresses: peer.addresses.slice(0, addressesMax),
@@ -92,7 +95,8 @@ export class PeerMemory {
   }
 
   #dropOne(): Promise<void> {
-    const oldest = this.list().find((peer) => !peer.isJoined) ?? this.list()[0]
+    const others = this.list().filter((peer) => !peer.isJoined)
+    const oldest = others.find((peer) => peer.addresses.length === 0) ?? others[0] ?? this.list()[0]
     return oldest === undefined ? Promise.resolve() : this.#document.remove(oldest.agent).durable
   }
 
