@@ -1,6 +1,7 @@
 // The methods that a feature adds to the control socket, through which commands and programs in
 // other languages use it.
 
+import type { Duplex } from 'node:stream'
 import type { MethodTypes } from '@myelin/command'
 import type { AgentId } from '@myelin/identity'
 import type { Schema } from '@myelin/wire'
@@ -60,6 +61,8 @@ export interface CallBasics {
    * for a call without a connection.
    */
   readonly takeOver?: ((lines: RawLines) => { write(line: string): void; end(): void }) | undefined
+  /** The same for any bytes, with backpressure. The caller has to wait for the answer before it sends them. */
+  readonly upgrade?: ((take: (socket: Duplex) => void) => void) | undefined
 }
 
 /** The checks of each method's parameters. A call that fails them does not reach the feature. */

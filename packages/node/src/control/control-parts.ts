@@ -1,7 +1,7 @@
 // The parts of the agent that the methods of the control endpoint use.
 
 import type { Clock } from '@myelin/base'
-import type { CallValues, PeerLookup, RawLines } from '@myelin/feature'
+import type { CallBasics, CallValues, PeerLookup, RawLines } from '@myelin/feature'
 import type { FlowPages } from '@myelin/feature/calls'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlListeners } from './control-listeners.ts'
@@ -41,4 +41,5 @@ export interface CallParts extends ControlParts {
    * for a call without a connection.
    */
   readonly takeOver?: (lines: RawLines) => { write(line: string): void; end(): void }
+  readonly upgrade?: CallBasics['upgrade']
 }

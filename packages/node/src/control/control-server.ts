@@ -34,6 +34,7 @@ import { NetworkEvents } from './network-events.ts'
 import { ownSchemas } from './own-schemas.ts'
 import type { PeerKeeper } from './peer-keeper.ts'
 import { TurnWriter } from './turn-writer.ts'
+import { UpgradedSocket } from './upgraded-socket.ts'
 
 export interface ServeControlOptions extends Pick<ControlParts, 'stop' | 'logFile'> {
   /** The folder in which the socket is created. */
@@ -135,6 +136,7 @@ class ControlConnection {
   /** Takes the lines after the current call has been answered. */
   #next: RawLines | undefined
   #raw: RawLines | undefined
+  #upgraded: UpgradedSocket | undefined
   /** Accepts no more calls. The stream ends after the last answer. */
   #isEnding = false
 
@@ -145,15 +147,17 @@ class ControlConnection {
     this.#flows = new FlowPages(parts.clock)
     stream.attach({
       data: (chunk) => {
+        if (this.#upgraded) return this.#upgraded.received(chunk)
         this.#isHomeRead = false
         if (this.#isEnding || this.#reader.push(chunk, (line) => this.#take(line))) return
         this.#refuse(null, `a line can have at most ${controlLineBytesMax} bytes`)
         this.#end()
       },
       // A caller that does not read its answers can ask again only after it has read them.
-      drain: () => stream.resume(),
-      end: () => this.#end(),
+      drain: () => (this.#upgraded ? this.#upgraded.drained() : stream.resume()),
+      end: () => (this.#upgraded ? void this.#upgraded.push(null) : this.#end()),
       closed: () => {
+        this.#upgraded?.destroy(hungUp())
         this.#isEnding = true
         this.#stop.abort(hungUp())
         this.#flows.closeAll(hungUp())
@@ -195,14 +199,24 @@ class ControlConnection {
   async #run({ id, method, params }: ControlRequest): Promise<void> {
     try {
       const takeOver = (lines: RawLines) => this.#handOver(lines)
+      const takers: ((socket: UpgradedSocket) => void)[] = []
+      const upgrade = takers.push.bind(takers)
       const { signal } = this.#stop
-      const parts = { ...this.#parts, signal, connection: signal, flows: this.#flows, takeOver }
+      const parts = {
+        ...this.#parts,
+        signal,
+        connection: signal,
+        flows: this.#flows,
+        takeOver,
+        upgrade,
+      }
       if (!this.#isHomeRead) parts.agent.refreshHome()
       this.#isHomeRead = true
       const result = refuseFlow(method, await parts.methods.get(method)?.call(params, parts))
       const isJson = Object.hasOwn(ownSchemas, method) || flowMethods.has(method)
       this.#answer({ id, result: isJson ? result : toJsonForm(result) })
       this.#raw = this.#next
+      takers[0]?.(this.#upgrade())
     } catch (error) {
       this.#answer({ id, error: faultOf(error) })
     }
@@ -217,6 +231,12 @@ class ControlConnection {
   #handOver(lines: RawLines) {
     this.#next = lines
     return { write: (line: string) => this.#write(utf8Encode(`${line}\n`)), end: () => this.#end() }
+  }
+
+  #upgrade(): UpgradedSocket {
+    this.#writer.flush()
+    this.#upgraded = new UpgradedSocket(this.#stream)
+    return this.#isEnding ? this.#upgraded.destroy(hungUp()) : this.#upgraded
   }
 
   #answer(response: ControlResponse): void {

@@ -31,7 +31,7 @@ export type MethodTable = ReadonlyMap<string, Method>
 type Calls<Parts> = Readonly<Record<string, (params: never, parts: Parts) => unknown>>
 
 const flowCalls: MethodCalls<FlowMethods, CallParts & { readonly flows: FlowPages }> = {
-  follow: ({ flow, method, params }, { takeOver: _, ...parts }) =>
+  follow: ({ flow, method, params }, { takeOver: _, upgrade: __, ...parts }) =>
     parts.flows.open(flow, (signal) =>
       callControlMethod(method as ControlMethod, params, { ...parts, signal }),
     ),
@@ -108,6 +108,7 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
     values,
     isOwner: parts.isOwner ?? true,
     takeOver,
+    upgrade: parts.upgrade,
     timeoutMs: agent.configuration.request.timeoutMs,
     callMethod: (name, its) =>
       callControlMethod(name as ControlMethod, its, { ...parts, values: undefined }),
