@@ -64,6 +64,18 @@ export interface AuditFields {
     readonly sampling: string
     readonly timestamp: string
   }
+  /** A peer's use of a shared tool server, port or folder. */
+  readonly SHARE: {
+    readonly event: 'connected' | 'called' | 'refused' | 'received'
+    readonly peer_id: AuditText
+    /** Its kind and name, such as `mcp/notes`. */
+    readonly share: string
+    /** The method of MCP; otherwise empty. */
+    readonly method: string
+    /** The tool or prompt of a call, or the folder of a transfer. */
+    readonly name: AuditText
+    readonly timestamp: string
+  }
   /** An event of the audit log itself. */
   readonly AUDIT_LOG: {
     readonly event: 'opened' | 'records_lost' | 'entries_moved' | 'personal_data_erased'

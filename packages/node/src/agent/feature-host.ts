@@ -74,6 +74,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
   const core = {
     configuration,
     certificates: state.certificates,
+    audit: state.audit,
     environment: state.environment,
     underlay: state.underlay,
     meshKey: state.meshTrust?.key,

@@ -191,6 +191,11 @@ export class AgentAudit implements Auditing, AsyncDisposable {
     return this.close()
   }
 
+  async record(record: AuditRecord): Promise<void> {
+    if (this.#parts.configuration.audit.mode === 'required') await this.log.append(record)
+    else this.#record(record)
+  }
+
   /** Records how many records were dropped for lack of room, if there are any. */
   tellLost(): void {
     const count = this.#lost

@@ -3,7 +3,7 @@
 
 import type { Clock, Logger, Store, Timer } from '@myelin/base'
 import { backoffBoundMs } from '@myelin/base'
-import type { AuditLog } from '@myelin/guard/audit'
+import type { AuditLog, AuditRecord } from '@myelin/guard/audit'
 import type { Admission, Candidate } from '@myelin/session'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AnchorState } from './anchor-state.ts'
@@ -38,6 +38,8 @@ export interface Auditing {
   readonly log: AuditLog | undefined
   readonly anchors: AuditAnchors | undefined
   decided(candidate: Candidate, admission: Admission, areVerified: boolean): Promise<Admission>
+  /** A required log resolves when the record is on disk. Any other does so at once, and counts what it loses. */
+  record(record: AuditRecord): Promise<void>
   close(): Promise<void>
 }
 
@@ -70,6 +72,10 @@ export class LateAudit implements Auditing {
     areVerified: boolean,
   ): Promise<Admission> {
     return (await this.#audit?.decided(candidate, admission, areVerified)) ?? admission
+  }
+
+  async record(record: AuditRecord): Promise<void> {
+    await this.#audit?.record(record)
   }
 
   async close(): Promise<void> {
