@@ -181,7 +181,7 @@ export async function write(
       groups: [
         {
           name: 'names',
-          test: /[\\/](?:src[\\/]feature|threshold[\\/]src)[\\/]names\.ts$|base.src.exceptions\.ts$/,
+          test: /[\\/](?:src[\\/]feature|(?:shares|threshold)[\\/]src)[\\/]names\.ts$|base.src.exceptions\.ts$/,
         },
         { name: 'marks', test: /storage.src.(?:place-mark|restore-holds)\.ts$/ },
       ],

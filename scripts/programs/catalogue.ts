@@ -1,10 +1,11 @@
 // The programs of others that tests use as judges and peers, by where they come from. versions.ts has their versions.
 
 import { join } from 'node:path'
+import { mcpPrograms } from '@myelin/fixtures/shares/mcp-programs'
 import { goPeerPath, goPeerSource } from '@myelin/fixtures/transports/go-peer'
 import { toolsFolder } from '@myelin/testkit'
 import { tlcArtifact, tlcPath } from '../../lab/specs/tla.ts'
-import { type CondaPackage, type PypiPackage, versions } from './versions.ts'
+import { type CondaPackage, fromPypi, type PypiPackage, versions } from './versions.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const tools = toolsFolder()
@@ -55,6 +56,7 @@ export const fromDebian: readonly Server[] = [
   },
   { package: 'systemd', program: 'systemd-analyze', for: 'the file of a service' },
   { package: 'libjavascriptcoregtk-4.0-bin', program: 'jsc', for: 'agents in the engine of iOS' },
+  { package: 'openssh-server', program: 'sshd', for: 'files beside scp' },
   { package: 'procps', program: 'ps', for: 'the runner' },
   { package: 'zsh', program: 'zsh', for: 'completion' },
   {
@@ -139,11 +141,44 @@ export const vdafVectors: Server = {
   for: 'the published vectors of Prio3',
 }
 
+const mcpForNode = Object.entries(versions.npm)
+  .filter(([name]) => /^(?:ai$|@ai-sdk|@modelcontextprotocol)/.test(name))
+  .map((pinned) => pinned.join('@'))
+const mcpForPython = [
+  // Without this, pip 23 finds no solution.
+  fromPypi('fastmcp'),
+  ...(['mcp', 'openai-agents', 'langgraph'] as const).map((name) => fromPypi(name)),
+  ...(['pydantic-ai-slim', 'langchain'] as const).map((name) => fromPypi(name, 'mcp')),
+]
+
 export const toBuild: readonly (Server & {
   readonly command: readonly [string, ...string[]]
   readonly folder?: string
   readonly environment?: Readonly<Record<string, string>>
 })[] = [
+  {
+    package: 'mcp-for-node',
+    version: mcpForNode.join(' '),
+    program: join(mcpPrograms.modules, 'ai'),
+    for: 'clients and servers of MCP, and the AI SDK',
+    command: ['npm', 'install', '--ignore-scripts', '--prefix', mcpPrograms.folder, ...mcpForNode],
+  },
+  {
+    package: 'mcp-for-python',
+    version: mcpForPython.join(' '),
+    program: join(mcpPrograms.python, 'mcp'),
+    for: 'the client of MCP and the agent frameworks in Python',
+    command: [
+      'python3',
+      '-m',
+      'pip',
+      'install',
+      '-qU',
+      '--target',
+      mcpPrograms.python,
+      ...mcpForPython,
+    ],
+  },
   {
     package: 'quickjs-ng',
     version: versions.cargo['rquickjs-sys'],

@@ -45,6 +45,7 @@ export const featurePaths: Readonly<Record<string, string>> = {
   quic: 'packages/node/test/connections/quic.e2e.test.ts',
   samples: 'apps/cli/test/samples.e2e.test.ts',
   sessions: 'packages/session/test/authentication.e2e.test.ts',
+  shares: 'packages/shares/test/tool-servers.e2e.test.ts',
   topics: 'packages/node/test/messages/topics.test.ts',
   training: 'packages/learning/test/commands/swarm.e2e.test.ts',
   vault: 'packages/vault/test/agents/vault.e2e.test.ts',
@@ -135,6 +136,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
   ],
   projects: ['lab/test/projects.e2e.test.ts'],
   proofs: ['packages/scores/test/real-proof.e2e.test.ts'],
+  shares: ['apps/cli/test/frameworks.e2e.test.ts', 'lab/test/tool-servers.e2e.test.ts'],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
 }
 

@@ -32,6 +32,11 @@ export const commandSections: readonly CommandSection[] = [
     'status, logs, peers, doctor, explain, config, metrics, backup, restore, end, version, completion, help',
   ),
   section('experimental', 'Coding agents', 'connect, team, dashboard, mcp, lease'),
+  section(
+    'experimental',
+    'Tool servers, ports and files',
+    'mcp share, mcp use, port, file, offers',
+  ),
   section('experimental', 'Jobs and pools of workers', 'job, work, anycast, services'),
   section('experimental', 'Other languages and protocols', 'door, a2a, bridge, install'),
   section('experimental', 'Groups and shared state', 'group, vault, cluster, claim'),

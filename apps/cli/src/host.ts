@@ -33,6 +33,9 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       (await settingsOf(options)).configuration.limits.messageBytesMax,
     userFolder,
     controlSocket,
+    socketOf: async (options) => controlSocket((await settingsOf(options)).home),
+    callsOf: async (agent) =>
+      (await (await import('./agent/agent-control.ts')).ownControl(agent as never)) as never,
     isAgentHome: async (home) => (await import('@myelin/node')).isAgentHome(home),
     connectAgent: async (home) =>
       (await (await import('@myelin/node/control')).connectControl(home)) as never,

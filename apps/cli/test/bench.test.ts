@@ -233,6 +233,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'reach',
     'scaling',
     'session',
+    'shares',
     'speed',
     'start',
     'two-hosts',

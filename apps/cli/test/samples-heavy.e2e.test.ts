@@ -6,6 +6,7 @@ import { readPages } from '@myelin/fixtures/samples/pages'
 import { samplesOf } from '@myelin/fixtures/samples/sample'
 import { skipWithoutTool } from '@myelin/testkit'
 import { compile, compilers } from './samples/compilers.ts'
+import { frameworkNeed } from './samples/needs.ts'
 import { isHeavy, isProgram, runSample, skipOf } from './samples/programs.ts'
 
 const samples = readPages().flatMap(samplesOf)
@@ -20,7 +21,7 @@ for (const sample of samples) {
       { tags: ['slow'], skip: skipWithoutTool(compiler.program) },
       () => compile(sample, compiler, installation.folder),
     )
-  else if (isProgram(sample) && isHeavy(sample))
+  else if (isProgram(sample) && isHeavy(sample) && !sample.needs.includes(frameworkNeed))
     test(
       `the sample at ${sample.place} does what its page says`,
       { tags: ['slow'], skip: skipOf(sample) },

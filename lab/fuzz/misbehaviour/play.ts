@@ -21,6 +21,7 @@ import { openInference } from './subjects/inference.ts'
 import { openJobs } from './subjects/jobs.ts'
 import { openNetworks } from './subjects/networks.ts'
 import { openScores } from './subjects/scores.ts'
+import { openShares } from './subjects/shares.ts'
 import { openThreshold } from './subjects/threshold.ts'
 import { openTraining } from './subjects/training.ts'
 import { openVaults } from './subjects/vaults.ts'
@@ -39,7 +40,7 @@ const openers: readonly OpenSubject[] = [
   openScores,
   ...[openFabric, openNetworks, openCluster, openVaults, openGroups, openThreshold],
   openInference,
-  ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested],
+  ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested, openShares],
 ]
 
 const inputsOfTurn = 32

@@ -32,8 +32,7 @@ export async function openHome(
   { configuration, home, passphrase, claim }: AgentSettings,
   begin: (agent: NodeAgent) => Promise<unknown> = async () => {},
 ): Promise<AgentControl> {
-  const { createAgent, localControl } = await import('@myelin/node')
-  const { systemClock: clock } = await import('@myelin/base/system')
+  const { createAgent } = await import('@myelin/node')
   // This agent lives for one call, so it accepts no connections.
   const nnp = { ...configuration.nnp, listen: [] }
   // Several commands may run at the same time, and none of them needs a warning about the others.
@@ -51,6 +50,16 @@ export async function openHome(
     await close()
     throw error
   }
+  return await ownControl(agent, close)
+}
+
+/** Calls an agent of this process. */
+export async function ownControl(
+  agent: NodeAgent,
+  close: () => Promise<void> = async () => {},
+): Promise<AgentControl> {
+  const { localControl } = await import('@myelin/node')
+  const { systemClock: clock } = await import('@myelin/base/system')
   return wrap(localControl({ agent, clock }), false, close)
 }
 

@@ -20,6 +20,9 @@ export interface Need {
   provide(terminal: Terminal): Promise<unknown>
 }
 
+/** frameworks.e2e.test.ts runs the samples that have it. */
+export const frameworkNeed = 'Alice, and a model'
+
 const softHsm = '/usr/lib/softhsm/libsofthsm2.so'
 
 const needs: Readonly<Record<string, Need>> = {
@@ -61,7 +64,7 @@ const needs: Readonly<Record<string, Need>> = {
 }
 
 export function isKnownNeed(text: string): boolean {
-  return isProgramName(text) || needOf(text) !== undefined
+  return text === frameworkNeed || isProgramName(text) || needOf(text) !== undefined
 }
 
 export function isProgramName(text: string): boolean {

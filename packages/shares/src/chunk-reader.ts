@@ -1,0 +1,66 @@
+// Reads lines and counted bytes from a source of chunks, only as fast as they are asked for.
+
+import { noteReceived } from '@myelin/base/system'
+import { ShareError } from './errors.ts'
+
+const newline = 0x0a
+
+export class ChunkReader {
+  readonly #chunks: AsyncIterator<Uint8Array>
+  #rest: Buffer | undefined
+
+  constructor(source: AsyncIterable<Uint8Array>) {
+    this.#chunks = source[Symbol.asyncIterator]()
+  }
+
+  /** Undefined at the end. */
+  async read(bytesMax = Number.POSITIVE_INFINITY): Promise<Buffer | undefined> {
+    let chunk = this.#rest
+    if (chunk === undefined) {
+      const { done, value } = await this.#chunks.next()
+      if (done) return undefined
+      chunk = Buffer.from(value.buffer, value.byteOffset, value.length)
+    }
+    return this.#take(chunk, bytesMax)
+  }
+
+  /** Undefined if the source ends before. */
+  async exactly(bytes: number): Promise<Buffer | undefined> {
+    const start = await this.read(bytes)
+    if (start === undefined || start.length === bytes) return start
+    const rest = await this.exactly(bytes - start.length)
+    return rest && Buffer.concat([start, rest])
+  }
+
+  /** A line with its newline, which the last one may lack. Throws `SHARE_PROTOCOL` for a longer one. */
+  async line(bytesMax: number): Promise<Buffer | undefined> {
+    const parts: Buffer[] = []
+    let bytes = 0
+    for (let chunk = await this.read(); chunk !== undefined; chunk = await this.read()) {
+      const end = chunk.indexOf(newline)
+      bytes += end < 0 ? chunk.length : end
+      if (bytes > bytesMax)
+        throw new ShareError('SHARE_PROTOCOL', `a message can have at most ${bytesMax} bytes`)
+      append(parts, end < 0 ? chunk : this.#take(chunk, end + 1))
+      if (end >= 0) break
+    }
+    if (parts.length > 1) noteReceived(2 * bytes)
+    return parts.length > 1 ? Buffer.concat(parts) : parts[0]
+  }
+
+  async *lines(bytesMax: number): AsyncGenerator<Buffer> {
+    for (let line = await this.line(bytesMax); line; line = await this.line(bytesMax)) yield line
+  }
+
+  #take(chunk: Buffer, bytes: number): Buffer {
+    this.#rest = chunk.length > bytes ? chunk.subarray(bytes) : undefined
+    return this.#rest === undefined ? chunk : chunk.subarray(0, bytes)
+  }
+}
+
+/** Short chunks are joined, because each can keep a whole record of its session in memory. */
+export function append(parts: Buffer[], chunk: Buffer): void {
+  const last = parts.at(-1)
+  if (last === undefined || last.length + chunk.length > 16_384) parts.push(chunk)
+  else parts[parts.length - 1] = Buffer.concat([last, chunk])
+}

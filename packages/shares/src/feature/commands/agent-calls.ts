@@ -1,0 +1,77 @@
+// How the commands of shares reach their agent, and find it again after its restart.
+
+import { setTimeout as delay } from 'node:timers/promises'
+import {
+  type AgentCalls,
+  type AgentChoice,
+  type CommandContext,
+  type CommandHost,
+  type DefineCommand,
+  defineCommand,
+  type MethodTypes,
+  type ServiceHost,
+} from '@myelin/command'
+import { reconnectBackoff } from '../../limits.ts'
+import type { ShareMethods } from '../control-calls.ts'
+
+export interface SharesCommandHost extends CommandHost, ServiceHost<object> {
+  /** The control socket of the agent that the command line means, whether it runs or not. */
+  socketOf(choice: AgentChoice): Promise<string>
+  /** The methods of an agent that `runService` has started. */
+  callsOf<Methods extends MethodTypes<Methods>>(agent: object): Promise<AgentCalls<Methods>>
+}
+
+export type ShareAgent = AgentCalls<ShareMethods>
+export type ShareContext = CommandContext<SharesCommandHost> & { readonly options: object }
+
+export const define: DefineCommand<SharesCommandHost> = defineCommand
+
+export const lifetime =
+  'It lasts until you stop this command, also over a restart of the agent. If the agent is not running, it runs inside this command.'
+
+/** Runs `work` until the command is stopped, and again whenever the agent has restarted. */
+export async function keepRunning(
+  context: ShareContext,
+  work: (agent: ShareAgent) => Promise<void>,
+): Promise<void> {
+  const { host, output, signal } = context
+  const find = () =>
+    host.openDaemon<ShareMethods>(context.options as AgentChoice).catch((error: unknown) => {
+      if (!isAgentGone(error) && Object(error).code !== 'CLI_HOME') throw error
+    })
+  let daemon = await find()
+  if (daemon === undefined) return await runInside(context, work)
+  for (; !signal.aborted; daemon = await find()) {
+    if (daemon !== undefined) {
+      await using agent = daemon
+      await work(agent).catch((error: unknown) => {
+        if (!signal.aborted && !isAgentGone(error)) throw error
+      })
+      if (signal.aborted) return
+      output.note('the agent has stopped; waiting for it')
+    }
+    await delay(reconnectBackoff.firstMs)
+  }
+  await daemon?.[Symbol.asyncDispose]()
+}
+
+async function runInside(
+  context: ShareContext,
+  work: (agent: ShareAgent) => Promise<void>,
+): Promise<void> {
+  const failed = new AbortController()
+  const signal = AbortSignal.any([context.signal, failed.signal])
+  await context.host.runService({ ...context, signal }, async (started) => {
+    const agent = await context.host.callsOf<ShareMethods>(started)
+    work(agent).catch((error: unknown) => {
+      if (!signal.aborted && !isAgentGone(error)) failed.abort(error)
+    })
+    return agent
+  })
+  failed.signal.throwIfAborted()
+}
+
+export function isAgentGone(error: unknown): boolean {
+  const { code, kind } = Object(error)
+  return code === 'NODE_DAEMON_ABSENT' || (code === 'NODE_CONTROL' && kind === 'recoverable')
+}

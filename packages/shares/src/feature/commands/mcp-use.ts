@@ -1,0 +1,84 @@
+// myelin mcp use: the tool server of a peer, on the standard input and output.
+
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { MyelinError } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
+import { agentOptions, printableReason } from '@myelin/command'
+import { ShareError } from '../../errors.ts'
+import { lineBytesMax } from '../../limits.ts'
+import { broken, type Link, pipeLink } from '../../link.ts'
+import { RemoteServer } from '../../mcp/remote-server.ts'
+import type { Remote, ShareMethods } from '../control-calls.ts'
+import { define, type ShareAgent } from './agent-calls.ts'
+import { remoteOf } from './sharing.ts'
+
+type Connected = ShareMethods['share-connect']['result']
+
+export const mcpUse = define({
+  name: 'mcp use',
+  summary: 'Use the MCP server that a peer shares, as a local one.',
+  details: [
+    'Give this command to any MCP client as a stdio server. Clients pass few variables and choose their own folder, so name your agent with --home and an absolute path.',
+    'After a break, open calls fail and are not repeated. The next call connects again.',
+  ],
+  options: agentOptions,
+  operands: { share: { describes: 'PEER/NAME, as "myelin offers PEER" lists it.' } },
+  examples: ['myelin mcp use alice/notes'],
+  run: async ({ host, operands, options, output, signal }) => {
+    let remote = remoteOf(operands.share)
+    const socket = await host.socketOf(options)
+    let own: Promise<ShareAgent> | undefined
+    let hasDaemon = false
+    const connectOwn = async (signal: AbortSignal) => {
+      const absent = new ShareError('SHARE_BROKEN', 'your agent is not running; run: myelin up')
+      // An agent that is restarting must find its home free.
+      if (hasDaemon) throw absent
+      own ??= host.openAgent<ShareMethods>(options)
+      const agent = await own.catch((error: unknown) => {
+        own = undefined
+        throw error
+      })
+      if (agent.isDaemon) throw broken()
+      return await agent.call('share-connect', remote, signal)
+    }
+    const open = async (signal: AbortSignal) => {
+      const byDaemon = await connectByDaemon(socket, remote, signal)
+      hasDaemon ||= byDaemon !== undefined
+      const { peer, link } = byDaemon ?? (await connectOwn(signal))
+      remote = { ...remote, peer }
+      return link as Link
+    }
+    const server = new RemoteServer({
+      title: operands.share,
+      client: pipeLink(process.stdin, process.stdout),
+      clock: systemClock,
+      open,
+      note: (text) => output.note(printableReason(text)),
+    })
+    try {
+      await server.serve(signal)
+    } finally {
+      process.stdin.destroy()
+      await (await own?.catch(() => undefined))?.[Symbol.asyncDispose]()
+    }
+    return 0
+  },
+})
+
+/** Undefined if no agent is running. */
+async function connectByDaemon(
+  path: string,
+  params: Remote,
+  signal: AbortSignal,
+): Promise<Connected | undefined> {
+  const socket = connect({ path, signal })
+  const link = pipeLink(socket, socket)
+  if (!(await once(socket, 'connect').catch(() => false))) return undefined
+  await link.write(`${JSON.stringify({ id: 1, method: 'share-connect', params })}\n`)
+  const line = await link.reader.line(lineBytesMax)
+  if (line === undefined) throw broken()
+  const { result, error } = JSON.parse(line.toString())
+  if (error !== undefined) throw new MyelinError(error.code, error.message)
+  return { ...result, link }
+}

@@ -1,0 +1,24 @@
+// What shares need of their agent, and their settings.
+
+import { group, type HostOf, texts } from '@myelin/feature'
+import type { AuditRecord } from '@myelin/guard/audit'
+
+export const settings = {
+  offers: group('What peers see with "myelin offers"; see docs/guides/tool-servers.md.', {
+    descriptions: texts('Descriptions of your message types and job queues.', {
+      default: [],
+      itemsMax: 1024,
+      form: {
+        pattern: /^(?:type|queue) \S+: .{1,250}$/u,
+        says: '"type NAME: TEXT" or "queue NAME: TEXT", with at most 250 characters of text',
+      },
+    }),
+  }),
+}
+
+export interface SharesCore {
+  /** Undefined if the agent keeps no audit log. */
+  readonly audit: { record(record: AuditRecord): Promise<void> } | undefined
+}
+
+export type SharesHost = HostOf<typeof settings, { readonly core: SharesCore }>

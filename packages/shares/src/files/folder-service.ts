@@ -1,0 +1,163 @@
+// A folder that receives transfers, within a quota.
+
+import { mkdirSync } from 'node:fs'
+import { lstat, readdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Clock } from '@myelin/base'
+import { lockBeside } from '@myelin/storage'
+import { ShareError } from '../errors.ts'
+import { partialKeepMs } from '../limits.ts'
+import type { Link } from '../link.ts'
+import { readLine, refuse, writeLine } from '../protocol.ts'
+import type { Connection, Service } from '../service.ts'
+import {
+  bytesOf,
+  checksumsOf,
+  digestCheck,
+  digestOf,
+  filesOf,
+  type Manifest,
+  readManifest,
+  spaceOf,
+} from './manifest.ts'
+import { PartialTransfer, transferName } from './partial-transfer.ts'
+import { receiveFiles } from './receive-files.ts'
+
+export interface FolderTerms {
+  /** Absolute. */
+  readonly folder: string
+  readonly quotaBytes: number
+}
+
+interface Running {
+  readonly link: Link
+  readonly ended: Promise<void>
+  /** The space that it may fill. Undefined while its files count as they lie on the disk. */
+  reservedBytes?: number | undefined
+}
+
+export class FolderService implements Service {
+  readonly #terms: FolderTerms
+  readonly #clock: Clock
+  readonly #partials: string
+  readonly #lock: Disposable
+  /** By the name of the partial folder. */
+  readonly #running = new Map<string, Running>()
+  /** No transfer moves or reserves while the used space is counted. */
+  #turn: Promise<unknown> = Promise.resolve()
+
+  constructor(terms: FolderTerms, clock: Clock) {
+    this.#terms = terms
+    this.#clock = clock
+    this.#partials = join(terms.folder, '.myelin-partial')
+    try {
+      mkdirSync(this.#partials, { recursive: true, mode: 0o700 })
+    } catch (cause) {
+      throw new ShareError('SHARE_INPUT', `cannot write to ${terms.folder} (${Object(cause).code})`)
+    }
+    const inUse = `another share receives into ${terms.folder}; stop it, or choose another folder`
+    this.#lock = lockBeside(
+      join(this.#partials, 'folder'),
+      () => new ShareError('SHARE_INPUT', inUse),
+    )
+  }
+
+  async serve(connection: Connection): Promise<void> {
+    const { link, peer } = connection
+    await writeLine(link, {})
+    const manifest = await readManifest(link)
+    const key = digestOf([peer, manifest.source])
+    // The session of a sender that was killed can seem alive for a while.
+    for (let other = this.#running.get(key); other; other = this.#running.get(key)) {
+      refuse(
+        other.link,
+        new ShareError('SHARE_FAILED', 'a later command has taken this transfer over'),
+      )
+      await other.ended
+    }
+    const ended = Promise.withResolvers<void>()
+    const running = { link, ended: ended.promise }
+    this.#running.set(key, running)
+    try {
+      await this.#receive(connection, manifest, key, running)
+    } finally {
+      this.#running.delete(key)
+      ended.resolve()
+    }
+  }
+
+  close(): void {
+    this.#lock[Symbol.dispose]()
+  }
+
+  async #receive(
+    { link, peer, peerName, check, audit, tell }: Connection,
+    manifest: Manifest,
+    key: string,
+    running: Running,
+  ): Promise<void> {
+    const { folder } = this.#terms
+    const files = filesOf(manifest.entries)
+    const partial = new PartialTransfer(join(this.#partials, key), folder, manifest)
+    if (!(await partial.isDelivered())) await this.#inTurn(() => this.#reserve(manifest, running))
+    await receiveFiles(link, partial, files)
+    const receipt = await this.#inTurn(async () => {
+      check()
+      const delivered = await partial.deliver(peerName || peer, new Date(this.#clock.wallMs()))
+      running.reservedBytes = 0
+      return delivered
+    })
+    const path = join(folder, receipt.folder, manifest.entries[0]?.path ?? '')
+    tell({ event: 'received', path, files: files.length, bytes: bytesOf(files) })
+    await audit({ event: 'received', name: receipt.folder })
+    await writeLine(link, receipt)
+    await readLine(link, {})
+    await partial.delete()
+  }
+
+  async #reserve({ entries }: Manifest, running: Running): Promise<void> {
+    const { folder, quotaBytes } = this.#terms
+    const besides = spaceOf() + spaceOf(checksumsOf(entries).list.length)
+    const needed = entries.reduce((sum, { bytes }) => sum + spaceOf(bytes), besides)
+    let used = 0
+    for (const name of await namesIn(folder))
+      if (transferName.test(name)) used += await spaceUnder(join(folder, name))
+    const keys = new Set([...this.#running.keys(), ...(await namesIn(this.#partials))])
+    for (const key of keys.values().filter(digestCheck.accepts)) {
+      const [other, path] = [this.#running.get(key), join(this.#partials, key)]
+      if (other === running) continue
+      const changedMs = (await lstat(path).catch(() => {}))?.mtimeMs ?? 0
+      if (other === undefined && changedMs < this.#clock.wallMs() - partialKeepMs)
+        await rm(path, { recursive: true, force: true })
+      used += other?.reservedBytes ?? (await spaceUnder(path))
+    }
+    if (used + needed > quotaBytes) {
+      const free = `the receiver's quota has ${Math.max(0, quotaBytes - used)} left`
+      throw new ShareError('SHARE_QUOTA', `the transfer needs ${needed} bytes, and ${free}`)
+    }
+    running.reservedBytes = needed
+  }
+
+  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
+    const result = this.#turn.then(work)
+    this.#turn = result.catch(() => {})
+    return result
+  }
+}
+
+/** The owner may take files away meanwhile. */
+async function spaceUnder(path: string): Promise<number> {
+  const stats = await lstat(path).catch(unlessMissing)
+  if (!stats?.isDirectory()) return stats === undefined ? 0 : spaceOf(stats.size)
+  let sum = spaceOf()
+  for (const name of await namesIn(path)) sum += await spaceUnder(join(path, name))
+  return sum
+}
+
+async function namesIn(folder: string): Promise<string[]> {
+  return (await readdir(folder).catch(unlessMissing)) ?? []
+}
+
+function unlessMissing(error: unknown): undefined {
+  if (Object(error).code !== 'ENOENT') throw error
+}

@@ -1,0 +1,126 @@
+// The list of files and folders with which a transfer begins. The receiver makes nothing else, so no link.
+
+import { createHash } from 'node:crypto'
+import { printable } from '@myelin/command'
+import { type Check, checks, type Schema } from '@myelin/wire'
+import { ShareError } from '../errors.ts'
+import { blockBytes, entriesMax, nameBytesMax, pathBytesMax, pathsBytesMax } from '../limits.ts'
+import type { Link } from '../link.ts'
+import { readLine, writeLine } from '../protocol.ts'
+
+export interface Entry {
+  /** Names with slashes between them. A folder comes before what it holds. */
+  readonly path: string
+  /** Undefined for a folder. */
+  readonly bytes?: number | undefined
+  readonly isProgram?: boolean | undefined
+}
+
+export interface Manifest {
+  /** The same for each attempt to send one path. */
+  readonly source: string
+  /** Differs if a file has changed since. */
+  readonly version: string
+  readonly entries: readonly Entry[]
+}
+
+export const digestCheck: Check<string> = {
+  expects: '64 hexadecimal digits',
+  isOptional: false,
+  accepts: (value): value is string => typeof value === 'string' && /^[0-9a-f]{64}$/.test(value),
+}
+
+const entrySchema: Schema<Entry> = {
+  path: checks.text(pathBytesMax),
+  bytes: checks.optional(checks.count),
+  isProgram: checks.optional(checks.flag),
+}
+
+export function digestOf(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex')
+}
+
+export function filesOf<One extends Entry>(entries: readonly One[]): (One & { bytes: number })[] {
+  return entries.filter((entry): entry is One & { bytes: number } => entry.bytes !== undefined)
+}
+
+export function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { bytes = 0 }) => sum + bytes, 0)
+}
+
+/** What a file or folder counts for the quota. */
+export function spaceOf(bytes = 0): number {
+  return Math.max(1, Math.ceil(bytes / blockBytes)) * blockBytes
+}
+
+export async function writeManifest(link: Link, manifest: Manifest): Promise<void> {
+  const { source, version, entries } = manifest
+  await writeLine(link, { source, version, count: entries.length })
+  for (const { path, bytes, isProgram } of entries)
+    await writeLine(link, { path, bytes, isProgram })
+}
+
+export async function readManifest(link: Link): Promise<Manifest> {
+  const { count, ...head } = await readLine<{ source: string; version: string; count: number }>(
+    link,
+    { source: digestCheck, version: digestCheck, count: checks.count },
+  )
+  if (count === 0 || count > entriesMax) throw tooManyEntries()
+  const check = pathCheck(process.platform)
+  const entries: Entry[] = []
+  while (entries.length < count) entries.push(check(await readLine(link, entrySchema)))
+  return { ...head, entries }
+}
+
+export function tooManyEntries(): ShareError {
+  const bound = `1 to ${entriesMax} files and folders, with ${pathsBytesMax} bytes of paths`
+  return new ShareError('SHARE_INPUT', `a transfer can have ${bound}; send an archive`)
+}
+
+/** Returns the check for the entries of one transfer, in their order. It throws `SHARE_INPUT`. */
+export function pathCheck(system: string): (entry: Entry) => Entry {
+  const [taken, folders] = [new Set<string>(), new Set<string>()]
+  let pathsBytes = 0
+  return (entry) => {
+    const { path, bytes } = entry
+    pathsBytes += Buffer.byteLength(path)
+    if (pathsBytes > pathsBytesMax) throw tooManyEntries()
+    const slash = path.lastIndexOf('/')
+    const name = path.slice(slash + 1)
+    const folded = system === 'linux' ? path : path.normalize('NFC').toLowerCase()
+    const refuse = (why: string) =>
+      new ShareError('SHARE_INPUT', `the receiver cannot take "${printable(path)}": ${why}`)
+    if (slash < 0 ? taken.size > 0 : !folders.has(path.slice(0, slash)))
+      throw refuse('it is in no folder of the transfer')
+    if (!isName(name, system)) throw refuse('its system does not allow that name')
+    if (taken.has(folded)) throw refuse('its system takes that name for an earlier one')
+    taken.add(folded)
+    if (bytes === undefined) folders.add(path)
+    return entry
+  }
+}
+
+function isName(name: string, system: string): boolean {
+  if (/^\.{0,2}$|\0/.test(name) || Buffer.byteLength(name) > nameBytesMax) return false
+  const onWindows = /[\\:*?"<>|\p{Cc}]|[. ]$|^(?:con|prn|aux|nul|(?:com|lpt)[\d¹²³]) *(?:\.|$)/iu
+  return system !== 'win32' || !onWindows.test(name)
+}
+
+/** The content of `SHA256SUMS`, and the checksum of the whole transfer. Without digests, only its length is right. */
+export function checksumsOf(
+  entries: readonly Entry[],
+  digests: readonly string[] = [],
+): { list: Buffer; sha256: string } {
+  const lines = filesOf(entries).map(({ path }, at) =>
+    checksumLine(digests[at] ?? '0'.repeat(64), path),
+  )
+  const list = Buffer.from(lines.join(''))
+  const own = entries.length === 1 ? digests[0] : undefined
+  return { list, sha256: own ?? createHash('sha256').update(list).digest('hex') }
+}
+
+/** As `sha256sum` of GNU writes it. */
+function checksumLine(digest: string, path: string): string {
+  const escaped = path.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r')
+  return `${escaped === path ? '' : '\\'}${digest}  ${escaped}\n`
+}

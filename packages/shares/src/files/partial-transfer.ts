@@ -1,0 +1,122 @@
+// The folder of a transfer that has not been confirmed. A kill at any moment leaves it ready to go on.
+//
+//   version   the digest of the manifest
+//   0, 1, …   the files, by their numbers; they get their names only when all are whole
+//   digests   a line for each file that is verified and synced, in order
+//   name      the name of the final folder, once `whole` is complete
+//   whole     the final folder, until it moves
+
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import * as fs from 'node:fs/promises'
+import { join } from 'node:path'
+import { renameFile, syncDirectory, writeFileAtomic } from '@myelin/base/system'
+import { ShareError } from '../errors.ts'
+import { checksumsOf, digestOf, filesOf, type Manifest } from './manifest.ts'
+import type { Position } from './send-files.ts'
+
+export const transferName = /^\d{8}-\d{6}-[\w-]+-[0-9a-f]{8}$/
+const digestLineBytes = 65
+
+export class PartialTransfer {
+  readonly #path: string
+  readonly #folder: string
+  readonly #manifest: Manifest
+  #digests: string[] = []
+  #name: string | undefined
+
+  /** The transfer ends in a folder of its own within `folder`. */
+  constructor(path: string, folder: string, manifest: Manifest) {
+    this.#path = path
+    this.#folder = folder
+    this.#manifest = manifest
+  }
+
+  /** Whether only the receipt has been lost. */
+  async isDelivered(): Promise<boolean> {
+    const name = (await this.#isSame()) && (await this.#read('name'))
+    return Boolean(name && existsSync(join(this.#folder, name)))
+  }
+
+  /** Deletes what belongs to another version, or to a folder that the receiver has taken away. */
+  async open(): Promise<Position> {
+    const isMoved = existsSync(this.at('name')) && !existsSync(this.at('whole'))
+    if (!(await this.#isSame()) || (isMoved && !(await this.isDelivered()))) await this.delete()
+    // This also renews the time of the folder, by which it expires.
+    await writeFileAtomic(this.at('version'), Buffer.from(digestOf(this.#manifest)))
+    this.#name = await this.#read('name')
+    this.#digests = (await this.#read('digests'))?.match(/[0-9a-f]{64}\n/gy) ?? []
+    const files = filesOf(this.#manifest.entries)
+    const sizeOf = async (file: number) => (await fs.stat(this.at(file)).catch(() => {}))?.size
+    // A loss of power can take the name of a file whose content was synced.
+    if (this.#name === undefined && !existsSync(this.at('whole')))
+      for (let file = 0; file < this.#digests.length; file += 1)
+        if ((await sizeOf(file)) !== files[file]?.bytes) this.#digests.length = file
+    const file = this.#digests.length
+    await fs.appendFile(this.at('digests'), '')
+    await fs.truncate(this.at('digests'), file * digestLineBytes)
+    return { file, offset: Math.min((await sizeOf(file)) ?? 0, files[file]?.bytes ?? 0) }
+  }
+
+  at(name: string | number): string {
+    return join(this.#path, `${name}`)
+  }
+
+  /** Records the next file as verified. */
+  async record(digest: string): Promise<void> {
+    await fs.appendFile(this.at('digests'), `${digest}\n`)
+    this.#digests.push(`${digest}\n`)
+  }
+
+  /** Gives the files their names, and moves them into place in one step. Returns the receipt. */
+  async deliver(sender: string, now: Date): Promise<{ folder: string; sha256: string }> {
+    const { entries } = this.#manifest
+    const digests = this.#digests.map((line) => line.trim())
+    const { list, sha256 } = checksumsOf(entries, digests)
+    if (this.#name === undefined) {
+      await this.#assemble(list)
+      const time = now.toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-')
+      const from = sender.replace(/[^\w-]/g, '_').slice(0, 52)
+      this.#name = `${time}-${from}-${randomBytes(4).toString('hex')}`
+      await writeFileAtomic(this.at('name'), Buffer.from(this.#name))
+    }
+    if (existsSync(this.at('whole')))
+      await renameFile(this.at('whole'), join(this.#folder, this.#name))
+    await syncDirectory(this.#folder)
+    return { folder: this.#name, sha256 }
+  }
+
+  async delete(): Promise<void> {
+    await fs.rm(this.at('version'), { force: true })
+    await fs.rm(this.#path, { recursive: true, force: true })
+  }
+
+  async #assemble(list: Buffer): Promise<void> {
+    const { entries } = this.#manifest
+    const whole = this.at('whole')
+    // From here on, no file may be asked for again.
+    await writeFileAtomic(this.at('digests'), Buffer.from(this.#digests.join('')))
+    await fs.mkdir(whole, { recursive: true, mode: 0o700 })
+    const folders = entries.filter(({ bytes }) => bytes === undefined)
+    for (const { path } of folders) await fs.mkdir(join(whole, path), { recursive: true })
+    for (const [file, { path }] of filesOf(entries).entries()) {
+      const [from, to] = [this.at(file), join(whole, path)]
+      if (!existsSync(to)) await renameFile(from, to)
+      else if (existsSync(from))
+        throw new ShareError('SHARE_INPUT', `the receiver's disk takes "${path}" for another name`)
+    }
+    for (const { path } of folders) await syncDirectory(join(whole, path))
+    const isTaken = entries[0]?.path.toUpperCase() === 'SHA256SUMS'
+    await writeFileAtomic(this.at('list'), list, 0o666)
+    await renameFile(this.at('list'), join(whole, isTaken ? 'SHA256SUMS.1' : 'SHA256SUMS'))
+    await syncDirectory(whole)
+  }
+
+  async #isSame(): Promise<boolean> {
+    return (await this.#read('version')) === digestOf(this.#manifest)
+  }
+
+  async #read(name: string): Promise<string | undefined> {
+    return existsSync(this.at(name)) ? await fs.readFile(this.at(name), 'utf8') : undefined
+  }
+}

@@ -1,0 +1,179 @@
+// The commands of shares, with agents that are killed.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { isProcessRunning } from '@myelin/base/system'
+import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { Machine, until } from '@myelin/fixtures/duties/machine'
+import { LineClient, puppetCommand } from '@myelin/fixtures/shares/line-client'
+import { eventually, freePort } from '@myelin/testkit'
+
+const slow = { tags: ['slow'] }
+
+async function pair() {
+  const opened = new AsyncDisposableStack()
+  const root = fs.mkdtempSync(join(tmpdir(), 'myelin-shares-'))
+  opened.defer(() => fs.rmSync(root, { recursive: true, force: true }))
+  const [ann, bob] = [opened.use(new Machine(root, 'ann')), opened.use(new Machine(root, 'bob'))]
+  for (const one of [ann, bob])
+    await one.ok('init', '--name', one.name, '--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`)
+  await ann.up()
+  await bob.ok('join', (await ann.ok('invite')).trim())
+  return {
+    ann,
+    bob,
+    opened,
+    /** It outlives the agent of its machine. */
+    beside: ({ folder: cwd }: Machine, words: string[], environment = {}) =>
+      opened.use(startMyelin(words, { cwd, environment })),
+    use() {
+      const words = [...commandWords, 'mcp', 'use', 'ann/it', '--home', bob.home]
+      const child = spawn(commandProgram, words, { cwd: root, env: { HOME: root } })
+      opened.defer(() => void child.kill('SIGKILL'))
+      return Object.assign(new LineClient(child.stdout, child.stdin), { child })
+    },
+    [Symbol.asyncDispose]: () => opened.disposeAsync(),
+  }
+}
+
+test(
+  'shares and their users outlive a kill of either agent, and no server does',
+  slow,
+  async () => {
+    await using scene = await pair()
+    const { ann, bob, beside } = scene
+    await bob.up()
+    const share = beside(ann, ['mcp', 'share', 'it', '--to', 'bob', '--', ...puppetCommand])
+    const target = scene.opened.use(createServer((_, response) => response.end('model')))
+    await once(target.listen(0, '127.0.0.1'), 'listening')
+    const port = `${(target.address() as AddressInfo).port}`
+    await beside(ann, [
+      'port',
+      'share',
+      'llm',
+      port,
+      '--role',
+      'member',
+      '--description',
+      'A model.',
+    ]).line(/^sharing/)
+    await share.line(/^sharing it with bob \(12D3/)
+    assert.match(await bob.ok('offers', 'ann'), /^port +llm +A model\.$/m)
+    const address = (await beside(bob, ['port', 'use', 'ann/llm']).line(/^listening/)).split(' ')[2]
+    const client = scene.use()
+    await client.initialize()
+    const cuts = [ann, bob].map((machine) => async () => {
+      await machine.kill()
+      await assert.rejects(client.tool('echo'), /ann\/it: /)
+      await machine.up()
+    })
+    const restart = () => ann.ok('down').then(() => ann.up())
+    for (const cut of [...cuts, restart, () => share.kill('SIGKILL')]) {
+      const { pid, lines } = await until(() => client.tool('seen'))
+      assert.match(lines[0], /"initialize"/)
+      assert.equal(await until(async () => (await fetch(`http://${address}`)).text()), 'model')
+      const pids = [pid, (await client.tool('linger')).pid]
+      await cut()
+      await eventually(() => !pids.some((one) => isProcessRunning(one)))
+    }
+    client.output.end()
+    assert.deepEqual(await once(client.child, 'exit'), [0, null])
+  },
+)
+
+test(
+  'without running agents both commands bring their own, and no secret reaches the server',
+  slow,
+  async () => {
+    await using scene = await pair()
+    const { ann, bob } = scene
+    await ann.ok('down')
+    const words = ['mcp', 'share', 'it', '--to', 'bob', '--env', 'GIVEN', '--env', 'SET=a=b']
+    const environment = { GIVEN: 'yes', API_KEY: 'hidden', MYELIN_PIN: 'hidden' }
+    const share = scene.beside(ann, [...words, '--', ...puppetCommand], environment)
+    await share.line(/^sharing/)
+    const clients = [scene.use(), scene.use()]
+    const seen = await Promise.all(clients.map((client) => until(() => client.tool('seen'))))
+    assert.deepEqual([seen[0].environment.GIVEN, seen[0].environment.SET], ['yes', 'a=b'])
+    assert.doesNotMatch(JSON.stringify(seen), /hidden/)
+    await bob.up()
+    await bob.ok('offers', 'ann')
+    for (const [at, client] of clients.entries())
+      assert.equal((await client.tool('seen')).pid, seen[at].pid)
+    clients[0]?.child.kill('SIGTERM')
+    assert.deepEqual(await once(clients[0]!.child, 'exit'), [0, null])
+    share.kill('SIGINT')
+    assert.equal(await share.exit, 0)
+    assert.ok(!seen.some(({ pid }) => isProcessRunning(pid)))
+    const unknown = await ann.run('port', 'share', 'it', '1', '--to', 'nobody')
+    assert.deepEqual([unknown.code, /nobody/.test(unknown.stderr)], [1, true])
+  },
+)
+
+test('a transfer goes on after a kill of either side', slow, async () => {
+  await using scene = await pair()
+  const { ann, bob, beside } = scene
+  await beside(ann, ['file', 'receive', 'in', '--from', 'bob', '--quota', '2GB']).line(/^sharing/)
+  fs.writeFileSync(join(bob.folder, 'model'), 'weights')
+  fs.truncateSync(join(bob.folder, 'model'), 1e9)
+  const arrived = (bytes: number) =>
+    eventually(() =>
+      fs
+        .globSync(join(ann.folder, 'in/.myelin-partial/*/0'))
+        .some((path) => fs.statSync(path).size > bytes),
+    )
+  const words = ['file', 'send', 'ann', 'model', '--json']
+  bob.start(...words)
+  await arrived(1e8)
+  await bob.kill()
+  await bob.up()
+  const sending = bob.run(...words)
+  for (const [machine, bytes] of [
+    [ann, 3e8],
+    [bob, 5e8],
+  ] as const) {
+    await arrived(bytes)
+    await machine.kill()
+    await machine.up()
+  }
+  const { stdout, stderr } = await sending
+  const { folder, resumedBytes } = JSON.parse(stdout)
+  assert.ok(resumedBytes > 5e8, stdout + stderr)
+  const same = spawn('cmp', [join(ann.folder, 'in', folder, 'model'), join(bob.folder, 'model')])
+  assert.deepEqual(await once(same, 'exit'), [0, null])
+})
+
+test(
+  'wrong command lines are refused before an agent starts, and quote no secret',
+  slow,
+  async () => {
+    const refusals = {
+      'mcp share it': /either a command/,
+      'mcp share a/b -- sh': /no name for a share/,
+      'mcp share it --env MYELIN_PASSPHRASE -- sh': /no variable of Myelin/,
+      'mcp share it --env UNSET -- sh': /UNSET is not set/,
+      'mcp share it --url ftp://hunter2': /must begin with http/,
+      'mcp share it --url http://127.0.0.1 --header hunter2': /Name: value/,
+      'mcp share it --url http://127.0.0.1 --header A:$MYELIN_PASSPHRASE': /no variable of Myelin/,
+      'mcp use ann': /PEER\/NAME/,
+      'port share it 0': /TARGET must be/,
+      'file receive in': /--quota 20GB/,
+      'file send ann x --links keep': /follow/,
+    }
+    for (const [line, says] of Object.entries(refusals)) {
+      const { code, stderr } = await runMyelin(line.split(' '), {
+        environment: { MYELIN_PASSPHRASE: 'hunter2' },
+      })
+      assert.match(stderr, says)
+      assert.deepEqual([code, stderr.includes('hunter2')], [2, false])
+    }
+  },
+)
