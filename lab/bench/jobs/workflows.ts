@@ -59,7 +59,8 @@ export async function* sleeping(
   yield {
     title,
     metrics: [
-      { metric: `processor time in a second, ${title}`, unit: 'ms' },
+      // That leaves 2.5 µs for each job in a poll of 10 s, which is too little to read it.
+      { metric: `processor time in a second, ${title}`, unit: 'ms', goals: [{ atMost: 25 }] },
       { metric: `further heap after a listing, ${title}`, unit: 'MB', goals: [{ atMost: 20 }] },
     ],
     contenders: [{ name: 'myelin', sample }],
