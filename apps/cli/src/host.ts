@@ -34,6 +34,7 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     userFolder,
     controlSocket,
     socketOf: async (options) => controlSocket((await settingsOf(options)).home),
+    keepHeapRoomy: async () => (await import('@myelin/node')).keepHeapRoomy(),
     callsOf: async (agent) =>
       (await (await import('./agent/agent-control.ts')).ownControl(agent as never)) as never,
     isAgentHome: async (home) => (await import('@myelin/node')).isAgentHome(home),

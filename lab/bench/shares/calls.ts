@@ -13,6 +13,7 @@ const server = [
   resolve(import.meta.dirname, 'echo-server.mjs'),
   mcpPrograms.folder,
 ]
+const relay = [process.execPath, resolve(import.meta.dirname, 'bare-relay.mjs')]
 const rival = 'Streamable HTTP'
 
 export async function* callContests(isQuick: boolean): AsyncGenerator<Contest> {
@@ -30,6 +31,7 @@ export async function* callContests(isQuick: boolean): AsyncGenerator<Contest> {
   const clients = {
     myelin: await connect(stdio(use)),
     [rival]: await connect(http),
+    'three bare relays': await connect(stdio([...relay, ...relay, ...relay, ...server])),
     'the server alone, over stdio': await connect(stdio(server)),
   }
   for (const client of Object.values(clients)) daemons.defer(() => client.close())

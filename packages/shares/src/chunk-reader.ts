@@ -1,6 +1,5 @@
 // Reads lines and counted bytes from a source of chunks, only as fast as they are asked for.
 
-import { noteReceived } from '@myelin/base/system'
 import { ShareError } from './errors.ts'
 
 const newline = 0x0a
@@ -44,7 +43,6 @@ export class ChunkReader {
       append(parts, end < 0 ? chunk : this.#take(chunk, end + 1))
       if (end >= 0) break
     }
-    if (parts.length > 1) noteReceived(2 * bytes)
     return parts.length > 1 ? Buffer.concat(parts) : parts[0]
   }
 

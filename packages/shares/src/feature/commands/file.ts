@@ -87,6 +87,7 @@ export const fileSend = define({
     const links = linkRules.find((rule) => rule === options.links)
     if (links !== options.links) throw usageError('--links must be follow or skip')
     const params = { ...remote, path: pathOf(operands.path), links }
+    using _room = await host.keepHeapRoomy()
     let hasDaemon = false
     async function* attempt(): AsyncGenerator<Step> {
       // An agent that is restarting must find its home free.

@@ -28,6 +28,7 @@ export const mcpUse = define({
   run: async ({ host, operands, options, output, signal }) => {
     let remote = remoteOf(operands.share)
     const socket = await host.socketOf(options)
+    using _room = await host.keepHeapRoomy()
     let own: Promise<ShareAgent> | undefined
     let hasDaemon = false
     const connectOwn = async (signal: AbortSignal) => {
