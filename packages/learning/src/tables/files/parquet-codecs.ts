@@ -1,4 +1,4 @@
-// The compressions of Parquet pages. The package hyparquet has Snappy itself.
+// The compressions of Parquet pages. None takes more memory than a column may have.
 
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib'
 import { lz4Decompress } from '@myelin/wire'
@@ -12,6 +12,19 @@ export const compressors: Compressors = {
   LZ4_RAW: lz4Block,
   // Writers disagree on whether this codec has the frames of Hadoop.
   LZ4: (input, length) => hadoopFrames(input, length) ?? lz4Block(input, length),
+}
+
+/** By itself, hyparquet takes as much memory as the header of a page asks for. */
+export function boundedSnappy(
+  uncompress: (input: Uint8Array, output: Uint8Array) => void,
+): NonNullable<Compressors['SNAPPY']> {
+  return (input, length) => {
+    if (length > parquetColumnBytesMax)
+      throw new Error(`a page has more than ${parquetColumnBytesMax} bytes`)
+    const output = new Uint8Array(length)
+    uncompress(input, output)
+    return output
+  }
 }
 
 function boundOf(length: number): { readonly maxOutputLength: number } {

@@ -19,7 +19,7 @@ import {
   parquetPieceBytes,
   parquetPieceCells,
 } from './limits.ts'
-import { compressors } from './parquet-codecs.ts'
+import { boundedSnappy, compressors } from './parquet-codecs.ts'
 import { demandDistinct, refusal } from './refusal.ts'
 import type { TableFile } from './table-file.ts'
 import { batchesOf } from './table-of-rows.ts'
@@ -148,7 +148,7 @@ async function readColumn(
   let found = 0
   await parquet.parquetRead({
     ...source,
-    compressors,
+    compressors: { ...compressors, SNAPPY: boundedSnappy(parquet.snappyUncompress) },
     parsers,
     columns: [field],
     rowStart: first,

@@ -6,7 +6,7 @@ import { sheetOf, workbookOf } from '@myelin/fixtures/tables/workbook'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { csvLine } from '../../../src/tables/files/csv-line.ts'
 import { openTable } from '../../../src/tables/files/open-table.ts'
-import { compressors } from '../../../src/tables/files/parquet-codecs.ts'
+import { boundedSnappy, compressors } from '../../../src/tables/files/parquet-codecs.ts'
 import { openParquetTable } from '../../../src/tables/files/parquet-table.ts'
 import { TableFile } from '../../../src/tables/files/table-file.ts'
 import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
@@ -72,6 +72,11 @@ test('the codec LZ4 is read with and without the frames of Hadoop', () => {
   const frame = [0, 0, 0, 3, 0, 0, 0, 4, ...block]
   assert.deepEqual([...compressors.LZ4!(Uint8Array.from(block), 3)], [7, 8, 9])
   assert.deepEqual([...compressors.LZ4!(Uint8Array.of(...frame, ...frame), 6)], [7, 8, 9, 7, 8, 9])
+})
+
+test('a page of Snappy that claims a gigabyte is refused before it is unpacked', () => {
+  const unpack = boundedSnappy(() => assert.fail('unpacked'))
+  assert.throws(() => unpack(new Uint8Array(9), 2 ** 30), /a page has more than/)
 })
 
 test('a workbook gives the values that a spreadsheet shows', { tags: ['slow'] }, async () => {
