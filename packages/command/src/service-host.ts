@@ -10,10 +10,10 @@ export type ServiceContext<Host = object> = CommandContext<Host> & { readonly op
 
 /** `Agent` is what the task needs of the agent. */
 export interface ServiceHost<Agent> {
-  /** Resolves when the agent has ended. Rejects if `start` does. */
+  /** Resolves when the agent has ended. Rejects if `start` does. That runs before the agent listens, and `started` resolves when it does. */
   runService(
     context: ServiceContext,
-    start: (agent: Agent) => Promise<AsyncDisposable>,
+    start: (agent: Agent, started: Promise<void>) => Promise<AsyncDisposable>,
   ): Promise<void>
   /** Writes warnings and errors to the standard error, as JSON if the command prints JSON. */
   warningLogger(output: Output): Promise<Logger>

@@ -29,7 +29,12 @@ export async function openShare(
   { peer, ...opening }: Opening & { readonly peer: AgentId },
   signal: AbortSignal,
 ): Promise<Link> {
-  const stream = await fabric.stream(peer, streamType, { signal })
+  const stream = await fabric.stream(peer, streamType, { signal }).catch(async (error: unknown) => {
+    // The calls during an outage must not make the first ones after it fail.
+    if (Object(error).code !== 'FABRIC_CIRCUIT_OPEN') throw error
+    await fabric.connect(peer, { signal })
+    return await fabric.stream(peer, streamType, { signal })
+  })
   const link = new StreamLink(stream)
   try {
     await writeLine(link, opening)

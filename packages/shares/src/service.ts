@@ -15,9 +15,9 @@ export type ShareEvent =
     }
 
 export interface AuditedCall {
-  readonly event: 'connected' | 'called' | 'refused' | 'received'
+  readonly event: 'connected' | 'called' | 'refused' | 'received' | 'failed'
   readonly method?: string
-  /** Of a tool, a prompt or the folder of a transfer. */
+  /** Of a tool, a prompt, the folder of a transfer, or an error. */
   readonly name?: string
 }
 

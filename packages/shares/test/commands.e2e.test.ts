@@ -106,8 +106,9 @@ test(
     assert.doesNotMatch(JSON.stringify(seen), /hidden/)
     await bob.up()
     await bob.ok('offers', 'ann')
-    for (const [at, client] of clients.entries())
-      assert.equal((await client.tool('seen')).pid, seen[at].pid)
+    // They give way to the agent that has started, and get new servers.
+    await eventually(() => !seen.some(({ pid }) => isProcessRunning(pid)))
+    for (const client of clients) seen.push(await client.tool('seen'))
     clients[0]?.child.kill('SIGTERM')
     assert.deepEqual(await once(clients[0]!.child, 'exit'), [0, null])
     share.kill('SIGINT')
@@ -177,3 +178,37 @@ test(
     }
   },
 )
+
+test(
+  'commands that start at once share one agent, and a use that never connects ends with 1',
+  slow,
+  async () => {
+    await using scene = await pair()
+    const { ann, bob } = scene
+    await ann.ok('down')
+    const shares = ['a', 'b', 'c'].map((name) =>
+      scene.beside(ann, ['port', 'share', name, '1', '--to', 'bob']),
+    )
+    await Promise.all(shares.map((share) => share.line(/^sharing/)))
+    assert.equal((await bob.ok('offers', 'ann')).match(/^port/gm)?.length, 3)
+    assert.equal((await ann.run('status')).stdout.match(/port\/[abc]/g)?.length, 3)
+    const client = scene.use()
+    await assert.rejects(client.tool('echo'), /no tool server/)
+    client.output.end()
+    assert.deepEqual(await once(client.child, 'exit'), [1, null])
+  },
+)
+
+test('the first call after an outage works, however many have failed', slow, async () => {
+  await using scene = await pair()
+  const { ann, bob } = scene
+  await bob.up()
+  await ann.ok('down')
+  const client = scene.use()
+  for (let left = 8; left > 0; left -= 1)
+    assert.doesNotMatch((await client.initialize()).error.message, /CIRCUIT_OPEN/)
+  await scene
+    .beside(ann, ['mcp', 'share', 'it', '--to', 'bob', '--', ...puppetCommand])
+    .line(/^sharing/)
+  await client.tool('echo')
+})

@@ -264,3 +264,11 @@ test('a receiver that has ended while it gave the files their names goes on', as
     fs.rmSync(join(scene.folder, folder), { recursive: true })
   }
 })
+
+test('a transfer for which the disk has no room is refused before it begins', async () => {
+  await using scene = await fileScene(2 ** 52)
+  const link = await scene.open()
+  const entries = [{ path: 'huge', bytes: 2 ** 51 }]
+  await writeManifest(link, { source: '0'.repeat(64), version: '0'.repeat(64), entries })
+  await assert.rejects(readLine(link, {}), /disk has no room/)
+})

@@ -213,3 +213,18 @@ test('skimming finds the id behind any long text, and keeps what a filter has to
   })
   fc.assert(property, { seed })
 })
+
+test('an allowed tool that no page of the list has is reported once', () => {
+  const filter = new ShareFilter({
+    roots,
+    tools: new Set(['read', 'raed']),
+    tasks: new RecentMap(1),
+  })
+  const pages = [{ tools: [], nextCursor: '2' }, { tools: [{ name: 'read' }] }, { tools: [] }]
+  const missing = pages.map((result) => {
+    filter.fromCaller({ id: 0, method: 'tools/list' })
+    filter.fromServer({ id: 0, result })
+    return filter.takeMissingTools()
+  })
+  assert.deepEqual(missing, [[], ['raed'], []])
+})

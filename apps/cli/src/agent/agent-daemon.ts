@@ -85,6 +85,7 @@ export interface DaemonRun {
   /** Where the log goes if log.file names no file. */
   readonly logs: LogStream
   readonly prepare?: (agent: NodeAgent) => void
+  readonly started?: () => void
   /** Prints messages that nothing else handles. */
   readonly show?: DaemonOptions['show']
   /** Reads the configuration as at the start, for "myelin config reload". */
@@ -125,6 +126,7 @@ export async function runDaemon(settings: AgentSettings, run: DaemonRun): Promis
   using _counting = { [Symbol.dispose]: () => void process.off('uncaughtExceptionMonitor', count) }
   if (isRead) for (const line of openingLines(daemon.agent, settings.home)) output.note(line)
   else showStart(output, daemon.agent, settings.home)
+  run.started?.()
   {
     using _presence = isRead ? notePresence(daemon.agent, output) : undefined
     await aborted(AbortSignal.any([signal, down.signal]))

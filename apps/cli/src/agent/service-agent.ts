@@ -12,12 +12,13 @@ type Context = RunContext<typeof serviceOptions, Record<never, never>, object>
 /** Resolves when the agent has ended. Rejects if `open` does. */
 export async function runService(
   context: ServiceContext,
-  open: (agent: NodeAgent) => Promise<AsyncDisposable>,
+  open: (agent: NodeAgent, started: Promise<void>) => Promise<AsyncDisposable>,
 ): Promise<void> {
   const { options, environment, output, signal } = context as Context
   const flags = settingFlags(options, output.isJson)
   const settings = await loadMeshSettings({ options, environment, flags })
   const failed = new AbortController()
+  const started = Promise.withResolvers<void>()
   let opening: Promise<AsyncDisposable> | undefined
   const close = async () => await (await opening?.catch(() => undefined))?.[Symbol.asyncDispose]()
   signal.addEventListener('abort', () => void close(), { once: true })
@@ -26,8 +27,9 @@ export async function runService(
     environment,
     signal: AbortSignal.any([signal, failed.signal]),
     logs: process.stderr,
+    started: started.resolve,
     prepare: (agent) => {
-      opening = open(agent)
+      opening = open(agent, started.promise)
       opening.catch((error: unknown) => failed.abort(error))
     },
   })

@@ -66,13 +66,13 @@ export interface AuditFields {
   }
   /** A peer's use of a shared tool server, port or folder. */
   readonly SHARE: {
-    readonly event: 'connected' | 'called' | 'refused' | 'received'
+    readonly event: 'connected' | 'called' | 'refused' | 'received' | 'failed'
     readonly peer_id: AuditText
     /** Its kind and name, such as `mcp/notes`. */
     readonly share: string
     /** The method of MCP; otherwise empty. */
     readonly method: string
-    /** The tool or prompt of a call, or the folder of a transfer. */
+    /** The tool or prompt of a call, the folder of a transfer, or the code of a failure. */
     readonly name: AuditText
     readonly timestamp: string
   }

@@ -5,7 +5,7 @@ import type { AllDuties, HealthLine, RemainingParts } from '@myelin/feature'
 import { allows } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { checks } from '@myelin/wire'
-import { ShareError } from '../errors.ts'
+import { forPeer, ShareError } from '../errors.ts'
 import * as limits from '../limits.ts'
 import type { Link } from '../link.ts'
 import { type ShareKind, shareKinds, streamType } from '../names.ts'
@@ -97,16 +97,27 @@ export class Shares implements AllDuties {
   }
 
   health(): HealthLine[] {
-    return Array.from(this.#shares, ([title, { failure, connections }]) =>
-      failure === undefined
-        ? { check: 'share', state: 'ok', says: `${title}; connections: ${connections.size}` }
-        : {
-            check: 'share',
-            state: 'warning',
-            says: `the last connection to ${title} has failed: ${failure}`,
-            mend: 'read the output of the command that shares it',
-          },
-    )
+    const shares = [...this.#shares.values()]
+    if (shares.length === 0) return []
+    const count = shares.reduce((sum, { connections }) => sum + connections.size, 0)
+    const failures = shares
+      .filter(({ failure }) => failure !== undefined)
+      .map(
+        (share): HealthLine => ({
+          check: 'connections',
+          state: 'warning',
+          says: `the last connection to ${titleOf(share)} has failed: ${share.failure}`,
+          mend: 'read the output of the command that shares it',
+        }),
+      )
+    return [
+      {
+        check: 'shares',
+        state: 'ok',
+        says: `${shares.map(titleOf).join(', ')}; connections: ${count}`,
+      },
+      ...failures,
+    ]
   }
 
   /** Its connections have ended with its sessions. */
@@ -184,6 +195,8 @@ export class Shares implements AllDuties {
       refuse(link, error)
       const { code, cause } = Object(error)
       const text = [error, ...(cause ? [cause] : [])].map(describeError).join(': ')
+      if (!/^SESSION_/.test(code))
+        audit({ event: 'failed', name: forPeer(error).code }).catch(() => {})
       if (/^(?:SHARE_FAILED|E[A-Z]+)$/.test(code)) share.failure = text
       tell(/^SESSION_/.test(code) ? { event: 'disconnected' } : { event: 'failed', text })
     } finally {

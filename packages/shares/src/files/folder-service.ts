@@ -1,7 +1,7 @@
 // A folder that receives transfers, within a quota.
 
 import { mkdirSync } from 'node:fs'
-import { lstat, readdir, rm } from 'node:fs/promises'
+import { lstat, readdir, rm, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock } from '@myelin/base'
 import { lockBeside } from '@myelin/storage'
@@ -119,13 +119,16 @@ export class FolderService implements Service {
     const { folder, quotaBytes } = this.#terms
     const besides = spaceOf() + spaceOf(checksumsOf(entries).list.length)
     const needed = entries.reduce((sum, { bytes }) => sum + spaceOf(bytes), besides)
-    let used = 0
+    let [used, arrived] = [0, 0]
     for (const name of await namesIn(folder))
       if (transferName.test(name)) used += await spaceUnder(join(folder, name))
     const keys = new Set([...this.#running.keys(), ...(await namesIn(this.#partials))])
     for (const key of keys.values().filter(digestCheck.accepts)) {
       const [other, path] = [this.#running.get(key), join(this.#partials, key)]
-      if (other === running) continue
+      if (other === running) {
+        arrived = await spaceUnder(path)
+        continue
+      }
       const changedMs = (await lstat(path).catch(() => {}))?.mtimeMs ?? 0
       if (other === undefined && changedMs < this.#clock.wallMs() - partialKeepMs)
         await rm(path, { recursive: true, force: true })
@@ -135,6 +138,10 @@ export class FolderService implements Service {
       const free = `the receiver's quota has ${Math.max(0, quotaBytes - used)} left`
       throw new ShareError('SHARE_QUOTA', `the transfer needs ${needed} bytes, and ${free}`)
     }
+    // Some file systems do not tell their size.
+    const disk = await statfs(folder).catch(() => undefined)
+    if (disk?.blocks && needed - arrived > disk.bavail * disk.bsize)
+      throw new ShareError('SHARE_QUOTA', `the receiver's disk has no room for ${needed} bytes`)
     running.reservedBytes = needed
   }
 

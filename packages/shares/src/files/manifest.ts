@@ -122,5 +122,5 @@ export function checksumsOf(
 /** As `sha256sum` of GNU writes it. */
 function checksumLine(digest: string, path: string): string {
   const escaped = path.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r')
-  return `${escaped === path ? '' : '\\'}${digest}  ${escaped}\n`
+  return `${escaped === path ? '' : '\\'}${digest}  ${path === '-' ? './-' : escaped}\n`
 }

@@ -39,7 +39,12 @@ export async function listSource({ path: top, links, home, signal }: SourceTerms
     const refuse = (why: string): never => {
       throw new ShareError('SHARE_INPUT', `cannot send ${printableReason(local)}: ${why}`)
     }
-    const unreadable = (error: unknown) => refuse(`it cannot be read (${Object(error).code})`)
+    const unreadable = (error: unknown) =>
+      refuse(
+        local.includes('\ufffd')
+          ? 'its name is not UTF-8; rename it'
+          : `it cannot be read (${Object(error).code})`,
+      )
     const skip = (reason: string) =>
       local === top ? refuse(reason) : skipped.push({ path, reason })
     const look = local === top || links === 'follow' ? stat(local, exact) : lstat(local, exact)

@@ -58,6 +58,11 @@ async function carry(
   const server = start({
     async receive(message, line) {
       const { forward, answer } = filter.fromServer(message)
+      for (const tool of filter.takeMissingTools())
+        connection.tell({
+          event: 'failed',
+          text: `the server lists no tool "${tool}"; check --tool`,
+        })
       // A server that waits for its reader takes no input meanwhile.
       if (answer !== undefined) server.send(answer).catch(ended.reject)
       if (forward !== undefined)
@@ -83,7 +88,7 @@ async function carry(
 }
 
 async function readCaller(
-  { link, audit, check }: Connection,
+  { link, audit, check, tell }: Connection,
   filter: ShareFilter,
   server: ToolServer,
 ): Promise<void> {
@@ -98,6 +103,7 @@ async function readCaller(
     if (method !== undefined && !method.startsWith('notifications/')) {
       const name = isShortText(params?.name) ? params.name : ''
       await audit({ event: forward ? 'called' : 'refused', method, name })
+      if (!forward && name) tell({ event: 'failed', text: `a call of "${name}" was refused` })
     }
     check()
     link.signal.throwIfAborted()

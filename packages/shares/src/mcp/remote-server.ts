@@ -80,6 +80,13 @@ export class RemoteServer {
     }
   }
 
+  /** Returns false if that would fail a call. */
+  disconnectIfIdle(reason: string): boolean {
+    if (this.#calls.values().some((call) => !call.isAcknowledged)) return false
+    if (this.#attempt) this.#broke(this.#attempt, new ShareError('SHARE_BROKEN', reason))
+    return true
+  }
+
   async #readClient(signal: AbortSignal): Promise<void> {
     const { client, clock } = this.#parts
     for await (const line of client.reader.lines(limits.refusedBytesMax)) {

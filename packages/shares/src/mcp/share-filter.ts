@@ -43,8 +43,12 @@ export class ShareFilter {
   readonly #calls = new Map<IdKey, string>()
   /** The ids of the server's open requests. */
   readonly #questions = new Map<IdKey, unknown>()
+  /** The allowed tools that the server has not listed. */
+  readonly #unlisted: Set<unknown>
+  #isListed = false
 
   constructor(terms: FilterTerms) {
+    this.#unlisted = new Set(terms.tools)
     this.#terms = terms
   }
 
@@ -81,6 +85,11 @@ export class ShareFilter {
     if (this.#questions.size >= openRequestsMax) return { answer: failure(id, ...tooMany) }
     this.#questions.set(keyOf(id), id)
     return { forward: message }
+  }
+
+  /** Returns each allowed tool once that the whole list of the server lacks. */
+  takeMissingTools(): unknown[] {
+    return this.#isListed ? [...this.#unlisted].filter((tool) => this.#unlisted.delete(tool)) : []
   }
 
   #refusalOf(message: Message, method: string, params: Fields): Refusal | undefined {
@@ -124,6 +133,10 @@ export class ShareFilter {
     const result = fieldsAt(message.result)
     const { taskId } = result.resultType === 'task' ? result : fieldsAt(result.task)
     if (isShortText(taskId)) tasks.take(taskId, () => true)
+    if (Array.isArray(result.tools)) {
+      for (const tool of result.tools) this.#unlisted.delete(fieldsAt(tool).name)
+      this.#isListed = !result.nextCursor
+    }
     const changes = { ...withoutRootRequests(result), ...(tools && limitedResult(result, tools)) }
     if (Array.isArray(result.tasks))
       changes.tasks = result.tasks.filter((task) => this.#owns(fieldsAt(task).taskId))

@@ -1,5 +1,7 @@
 // How the commands of shares reach their agent, and find it again after its restart.
 
+import { connect } from 'node:net'
+import { setInterval } from 'node:timers'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
   type AgentCalls,
@@ -42,7 +44,16 @@ export async function keepRunning(
       if (!isAgentGone(error) && Object(error).code !== 'CLI_HOME') throw error
     })
   let daemon = await find()
-  if (daemon === undefined) return await runInside(context, work)
+  try {
+    if (daemon === undefined) return await runInside(context, work)
+  } catch (error) {
+    // Another command may have started the agent at the same moment.
+    const isTaken = /^(?:NODE_DAEMON_RUNS|TRANSPORT_IN_USE)$/.test(Object(error).code)
+    const endMs = performance.now() + reconnectBackoff.maxMs
+    while (isTaken && daemon === undefined && performance.now() < endMs)
+      daemon = await delay(reconnectBackoff.firstMs).then(find)
+    if (daemon === undefined) throw error
+  }
   for (; !signal.aborted; daemon = await find()) {
     if (daemon !== undefined) {
       await using agent = daemon
@@ -63,14 +74,29 @@ async function runInside(
 ): Promise<void> {
   const failed = new AbortController()
   const signal = AbortSignal.any([context.signal, failed.signal])
-  await context.host.runService({ ...context, signal }, async (started) => {
-    const agent = await context.host.callsOf<ShareMethods>(started)
-    work(agent).catch((error: unknown) => {
-      if (!signal.aborted && !isAgentGone(error)) failed.abort(error)
-    })
+  await context.host.runService({ ...context, signal }, async (own, started) => {
+    const agent = await context.host.callsOf<ShareMethods>(own)
+    started
+      .then(() => work(agent))
+      .catch((error: unknown) => {
+        if (!signal.aborted && !isAgentGone(error)) failed.abort(error)
+      })
     return agent
   })
   failed.signal.throwIfAborted()
+}
+
+/**
+ * Calls `found` each second while the home has a running agent. That cannot open its mail until the
+ * agent inside a command has closed.
+ */
+export function watchForDaemon(path: string, found: () => void): Disposable {
+  return setInterval(() => {
+    const socket = connect(path, () => {
+      socket.destroy()
+      found()
+    }).on('error', () => {})
+  }, 1000)
 }
 
 export function isAgentGone(error: unknown): boolean {

@@ -16,7 +16,7 @@ import type { Progress, Sent } from '../../files/send-files.ts'
 import { reconnectBackoff, resendsMax, resumeMs } from '../../limits.ts'
 import { broken } from '../../link.ts'
 import type { SendEvent, ShareMethods } from '../control-calls.ts'
-import { define, isAgentGone, lifetime } from './agent-calls.ts'
+import { define, isAgentGone, lifetime, watchForDaemon } from './agent-calls.ts'
 import { keepSharing, offeredOf, peerOption, remoteOf, sharingOptions } from './sharing.ts'
 
 const linkRules = ['follow', 'skip'] as const
@@ -93,10 +93,17 @@ export const fileSend = define({
       // An agent that is restarting must find its home free.
       await using agent = await host[hasDaemon ? 'openDaemon' : 'openAgent']<ShareMethods>(options)
       hasDaemon = agent.isDaemon
+      let mustMove = false
+      using _watch = hasDaemon
+        ? undefined
+        : watchForDaemon(await host.socketOf(options), () => {
+            mustMove = true
+          })
       for await (const step of await agent.follow('share-send', params, signal)) {
         // While the receiver is away, its name could lead to another agent.
         if (step.event === 'resolved') params.peer = step.peer
         else yield step
+        if (mustMove && step.event === 'sending') return
       }
     }
     const timeoutMs = timeoutOf(options) ?? resumeMs

@@ -10,7 +10,7 @@ import { lineBytesMax } from '../../limits.ts'
 import { broken, type Link, pipeLink } from '../../link.ts'
 import { RemoteServer } from '../../mcp/remote-server.ts'
 import type { Remote, ShareMethods } from '../control-calls.ts'
-import { define, type ShareAgent } from './agent-calls.ts'
+import { define, type ShareAgent, watchForDaemon } from './agent-calls.ts'
 import { remoteOf } from './sharing.ts'
 
 type Connected = ShareMethods['share-connect']['result']
@@ -30,7 +30,12 @@ export const mcpUse = define({
     const socket = await host.socketOf(options)
     using _room = await host.keepHeapRoomy()
     let own: Promise<ShareAgent> | undefined
-    let hasDaemon = false
+    let watch: Disposable | undefined
+    let [hasDaemon, hasConnected] = [false, false]
+    const closeOwn = async () => {
+      watch?.[Symbol.dispose]()
+      await (await own?.catch(() => undefined))?.[Symbol.asyncDispose]()
+    }
     const connectOwn = async (signal: AbortSignal) => {
       const absent = new ShareError('SHARE_BROKEN', 'your agent is not running; run: myelin up')
       // An agent that is restarting must find its home free.
@@ -41,6 +46,11 @@ export const mcpUse = define({
         throw error
       })
       if (agent.isDaemon) throw broken()
+      watch ??= watchForDaemon(socket, () => {
+        hasDaemon = true
+        if (server.disconnectIfIdle('your agent has started, and carries the next calls'))
+          closeOwn().catch(() => {})
+      })
       return await agent.call('share-connect', remote, signal)
     }
     const open = async (signal: AbortSignal) => {
@@ -48,9 +58,10 @@ export const mcpUse = define({
       hasDaemon ||= byDaemon !== undefined
       const { peer, link } = byDaemon ?? (await connectOwn(signal))
       remote = { ...remote, peer }
+      hasConnected = true
       return link as Link
     }
-    const server = new RemoteServer({
+    const server: RemoteServer = new RemoteServer({
       title: operands.share,
       client: pipeLink(process.stdin, process.stdout),
       clock: systemClock,
@@ -61,9 +72,9 @@ export const mcpUse = define({
       await server.serve(signal)
     } finally {
       process.stdin.destroy()
-      await (await own?.catch(() => undefined))?.[Symbol.asyncDispose]()
+      await closeOwn()
     }
-    return 0
+    return hasConnected ? 0 : 1
   },
 })
 
