@@ -171,7 +171,7 @@ export class Attempt implements LeasedAttempt {
     const working = this.#parts.waits.parent.run(this.id, () => this.#work())
     const ending = await working.catch((error: unknown) => this.#failureOf(error))
     // Steps beside the one that has failed are paid for, so they are stored.
-    if (this.#steps !== undefined) await this.#steps.drain()
+    if (this.#steps !== undefined) await this.#steps.drain({ hasFailed: true })
     this.#isRunning = false
     this.#timer?.cancel()
     if (this.isExpired) this.#vacate()
@@ -201,7 +201,7 @@ export class Attempt implements LeasedAttempt {
       isParts(returned) ? await streamParts(returned, this.#sink()) : returned,
     )
     // A step that has lost a race may still be running.
-    if (this.#steps?.isRetrying) await this.#steps.drain()
+    if (this.#steps?.isRetrying) await this.#steps.drain({ hasFailed: false })
     this.#steps?.stop()
     if (this.#aborted !== undefined) return { outcome: 'lost' }
     this.#timer?.cancel()

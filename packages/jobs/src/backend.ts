@@ -266,6 +266,13 @@ export interface Report {
   readonly proof: Uint8Array | undefined
 }
 
+export interface ChildResult {
+  readonly name: string
+  readonly queue: string
+  readonly value: Uint8Array
+  readonly proof?: Uint8Array | undefined
+}
+
 /** Its calls are repeated after `JOB_UNREACHABLE`, `JOB_STORE` and `JOB_FULL`, until the lease is lost. */
 export interface Lease extends Assignment {
   /** The agent that has given this worker the job, as proved by its session or its signature. */
@@ -276,6 +283,8 @@ export interface Lease extends Assignment {
   entries(index: number): Promise<readonly JournalEntry[]>
   /** Applies a rule to an agent, with the certificate that the backend has of it. */
   readonly admits?: ((agent: AgentId, isAllowed: () => boolean) => Promise<boolean>) | undefined
+  /** Where no keeper has checked who has made the result of a child, this does. It rejects with `JOB_FORBIDDEN`. */
+  readonly checkChild?: ((child: ChildResult) => Promise<void>) | undefined
   /** Rejects with `JOB_LOST` or `JOB_CANCELLED` if the job is no longer this attempt's. */
   report(report: Report): Promise<void>
 }

@@ -19,6 +19,7 @@ export interface HoldCalls {
   readonly from: Lease['from']
   stored(hold: Hold, index: number): Promise<readonly Uint8Array[]>
   entries(hold: Hold, index: number): Promise<readonly JournalEntry[]>
+  readonly checkChild?: Lease['checkChild']
   readonly admits?: Lease['admits']
   report(hold: Hold, report: Report): Promise<void>
 }
@@ -70,6 +71,7 @@ export class Holds {
       from: calls.from,
       stored,
       entries: (index) => calls.entries(held, index),
+      checkChild: calls.checkChild,
       admits: calls.admits,
       report,
     })

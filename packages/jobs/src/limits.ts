@@ -76,6 +76,8 @@ export const stepPartBytes = 12
 /** The messages to one job, and the bytes of each. */
 export const messagesMax = 1000
 export const messageBytesMax = 64 * kib
+/** The least time after which a job looks again at a message that its worker has not accepted, in ms. */
+export const recheckMsMin = 2 * second
 /** The types of messages that a sleeping job names. With so many, any message wakes it. */
 export const awaitedTypesMax = 16
 /** The children of one job that have not ended, and the generations below a submitted job. */

@@ -100,7 +100,9 @@ class Steps(JobCase):
 
         def ask(job: RunningJob) -> Any:
             calls.append(job.attempt)
-            return job.retry_after(0.001) if len(calls) % 3 else "answer"
+            if len(calls) % 3:
+                job.retry_after(0.001)
+            return "answer"
 
         async def in_task(job: RunningJob) -> Any:
             return await job.step("ask", ask, job)
@@ -118,6 +120,14 @@ class Steps(JobCase):
             "limit is 8 MiB": lambda job: job.step("a", bytes, (8 << 20) - 4),
         }.items():
             await self.fails("JOB_DEAD", (await self.run_job(handler, backoff=3600)).result(), words)
+
+    async def test_a_wait_that_has_lost_a_race_cannot_swallow_a_message(self) -> None:
+        async def handler(job: RunningJob) -> None:
+            for at in "12":
+                waits = [job.receive(at, type="ok"), job.sleep(f"nap {at}", 0)]
+                await asyncio.wait({*map(asyncio.ensure_future, waits)}, return_when=asyncio.FIRST_COMPLETED)
+
+        await self.fails("JOB_DEAD", (await self.run_job(handler)).result(), "still open")
 
     async def test_the_largest_values_pass(self) -> None:
         def handler(job: RunningJob) -> list[int]:

@@ -2,7 +2,6 @@
 
 import { emptyBytes, withDeadline } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
-import type { AgentId } from '@myelin/identity'
 import {
   type Consumer,
   isEnd,
@@ -42,8 +41,6 @@ import { canReplay, WorkerRegistry } from './worker-registry.ts'
 export interface BrokerBackendParts
   extends Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange' | 'rates'> {
   readonly credentials: AgentCredentials
-  /** Whether the rules of this agent accept the results of that one. */
-  mayWork(worker: AgentId, queue: string): boolean
 }
 
 export class BrokerBackend implements QueueBackend {

@@ -8,12 +8,14 @@
 //   keep the order    the same, and by the agent that submits a job with a key (broker-ordering.ts)
 
 import { emptyBytes } from '@myelin/base'
-import type { NewEntry } from '../backend.ts'
-import { hasCode } from '../errors.ts'
+import type { AgentId } from '@myelin/identity'
+import type { ChildResult, NewEntry } from '../backend.ts'
+import { hasCode, jobError } from '../errors.ts'
+import { childJobId } from '../job-rules.ts'
 import { adopt, type JobEntry, orderingTask } from '../keeper/job-entry.ts'
 import { childEndOf, needsFollowUp, scheduledChild } from '../keeper/job-family.ts'
 import { type ChildLink, childOf, emptyJournal, type NewChild } from '../keeper/journal-state.ts'
-import { taskDigest } from '../result-proof.ts'
+import { checkResult, taskDigest } from '../result-proof.ts'
 import { encodeField } from '../rpc/fields.ts'
 import { childStartField } from '../steps/entries.ts'
 import { BrokerOrdering } from './broker-ordering.ts'
@@ -34,6 +36,22 @@ export async function signIfChild(
   const task = childTask(taskDigest(order.queue, order.input), parent.submitter)
   const proof = await sign(orderLeaf(order, task))
   return { ...entry, data: encodeField(childStartField, { order, proof }) }
+}
+
+/** Any agent with the key can work on a child, so its parent checks the result as a submitter would. */
+export async function checkChild(
+  parent: JobEntry,
+  { name, queue, value: result, proof = emptyBytes }: ChildResult,
+  mayWork: (worker: AgentId) => Promise<boolean>,
+): Promise<void> {
+  const proven = checkResult(proof, { id: childJobId(parent, name), task: undefined, result })
+  const worker = proven.ok && proven.value.fence > 0 ? proven.value.worker : undefined
+  if (worker !== undefined && (await mayWork(worker))) return
+  const why =
+    worker === undefined
+      ? 'lacks a valid signature'
+      : `is from ${worker}, and no role of that agent here allows "myelin-job-work" about "job/${queue}"`
+  throw jobError('JOB_FORBIDDEN', `the result of the child "${name}" ${why}`)
 }
 
 export class BrokerFamily {
@@ -134,12 +152,12 @@ export class BrokerFamily {
   }
 
   async #tellParent(child: Found): Promise<void> {
-    const { entry: job, result } = child.record
+    const { entry: job, result, proof } = child.record
     const link = job.journal?.parent
     if (link === undefined) return
     const end = childEndOf(job, result ? await this.#records.value(child, result) : emptyBytes)
     await this.#change(link.id, ({ states, entry }) =>
-      states.journals.childEnded(entry, { id: job.id, link }, end),
+      states.journals.childEnded(entry, { id: job.id, link }, { ...end, proof }),
     )
   }
 

@@ -1,12 +1,14 @@
 // One worker at a broker: its registration, its lease and its attempts.
 
 import { type Random, sleep, type Timer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import type { Consumer, JobSource, Report } from '../backend.ts'
 import { closed, lostLease } from '../errors.ts'
 import { Holds, isPassing } from '../holds.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { workerKey } from '../worker-choice.ts'
 import type { Listening } from './broker.ts'
+import { checkChild } from './broker-family.ts'
 import { BrokerRun } from './broker-run.ts'
 import { JobPicker, type PickerParts } from './job-picker.ts'
 import * as limits from './limits.ts'
@@ -20,6 +22,8 @@ export interface SourceParts extends PickerParts {
   readonly leaseMs: number
   readonly random: Random
   readonly maintenance: Maintenance
+  /** Whether the rules of this agent accept the results of that one. */
+  mayWork(worker: AgentId, queue: string): boolean
   sign(leaf: Uint8Array): Promise<Uint8Array>
 }
 
@@ -268,7 +272,7 @@ export class BrokerSource implements JobSource, Member {
   }
 
   async #begin(found: Found): Promise<void> {
-    const { records, self, sign, exchange } = this.#parts
+    const { records, self, sign, exchange, mayWork } = this.#parts
     // The job has come again while its first beginning has no answer.
     for (const other of this.#beginning.keys()) if (other.name === found.name) return
     // A new attempt would fence off the result that this worker is about to report.
@@ -308,6 +312,10 @@ export class BrokerSource implements JobSource, Member {
       stored,
       report,
       entries: (_, index) => run.entries(index).catch(ended),
+      checkChild: (child) =>
+        checkChild(found.record.entry, child, (agent) =>
+          exchange.admits(agent, () => mayWork(agent, child.queue)),
+        ),
       admits: (agent, isAllowed) => exchange.admits(agent, isAllowed),
     })
     if (beginning.isDoubted) this.#check(run)

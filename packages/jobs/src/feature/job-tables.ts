@@ -75,9 +75,10 @@ async function askingRows(
   nameOf: NameOf,
 ): Promise<readonly Row[]> {
   const sleepy = queues.filter(({ delayed }) => delayed)
-  const limit = Math.ceil(delayedMax / sleepy.length)
+  const total = sleepy.reduce((sum, { delayed = 0 }) => sum + delayed, 0)
+  const shareOf = (delayed = 0): number => Math.ceil((delayedMax * delayed) / total)
   const jobs = await Promise.all(
-    sleepy.map(({ queue }) => latest(limit, { queue, state: 'delayed' })),
+    sleepy.map(({ queue, delayed }) => latest(shareOf(delayed), { queue, state: 'delayed' })),
   )
   return jobs
     .flat()

@@ -24,12 +24,14 @@ const actions: Readonly<Record<StepCall['action'], Action>> = {
     ),
   sleep: (replay, { name = '', delayMs, untilMs = Number.NaN }) =>
     replay.sleep(name, delayMs ?? new Date(untilMs)),
-  receive: (replay, { name = '', options }) => replay.receive(name, options),
+  receive: (replay, { name = '', options, delivered = 0 }) =>
+    replay.receive(name, options, delivered),
   child: (replay, { name = '', queue = '', options }, packed) =>
     replay.child(name, childTermsOf(queue, fromProgram('input', packed), options)),
   deliver: (replay, { name = '' }) => void replay.deliver(name),
   suspend: (replay) => void replay.suspend(),
-  retry: (replay, { delayMs = Number.NaN }) => void replay.retryAfter(delayMs),
+  retry: (replay, { delayMs = Number.NaN, isOfSteps = false }) =>
+    void replay.retryAfter(delayMs, { isOfSteps }),
 }
 
 export async function takeStep(

@@ -62,6 +62,8 @@ export interface StepCall extends Omit<Finishing, 'result'> {
   readonly queue?: string | undefined
   readonly options?: object | undefined
   readonly delayMs?: number | undefined
+  readonly delivered?: number | undefined
+  readonly isOfSteps?: boolean | undefined
   readonly untilMs?: number | undefined
 }
 
@@ -212,6 +214,8 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
     queue: later,
     options: later,
     delayMs: later,
+    delivered: optional(count),
+    isOfSteps: ending.isFinal,
     untilMs: optional(kind<number>('a whole number', Number.isSafeInteger)),
   },
   'job-finish': { ...ending, result: later },

@@ -5,6 +5,9 @@ import { CronExpressionParser } from 'cron-parser'
 import type { Schedule } from '../backend.ts'
 import { jobError } from '../errors.ts'
 
+/** How far back a schedule that has missed its time begins to count, and how many times it passes at most. */
+const lookBack = { ms: 3 * 3_600_000, times: 8 } as const
+
 /** The first time after this one. Throws `JOB_INPUT` for a schedule that is malformed or has none. */
 export function nextTimeMs({ cron, timeZone }: Schedule, afterMs: number): number {
   try {
@@ -20,8 +23,12 @@ export function nextTimeMs({ cron, timeZone }: Schedule, afterMs: number): numbe
   }
 }
 
-/** It counts from the time that was due, since from a later one, an hour that repeats would have it again. */
+/** It counts from before now, since from within an hour that repeats, a time would come a second time. */
 export function followingTimeMs(schedule: Schedule, dueMs: number, nowMs: number): number {
-  const nextMs = nextTimeMs(schedule, dueMs)
-  return nextMs > nowMs ? nextMs : nextTimeMs(schedule, nowMs)
+  let nextMs = Math.max(dueMs, nowMs - lookBack.ms)
+  for (let count = 0; count < lookBack.times; count += 1) {
+    nextMs = nextTimeMs(schedule, nextMs)
+    if (nextMs > nowMs) return nextMs
+  }
+  return nextTimeMs(schedule, nowMs)
 }

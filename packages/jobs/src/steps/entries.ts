@@ -4,7 +4,17 @@ import type { JobOrder } from '../backend.ts'
 import * as limits from '../limits.ts'
 import { proofBytesMax } from '../result-proof.ts'
 import { type Fault, faultField, orderField } from '../rpc/calls.ts'
-import { bytes, type Field, flag, listOf, oneOf, optional, record, whole } from '../rpc/fields.ts'
+import {
+  bytes,
+  type Field,
+  flag,
+  listOf,
+  oneOf,
+  optional,
+  record,
+  trailing,
+  whole,
+} from '../rpc/fields.ts'
 
 /** The calls of a handler that have a name. */
 const callKinds = ['step', 'sleep', 'receive', 'child'] as const
@@ -39,7 +49,10 @@ export interface ChildStart {
   readonly proof: Uint8Array | undefined
 }
 
-export type ChildEnd = Pick<StoredOutcome, 'value' | 'fault'>
+export interface ChildEnd extends Pick<StoredOutcome, 'value' | 'fault'> {
+  /** In a broker, the signature of the child's worker. */
+  readonly proof?: Uint8Array | undefined
+}
 
 const count = whole()
 const end = { value: bytes(limits.valueBytesMax), fault: optional(faultField) }
@@ -64,4 +77,7 @@ export const childStartField: Field<ChildStart> = record<ChildStart>({
   proof: optional(bytes(proofBytesMax)),
 })
 
-export const childEndField: Field<ChildEnd> = record<ChildEnd>(end)
+export const childEndField: Field<ChildEnd> = record<ChildEnd>({
+  ...end,
+  proof: trailing(bytes(proofBytesMax)),
+})

@@ -28,7 +28,8 @@ export function stepMethods(open: () => HandlerSteps): JobSteps {
   return {
     step: (name, work) => open().step(name, work),
     sleep: (name, time) => open().wait(name, (replay) => replay.sleep(name, time)),
-    receive: (name, options) => open().wait(name, (replay) => replay.receive(name, options)),
+    receive: (name, options) =>
+      open().wait(name, (replay) => replay.receive(name, options, open().delivered)),
     child: (name, queue, input, options) =>
       open().wait(name, (replay) => replay.child(name, childTermsOf(queue, input, options))),
     retryAfter: (delayMs) => open().retryAfter(delayMs),
@@ -36,6 +37,8 @@ export function stepMethods(open: () => HandlerSteps): JobSteps {
 }
 
 export class HandlerSteps {
+  /** The number of outcomes that the handler has got. */
+  delivered = 0
   readonly #replay: Replay
   readonly #clock: Clock
   readonly #unsettled = new Set<Call>()
@@ -45,8 +48,10 @@ export class HandlerSteps {
   /** Calls whose outcome may yet come before those that are ready, and pauses of the handler. */
   #holds = 0
   #retryMs: number | undefined
+  #isRetryOfSteps = true
   #isScheduled = false
   #draining: PromiseWithResolvers<void> | undefined
+  #hasFailed = false
   #stopped: { readonly reason: unknown } | undefined
 
   constructor(replay: Replay, clock: Clock) {
@@ -69,7 +74,7 @@ export class HandlerSteps {
 
   retryAfter(delayMs: number): Promise<unknown> {
     this.#retryMs = Math.max(this.#retryMs ?? 0, typeof delayMs === 'number' ? delayMs : Number.NaN)
-    this.#running.delete(currentStep.getStore() as Call)
+    if (!this.#running.delete(currentStep.getStore() as Call)) this.#isRetryOfSteps = false
     this.#schedule()
     return this.#newCall('').promise
   }
@@ -85,7 +90,8 @@ export class HandlerSteps {
   }
 
   /** Call it when the handler has ended. It begins no more steps, and resolves when those that run are stored. */
-  async drain(): Promise<void> {
+  async drain({ hasFailed }: { readonly hasFailed: boolean }): Promise<void> {
+    this.#hasFailed = hasFailed
     if (this.#stopped !== undefined) return
     this.#draining = Promise.withResolvers()
     this.#schedule()
@@ -178,13 +184,15 @@ export class HandlerSteps {
     const next = this.#ready.pop()
     if (next !== undefined) this.#settle(next.call, next.outcome)
     else if (this.#running.size > 0) return
-    else if (this.#retryMs !== undefined) this.#replay.retryAfter(this.#retryMs)
+    else if (this.#retryMs !== undefined && !this.#hasFailed)
+      this.#replay.retryAfter(this.#retryMs, { isOfSteps: this.#isRetryOfSteps })
     else if (this.#draining !== undefined) this.#draining.resolve()
     else if (this.#unsettled.size > 0) this.#replay.suspend()
   }
 
   #settle(call: Call, { call: kind, value: bytes, fault, isRefusal, from }: Outcome): void {
     const value = decodeValue('step result', bytes)
+    this.delivered += 1
     this.#replay.deliver(call.name)
     this.#unsettled.delete(call)
     if (fault === undefined) call.resolve(kind === 'receive' ? from && { value, from } : value)

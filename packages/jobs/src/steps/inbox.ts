@@ -3,6 +3,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { JournalEntry } from '../backend.ts'
+import { recheckMsMin } from '../limits.ts'
 import { type Addressee, type VerifiedMessage, verifyMessage } from './signed-message.ts'
 
 export interface Wanted {
@@ -13,6 +14,8 @@ export interface Wanted {
 export class Inbox {
   /** Why the last message that fitted a wait was left aside. */
   refusal: string | undefined
+  /** When the newest message was stored whose sender has lacked the right. */
+  #refusedMs: number | undefined
   readonly #messages = new Map<number, JournalEntry & { verified: VerifiedMessage | undefined }>()
   /** The wait that has each message, by the id of that. */
   readonly #takers = new Map<string, string>()
@@ -42,18 +45,25 @@ export class Inbox {
 
   /** Undefined unless this wait may have that message. */
   async take(wait: string, wanted: Wanted, index: number): Promise<VerifiedMessage | undefined> {
-    const { name, verified } = this.#messages.get(index) ?? {}
+    const { name, verified, atMs = 0 } = this.#messages.get(index) ?? {}
     if (name !== wanted.type || verified === undefined)
       return this.#refuse(wanted, 'lacks a valid signature')
     const isFree = (): boolean => (this.#takers.get(verified.id) ?? wait) === wait
-    if (isFree() && !(await wanted.accepts(verified.from)))
+    if (isFree() && !(await wanted.accepts(verified.from))) {
+      this.#refusedMs = Math.max(this.#refusedMs ?? 0, atMs)
       return this.#refuse(
         wanted,
         `is from ${verified.from}, whose messages this worker does not accept`,
       )
+    }
     if (!isFree()) return undefined
     this.#takers.set(verified.id, wait)
     return verified
+  }
+
+  /** Another worker or a new role may accept that message, so the job wakes after pauses that double. */
+  recheckMs(nowMs: number): number | undefined {
+    return this.#refusedMs && nowMs + Math.max(recheckMsMin, nowMs - this.#refusedMs)
   }
 
   #refuse({ type }: Wanted, why: string): undefined {

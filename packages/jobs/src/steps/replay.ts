@@ -53,6 +53,7 @@ export type StepEnding =
 interface OpenWait {
   readonly untilMs: number
   readonly type?: string
+  readonly delivered?: number
   readonly isChild?: boolean
 }
 
@@ -75,6 +76,7 @@ export class Replay {
   readonly #failures = new Map<string, NewEntry>()
   readonly #caught: NewEntry[] = []
   #inbox: Inbox | undefined
+  #turn: Promise<unknown> = Promise.resolve()
   #stored: Promise<void> = Promise.resolve()
 
   constructor(parts: ReplayParts) {
@@ -139,21 +141,32 @@ export class Replay {
     const outcome = this.#claim('sleep', name)
     if (outcome !== undefined) return outcome
     const delayMs = time instanceof Date ? time.getTime() - this.#nowMs : time
-    const untilMs = await this.#deadline(name, delayOf('a sleep', delayMs, limits.spanMsMax))
-    if (this.#isOver(name)) return await this.#decide('sleep', name, {})
-    return void this.#open.set(name, { untilMs })
+    const checkedMs = delayOf('a sleep', delayMs, limits.spanMsMax)
+    if (this.#isOver(name)) return await this.#decide('sleep', name, await this.#inTurn(() => ({})))
+    return void this.#open.set(name, { untilMs: await this.#deadline(name, checkedMs) })
   }
 
-  async receive(name: string, options: ReceiveOptions = {}): Promise<Outcome | undefined> {
+  /** `delivered` is the number of outcomes that the handler has got so far. */
+  async receive(
+    name: string,
+    options: ReceiveOptions | undefined,
+    delivered: number,
+  ): Promise<Outcome | undefined> {
     let outcome = this.#claim('receive', name)
-    checkOptions('job.receive', options, receiveRules)
+    checkOptions('job.receive', options ?? {}, receiveRules)
     const { type = name, from, timeoutMs } = options ?? {}
     const wanted = { type, accepts: (sender: AgentId) => this.#accepts(sender, from) }
     const inbox = this.#openInbox()
     if (outcome === undefined) {
-      const source = await inbox.next(name, wanted, this.#journal.deadlines.get(name) ?? Infinity)
+      this.#refuseRival(type, delivered)
+      const deadlineMs = this.#journal.deadlines.get(name) ?? Infinity
+      const source = await this.#inTurn(() => inbox.next(name, wanted, deadlineMs))
       if (source === undefined && !this.#isOver(name))
-        return void this.#open.set(name, { type, untilMs: await this.#deadline(name, timeoutMs) })
+        return void this.#open.set(name, {
+          type,
+          delivered,
+          untilMs: await this.#deadline(name, timeoutMs),
+        })
       outcome = await this.#decide('receive', name, { source })
     }
     // Only its order and its source are taken from the store.
@@ -169,8 +182,15 @@ export class Replay {
     const outcome = this.#claim('child', name)
     const source = outcome?.source ?? this.#journal.children.get(name)
     if (source !== undefined) {
-      const { value, fault } = this.#journal.childEnd(source)
-      return { ...(outcome ?? (await this.#decide('child', name, { source, fault }))), value }
+      const end = this.#journal.childEnd(source)
+      const { value, fault } = end
+      const { lease, reports } = this.#parts
+      const verify = async (): Promise<void> => {
+        if (fault === undefined) await lease.checkChild?.({ ...end, name, queue: terms.queue })
+      }
+      await this.#inTurn(() => reports.insist(verify))
+      const { order } = outcome ?? (await this.#decide('child', name, { source, fault }))
+      return { ...blank, call: 'child', order, value, fault }
     }
     if (!this.#journal.children.has(name)) {
       const { lease, trace } = this.#parts
@@ -199,7 +219,10 @@ export class Replay {
   suspend(): void {
     const open = [...this.#open.values()]
     if (open.length === 0) throw jobError('JOB_INPUT', 'the job has no open wait')
-    const untilMs = Math.min(...open.map((wait) => wait.untilMs))
+    const untilMs = Math.min(
+      this.#inbox?.recheckMs(this.#nowMs) ?? Infinity,
+      ...open.map((wait) => wait.untilMs),
+    )
     const leftMs = Math.min(Math.max(0, Math.ceil(untilMs - this.#nowMs)), limits.spanMsMax)
     const sleep = {
       delayMs: untilMs === Infinity ? undefined : leftMs,
@@ -214,9 +237,11 @@ export class Replay {
     this.#parts.suspend(sleep, this.#inbox?.refusal)
   }
 
-  retryAfter(givenMs: number): void {
+  /** If only steps have asked for it, it is no answer to the failures that the handler has caught. */
+  retryAfter(givenMs: number, { isOfSteps }: { readonly isOfSteps: boolean }): void {
     this.#requireJournal()
     const delayMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
+    if (isOfSteps) void this.storeCaught()
     this.#parts.suspend({ delayMs, messages: [], children: 0, isRetry: true }, undefined)
   }
 
@@ -240,6 +265,25 @@ export class Replay {
     if (this.#names.add(name).size > limits.stepsMax)
       throw jobError('JOB_INPUT', `it has more than ${limits.stepsMax} steps and waits`)
     return outcome
+  }
+
+  /** A wait that the handler has left behind, as in a lost race, would swallow the next message. */
+  #refuseRival(type: string, delivered: number): void {
+    for (const [name, wait] of this.#open)
+      if (wait.type === type && wait.delivered !== delivered) {
+        const mend = 'give it a timeout in place of a race, or use another type'
+        throw jobError(
+          'JOB_INPUT',
+          `the wait "${name}" is still open, and would take the next message "${type}"; ${mend}`,
+        )
+      }
+  }
+
+  /** Waits that are over together end in the order of their calls, however long their checks take. */
+  #inTurn<Value>(look: () => Value | Promise<Value>): Promise<Value> {
+    const looking = this.#turn.then(look)
+    this.#turn = looking.catch(() => {})
+    return looking
   }
 
   #grow(name: string, bytes: number): Output['parts'][number][] {

@@ -89,6 +89,18 @@ for (const { name, skip, server } of servers) {
     })
   })
 
+  test(`${name}: a parent refuses the result of an agent that may not work for it`, {
+    skip,
+  }, async (t) => {
+    const { submitter, worker } = await brokerScene(t, server.url)
+    ;(await worker(['coordinator'])).jobs.work('leaf', () => 'a lie')
+    submitter.jobs.work('q', ({ child }) => child('a', 'leaf'))
+    await assert.rejects(
+      (await submitter.jobs.submit('q', 0, { attempts: 1 })).result(),
+      /child "a" is from .* no role/,
+    )
+  })
+
   test(`${name}: a hundred children end together, and nothing stays after they expire`, {
     skip,
   }, async (t) => {

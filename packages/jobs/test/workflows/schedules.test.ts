@@ -67,7 +67,10 @@ test('it fires once a day across restarts when summer time ends', slow, async (t
     '10-31T00:30',
     '11-01T01:30',
   ])
-  assert.deepEqual(await firings(t, ['10-31T00:00', '10-31T01:10', '10-31T01:30']), ['10-31T01:10'])
+  for (const day of ['10-31', '10-29'])
+    assert.deepEqual(await firings(t, [`${day}T00:00`, '10-31T01:10', '10-31T01:30']), [
+      '10-31T01:10',
+    ])
 })
 
 test('all missed times together are made up for once', slow, async (t) => {

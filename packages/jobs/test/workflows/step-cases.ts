@@ -6,6 +6,19 @@ import { Refusal, type RunningJob } from '@myelin/node'
 import { asleep, type Cases, hasSteps, quickly, range } from './cases.ts'
 
 export const stepCases: Cases = {
+  'a retry of one step does not repeat another that has failed': async ({ jobs, hand }) => {
+    const calls = { pay: 0, ask: 0 }
+    hand.jobs.work('q', ({ step, retryAfter, input: catches }) => {
+      const paying = step('pay', () => Promise.reject(new Error(`payment ${++calls.pay}`)))
+      return Promise.all([
+        catches ? paying.catch(() => false) : paying,
+        step('ask', () => ++calls.ask === 2 || retryAfter(0)),
+      ])
+    })
+    await (await jobs.submit('q', true, { attempts: 1 })).result()
+    await assert.rejects((await jobs.submit('q', false, { attempts: 1 })).result(), /payment 2/)
+  },
+
   'each run gets the stored copy of a step that ran once (aws-durable-execution-sdk-python 407)':
     async ({ jobs, hand }) => {
       const got: unknown[] = []
@@ -136,6 +149,10 @@ export const stepCases: Cases = {
       '128 bytes': ({ sleep }) => sleep('a'.repeat(129), 1),
       'delay of a sleep': ({ sleep }) => sleep('a', Number.NaN),
       'at most 86400000 ms': ({ retryAfter }) => retryAfter(86_400_001),
+      'still open': async ({ receive, sleep }) => {
+        for (const at of '12')
+          await Promise.race([receive(at, { type: 'ok' }), sleep(`nap ${at}`, 0)])
+      },
       'agent ids': ({ receive }) => receive('a', { from: ['alice'] }),
       keepMs: ({ child }) => child('a', 'q', 0, { keepMs: 1000 } as object),
     }

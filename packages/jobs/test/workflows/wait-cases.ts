@@ -6,6 +6,19 @@ import { eventually } from '@myelin/testkit'
 import { asleep, type Cases, hasSteps, range } from './cases.ts'
 
 export const waitCases: Cases = {
+  'waits that are over together end in the order of their calls': async ({ jobs, hand }) => {
+    const sent = Promise.withResolvers<void>()
+    hand.jobs.work('q', async ({ receive, sleep, submitter }) => {
+      await sent.promise
+      const vetoes = range(2).map((at) => receive(`${at}`, { type: 'veto', from: [submitter] }))
+      return await Promise.race([...vetoes, sleep('grace', 0)])
+    })
+    const job = await jobs.submit('q')
+    await reaches(job, 'running')
+    await job.send('veto', 'stop').then(sent.resolve)
+    assert.partialDeepStrictEqual(await job.result(), { value: 'stop' })
+  },
+
   'a sleeping job holds no slot, and waking is no attempt': async ({ jobs, hand }) => {
     hand.jobs.work<number>('q', async ({ sleep, input, attempt }) => {
       await sleep('first', input)
@@ -130,12 +143,15 @@ export const waitCases: Cases = {
     assert.deepEqual(got, ['refused', 'yes'])
   },
 
-  'the message of an agent that the wait does not name is left aside, and the status says so':
+  'the message of an agent that the wait does not name is left aside with a note, and looked at again':
     async ({ jobs, hand }) => {
-      hand.jobs.work('q', ({ receive }) => receive('go', { from: [hand.id] }))
+      const from = [hand.id]
+      hand.jobs.work('q', ({ receive }) => receive('go', { from }))
       const job = await jobs.submit('q')
       await job.send('go')
       await asleep(job)
       assert.match((await job.status()).error ?? '', /"go" is from 12D3.* does not accept/)
+      from.push((await job.status()).submitter)
+      await job.result()
     },
 }

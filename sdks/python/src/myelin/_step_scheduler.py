@@ -46,6 +46,8 @@ class StepScheduler:
         self._ready: dict[Call, dict[str, Any]] = {}
         self._holds = 0
         self._changes = 0
+        self._delivered = 0
+        self._is_retry_of_steps = True
         self._retry_ms: int | None = None
         self._draining: Future[None] | None = None
         self._stopped: MyelinError | None = None
@@ -53,7 +55,9 @@ class StepScheduler:
     def ask(self, call: Call, action: str, **params: Any) -> None:
         with self._lock:
             is_open = self._retry_ms is None and self._draining is None
-            if self._enter(call) and (is_open or action == "finish"):
+            if self._enter(call) and (call in self.running if action == "finish" else is_open):
+                if action == "receive":
+                    params["delivered"] = self._delivered
                 self._holds += 1
                 asked = self._reports.ask("job-step", action=action, name=call.name, **params)
                 asked.add_done_callback(partial(self._answered, call, action))
@@ -62,6 +66,7 @@ class StepScheduler:
         with self._lock:
             self._enter(call)
             self._retry_ms = max(self._retry_ms or 0, delay_ms)
+            self._is_retry_of_steps &= step in self.running
             self.running -= {step}
             self._schedule()
 
@@ -69,8 +74,8 @@ class StepScheduler:
         """Ends the run, whatever the handler catches."""
         with self._lock:
             if self._enter(call):
-                self._holds += 1
                 self._agent_loop.call_soon_threadsafe(self._abort, reason)
+                self.stop(reason)
 
     def leave(self, call: Call) -> None:
         """The call has returned, or its task was cancelled."""
@@ -167,8 +172,8 @@ class StepScheduler:
             self._settle(min(self._ready, key=lambda call: self._ready[call]["order"]))
         elif self.running:
             return
-        elif self._retry_ms is not None:
-            self._end_run("retry", delayMs=self._retry_ms)
+        elif self._draining is None and self._retry_ms is not None:
+            self._end_run("retry", delayMs=self._retry_ms, isOfSteps=self._is_retry_of_steps)
         elif self._draining is None:
             self._end_run("suspend")
         elif not self._draining.done():
@@ -177,6 +182,7 @@ class StepScheduler:
     def _settle(self, call: Call) -> None:
         """The next outcome follows when this call leaves."""
         outcome = self._ready.pop(call)
+        self._delivered += 1
         self._waiting.discard(call)
         if outcome["needsDelivery"]:
             self._reports.ask("job-step", action="deliver", name=call.name)

@@ -27,6 +27,16 @@ class Asleep(BaseException):
     """Unwinds the thread of a handler whose job has gone to sleep."""
 
 
+class _Retrying:
+    """Unlike a coroutine, it need not be awaited."""
+
+    def __init__(self, call: Call) -> None:
+        self._call = call
+
+    def __await__(self) -> Generator[Any, None, Any]:
+        return _awaited(self._call).__await__()
+
+
 class Steps:
     def __init__(self, scheduler: StepScheduler, reports: Reports, signal: Signal) -> None:
         self.scheduler = scheduler
@@ -34,16 +44,19 @@ class Steps:
         self._signal = signal
 
     def step(self, name: str, work: Callable[[], Any]) -> Any:
+        self._refuse_nesting()
         is_plain = asyncio._get_running_loop() is None
         return (self._step_plainly if is_plain else self._step_in_task)(Call(name), work)
 
     def wait(self, action: str, name: str, params: dict[str, Any], read: Read | None = None) -> Any:
+        self._refuse_nesting()
         call = Call(name)
-        return self._wait(call, partial(self._ask, call, action, **params), read or _value_of)
+        return self._wait(call, partial(self.scheduler.ask, call, action, **params), read or _value_of)
 
     def retry(self, delay_ms: int) -> Any:
         call = Call("")
-        return self._wait(call, lambda: self.scheduler.retry(call, delay_ms, _current.get()), _value_of)
+        self.scheduler.retry(call, delay_ms, _current.get())
+        return _blocking(call) if asyncio._get_running_loop() is None else _Retrying(call)
 
     def _wait(self, call: Call, begin: Callable[[], None], read: Read) -> Any:
         async def in_task() -> Any:
@@ -55,11 +68,10 @@ class Steps:
         with self._calling(call, begin):
             return read(_blocking(call))
 
-    def _ask(self, call: Call, action: str, **params: Any) -> None:
+    def _refuse_nesting(self) -> None:
+        """At once, since a plain step of an ``async`` handler cannot await what it calls."""
         if _current.get() in self.scheduler.running:
-            self._refuse(call, "a step cannot contain another step or a wait")
-        else:
-            self.scheduler.ask(call, action, **params)
+            self._refuse(Call(""), "a step cannot contain another step or a wait")
 
     def _refuse(self, call: Call, message: str) -> None:
         self.scheduler.refuse(call, MyelinError("JOB_INPUT", message, "usage"))
@@ -90,7 +102,7 @@ class Steps:
             _current.reset(token)
 
     def _step_plainly(self, call: Call, work: Callable[[], Any]) -> Any:
-        with self._calling(call, partial(self._ask, call, "begin")):
+        with self._calling(call, partial(self.scheduler.ask, call, "begin")):
             if (stored := _blocking(call)) is not None:
                 return _value_of(stored)
             with self._working(call) as ending:
@@ -99,7 +111,7 @@ class Steps:
             return _value_of(_blocking(call), ending.get("cause"))
 
     async def _step_in_task(self, call: Call, work: Callable[[], Any]) -> Any:
-        with self._calling(call, partial(self._ask, call, "begin")):
+        with self._calling(call, partial(self.scheduler.ask, call, "begin")):
             if (stored := await _awaited(call)) is not None:
                 return _value_of(stored)
             with self._working(call) as ending:
