@@ -212,6 +212,7 @@ export class Attempt implements LeasedAttempt {
   #describe(): RunningJob {
     const { id, from, submitter, attempt, fence, input, checkpoint } = this.#lease
     const { decode = decodeValue } = this.#parts
+    const { step, sleep, receive, child, retryAfter } = stepMethods(() => this.#openSteps())
     const signalOf = () => {
       this.#stop ??= new AbortController()
       if (this.#aborted !== undefined) this.#stop.abort(this.#aborted.reason)
@@ -231,7 +232,11 @@ export class Attempt implements LeasedAttempt {
       get signal() {
         return signalOf()
       },
-      ...stepMethods(() => this.#openSteps()),
+      step,
+      sleep,
+      receive,
+      child,
+      retryAfter,
       save: (value) => {
         void this.#replay?.storeCaught()
         const saving = (async () => await this.#reports.save(encodeValue('checkpoint', value)))()

@@ -119,7 +119,8 @@ export class Jobs {
     input?: unknown,
     options: SubmitOptions = {},
   ): Promise<Job<Result, Part>> {
-    const { id, ...order } = this.#orderOf(queue, input, options)
+    const order = this.#orderOf(queue, input, options)
+    const { id } = order
     const backend = await this.#backends.of(options.at, options)
     const attributes = spanFacts(queue, id)
     const span = this.#tracing.tracer.begin(`send ${queue}`, {
@@ -127,7 +128,7 @@ export class Jobs {
       parent: options.trace,
       attributes,
     })
-    const traced = { ...order, id, trace: span.trace }
+    const traced = { ...order, trace: span.trace }
     try {
       const doubt = `; the job ${id} may have been stored, so repeat it only with an idempotencyKey`
       await this.#retrier.call(() => backend.submit(traced), options, doubt)
@@ -378,9 +379,9 @@ export class Jobs {
     const { fabric, clock, random, settings } = this.#host
     const { idempotencyKey: key } = options
     return {
+      ...termsOf(queue, input, options),
       id: key === undefined ? newJobId(clock.wallMs(), random) : keyedJobId(fabric.id, queue, key),
       keepMs: options.keepMs ?? settings.jobs.keepMs,
-      ...termsOf(queue, input, options),
     }
   }
 }

@@ -235,17 +235,17 @@ function firstTurns(
 ): readonly LaneTurn[] {
   const read = (lane: number, limit: number) =>
     backlog.turns(lane, limit).map(({ seq, priority }) => ({ seq, priority, lane }))
-  // One more than a lane's share shows whether it has more to give. Only then is it read further.
+  // One more than a lane's share shows whether it has more to give. Only then is it read further,
+  // twice as far each time.
   const share = Math.ceil(count / lanes.length)
   const heads = lanes.map((lane) => read(lane, share + 1))
   const last = heads.flat().sort(byTurn)[count - 1]
-  const all = heads
-    .flatMap((head) => {
-      const next = head[share]
-      const hasMore = next !== undefined && (last === undefined || byTurn(next, last) <= 0)
-      return hasMore ? read(next.lane, count + 1) : head
-    })
-    .sort(byTurn)
+  const extend = (head: readonly LaneTurn[], limit: number): readonly LaneTurn[] => {
+    const next = limit > count ? undefined : head[limit - 1]
+    const hasMore = next !== undefined && (last === undefined || byTurn(next, last) <= 0)
+    return hasMore ? extend(read(next.lane, 2 * limit), 2 * limit) : head
+  }
+  const all = heads.flatMap((head) => extend(head, share + 1)).sort(byTurn)
   for (const lane of lanes) backlog.lanes.delete(lane)
   for (const { lane } of all.splice(count)) backlog.lanes.add(lane)
   return all

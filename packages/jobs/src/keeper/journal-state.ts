@@ -114,6 +114,7 @@ export function wakes({ sleep }: JournalState, { kind, name }: NewEntry): boolea
 /** Why the entries or the sleep of a report cannot be stored. */
 export function journalObjection(job: Journaled, report: Report): Objection | undefined {
   const { outcome, entries = [], sleep } = report
+  if (entries.length === 0 && outcome !== 'asleep') return undefined
   const isOwn = ({ kind, data }: NewEntry): boolean =>
     outcome === 'running' &&
     (kind === 'child'
