@@ -93,7 +93,8 @@ export async function runReplicatedCoordinator(
     try {
       const store = await checkpointStore(options)
       const leading = AbortSignal.any([signal, lock.signal])
-      const outcome = await runSwarmCoordinator({ ...options, store, signal: leading })
+      const { cluster: _, ...alone } = options
+      const outcome = await runSwarmCoordinator({ ...alone, store, signal: leading })
       const told = utf8Encode(JSON.stringify(outcome))
       await whenDecided(options, () => cluster.put(outcomeKey, told))
       await whenDecided(options, () => cluster.delete(checkpointPath))

@@ -10,11 +10,12 @@ import {
   type Result,
   type Store,
 } from '@myelin/base'
+import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
 import { type Agent, Coordinator } from '@myelin/fabric'
 import { publicKeyOf } from '@myelin/identity'
 import type { Dataset } from '../dataset.ts'
-import { LearningError } from '../errors.ts'
+import { checkOptions, LearningError } from '../errors.ts'
 import { evaluate } from '../evaluation.ts'
 import { finiteOr, weightsToBytes } from '../federated.ts'
 import { type Network, networkFromWeights } from '../network.ts'
@@ -88,6 +89,23 @@ export interface SwarmOutcome {
 
 const gatherMsDefault = 15_000
 
+const coordinatorRules: OptionRules<SwarmCoordinatorOptions> = {
+  agent: is.object,
+  clock: is.object,
+  logger: is.object,
+  random: is.object,
+  signer: is.object,
+  store: is.object,
+  plan: is.object,
+  test: is.object,
+  signal: is.signal,
+  gatherMs: is.number,
+  epsilonBefore: guarantee(is.number),
+  onEvent: is.callback,
+  onBudget: is.callback,
+  onNetwork: is.callback,
+}
+
 type Report = TrainedRound & { readonly before: Float32Array }
 
 /**
@@ -95,6 +113,7 @@ type Report = TrainedRound & { readonly before: Float32Array }
  * update, or if failed attempts have used up the privacy budget before the first round.
  */
 export async function runSwarmCoordinator(options: SwarmCoordinatorOptions): Promise<SwarmOutcome> {
+  checkOptions('runSwarmCoordinator', options, coordinatorRules)
   const warning = demandDigitDefences(options.plan, options.random)
   if (warning !== undefined) options.logger.log('warn', 'defence-ignored', { reason: warning })
   using training = new SwarmTraining(options)
