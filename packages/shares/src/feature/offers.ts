@@ -26,12 +26,10 @@ const offerSchema: Schema<Offer> = {
 
 /** The types and queues that the peer may use, if it may also ask for the list of services. */
 export function handledFor(host: SharesHost, peer: AgentId, queues: Queues): Offer[] {
-  const { fabric, guard, settings } = host
-  const [session] = fabric.sessionsWith(peer)
+  const { fabric, judge, settings } = host
+  const gate = judge.gateOf(peer)
   const type = 'mesh-services'
-  if (session === undefined || fabric.audience.includes(peer, { type }) !== true) return []
-  const gate = guard.gate(peer, session)
-  if (!gate.maySend(type)) return []
+  if (!gate?.maySend(type) || fabric.audience.includes(peer, { type }) !== true) return []
   const names = {
     type: fabric.handledTypes.filter(
       (name) => name !== '*' && !isFeatureType(fabric.types, name) && gate.maySend(name),
