@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import copy
+import heapq
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -44,6 +45,8 @@ class StepScheduler:
         self._lock = threading.RLock()
         self._waiting: set[Call] = set()
         self._ready: dict[Call, dict[str, Any]] = {}
+        # A heap by stored order. It may still have calls that have left.
+        self._order: list[tuple[int, int, Call]] = []
         self._holds = 0
         self._changes = 0
         self._delivered = 0
@@ -141,6 +144,7 @@ class StepScheduler:
             self._holds -= 1
             if call in self._waiting and asked.result() is not None:
                 self._ready[call] = asked.result()
+                heapq.heappush(self._order, (asked.result()["order"], self._changes, call))
             elif call in self._waiting and action == "begin":
                 self.running.add(call)
                 self._waiting.discard(call)
@@ -169,7 +173,9 @@ class StepScheduler:
 
     def _advance(self) -> None:
         if self._ready:
-            self._settle(min(self._ready, key=lambda call: self._ready[call]["order"]))
+            while (call := heapq.heappop(self._order)[2]) not in self._ready:
+                pass
+            self._settle(call)
         elif self.running:
             return
         elif self._draining is None and self._retry_ms is not None:
