@@ -30,8 +30,12 @@ test('the commands that serve others are marked as services', async () => {
     'bridge nats',
     'ca serve',
     'door',
+    'file receive',
     'mcp',
+    'mcp share',
     'model serve',
+    'port share',
+    'port use',
     'up',
     'work',
   ])
