@@ -94,8 +94,14 @@ async function check({ caller, worker }: Pair, plan: Plan): Promise<void> {
     handler(stream).finally(handled.resolve),
   )
   const opening = async () => {
-    await using stream = await caller.stream(worker.id, 'model')
-    await opener(stream)
+    const opened = await caller.stream(worker.id, 'model')
+    try {
+      await using stream = opened
+      await opener(stream)
+    } finally {
+      // A stream that is aborted while it still waits for credit reaches no handler.
+      if (opened.isOpening) handled.resolve()
+    }
   }
   await Promise.allSettled([opening(), handled.promise])
   isOver = true
