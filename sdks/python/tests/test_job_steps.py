@@ -5,9 +5,9 @@ from collections.abc import AsyncGenerator, Generator
 from datetime import datetime
 from typing import Any
 
-from job_case import JobCase, read
-
 from myelin import MyelinError, RunningJob
+
+from .job_case import JobCase, read
 
 
 class Steps(JobCase):
