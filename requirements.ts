@@ -487,7 +487,6 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '1M msg/s, 1 connection (HW; batching)',
     status: 'measured',
     bench: 'links',
-    lacks: 'Agents miss it on two cores, where the receiver is the limit. A bare session meets it.',
   },
   R061: {
     document: '000',
