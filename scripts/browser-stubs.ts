@@ -182,7 +182,7 @@ const stubs: readonly Stub[] = [
   },
   {
     path: /packages.(?:session|fabric|guard).*\b(?:lasting-session|lifecycle|liveness|outgoing|sender|outbox|record-writer|record-reader|frame-router|receiver|dispatcher|handler-runs|subscriptions|pacer|gate)\.ts$/,
-    part: /^ {2}(?:get (?:outgoing|isLingering|batchedBytesMax|messageBytesMax|revision)|prepareToShare|share|unshare|postFrames|sendFrames|pushFrames|#batchFor|addRecord|runReceived|routeOf|dispatchRun|runAtOnce|holdsBack|incomingRun)\([\s\S]*?^ {2}\}$|^ +this\S*\.shared\?\.end\(\)$|^ +(?:this\.)?triesRuns = true$/gm,
+    part: /^ {2}(?:get (?:outgoing|isLingering|batchedBytesMax|messageBytesMax|revision)|prepareToShare|share|unshare|postFrames|sendFrames|pushFrames|#batchFor|addRecord|runReceived|routeOf|dispatchRun|runAtOnce|holdsBack|incomingRun)\([\s\S]*?^ {2}\}$|^ +this\S*\.shared\?\.end\(\)$|^ +(?:this\.)?runPause = 0$/gm,
     code: '',
   },
   { path: /packages.fabric.src.intake\.ts$/, part: /^ {4}run: [\s\S]*?^ {4}\},$/m, code: '' },

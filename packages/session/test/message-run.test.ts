@@ -6,6 +6,8 @@ import { concatBytes, emptyBytes } from '@myelin/base'
 import { messageCreditBytes, messageFlags } from '@myelin/wire'
 import { MessageRun } from '../src/messages/message-run.ts'
 import { Retention } from '../src/messages/retention.ts'
+import { party, until } from './pair.ts'
+import { rogueSession } from './rogue.ts'
 import { message } from './rogue-frames.ts'
 
 const plain = (...bytes: number[]) => message(0, 1, 0, Uint8Array.from(bytes))
@@ -63,4 +65,19 @@ test('a held message keeps its credit until it is released, and the sample has n
   )
   held.release()
   assert.deepEqual(released, [run.heldBytes])
+})
+
+test('a short run, as before a tick of the clock, does not cost the runs of its whole record', async () => {
+  const bob = party()
+  let inRuns = 0
+  const run = (messages: MessageRun) => {
+    for (; messages.nextBytes(emptyBytes) === 1; inRuns += 1) messages.take(0, 1)
+  }
+  Object.assign(bob.handlers, { run })
+  const { send, far } = await rogueSession(party(), bob)
+  const later = Array.from({ length: 997 }, () => plain(7).fill(1, 11, 12))
+  send(concatBytes(plain(7), plain(7), plain(7), ...later))
+  await until(() => inRuns + bob.messages.length === 1_000)
+  await far.close()
+  assert.ok(inRuns > 950, `${inRuns} were read in runs`)
 })

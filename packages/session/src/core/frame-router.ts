@@ -61,8 +61,9 @@ export interface FrameRouterParts {
   }
 }
 
-/** After a shorter run, no other is tried in the same record. */
+/** After a shorter run, so many messages of the record are read one by one. */
 const runMessagesMin = 4
+const runPauseMessages = 32
 
 export class FrameRouter implements FrameSink {
   readonly #parts: FrameRouterParts
@@ -103,13 +104,13 @@ export class FrameRouter implements FrameSink {
 
   runReceived(typeId: number, record: Uint8Array, at: number): number {
     const { owner, handlers, lifecycle, receiver, retention, types } = this.#parts
-    if (!this.#reader.triesRuns || !lifecycle.isOpen || retention.mustCopy(0)) return at
+    if (this.#reader.runPause-- > 0 || !lifecycle.isOpen || retention.mustCopy(0)) return at
     const type = types.nameOf(typeId)
     if (type === undefined) return at
     this.#reader.keepRecord()
     const run = new MessageRun(this.#parts, type, record, at)
     handlers.run?.(run, owner)
-    this.#reader.triesRuns = run.count >= runMessagesMin
+    if (run.count < runMessagesMin) this.#reader.runPause = runPauseMessages
     receiver.messagesReceived += run.count
     if (receiver.receive(run.costBytes))
       owner.releaseMessage(run.costBytes - run.heldBytes, undefined)

@@ -32,8 +32,8 @@ let spare: Uint8Array | undefined
 
 export class RecordReader {
   rekeysReceived = 0
-  /** Whether it is still worthwhile to read messages of the current record as a run. */
-  triesRuns = true
+  /** The messages of the current record that are read one by one before a run is tried again. */
+  runPause = 0
   readonly #parts: RecordReaderParts
   #pingsInRecord = 0
   #copiedBytes = 0
@@ -62,7 +62,7 @@ export class RecordReader {
     // Short records share memory, and one message would keep all of it in use.
     this.#parts.retention.begin(record.buffer.byteLength)
     this.#pingsInRecord = 0
-    this.triesRuns = true
+    this.runPause = 0
     const fault = this.#readFrames(record, sink)
     if (fault !== undefined) this.#parts.lifecycle.fail('SESSION_PROTOCOL', fault)
     else if (this.#isKeyUpdateDue) this.#updateKey()
