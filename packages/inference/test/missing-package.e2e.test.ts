@@ -1,7 +1,7 @@
 // Encrypted inference where `node-seal` is not installed: a copy of the package outside the checkout.
 
 import assert from 'node:assert/strict'
-import { cpSync, mkdirSync, mkdtempDisposableSync, symlinkSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempDisposableSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -9,6 +9,7 @@ import { pathToFileURL } from 'node:url'
 import { optionalParts } from '@myelin/base/optional'
 import { lineModel } from '@myelin/fixtures/learning/inference-models'
 import { serveEncrypted } from '@myelin/inference'
+import { tableModelToFile } from '@myelin/learning/tables'
 import { createAgent } from '@myelin/node'
 
 test('without node-seal, server and client name the command that installs it', async () => {
@@ -27,6 +28,18 @@ test('without node-seal, server and client name the command that installs it', a
     message: 'this needs the package node-seal; run: myelin install inference',
   }
   assert.deepEqual(Object.keys(optionalParts.inference), ['node-seal'])
+
+  const { modelServe } = await import(
+    pathToFileURL(join(folder.path, 'src/feature/commands/serve.ts')).href
+  )
+  const file = join(folder.path, 'model.safetensors')
+  writeFileSync(file, tableModelToFile(lineModel))
+  const host = {
+    openDaemon: () => Promise.reject({ code: 'NODE_DAEMON_ABSENT' }),
+    runService: () => assert.fail('the command has started an agent'),
+  }
+  const line = { operands: { file }, options: { encrypted: true } }
+  await assert.rejects(modelServe().execute(line, { host }), missing)
 
   await using bob = await createAgent({ name: 'bob', listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using ann = await createAgent({ name: 'ann' })

@@ -5,6 +5,12 @@ import type { CKKSEncoder, MainModule, Plaintext, SEALContext } from 'node-seal/
 import { type Layout, parameterSets, primeBits } from './layout.ts'
 import type { Framed } from './seal-form.ts'
 
+/** Throws `BASE_PACKAGE` without `node-seal`. */
+export function importSeal(): Promise<{ initialize(): Promise<MainModule> }> {
+  // The default build throws for a product with zeros, and a model may have those.
+  return importOptional('inference', () => import('node-seal/allows'))
+}
+
 interface Saved {
   saveToArray(mode: MainModule['ComprModeType']['none']): Uint8Array
 }
@@ -25,8 +31,7 @@ export class Scheme {
 
   /** Throws `BASE_PACKAGE` without `node-seal`. */
   static async open(layout: Layout): Promise<Scheme> {
-    // The default build throws for a product with zeros, and a model may have those.
-    const { initialize } = await importOptional('inference', () => import('node-seal/allows'))
+    const { initialize } = await importSeal()
     return new Scheme(await initialize(), layout)
   }
 

@@ -73,6 +73,8 @@ export const modelServe = (feature: AnyFeature): Command<InferenceHost> =>
         }
         return 0
       }
+      // A missing package starts no agent. One that runs already may have another installation.
+      await (await import('../../ckks/scheme.ts')).importSeal()
       await host.runService(context, async ({ features }) => {
         const served = await ((await features.open(feature)) as Serving).serve(file)
         announce(served.description)
