@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { durationOption, numberOption } from '../src/arguments.ts'
+import { copiedText, durationOption, numberOperand, numberOption } from '../src/arguments.ts'
 
 test('a number within its bounds is taken, anything else is named with what would be right', () => {
   const bounds = { min: 1, max: 100 }
@@ -38,4 +38,19 @@ test('a time is a number and a unit', () => {
       message: /^--t ".*" is not a time such as 30m, 12h or 7d \(at most 7d\)$/,
     })
   }
+})
+
+test('an amount is never rounded', { tags: ['slow'] }, () => {
+  const bounds = { min: 1, max: Number.MAX_SAFE_INTEGER }
+  assert.equal(numberOperand('AMOUNT', '9007199254740991', bounds), bounds.max)
+  for (const text of ['9007199254740993', '0', '1.0', '1e3', '5s', ''])
+    assert.throws(() => numberOperand('AMOUNT', text, bounds), { code: 'CLI_USAGE' })
+})
+
+test('"-" is the standard input up to a limit, also in UTF-16', { tags: ['slow'] }, async (t) => {
+  const bytes = Buffer.from('\ufeffkey', 'utf16le')
+  t.mock.getter(process, 'stdin', () => [bytes.subarray(0, 3), bytes.subarray(3)])
+  assert.equal(await copiedText('-', 8), 'key')
+  assert.equal(await copiedText('--', 8), '--')
+  await assert.rejects(copiedText('-', 7), { code: 'CLI_INPUT', message: /more than 7 bytes/ })
 })

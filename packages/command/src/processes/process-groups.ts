@@ -5,7 +5,6 @@ import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'n
 import { randomUUID } from 'node:crypto'
 import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, resolve } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
 import { CliError } from '../errors.ts'
 import { printable } from '../terminal/output.ts'
 import { ProcessGuard } from './process-guard.ts'
@@ -23,11 +22,6 @@ export interface Group {
 }
 
 const isWindows = process.platform === 'win32'
-/** The pause between two looks at processes that should end doubles up to the second, in ms. */
-const lookMsMin = 10
-const lookMsMax = 200
-/** A process may fork just before its KILL, and one that waits for a disk outlasts it. */
-const killsMax = 10
 
 export class ProcessGroups implements Disposable {
   readonly #graceMs: number
@@ -62,7 +56,7 @@ export class ProcessGroups implements Disposable {
     this.#guard?.watch(this.#groups)
     const end = async (): Promise<void> => {
       if (tree === undefined) endTasks(child)
-      else await endTree(tree, graceMs)
+      else await tree.end(graceMs)
       this.#groups.delete(pid)
       this.#guard?.watch(this.#groups)
     }
@@ -73,16 +67,6 @@ export class ProcessGroups implements Disposable {
   [Symbol.dispose](): void {
     this.#guard?.[Symbol.dispose]()
   }
-}
-
-async function endTree(tree: ProcessTree, graceMs: number): Promise<void> {
-  if (!tree.signal('SIGTERM')) return
-  const endMs = performance.now() + graceMs
-  for (let lookMs = lookMsMin; performance.now() < endMs; lookMs *= 2) {
-    await delay(Math.min(lookMs, lookMsMax))
-    if (!tree.signal(0)) return
-  }
-  for (let kills = 0; kills < killsMax && tree.signal('SIGKILL'); kills += 1) await delay(lookMsMin)
 }
 
 /** Windows finds the descendants only of a process that runs. */

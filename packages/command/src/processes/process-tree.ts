@@ -9,6 +9,7 @@ import { spawnSync } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, unlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 
 /** Without the first character, a `myelin` inside the command would take it for a setting. */
 export const markVariable = '_MYELIN_COMMAND'
@@ -18,6 +19,36 @@ export const markDescriptor = 19
 /** A daemon may fork and exit while the table is read, so new entries are read too, this often. */
 const listingsMax = 4
 const psMsMax = 5000
+const psColumns = ['pid', 'ppid', 'pgid', 'state', 'lstart'].flatMap((name) => ['-o', `${name}=`])
+/** The pause between two looks at processes that should end doubles up to the second, in ms. */
+const lookMsMin = 10
+const lookMsMax = 200
+/** A process may fork just before its KILL, and one that waits for a disk outlasts it. */
+const killsMax = 10
+
+/** What a tree needs of the operating system. What is gone or forbidden gives undefined or false. */
+export interface ProcessSystem {
+  hasProc(): boolean
+  listProc(): readonly string[] | undefined
+  readFile(path: string): string | undefined
+  readLink(path: string): string | undefined
+  /** Returns a row with `psColumns` for each process. */
+  ps(): string
+  kill(target: number, signal: NodeJS.Signals | 0): boolean
+  monotonicMs(): number
+  delay(ms: number): Promise<void>
+}
+
+const ownSystem: ProcessSystem = {
+  hasProc,
+  listProc: () => orNothing(() => readdirSync('/proc')),
+  readFile: (path) => orNothing(() => readFileSync(path, 'utf8')),
+  readLink: (path) => orNothing(() => readlinkSync(path)),
+  ps: () => `${spawnSync('/bin/ps', ['-A', ...psColumns], { env: {}, timeout: psMsMax }).stdout}`,
+  kill: (target, signal) => orNothing(() => process.kill(target, signal)) === true,
+  monotonicMs: () => performance.now(),
+  delay,
+}
 
 interface Process {
   readonly pid: number
@@ -33,6 +64,7 @@ interface Process {
 export class ProcessTree {
   readonly #root: number
   readonly #mark: string
+  readonly #system: ProcessSystem
   /** Undefined without /proc. */
   readonly #start: number | undefined
   #known = new Map<number, Process>()
@@ -40,10 +72,11 @@ export class ProcessTree {
   #isRootReused = false
 
   /** `root` leads a session, and has not been waited for. */
-  constructor(root: number, mark: string) {
+  constructor(root: number, mark: string, system: ProcessSystem = ownSystem) {
     this.#root = root
     this.#mark = mark
-    this.#start = hasProc() ? readProcess(root)?.start : undefined
+    this.#system = system
+    this.#start = system.hasProc() ? readProcess(system, root)?.start : undefined
   }
 
   /** Whether one of its processes computes or waits for a disk. */
@@ -51,11 +84,24 @@ export class ProcessTree {
     return this.#members().some(({ state }) => 'RDU'.includes(state))
   }
 
+  /** Sends TERM, and KILL after the grace. */
+  async end(graceMs: number): Promise<void> {
+    if (!this.signal('SIGTERM')) return
+    const system = this.#system
+    const endMs = system.monotonicMs() + graceMs
+    for (let lookMs = lookMsMin; system.monotonicMs() < endMs; lookMs *= 2) {
+      await system.delay(Math.min(lookMs, lookMsMax))
+      if (!this.signal(0)) return
+    }
+    for (let kills = 0; kills < killsMax && this.signal('SIGKILL'); kills += 1)
+      await system.delay(lookMsMin)
+  }
+
   /** Signals each process once. Returns false if none is left that this one may signal. */
   signal(signal: NodeJS.Signals | 0): boolean {
     const targets = this.#members().map(({ pid, group }) => (group === this.#root ? -group : pid))
     if (this.#start === undefined) targets.push(-this.#root)
-    return [...new Set(targets)].filter((target) => send(target, signal)).length > 0
+    return [...new Set(targets)].filter((target) => this.#system.kill(target, signal)).length > 0
   }
 
   #members(): readonly Process[] {
@@ -72,8 +118,10 @@ export class ProcessTree {
   }
 
   #table(): readonly Process[] {
-    if (this.#start !== undefined) return readProc(this.#start)
-    return this.#known.size > 0 || send(-this.#root, 0) ? runPs() : []
+    if (this.#start !== undefined) return readProc(this.#system, this.#start)
+    return this.#known.size > 0 || this.#system.kill(-this.#root, 0)
+      ? parsePs(this.#system.ps())
+      : []
   }
 
   #isTied({ pid, group, session, start }: Process): boolean {
@@ -81,9 +129,9 @@ export class ProcessTree {
     if (this.#known.get(pid)?.start === start) return true
     if (this.#start === undefined) return false
     return [
-      () => readlinkSync(`/proc/${pid}/fd/${markDescriptor}`),
-      () => readFileSync(`/proc/${pid}/environ`, 'latin1'),
-    ].some((read) => orNothing(read)?.includes(this.#mark))
+      () => this.#system.readLink(`/proc/${pid}/fd/${markDescriptor}`),
+      () => this.#system.readFile(`/proc/${pid}/environ`),
+    ].some((read) => read()?.includes(this.#mark))
   }
 }
 
@@ -102,20 +150,20 @@ export function openMark(mark: string): (Disposable & { readonly fd: number }) |
   return { fd, [Symbol.dispose]: () => closeSync(fd) }
 }
 
-function readProc(startMin: number): readonly Process[] {
+function readProc(system: ProcessSystem, startMin: number): readonly Process[] {
   const read = new Map<number, Process | undefined>()
   for (let listing = 0; listing < listingsMax; listing += 1) {
-    const listed = orNothing(() => readdirSync('/proc')) ?? []
+    const listed = system.listProc() ?? []
     const unread = listed.map(Number).filter((pid) => pid > 0 && !read.has(pid))
     if (unread.length === 0) break
-    for (const pid of unread) read.set(pid, readProcess(pid))
+    for (const pid of unread) read.set(pid, readProcess(system, pid))
   }
   return [...read.values()].flatMap((one) => (one && one.start >= startMin ? [one] : []))
 }
 
 /** proc_pid_stat(5). The name before these fields can contain anything. */
-function readProcess(pid: number): Process | undefined {
-  const line = orNothing(() => readFileSync(`/proc/${pid}/stat`, 'utf8'))
+function readProcess(system: ProcessSystem, pid: number): Process | undefined {
+  const line = system.readFile(`/proc/${pid}/stat`)
   if (!line) return undefined
   const [state = '', ...fields] = line.slice(line.lastIndexOf(')') + 2).split(' ', 20)
   const [parent = 0, group = 0, session = 0] = fields.map(Number)
@@ -124,10 +172,8 @@ function readProcess(pid: number): Process | undefined {
   return { pid, parent, group, session, state: livesOn ? 'S' : state, start: Number(fields[18]) }
 }
 
-function runPs(): readonly Process[] {
-  const columns = ['pid', 'ppid', 'pgid', 'state', 'lstart'].flatMap((name) => ['-o', `${name}=`])
-  const { stdout } = spawnSync('/bin/ps', ['-A', ...columns], { env: {}, timeout: psMsMax })
-  const rows = `${stdout}`.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S)\S* +(.*)$/gm)
+function parsePs(output: string): readonly Process[] {
+  const rows = output.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S)\S* +(.*)$/gm)
   return Array.from(rows, ([, pid, parent, group, state = '', start = '']) => ({
     pid: Number(pid),
     parent: Number(parent),
@@ -135,10 +181,6 @@ function runPs(): readonly Process[] {
     state,
     start: Date.parse(start),
   }))
-}
-
-function send(target: number, signal: NodeJS.Signals | 0): boolean {
-  return orNothing(() => process.kill(target, signal)) === true
 }
 
 /** A process can end at any moment, or belong to another user. */
