@@ -57,11 +57,12 @@ export interface CallBasics {
     work: (signal: AbortSignal) => Promise<Value>,
   ): Promise<Value>
   /**
-   * Hands the connection over to another protocol of lines, after the answer to this call. Undefined
-   * for a call without a connection.
+   * Hands the connection over to another protocol of lines, after the answer to this call. The socket
+   * goes on splitting and bounding the lines, and writes those of one turn together. Undefined for a
+   * call without a connection.
    */
   readonly takeOver?: ((lines: RawLines) => { write(line: string): void; end(): void }) | undefined
-  /** The same for any bytes, with backpressure. The caller has to wait for the answer before it sends them. */
+  /** Hands over the bare bytes, with backpressure. The caller has to wait for the answer before it sends them. */
   readonly upgrade?: ((take: (socket: Duplex) => void) => void) | undefined
 }
 

@@ -1,7 +1,7 @@
 // The parts of the agent that the methods of the control endpoint use.
 
 import type { Clock } from '@myelin/base'
-import type { CallBasics, CallValues, PeerLookup, RawLines } from '@myelin/feature'
+import type { CallBasics, CallValues, PeerLookup } from '@myelin/feature'
 import type { FlowPages } from '@myelin/feature/calls'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlListeners } from './control-listeners.ts'
@@ -36,10 +36,6 @@ export interface CallParts extends ControlParts {
   readonly isOwner?: boolean
   readonly nameOf?: PeerLookup['nameOf']
   readonly flows?: FlowPages
-  /**
-   * Hands the connection over to another protocol of lines, after the answer to this call. Undefined
-   * for a call without a connection.
-   */
-  readonly takeOver?: (lines: RawLines) => { write(line: string): void; end(): void }
+  readonly takeOver?: CallBasics['takeOver']
   readonly upgrade?: CallBasics['upgrade']
 }

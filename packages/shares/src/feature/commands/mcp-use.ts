@@ -78,7 +78,10 @@ export const mcpUse = define({
   },
 })
 
-/** Undefined if no agent is running. */
+/**
+ * Undefined if no agent is running. Unlike the bridge of `myelin mcp`, it tries once and repeats
+ * nothing, because a peer's server would run a repeated call twice.
+ */
 async function connectByDaemon(
   path: string,
   params: Remote,
