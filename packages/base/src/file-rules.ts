@@ -2,7 +2,7 @@
 // names are forbidden, and a file that another program has open cannot be replaced.
 
 import { realpath, rename } from 'node:fs/promises'
-import { sep } from 'node:path'
+import { isAbsolute, relative, sep } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Virus scanners and indexers open each new file, usually for much less than these 2.5 s. */
@@ -56,4 +56,10 @@ export async function otherSpelling(
 /** Devices keep their meaning with any ending, and a dot at the end is dropped. */
 function isReservedOnWindows(name: string): boolean {
   return /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)|\.$/i.test(name)
+}
+
+/** Whether `path` is the folder or lies in it. Links are not followed. */
+export function isInside(folder: string, path: string): boolean {
+  const way = relative(folder, path)
+  return !isAbsolute(way) && way.split(sep)[0] !== '..'
 }

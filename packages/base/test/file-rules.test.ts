@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { fileNameFault, renameFile } from '../src/file-rules.ts'
+import { fileNameFault, isInside, renameFile } from '../src/file-rules.ts'
 
 function folderOf(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-file-rules-'))
@@ -40,4 +40,14 @@ test('a rename for Windows happens once, and passes on a fault that is no busy f
   await renameFile(from, to, 'win32')
   assert.deepEqual(readdirSync(folder), ['b'])
   await assert.rejects(renameFile(from, to, 'win32'), { code: 'ENOENT' })
+})
+
+test('a path is inside a folder by its whole names', { tags: ['slow'] }, () => {
+  for (const folder of ['/a/b', '/a/b/']) {
+    for (const path of ['/a/b', '/a/b/', '/a/b/c', '/a/b/..c', '/a/c/../b/d'])
+      assert.ok(isInside(folder, path), path)
+    for (const path of ['/', '/a', '/a/bc', '/a/b/..', '/a/b/c/../../d'])
+      assert.ok(!isInside(folder, path), path)
+  }
+  assert.ok(isInside('/', '/a'))
 })

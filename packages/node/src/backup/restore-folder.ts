@@ -8,6 +8,7 @@ import { join, resolve, sep } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { originName } from '@myelin/audit'
 import { type Clock, describeError, type Random } from '@myelin/base'
+import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { AnyFeature } from '@myelin/feature'
@@ -34,7 +35,6 @@ import { applyRestoreEffects, setAside } from './restore-effects.ts'
 import { keepHolds, keepTodo } from './restore-todo.ts'
 import {
   describeKept,
-  isInside,
   keptPlaceOf,
   putBack,
   settingsFolder,

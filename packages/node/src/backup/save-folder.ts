@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import { type Clock, describeError, type Random } from '@myelin/base'
+import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type AnyFeature, NodeError } from '@myelin/feature'
@@ -24,7 +25,7 @@ import { isDatabase, namesIn } from './home-files.ts'
 import { checkPassphrase } from './home-passphrase.ts'
 import { placeOf } from './inner-homes.ts'
 import { makeFolder } from './new-folder.ts'
-import { describeSettings, isInside } from './saved-settings.ts'
+import { describeSettings } from './saved-settings.ts'
 
 export interface SaveOptions {
   /** The home, or the folder of the authority. */

@@ -3,7 +3,8 @@
 // writes nowhere else, except for the user's own mesh key if there is none.
 
 import { readFile, rm, rmdir } from 'node:fs/promises'
-import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { basename, dirname, join, relative, resolve, sep } from 'node:path'
+import { isInside } from '@myelin/base/file-rules'
 import { writeFileOnce } from '@myelin/base/system'
 import { equalConstantTime } from '@myelin/crypto'
 import { meshKeyPath } from '../home/mesh-key-file.ts'
@@ -14,11 +15,6 @@ export const settingsPrefix = '.settings/'
 /** In a restored home, for those that were not put back. */
 export const settingsFolder = 'restored-settings'
 const harmlessPath = /^(?:\w[\w .-]*\/)*\w[\w .-]*\.(?:toml|ya?ml|json|cedar|pem|crt|key)$/
-
-export function isInside(folder: string, path: string): boolean {
-  const way = relative(folder, path)
-  return !isAbsolute(way) && way.split(sep)[0] !== '..'
-}
 
 /** Leaves out those in the home, which are saved with it. */
 export function describeSettings(home: string, paths: readonly string[]): SavedSetting[] {

@@ -1,8 +1,9 @@
 // The results as SARIF 2.1.0 (OASIS). SARIF has three levels, so a critical issue is an `error` with
 // a `security-severity` of 9 or more, as GitHub reads it. What was not checked is a notification.
 
-import { isAbsolute, relative, resolve, sep } from 'node:path'
+import { relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is } from '@myelin/base/options'
 import { ownVersion } from '../agent/own-version.ts'
 import type { LintIssue, LintPlace, LintResults, Severity, WaivedIssue } from './model/results.ts'
@@ -93,8 +94,8 @@ function locationOf({ file, line, column }: LintPlace, subject: string, root: st
     subject === '' || subject === file ? {} : { logicalLocations: [{ name: subject }] }
   if (file === undefined) return logical
   const path = relative(root, file)
-  const isInside = path !== '' && !isAbsolute(path) && path.split(sep)[0] !== '..'
-  const artifactLocation = isInside
+  const isBelow = path !== '' && isInside(root, file)
+  const artifactLocation = isBelow
     ? { uri: path.split(sep).map(encodeURIComponent).join('/'), uriBaseId: rootId }
     : { uri: pathToFileURL(file).href }
   const region = line === undefined ? {} : { region: { startLine: line, startColumn: column } }

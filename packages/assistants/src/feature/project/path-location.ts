@@ -4,6 +4,7 @@
 import { existsSync, lstatSync, readlinkSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join, parse, relative, resolve, sep } from 'node:path'
+import { isInside } from '@myelin/base/file-rules'
 import { foldCase } from '../../path-pattern.ts'
 import { type Checkout, checkoutAround, realPath } from './checkout.ts'
 
@@ -105,7 +106,7 @@ export function placesOf({ real, rest }: Location, own: Checkout | undefined): P
   for (let next = checkoutAround(real); next !== undefined; next = superprojectOf(next))
     checkouts.push(next)
   const isListed = checkouts.some(({ gitFolder }) => gitFolder === own?.gitFolder)
-  if (own !== undefined && !isListed && isInside(real, own.top)) checkouts.push(own)
+  if (own !== undefined && !isListed && isInside(own.top, real)) checkouts.push(own)
   return checkouts.map((checkout) => {
     const parts = [...relative(checkout.top, real).split(sep), ...rest]
     return { checkout, path: parts.filter(Boolean).join('/') }
@@ -113,14 +114,10 @@ export function placesOf({ real, rest }: Location, own: Checkout | undefined): P
 }
 
 /** Git keeps a submodule's git folder inside that of the repository around it. */
-function superprojectOf({ top, gitFolder = '' }: Checkout): Checkout | undefined {
+function superprojectOf({ top, gitFolder }: Checkout): Checkout | undefined {
   const outer = checkoutAround(dirname(top))
   if (outer?.gitFolder === undefined || outer.gitFolder === gitFolder) return undefined
-  return isInside(gitFolder, outer.gitFolder) ? outer : undefined
-}
-
-function isInside(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(folder.endsWith(sep) ? folder : folder + sep)
+  return gitFolder !== undefined && isInside(outer.gitFolder, gitFolder) ? outer : undefined
 }
 
 /** Also true for a link that leads nowhere. */
