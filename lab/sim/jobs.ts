@@ -2,17 +2,14 @@
 // supervisor starts each worker again, so a sound one always exists. No sound job may die, every bad
 // job must end, and a job with one attempt must not run twice.
 
-import { mkdtempDisposableSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { sleep } from '@myelin/base'
-import { type SeededRandom, Simulation } from '@myelin/testkit'
+import type { SeededRandom, Simulation } from '@myelin/testkit'
 import { isEnd, type JobOrder, type JobStatus } from '../../packages/jobs/src/backend.ts'
 import type { RunningJob } from '../../packages/jobs/src/handler.ts'
 import { laneOf, newJobId } from '../../packages/jobs/src/job-rules.ts'
 import { encodeValue } from '../../packages/jobs/src/values.ts'
-import { Fleet, leaseMs, queue, type WorkerProcess } from './jobs/fleet.ts'
-import { must, resultOf, type Scenario, type ScenarioResult } from './scenario.ts'
+import { type Fleet, leaseMs, queue, type WorkerProcess, withFleet } from './jobs/fleet.ts'
+import { must, type Scenario, type ScenarioResult } from './scenario.ts'
 
 const kinds = ['short', 'short', 'short', 'short', 'long', 'once', 'throws', 'crashes'] as const
 /** Jobs arrive and troubles begin for so long. Everything must have ended after the limit. */
@@ -29,13 +26,7 @@ export const jobsScenario: Scenario = {
   name: 'jobs',
   describes: 'no sound job dies of a broken worker, a neighbour, a deploy or an absent keeper',
   seeds: 6,
-  run: async (seed) => {
-    using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-sim-jobs-'))
-    const simulation = new Simulation({ seed })
-    const fleet = new Fleet(simulation, join(folder.path, 'jobs.sqlite'))
-    const facts = await new Trial(simulation, fleet).run().finally(() => fleet.stopKeeper())
-    return resultOf(simulation, facts)
-  },
+  run: (seed) => withFleet(seed, (simulation, fleet) => new Trial(simulation, fleet).run()),
 }
 
 class Trial {

@@ -3,20 +3,17 @@
 // result, each run must see what the first saw, and a cancellation must reach all descendants.
 // The queue also has a rate limit, an ordering key and a schedule.
 
-import { mkdtempDisposableSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { sleep } from '@myelin/base'
-import { type SeededRandom, Simulation } from '@myelin/testkit'
+import type { SeededRandom, Simulation } from '@myelin/testkit'
 import type { JobStatus, QueueBackend } from '../../packages/jobs/src/backend.ts'
 import type { RunningJob } from '../../packages/jobs/src/handler.ts'
 import { termsOf } from '../../packages/jobs/src/job-order.ts'
 import { newJobId } from '../../packages/jobs/src/job-rules.ts'
 import { signMessage } from '../../packages/jobs/src/steps/signed-message.ts'
 import { decodeValue, encodeValue } from '../../packages/jobs/src/values.ts'
-import { Fleet, leaseMs, queue, type WorkerProcess } from './jobs/fleet.ts'
+import { type Fleet, leaseMs, queue, type WorkerProcess, withFleet } from './jobs/fleet.ts'
 import { QueueRules } from './jobs/queue-rules.ts'
-import { must, resultOf, type Scenario, type ScenarioResult } from './scenario.ts'
+import { must, type Scenario, type ScenarioResult } from './scenario.ts'
 
 const troubleMs = 90_000
 const limitMs = 1_800_000
@@ -26,15 +23,7 @@ export const workflowsScenario: Scenario = {
   name: 'workflows',
   describes: 'no wake-up of a job is lost, and no stored step runs again',
   seeds: 4,
-  run: async (seed) => {
-    using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-sim-workflows-'))
-    const simulation = new Simulation({ seed })
-    const fleet = new Fleet(simulation, join(folder.path, 'jobs.sqlite'))
-    return resultOf(
-      simulation,
-      await new Trial(simulation, fleet).run().finally(() => fleet.stopKeeper()),
-    )
-  },
+  run: (seed) => withFleet(seed, (simulation, fleet) => new Trial(simulation, fleet).run()),
 }
 
 class Trial {

@@ -1,9 +1,12 @@
 // A keeper and workers of jobs on simulated hosts. They run the product's code from the RPC streams up,
 // with a real SQLite file; only the sessions between them are stood in for.
 
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { AsyncQueue, noTracer, silentLogger } from '@myelin/base'
 import { type AgentId, AgentKeys } from '@myelin/identity'
-import type { Simulation } from '@myelin/testkit'
+import { Simulation } from '@myelin/testkit'
 import { Admission } from '../../../packages/jobs/src/admission.ts'
 import { ChildWaits } from '../../../packages/jobs/src/child-waits.ts'
 import type { JobsHost } from '../../../packages/jobs/src/feature/host.ts'
@@ -18,6 +21,7 @@ import { signingInTurns } from '../../../packages/jobs/src/result-signing.ts'
 import type { ByteStream } from '../../../packages/jobs/src/rpc/rpc-stream.ts'
 import type { MessageSigner } from '../../../packages/jobs/src/steps/signed-message.ts'
 import { QueueWorker } from '../../../packages/jobs/src/worker.ts'
+import { resultOf, type ScenarioResult } from '../scenario.ts'
 
 export const queue = 'work'
 export const leaseMs = 30_000
@@ -30,6 +34,17 @@ export interface WorkerProcess {
   readonly host: Host
   readonly worker: QueueWorker
   kill(): void
+}
+
+/** Runs a trial on a new fleet, and then removes its file. */
+export async function withFleet(
+  seed: number,
+  trial: (simulation: Simulation, fleet: Fleet) => Promise<ScenarioResult['facts']>,
+): Promise<ScenarioResult> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-sim-jobs-'))
+  const simulation = new Simulation({ seed })
+  const fleet = new Fleet(simulation, join(folder.path, 'jobs.sqlite'))
+  return resultOf(simulation, await trial(simulation, fleet).finally(() => fleet.stopKeeper()))
 }
 
 export class Fleet {
