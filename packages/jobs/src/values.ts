@@ -82,7 +82,7 @@ export function decodeValue(kind: ValueKind, bytes: Uint8Array): unknown {
 }
 
 /**
- * Calls `toJSON` and leaves out fields that are `undefined`, as `JSON.stringify` does. Bytes stay
+ * Calls `toJSON`, and treats `undefined` in fields and lists as `JSON.stringify` does. Bytes stay
  * bytes. Copies only what changes.
  */
 function plainOf(given: unknown, key: string | number, depth: number): unknown {
@@ -101,7 +101,7 @@ function plainOf(given: unknown, key: string | number, depth: number): unknown {
 function plainList(list: readonly unknown[], depth: number): readonly unknown[] {
   let copy: unknown[] | undefined
   for (let at = 0; at < list.length; at += 1) {
-    const item = plainOf(list[at], at, depth)
+    const item = plainOf(list[at], at, depth) ?? null
     if (Object.is(item, list[at])) continue
     copy ??= list.slice()
     copy[at] = item
