@@ -57,7 +57,7 @@ function chainOf(thrown: unknown): readonly unknown[] {
 }
 
 /** JavaScript puts the failing line first and Python puts it last, so both ends stay. */
-function shortened(text: string, lengthMax: number): string {
+export function shortened(text: string, lengthMax: number, gap = '\n…\n'): string {
   const half = Math.floor(lengthMax / 2)
-  return text.length <= lengthMax ? text : `${text.slice(0, half)}\n…\n${text.slice(-half)}`
+  return text.length <= lengthMax ? text : `${text.slice(0, half)}${gap}${text.slice(-half)}`
 }

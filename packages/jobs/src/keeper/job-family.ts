@@ -5,6 +5,7 @@ import { emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { isEnd, type JobOrder, type NewEntry } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
+import { shortened } from '../handler-errors.ts'
 import { reasonLengthMax } from '../limits.ts'
 import type { ChildEnd } from '../steps/entries.ts'
 import { type JobEntry, orderingTask } from './job-entry.ts'
@@ -109,6 +110,7 @@ export function childEndOf({ id, state, error, journal }: JobEntry, value: Uint8
   if (state === 'done') return { value, fault: undefined }
   const how = state === 'dead' ? `has failed: ${error}` : 'was cancelled'
   const text = `the child "${journal?.parent?.name}" (${id}) ${how}`
-  const message = text.slice(0, reasonLengthMax).toWellFormed()
+  // Each ancestor adds its words in front, and the cause comes last.
+  const message = shortened(text, 0.9 * reasonLengthMax, ' … ').toWellFormed()
   return { value, fault: { code: state === 'dead' ? 'JOB_DEAD' : 'JOB_CANCELLED', message } }
 }
