@@ -111,9 +111,13 @@ export function adopt(entry: JobEntry, parent: JournalState['parent']): void {
   if (parent !== undefined) entry.journal = { ...(entry.journal ?? emptyJournal), parent }
 }
 
-export function hasScheduleOf({ journal }: JobEntry, { schedule }: JobOrder): boolean {
-  const own = journal?.schedule
-  return own?.cron === schedule?.cron && own?.timeZone === schedule?.timeZone
+/** The options of a schedule count too, because all its children get them. */
+export function hasScheduleOf(entry: JobEntry, order: JobOrder): boolean {
+  const [own, given] = [entry.journal?.schedule, order.schedule]
+  if (own === undefined || given === undefined) return own === given
+  const terms = ['priority', 'attempts', 'backoffMs', 'timeLimitMs', 'lane'] as const
+  const isSameTime = own.cron === given.cron && own.timeZone === given.timeZone
+  return isSameTime && terms.every((term) => entry[term] === order[term])
 }
 
 export function isBlocked({ state, journal }: JobEntry): boolean {

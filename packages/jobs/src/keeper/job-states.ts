@@ -29,6 +29,7 @@ import {
   partsMax,
   queuesMax,
   reasonLengthMax,
+  spanMsMax,
   sweptMax,
 } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
@@ -344,7 +345,9 @@ export class JobStates<Rows extends StateRows = JobRows> {
 
   #end(entry: JobEntry, state: JobEnd['state']): void {
     entry.endedMs = this.#nowMs
-    this.#move(entry, state, entry.endedMs + entry.keepMs)
+    // Once a stopped schedule had expired, the next start of its program would submit it anew.
+    const keepMs = entry.journal?.schedule === undefined ? entry.keepMs : spanMsMax
+    this.#move(entry, state, entry.endedMs + keepMs)
   }
 
   #move(entry: JobEntry, state: JobState, dueMs: number | undefined): void {
@@ -366,10 +369,11 @@ function amend(entry: JobEntry, changes: Partial<AttemptHistory>): void {
   if (entry.history !== undefined) entry.history = { ...entry.history, ...changes }
 }
 
-export function conflict({ id, idempotencyKey }: JobOrder): Error {
+export function conflict({ id, idempotencyKey, schedule }: JobOrder): Error {
+  const difference = schedule === undefined ? 'input or schedule' : 'input, schedule or option'
   const what = idempotencyKey === undefined ? 'the id' : 'the idempotency key'
   return jobError(
     'JOB_CONFLICT',
-    `${what} names the job ${id}, which has another input or schedule; use a new key, or delete that job`,
+    `${what} names the job ${id}, which has another ${difference}; use a new key, or delete that job`,
   )
 }

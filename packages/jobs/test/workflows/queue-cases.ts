@@ -171,10 +171,14 @@ export const queueCases: Cases = {
     ])
       await assert.rejects(jobs.submit('q', 0, { ...terms, ...wrong }), { code: 'JOB_INPUT' })
     const schedule = await jobs.submit('q', 0, terms)
-    await assert.rejects(jobs.submit('q', 0, { ...terms, timeZone: 'UTC' }), {
-      code: 'JOB_CONFLICT',
-    })
+    for (const other of [{ timeZone: 'UTC' }, { attempts: 1 }, { priority: 1 }, { timeLimitMs: 9 }])
+      await assert.rejects(jobs.submit('q', 0, { ...terms, ...other }), {
+        code: 'JOB_CONFLICT',
+      })
     await schedule.cancel()
+    // Otherwise a program that submits it at each start would turn it on again.
+    const { expiresMs = 0, createdMs } = await schedule.status()
+    assert.ok(expiresMs - createdMs > 3650 * 86_400_000)
     await schedule.retry()
     await assert.rejects(schedule.result({ timeoutMs: 1 }), /next at \d+-02-28T23:00:00/)
   },
