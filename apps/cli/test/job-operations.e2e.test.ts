@@ -1,9 +1,12 @@
 // The commands with which an operator looks at jobs, deletes them and pauses queues.
 
 import assert from 'node:assert/strict'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { folder, shell } from '@myelin/fixtures/command/job-folder'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import { reaches } from '@myelin/fixtures/jobs/job-scene'
+import { createAgent } from '@myelin/node'
 
 test('a pause outlasts the agent, and a failed job shows its stack line by line', async (t) => {
   const { run, start, submit, place } = await folder(t)
@@ -51,7 +54,7 @@ test('a command that exits with 75 runs again after a time, at no cost', async (
 test('the commands set a rate limit, an ordering key and a schedule', async (t) => {
   const { run, submit } = await folder(t)
   assert.equal((await run('job', 'limit', 'q')).code, 2)
-  await run('job', 'limit', 'q', '--starts', '5')
+  assert.match((await run('job', 'limit', 'q', '--starts', '5')).stderr, /no jobs or workers/)
   assert.match((await run('job', 'queues')).stdout, /a limit of 5 in 60 s/)
   await run('job', 'limit', 'q', '--remove')
   assert.equal((await run('job', 'queues')).stdout, '')
@@ -68,4 +71,15 @@ test('the commands set a rate limit, an ordering key and a schedule', async (t) 
   )
   assert.match((await run('job', 'show', id)).stdout, /next at .*T17:30:00/)
   assert.match((await run('job', 'list')).stdout, /delayed \(schedule\)/)
+})
+
+test('a sleeping parent shows the child whose queue no worker serves', async (t) => {
+  const { run, place } = await folder(t)
+  await using agent = await createAgent({ home: join(place.cwd, 'parent') })
+  agent.jobs.work('q', ({ child }) => child('a', 'typo'))
+  const job = await agent.jobs.submit('q')
+  await reaches(job, 'delayed')
+  await agent.close()
+  const { stdout } = await run('job', 'show', job.id, '--home', 'parent')
+  assert.match(stdout, /^child +f\w+ waits: no worker serves the queue "typo"$/m)
 })

@@ -10,6 +10,7 @@ import {
   type CommandHost,
   type OptionSpecs,
   printableReason,
+  type RunContext,
 } from '@myelin/command'
 import { callRules, checkOptions, type PlaceOptions } from '../../options.ts'
 import type { JobMethods } from '../protocol.ts'
@@ -96,4 +97,19 @@ export function harmless(error: unknown): unknown {
   if (codeOf(error)?.startsWith('JOB_'))
     (error as Error).message = printableReason((error as Error).message)
   return error
+}
+
+/** Any name can be paused or limited, so this points out one that nothing uses. */
+export async function changeQueue(
+  context: Pick<RunContext<typeof placeOptions, never>, 'host' | 'options' | 'output' | 'signal'>,
+  queue: string,
+  change: Parameters<typeof withJobs>[1],
+): Promise<void> {
+  const { options, output, signal } = context
+  await withJobs(context, async (calls) => {
+    const { queues } = await calls.call('job-queues', { at: options.at }, signal)
+    await change(calls)
+    if (!queues.some((one) => one.queue === queue))
+      output.note(`no jobs or workers of "${queue}" are kept here; check the name, and --at`)
+  })
 }

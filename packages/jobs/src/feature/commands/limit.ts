@@ -4,7 +4,7 @@ import { defineCommand, numberOption, usageError } from '@myelin/command'
 import { ratePeriodMsMax, ratePeriodMsMin, rateStartsMax } from '../../limits.ts'
 import { checkQueue } from '../../options.ts'
 import { rateText } from '../job-tables.ts'
-import { placeOptions, withJobs } from './job-agent.ts'
+import { changeQueue, placeOptions } from './job-agent.ts'
 
 export const jobLimit = defineCommand({
   name: 'job limit',
@@ -33,7 +33,7 @@ export const jobLimit = defineCommand({
     if (options.remove ? (starts ?? periodMs) !== undefined : starts === undefined)
       throw usageError('give either --starts N, with or without --period-ms, or --remove')
     const limit = starts === undefined ? null : { starts, periodMs: periodMs ?? 60_000 }
-    await withJobs({ host, options, signal }, (calls) =>
+    await changeQueue({ host, options, output, signal }, queue, (calls) =>
       calls.call('job-limit', { queue, limit, at: options.at }, signal),
     )
     output.result({ queue, rateLimit: limit }, () => [

@@ -2,7 +2,7 @@
 
 import { defineCommand, type RunContext } from '@myelin/command'
 import { checkQueue } from '../../options.ts'
-import { placeOptions, withJobs } from './job-agent.ts'
+import { changeQueue, placeOptions } from './job-agent.ts'
 
 const operands = { queue: { describes: 'The name of the queue.' } } as const
 
@@ -37,13 +37,9 @@ async function setPaused(
 ): Promise<number> {
   checkQueue(queue)
   const { at } = options
-  const isKnown = await withJobs({ host, options, signal }, async (calls) => {
-    const { queues } = await calls.call('job-queues', { at }, signal)
-    await calls.call(`job-${step}`, { queue, at }, signal)
-    return queues.some((one) => one.queue === queue)
-  })
+  await changeQueue({ host, options, output, signal }, queue, (calls) =>
+    calls.call(`job-${step}`, { queue, at }, signal),
+  )
   output.result({ queue, isPaused: step === 'pause' }, () => [`${step}d "${queue}"`])
-  if (!isKnown)
-    output.note(`no jobs or workers of "${queue}" are kept here; check the name, and --at`)
   return 0
 }

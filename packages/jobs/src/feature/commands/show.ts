@@ -32,7 +32,7 @@ export const jobShow = defineCommand({
       if (output.isJson || codeOf(error) !== 'JOB_FORBIDDEN') throw error
       refusal = error
     }
-    const { job, signed, isAsleep, nameOf } = await withJobs(
+    const { job, signed, isAsleep, nameOf, waiting } = await withJobs(
       { host, options, signal },
       async (calls) => {
         const job = await calls.call('job-status', asked, signal)
@@ -42,6 +42,10 @@ export const jobShow = defineCommand({
             job.state === 'done'
               ? await calls.call('job-result', asked, signal).catch(refused)
               : undefined,
+          waiting:
+            job.sleep?.children && !output.isJson
+              ? (await calls.call('job-list', { at: asked.at, state: 'waiting' }, signal)).jobs
+              : [],
           isAsleep: !calls.isDaemon && (await calls.call('job-place', { at: asked.at })).isOwn,
           nameOf: await agentNaming(calls, output),
         }
@@ -60,6 +64,9 @@ export const jobShow = defineCommand({
       const why = isAsleep
         ? `${reason}the agent is not running; ${withoutAgent}`
         : describeWait(job)
+      const stuck = waiting.find(
+        (one) => one.parent === job.id && (one.workers === 0 || one.isPaused),
+      )
       const facts = {
         job: job.id,
         queue: job.queue,
@@ -73,6 +80,7 @@ export const jobShow = defineCommand({
         steps: count(job.steps),
         schedule: job.schedule && `${job.schedule.cron} (${job.schedule.timeZone})`,
         parent: job.parent,
+        child: stuck && `${stuck.id} waits: ${describeWait(stuck)}`,
         submitter: nameOf(job.submitter),
         worker: job.worker && nameOf(job.worker),
         submitted: time(job.createdMs),
