@@ -31,6 +31,7 @@ import { BrokerRates } from './broker-rates.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
 import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
+import { InTurn } from './in-turn.ts'
 import { JobNews } from './job-news.ts'
 import { orderLeaf, scheduleTask } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
@@ -54,6 +55,7 @@ export class BrokerBackend implements QueueBackend {
   readonly #rates: BrokerRates
   readonly #news: JobNews
   readonly #sources = new Set<BrokerSource>()
+  readonly #sends = new InTurn()
   readonly #family: BrokerFamily
 
   constructor(link: BrokerLink, parts: BrokerBackendParts) {
@@ -143,7 +145,11 @@ export class BrokerBackend implements QueueBackend {
     return (await this.#find(id)).record.task
   }
 
-  async send(message: SentMessage): Promise<void> {
+  send(message: SentMessage): Promise<void> {
+    return this.#sends.run(message.id, () => this.#send(message))
+  }
+
+  async #send(message: SentMessage): Promise<void> {
     const { id } = message
     await this.#exchange.sync()
     const after = await this.#records.change(await this.#find(id), ({ states, entry, record }) => {
