@@ -40,7 +40,11 @@ export class BrokerRates {
     if (limit !== undefined && old !== undefined)
       throw jobError('JOB_CONFLICT', `the worker ${old.agent} knows no rate limits; upgrade it`)
     await this.#windows.change(queue, (known) => limit && { limit, slices: known?.slices ?? [] })
-    await registry.setFlag(limitFlag(queue), limit !== undefined)
+    // Another agent may set or remove the limit between these writes, so the last one checks.
+    for (let isSet = limit !== undefined; ; isSet = !isSet) {
+      await registry.setFlag(limitFlag(queue), isSet)
+      if (((await this.get(queue)) !== undefined) === isSet) return
+    }
   }
 
   /** How many runs may start now, and in how many ms that rises. */
