@@ -62,8 +62,8 @@ export interface Sleep extends Expected {
   readonly isRetry: boolean
 }
 
-/** Workers write the first three, and the backend adds the others. The order is that of the wire. */
-export const entryKinds = ['outcome', 'timer', 'child', 'child-end', 'message'] as const
+/** The backend adds `child-end` and `message`, and workers write the others. The order is that of the wire. */
+export const entryKinds = ['outcome', 'timer', 'child', 'child-end', 'message', 'failure'] as const
 
 /** What is appended to the journal of a job. steps/entries.ts has the forms of `data`. */
 export interface NewEntry {

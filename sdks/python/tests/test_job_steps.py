@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncGenerator, Generator
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any
 
 from myelin import MyelinError, RunningJob
@@ -23,7 +23,7 @@ class Steps(JobCase):
             yield "first"
             said = job.step("talk", talk, "hello")
             try:
-                job.sleep("nap", 0.01)
+                job.sleep("nap", timedelta(milliseconds=10))
                 job.sleep("past", datetime(2020, 1, 1))
                 late, answer = job.receive("never", timeout=0.01), job.receive("go")
             except Exception:
@@ -94,6 +94,42 @@ class Steps(JobCase):
         result = await (await self.run_job(handler, backoff=0)).result()
         self.assertEqual(result, 'JOB_STEP: the step "caught" has failed: ValueError: caught')
         self.assertEqual(sorted(calls), ["caught", "flaky", "flaky", "slow"])
+
+    async def test_a_failure_that_is_awaited_after_a_sleep_costs_one_attempt(self) -> None:
+        calls: list[int] = []
+
+        def work(attempt: int) -> None:
+            calls.append(attempt)
+            if attempt == 1:
+                raise ValueError
+
+        async def handler(job: RunningJob) -> None:
+            late = asyncio.ensure_future(job.step("late", work, job.attempt))
+            for name in "ab":
+                await job.sleep(name, 0)
+            await late
+
+        await (await self.run_job(handler, attempts=2, backoff=0)).result()
+        self.assertEqual(calls, [1, 2])
+
+    async def test_a_timeout_of_asyncio_is_refused_only_around_a_wait(self) -> None:
+        async def waits_for(job: RunningJob) -> None:
+            await asyncio.wait_for(job.sleep("a", 0), 60)
+
+        async def times_out(job: RunningJob) -> None:
+            async with asyncio.timeout(60):
+                await job.sleep("a", 0)
+
+        async def sound(job: RunningJob) -> None:
+            async with asyncio.timeout(60):
+                await job.step("a", int)
+            slow = job.step("b", lambda: asyncio.wait_for(asyncio.sleep(0.01), 60))
+            await asyncio.gather(slow, job.sleep("c", 0))
+            await job.sleep("d", 0)
+
+        for handler in (waits_for, times_out):
+            await self.fails("JOB_DEAD", (await self.run_job(handler)).result(), "cannot end the wait")
+        await (await self.run_job(sound)).result()
 
     async def test_a_retry_after_a_time_costs_no_attempt(self) -> None:
         calls: list[int] = []

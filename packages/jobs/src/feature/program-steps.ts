@@ -29,6 +29,7 @@ const actions: Readonly<Record<StepCall['action'], Action>> = {
   child: (replay, { name = '', queue = '', options }, packed) =>
     replay.child(name, childTermsOf(queue, fromProgram('input', packed), options)),
   deliver: (replay, { name = '' }) => void replay.deliver(name),
+  observe: (replay, { name = '' }) => void replay.observe(name),
   suspend: (replay) => void replay.suspend(),
   retry: (replay, { delayMs = Number.NaN, isOfSteps = false }) =>
     void replay.retryAfter(delayMs, { isOfSteps }),
@@ -47,6 +48,6 @@ export async function takeStep(
     value: toProgram(values, 'step result', outcome.value),
     from,
     ...(fault && { code: fault.code, message: fault.message, isFinal: isRefusal }),
-    needsDelivery: fault !== undefined || output !== undefined,
+    needsDelivery: output !== undefined,
   }
 }

@@ -51,6 +51,7 @@ const stepActions = [
   'receive',
   'child',
   'deliver',
+  'observe',
   'suspend',
   'retry',
 ] as const

@@ -1,7 +1,6 @@
 // What the roles at this agent allow others to do with the jobs of a queue.
 
 import type { AgentId } from '@myelin/identity'
-import type { SenderClaim } from '../steps/replay.ts'
 import type { JobsHost } from './host.ts'
 import { manageType, resourceOf, workType } from './names.ts'
 
@@ -20,13 +19,11 @@ export function mayGive({ fabric, judge }: JobsHost, agent: AgentId, queue: stri
   )
 }
 
-/** Whether a message to a job counts. The store names the submitter, so that needs a role here too. */
+/** Whether a message to a job counts. Being its submitter gives no right, because the store says who that is. */
 export function mayAnswer(
   host: JobsHost,
   queue: string,
-  { sender, claim }: { readonly sender: AgentId; readonly claim: SenderClaim },
+  { sender, isNamed }: { readonly sender: AgentId; readonly isNamed: boolean },
 ): boolean {
-  if (claim === 'named') return !host.judge.isShut(sender)
-  if (claim === 'submitter' && mayGive(host, sender, queue)) return true
-  return maySend(host, manageType)(sender, queue)
+  return isNamed ? !host.judge.isShut(sender) : maySend(host, manageType)(sender, queue)
 }

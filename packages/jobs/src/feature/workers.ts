@@ -91,7 +91,7 @@ export class Workers {
       logger: host.logger,
       sign: this.sign,
       admission,
-      mayAnswer: (sender, claim) => mayAnswer(host, queue, { sender, claim }),
+      mayAnswer: (sender, wait) => mayAnswer(host, queue, { sender, ...wait }),
       waits: this.waits,
       sharesStacks: host.settings.jobs.sharesStacks,
       ended: (outcome, durationMs) => {

@@ -119,7 +119,7 @@ export function journalObjection(job: Journaled, report: Report): Objection | un
     outcome === 'running' &&
     (kind === 'child'
       ? decodeField(childStartField, data) !== undefined
-      : kind === 'outcome' || kind === 'timer')
+      : kind === 'outcome' || kind === 'timer' || kind === 'failure')
   if (!entries.every(isOwn) || (outcome === 'asleep' && sleep === undefined))
     return { outcome: 'failed', reason: 'its worker has reported a malformed step or wait' }
   if (entries.some((entry) => needsHeldKey(job, entry)))

@@ -42,6 +42,12 @@ export interface StoredOutcome {
   readonly output: Output | undefined
 }
 
+/** A failure that the handler had not awaited when it went to sleep. It holds only for its attempt. */
+export interface UnawaitedFailure {
+  readonly attempt: number
+  readonly outcome: StoredOutcome
+}
+
 export interface ChildStart {
   /** The backend sets its `id` and `keepMs`. */
   readonly order: JobOrder
@@ -67,6 +73,11 @@ export const outcomeField: Field<StoredOutcome> = record<StoredOutcome>({
   output: optional(
     record<Output>({ fence: count, checkpointAt: count, parts: listOf(part, limits.partsMax) }),
   ),
+})
+
+export const failureField: Field<UnawaitedFailure> = record<UnawaitedFailure>({
+  attempt: count,
+  outcome: outcomeField,
 })
 
 /** The time from the entry to the deadline of its wait, in ms. */

@@ -13,9 +13,11 @@ import { reasonOf, redactedReasonOf } from '../handler-errors.ts'
 import { childTermsOf } from '../job-order.ts'
 import { isParts, streamParts } from '../part-stream.ts'
 import { decodeValue } from '../values.ts'
+import { ObservedPromise } from './observed-promise.ts'
 import type { Outcome, Replay, StepEnding } from './replay.ts'
 
 interface Call extends PromiseWithResolvers<unknown> {
+  readonly promise: ObservedPromise
   readonly name: string
   /** What its function has thrown in this run. */
   cause?: unknown
@@ -112,9 +114,7 @@ export class HandlerSteps {
   }
 
   #newCall(name: string): Call {
-    const call = { name, ...Promise.withResolvers<unknown>() }
-    // A handler may await it later, or never.
-    call.promise.catch(() => {})
+    const call = { name, ...ObservedPromise.withResolvers<unknown>() } as Call
     this.#unsettled.add(call)
     if (this.#stopped !== undefined) this.stop()
     return call
@@ -195,6 +195,7 @@ export class HandlerSteps {
     this.delivered += 1
     this.#replay.deliver(call.name)
     this.#unsettled.delete(call)
+    if (fault !== undefined) call.promise.whenObserved(() => this.#replay.observe(call.name))
     if (fault === undefined) call.resolve(kind === 'receive' ? from && { value, from } : value)
     else if (isRefusal) call.reject(new Refusal(fault.message))
     else call.reject(jobError(fault.code, fault.message, call.cause))

@@ -8,8 +8,13 @@ import { type Addressee, type VerifiedMessage, verifyMessage } from './signed-me
 
 export interface Wanted {
   readonly type: string
+  /** Whether the wait names who may answer. */
+  readonly hasSenders: boolean
   accepts(sender: AgentId): Promise<boolean>
 }
+
+const mendOfRight =
+  '; name that sender in the wait, or give it a role at the worker that sends "myelin-job-manage"'
 
 export class Inbox {
   /** Why the last message that fitted a wait was left aside. */
@@ -53,7 +58,7 @@ export class Inbox {
       this.#refusedMs = Math.max(this.#refusedMs ?? 0, atMs)
       return this.#refuse(
         wanted,
-        `is from ${verified.from}, whose messages this worker does not accept`,
+        `is from ${verified.from}, whose messages this worker does not accept${wanted.hasSenders ? '' : mendOfRight}`,
       )
     }
     if (!isFree()) return undefined

@@ -16,16 +16,13 @@ import {
   type CallKind,
   childStartField,
   type Output,
-  outcomeField,
   type StoredOutcome,
   timerField,
 } from './entries.ts'
 import { Inbox } from './inbox.ts'
 import { JournalIndex } from './journal-index.ts'
 import { ReplayedParts } from './replayed-parts.ts'
-
-/** `named` is in the option `from` of the wait. */
-export type SenderClaim = 'named' | 'submitter' | 'other'
+import { outcomeEntry, RunFailures } from './run-failures.ts'
 
 export interface ReplayParts {
   readonly queue: string
@@ -35,7 +32,8 @@ export interface ReplayParts {
   /** When the lease arrived, by the monotonic clock. */
   readonly startMs: number
   readonly trace: string | undefined
-  mayAnswer(sender: AgentId, claim: SenderClaim): boolean
+  /** `isNamed` says that the sender is in the option `from` of the wait. */
+  mayAnswer(sender: AgentId, wait: { readonly isNamed: boolean }): boolean
   /** Ends the run, whatever its handler catches. So does the next. */
   interrupt(outcome: 'failed' | 'refused', reason: JobError): void
   suspend(sleep: Sleep, remark: string | undefined): void
@@ -72,9 +70,7 @@ export class Replay {
   readonly #names = new Set<string>()
   readonly #running = new Map<string, { parts: Output['parts'][number][]; bytes: number }>()
   readonly #open = new Map<string, OpenWait>()
-  /** A failure is stored only if the handler gets it and goes on. Otherwise the next attempt tries again. */
-  readonly #failures = new Map<string, NewEntry>()
-  readonly #caught: NewEntry[] = []
+  readonly #failures = new RunFailures(this.#journal.unawaited)
   #inbox: Inbox | undefined
   #turn: Promise<unknown> = Promise.resolve()
   #stored: Promise<void> = Promise.resolve()
@@ -87,7 +83,9 @@ export class Replay {
   async load(): Promise<void> {
     const { lease, reports } = this.#parts
     if (lease.journal === undefined) return
-    await this.#journal.load(lease.journal, (index) => reports.insist(() => lease.entries(index)))
+    await this.#journal.load({ ...lease.journal, attempt: lease.attempt }, (index) =>
+      reports.insist(() => lease.entries(index)),
+    )
   }
 
   /** Call it with whatever another method throws. A misuse would recur in each attempt, so it ends the job. */
@@ -140,6 +138,8 @@ export class Replay {
   async sleep(name: string, time: number | Date): Promise<Outcome | undefined> {
     const outcome = this.#claim('sleep', name)
     if (outcome !== undefined) return outcome
+    if (time instanceof Date && Number.isNaN(time.getTime()))
+      throw jobError('JOB_INPUT', `the sleep "${name}" has an invalid Date`)
     const delayMs = time instanceof Date ? time.getTime() - this.#nowMs : time
     const checkedMs = delayOf('a sleep', delayMs, limits.spanMsMax)
     if (this.#isOver(name)) return await this.#decide('sleep', name, await this.#inTurn(() => ({})))
@@ -155,7 +155,11 @@ export class Replay {
     let outcome = this.#claim('receive', name)
     checkOptions('job.receive', options ?? {}, receiveRules)
     const { type = name, from, timeoutMs } = options ?? {}
-    const wanted = { type, accepts: (sender: AgentId) => this.#accepts(sender, from) }
+    const wanted = {
+      type,
+      hasSenders: from !== undefined,
+      accepts: (sender: AgentId) => this.#accepts(sender, from),
+    }
     const inbox = this.#openInbox()
     if (outcome === undefined) {
       this.#refuseRival(type, delivered)
@@ -196,23 +200,26 @@ export class Replay {
       const { lease, trace } = this.#parts
       const order = { ...terms, id: lease.id, keepMs: limits.keepMsMin, trace }
       const data = encodeField(childStartField, { order, proof: undefined })
-      await this.#append(...this.#caught.splice(0), { kind: 'child', name, data })
+      await this.#append(...this.#failures.takeCaught(), { kind: 'child', name, data })
     }
     return void this.#open.set(name, { untilMs: Infinity, isChild: true })
   }
 
-  /** The handler gets this outcome now. It matters only for one with a fault or with parts. */
+  /** The handler gets this outcome now. It matters only for one with parts. */
   deliver(name: string): void {
-    const output = this.#journal.outcomes.get(name)?.output
+    const output = this.#journal.outcomeOf(name)?.output
     if (output !== undefined) this.output.end(output)
-    const failure = this.#failures.get(name)
-    if (failure !== undefined) this.#caught.push(failure)
-    this.#failures.delete(name)
   }
 
-  /** The handler goes on, so the failures that it has got are final. */
+  /** The handler has got this failure, and awaits it. Call it once. */
+  observe(name: string): void {
+    this.#failures.observe(name)
+  }
+
+  /** The handler goes on, so the failures that it has awaited are final. */
   storeCaught(): Promise<void> | undefined {
-    return this.#caught.length === 0 ? undefined : this.#append(...this.#caught.splice(0))
+    const caught = this.#failures.takeCaught()
+    return caught.length === 0 ? undefined : this.#append(...caught)
   }
 
   /** Ends the run until one of its open waits may be over. */
@@ -234,7 +241,7 @@ export class Replay {
       isRetry: false,
     }
     void this.storeCaught()
-    this.#parts.suspend(sleep, this.#inbox?.refusal)
+    this.#endRun(sleep, this.#inbox?.refusal)
   }
 
   /** If only steps have asked for it, it is no answer to the failures that the handler has caught. */
@@ -242,13 +249,19 @@ export class Replay {
     this.#requireJournal()
     const delayMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
     if (isOfSteps) void this.storeCaught()
-    this.#parts.suspend({ delayMs, messages: [], children: 0, isRetry: true }, undefined)
+    this.#endRun({ delayMs, messages: [], children: 0, isRetry: true }, undefined)
   }
 
   /** The time of the backend, or a little less. */
   get #nowMs(): number {
     const { lease, clock, startMs } = this.#parts
     return (lease.journal?.nowMs ?? 0) + clock.monotonicMs() - startMs
+  }
+
+  #endRun(sleep: Sleep, remark: string | undefined): void {
+    const unawaited = this.#failures.unawaited(this.#parts.lease.attempt)
+    if (unawaited.length > 0) void this.#append(...unawaited)
+    this.#parts.suspend(sleep, remark)
   }
 
   #requireJournal(): void {
@@ -259,7 +272,7 @@ export class Replay {
   #claim(call: CallKind, name: string): StoredOutcome | undefined {
     this.#requireJournal()
     check('the name of a step or wait', stepName, name)
-    const outcome = this.#journal.outcomes.get(name)
+    const outcome = this.#journal.outcomeOf(name)
     if (this.#names.has(name) || (outcome?.call ?? call) !== call)
       throw jobError('JOB_INPUT', `the name "${name}" is used twice; in a loop, add a number to it`)
     if (this.#names.add(name).size > limits.stepsMax)
@@ -298,9 +311,12 @@ export class Replay {
   /** Resolves in the order of its calls. */
   async #decide(call: CallKind, name: string, facts: Partial<StoredOutcome>): Promise<Outcome> {
     const outcome = { ...blank, ...facts, call, order: ++this.#journal.lastOrder }
-    const entry: NewEntry = { kind: 'outcome', name, data: encodeField(outcomeField, outcome) }
-    if (outcome.fault !== undefined) this.#failures.set(name, entry)
-    else void this.#append(...(call === 'step' ? [] : this.#caught.splice(0)), entry)
+    if (outcome.fault !== undefined) this.#failures.add(name, outcome)
+    else
+      void this.#append(
+        ...(call === 'step' ? [] : this.#failures.takeCaught()),
+        outcomeEntry(name, outcome),
+      )
     await this.#stored
     return outcome
   }
@@ -339,8 +355,7 @@ export class Replay {
   async #accepts(sender: AgentId, from: ReceiveOptions['from']): Promise<boolean> {
     const { lease, reports, mayAnswer } = this.#parts
     if (from?.includes(sender) === false) return false
-    const claim = from ? 'named' : sender === lease.submitter ? 'submitter' : 'other'
-    const isAllowed = (): boolean => mayAnswer(sender, claim)
+    const isAllowed = (): boolean => mayAnswer(sender, { isNamed: from !== undefined })
     return await reports.insist(
       async () => (await lease.admits?.(sender, isAllowed)) ?? isAllowed(),
     )
@@ -350,5 +365,7 @@ export class Replay {
 /** A time in the past is no delay. */
 function delayOf(what: string, delayMs: unknown, maxMs: number): number {
   if (typeof delayMs === 'number' && delayMs <= maxMs) return Math.max(0, Math.ceil(delayMs))
-  throw jobError('JOB_INPUT', `the delay of ${what} must be a number of at most ${maxMs} ms`)
+  const days = maxMs / 86_400_000
+  const most = days === 1 ? '1 day' : `${days} days`
+  throw jobError('JOB_INPUT', `the delay of ${what} must be a number, and at most ${most}`)
 }

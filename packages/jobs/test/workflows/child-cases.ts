@@ -6,7 +6,7 @@ import { Refusal } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { type Agents, asleep, type Cases, hasSteps, range } from './cases.ts'
 
-const counts = (jobs: Agents['jobs'], state: 'done' | 'cancelled', count: number) =>
+const counts = (jobs: Agents['jobs'], state: 'done' | 'dead' | 'cancelled', count: number) =>
   eventually(async () => (await jobs.list({ state })).length === count, {
     what: `${count} ${state}`,
   })
@@ -88,6 +88,35 @@ export const childCases: Cases = {
     assert.equal(await jobs.delete({ queue: 'leaf' }), 1)
     assert.equal(await jobs.delete({ queue: 'unserved', state: 'waiting' }), 1)
     assert.deepEqual(await job.result(), [5000, 'JOB_CANCELLED'])
+  },
+
+  'children that return nothing give a list of null': async ({ jobs, hand }) => {
+    hand.jobs.work('q', ({ child, input }) => input && Promise.all([child('a', 'q')]))
+    assert.deepEqual(await (await jobs.submit('q', true)).result(), [null])
+  },
+
+  'the failure of a deep child keeps its cause': async ({ jobs, hand }) => {
+    hand.jobs.work<number>('q', ({ child, input }) =>
+      input > 0
+        ? child('n'.repeat(128), 'q', input - 1, { attempts: 1 })
+        : assert.fail('the cause'),
+    )
+    await assert.rejects((await jobs.submit('q', 12, { attempts: 1 })).result(), /the cause$/)
+  },
+
+  'a retry starts a child again that had failed before it was awaited': async ({ jobs, hand }) => {
+    let calls = 0
+    hand.jobs.work('flaky', () => ++calls > 1 || Promise.reject(new Refusal('no luck')))
+    hand.jobs.work('q', async ({ child, step, sleep }) => {
+      const late = child('late', 'flaky')
+      await step('slow', () => counts(jobs, 'dead', 1))
+      for (const at of range(3)) await sleep(`${at}`, 0)
+      return await late
+    })
+    const job = await jobs.submit('q', 0, { attempts: 1 })
+    await assert.rejects(job.result(), /no luck/)
+    await job.retry()
+    assert.equal(await job.result(), true)
   },
 
   'a retry of a dead parent starts those children again that have not succeeded': async ({

@@ -75,6 +75,35 @@ export const stepCases: Cases = {
     assert.deepEqual(caught, Array(2).fill('JOB_STEP the step "a" has failed: call 1'))
   },
 
+  'a failure that is awaited only after a sleep costs one attempt, and is not final': async ({
+    jobs,
+    hand,
+  }) => {
+    const calls: number[] = []
+    hand.jobs.work('q', async ({ step, sleep, attempt }) => {
+      const late = step('late', () => assert.ok(calls.push(attempt) > 2))
+      for (const at of range(2)) await sleep(`nap ${attempt} ${at}`, 0)
+      await late
+    })
+    const job = await jobs.submit('q', 0, { ...quickly, attempts: 2 })
+    await assert.rejects(job.result(), /"late" has failed/)
+    await job.retry()
+    await job.result()
+    assert.deepEqual(calls, [1, 2, 1])
+  },
+
+  'a failure that is caught only after a sleep is final from then on': async ({ jobs, hand }) => {
+    let calls = 0
+    hand.jobs.work('q', async ({ step, sleep, attempt }) => {
+      const late = step('late', () => Promise.reject(new Error(`call ${++calls}`)))
+      await sleep('nap', 0)
+      await late.catch(() => step('undo', () => {}))
+      if (attempt === 1) throw new Error('a crash')
+    })
+    await (await jobs.submit('q', 0, quickly)).result()
+    assert.equal(calls, 1)
+  },
+
   'a race has the same winner in each run': async ({ jobs, hand }) => {
     const winners: string[] = []
     const slow = Promise.withResolvers<string>()
@@ -148,7 +177,8 @@ export const stepCases: Cases = {
       'cannot contain': ({ step, sleep }) => step('a', () => sleep('b', 1)),
       '128 bytes': ({ sleep }) => sleep('a'.repeat(129), 1),
       'delay of a sleep': ({ sleep }) => sleep('a', Number.NaN),
-      'at most 86400000 ms': ({ retryAfter }) => retryAfter(86_400_001),
+      'invalid Date': ({ sleep }) => sleep('a', new Date('soon')),
+      'at most 1 day': ({ retryAfter }) => retryAfter(86_400_001),
       'still open': async ({ receive, sleep }) => {
         for (const at of '12')
           await Promise.race([receive(at, { type: 'ok' }), sleep(`nap ${at}`, 0)])

@@ -18,6 +18,7 @@ from functools import partial
 from typing import Any
 
 from ._reports import Reports, promise
+from ._task_state import has_unawaited_exception
 from .errors import MyelinError
 
 # An outcome passes through nested tasks and ``gather`` to the handler's next call within so many turns.
@@ -29,6 +30,7 @@ class Call:
     name: str
     answer: Future[Any] = field(default_factory=promise)
     """Gets the outcome, or None if the step has to run."""
+    task: asyncio.Task[Any] | None = None
 
 
 class StepScheduler:
@@ -47,6 +49,7 @@ class StepScheduler:
         self._ready: dict[Call, dict[str, Any]] = {}
         # A heap by stored order. It may still have calls that have left.
         self._order: list[tuple[int, int, Call]] = []
+        self._failed: list[Call] = []
         self._holds = 0
         self._changes = 0
         self._delivered = 0
@@ -59,11 +62,23 @@ class StepScheduler:
         with self._lock:
             is_open = self._retry_ms is None and self._draining is None
             if self._enter(call) and (call in self.running if action == "finish" else is_open):
+                if action != "finish":
+                    self.report_awaited()
                 if action == "receive":
                     params["delivered"] = self._delivered
                 self._holds += 1
                 asked = self._reports.ask("job-step", action=action, name=call.name, **params)
                 asked.add_done_callback(partial(self._answered, call, action))
+
+    def report_awaited(self) -> None:
+        """Call it before the handler goes on, since that makes the failures final that it has awaited."""
+        with self._lock:
+            failed, self._failed = self._failed, []
+            for call in failed:
+                if has_unawaited_exception(call.task):
+                    self._failed.append(call)
+                else:
+                    self._reports.ask("job-step", action="observe", name=call.name)
 
     def retry(self, call: Call, delay_ms: int, step: Call | None) -> None:
         with self._lock:
@@ -130,6 +145,7 @@ class StepScheduler:
     def _enter(self, call: Call) -> bool:
         call.answer = promise()
         self._handler_loop = asyncio._get_running_loop()
+        call.task = asyncio.current_task() if self._handler_loop else None
         self._waiting.add(call)
         if self._stopped is not None:
             self.stop(self._stopped)
@@ -192,9 +208,12 @@ class StepScheduler:
         self._waiting.discard(call)
         if outcome["needsDelivery"]:
             self._reports.ask("job-step", action="deliver", name=call.name)
+        if "code" in outcome:
+            self._failed.append(call)
         call.answer.set_result(outcome)
 
     def _end_run(self, action: str, **params: Any) -> None:
+        self.report_awaited()
         # One hold stays until the agent aborts the run.
         self._holds += 2
         asked = self._reports.ask("job-step", action=action, **params)

@@ -15,6 +15,7 @@ from ._failures import reason_of
 from ._job_values import Unstorable, pack_or_refuse
 from ._reports import Reports
 from ._step_scheduler import Call, StepScheduler
+from ._task_state import is_under_timeout
 from .errors import MyelinError, Refused
 from .signals import Signal
 
@@ -60,6 +61,9 @@ class Steps:
 
     def _wait(self, call: Call, begin: Callable[[], None], read: Read) -> Any:
         async def in_task() -> Any:
+            if (task := asyncio.current_task()) is not None and is_under_timeout(task):
+                mend = "pass a timeout to receive, or race the wait against job.sleep"
+                self._refuse(Call(""), f'a timeout of asyncio cannot end the wait "{call.name}"; {mend}')
             with self._calling(call, begin):
                 return read(await _awaited(call))
 

@@ -7,7 +7,7 @@ import math
 from collections.abc import Awaitable, Callable, Generator, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
@@ -69,6 +69,7 @@ class RunningJob:
         In a plain function, it returns when the checkpoint and those parts are on disk. In an ``async``
         one, await it for that.
         """
+        self._steps.scheduler.report_awaited()
         saved = self._reports.save(pack("checkpoint", checkpoint))
         self._steps.scheduler.hold(saved)
         if asyncio._get_running_loop() is None:
@@ -84,11 +85,11 @@ class RunningJob:
         """
         return self._steps.step(name, partial(work, *args, **kwargs))
 
-    def sleep(self, name: str, time: float | datetime) -> Any:
+    def sleep(self, name: str, time: float | timedelta | datetime) -> Any:
         """Sleeps for so many seconds, or until a time, without a slot. The handler then begins again."""
         if isinstance(time, datetime):
             return self._steps.wait("sleep", name, {"untilMs": max(0, math.ceil(time.timestamp() * 1000))})
-        return self._steps.wait("sleep", name, {"delayMs": math.ceil(float(time) * 1000)})
+        return self._steps.wait("sleep", name, {"delayMs": _delay_ms(time)})
 
     def receive(
         self,
@@ -96,14 +97,16 @@ class RunningJob:
         *,
         type: str | None = None,
         senders: Sequence[str] | None = None,
-        timeout: float | None = None,
+        timeout: float | timedelta | None = None,
     ) -> Any:
         """Sleeps until the job has a message, and returns it as a ``JobMessage``, or None after ``timeout``.
 
         :param type: the default is the name of the wait.
         :param senders: the ids of the agents whose message counts. By default, the roles decide.
         """
-        options = given(type=type, timeoutMs=span(timeout), **{"from": senders})
+        timeout_ms = _delay_ms(timeout) if isinstance(timeout, timedelta) else span(timeout)
+        named = [senders] if isinstance(senders, str) else senders
+        options = given(type=type, timeoutMs=timeout_ms, **{"from": named})
         return self._steps.wait("receive", name, {"options": options}, _message_from)
 
     def child(
@@ -128,14 +131,18 @@ class RunningJob:
         params = {"queue": queue, "value": pack_or_refuse("input", input), "options": options}
         return self._steps.wait("child", name, params)
 
-    def retry_after(self, seconds: float) -> Any:
+    def retry_after(self, seconds: float | timedelta) -> Any:
         """Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step that
         calls it runs again."""
-        return self._steps.retry(math.ceil(float(seconds) * 1000))
+        return self._steps.retry(_delay_ms(seconds))
 
     def set_result(self, value: Any) -> None:
         """Sets the result of a handler that returns none, as an asynchronous generator has to."""
         self._result = value
+
+
+def _delay_ms(time: float | timedelta) -> int:
+    return math.ceil((time.total_seconds() if isinstance(time, timedelta) else float(time)) * 1000)
 
 
 def _message_from(outcome: dict[str, Any]) -> JobMessage | None:
