@@ -7,21 +7,14 @@ import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/br
 import { eventually } from '@myelin/testkit'
 import { orderedJobsMax } from '../../src/brokers/limits.ts'
 import { asleep, range } from './cases.ts'
-import { workflowSuite } from './suite.ts'
+import { brokerCast, workflowSuite } from './suite.ts'
 
 const servers = await Promise.all(
   [redis, nats].map(async (kind) => ({ ...kind, server: await sharedServer(kind) })),
 )
 
 for (const { name, skip, server } of servers) {
-  workflowSuite(
-    name,
-    async (t) => {
-      const { submitter, worker } = await brokerScene(t, server.url)
-      return { submitter, manager: submitter, worker, hand: await worker() }
-    },
-    { skip },
-  )
+  workflowSuite(name, (t) => brokerCast(t, server.url), { skip })
 
   test(`${name}: a worker runs a child only if it accepts the jobs of the worker that has started it`, {
     skip,

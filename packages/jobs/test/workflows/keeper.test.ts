@@ -1,6 +1,7 @@
 // Steps, waits and children in the queues that an agent keeps: the suite, and who may do what.
 
 import assert from 'node:assert/strict'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
@@ -9,30 +10,17 @@ import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { AgentKeys } from '@myelin/identity'
 import type { RunningJob } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
+import { restoreJobs } from '../../src/feature/restored-jobs.ts'
 import { taskDigest } from '../../src/result-proof.ts'
 import { signingInTurns } from '../../src/result-signing.ts'
 import { signMessage } from '../../src/steps/signed-message.ts'
 import { encodeValue } from '../../src/values.ts'
 import { asleep, hasSteps } from './cases.ts'
-import { workflowSuite } from './suite.ts'
+import { keeperCast, workflowSuite } from './suite.ts'
 
 const slow = { tags: ['slow'] }
 
-workflowSuite(
-  'SQLite',
-  async (t) => {
-    const { boot, guestOf } = scene(t)
-    const keeper = await boot('hub')
-    const jobs = { at: keeper.id }
-    return {
-      manager: keeper,
-      worker: () => guestOf(keeper, 'hand', { jobs, roles: ['worker'] }),
-      submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
-      hand: await guestOf(keeper, 'hand', { jobs, roles: ['worker', 'coordinator'] }),
-    }
-  },
-  slow,
-)
+workflowSuite('SQLite', keeperCast, slow)
 
 test('a job in a file of an earlier format takes steps and messages', slow, async (t) => {
   const toFormat2 = `ALTER TABLE job DROP journal; DROP TABLE journal; DROP TABLE rate; DROP TABLE ordering;
@@ -99,6 +87,48 @@ test('an approval that was written into the store does not count', slow, async (
     assert.equal((await again.status()).steps, steps, name)
   }
 })
+
+test('a keeper cannot approve by naming itself the submitter', slow, async (t) => {
+  const { boot, guestOf } = scene(t)
+  const hand = await boot('hand')
+  const keeper = await guestOf(hand, 'hub', { roles: ['coordinator'] })
+  hand.jobs.work('q', ({ receive }) => receive('approval'), { at: keeper.id })
+  // The worker cannot tell this from the job of another agent whose row the keeper has changed.
+  const job = await keeper.jobs.submit('q')
+  await job.send('approval', 'yes')
+  await eventually(async () =>
+    /does not accept.*myelin-job-manage/.test(`${(await job.status()).error}`),
+  )
+})
+
+test(
+  'a restore runs a child again that has succeeded and is gone, but no cancelled one',
+  slow,
+  async (t) => {
+    const { bootAtHome, folder } = scene(t)
+    const [original, backup] = [join(folder, 'solo'), join(folder, 'backup')]
+    const first = await bootAtHome('solo')
+    first.jobs.work('q', ({ child }) => Promise.all([child('a', 'middle'), child('b', 'unwanted')]))
+    first.jobs.work('middle', ({ child }) => child('a', 'leaf'))
+    await first.jobs.submit('q')
+    await eventually(async () => (await first.jobs.list({ state: 'delayed' })).length === 2)
+    await first.close()
+    cpSync(original, backup, { recursive: true })
+    const second = await bootAtHome('solo')
+    second.jobs.work('leaf', () => 7)
+    second.jobs.work('middle', ({ child }) => child('a', 'leaf'))
+    await eventually(async () => (await second.jobs.list({ state: 'done' })).length === 2)
+    await second.jobs.delete({ state: 'done' })
+    await second.jobs.delete({ queue: 'unwanted', state: 'waiting' })
+    await second.close()
+    await restoreJobs({ folder: backup, original } as never)
+    const cancelled = await (await bootAtHome('backup')).jobs.list({ state: 'cancelled' })
+    assert.deepEqual(
+      cancelled.map(({ queue }) => queue),
+      ['unwanted'],
+    )
+  },
+)
 
 test('each replay checks the right of a sender again', slow, async (t) => {
   const { boot, guestOf } = scene(t)

@@ -1,7 +1,9 @@
 // What steps, waits, children, limits and schedules do wherever their queue lives.
 
 import { type TestContext, type TestOptions, test } from 'node:test'
-import type { Agents } from './cases.ts'
+import { brokerScene } from '@myelin/fixtures/jobs/broker-scene'
+import { scene } from '@myelin/fixtures/jobs/job-scene'
+import type { Agents, Cases } from './cases.ts'
 import { childCases } from './child-cases.ts'
 import { queueCases } from './queue-cases.ts'
 import { stepCases } from './step-cases.ts'
@@ -11,15 +13,28 @@ export function workflowSuite(
   backend: string,
   cast: (t: TestContext) => Promise<Omit<Agents, 'jobs'>>,
   options: TestOptions,
+  cases: Cases = { ...stepCases, ...waitCases, ...childCases, ...queueCases },
 ): void {
-  for (const [title, run] of Object.entries({
-    ...stepCases,
-    ...waitCases,
-    ...childCases,
-    ...queueCases,
-  }))
+  for (const [title, run] of Object.entries(cases))
     test(`${backend}: ${title}`, options, async (t) => {
       const agents = await cast(t)
       await run({ ...agents, jobs: agents.submitter.jobs })
     })
+}
+
+export async function keeperCast(t: TestContext) {
+  const { boot, guestOf } = scene(t)
+  const keeper = await boot('hub')
+  const jobs = { at: keeper.id }
+  return {
+    manager: keeper,
+    worker: () => guestOf(keeper, 'hand', { jobs, roles: ['worker'] }),
+    submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
+    hand: await guestOf(keeper, 'hand', { jobs, roles: ['worker', 'coordinator'] }),
+  }
+}
+
+export async function brokerCast(t: TestContext, url: string) {
+  const { submitter, worker } = await brokerScene(t, url)
+  return { submitter, manager: submitter, worker, hand: await worker() }
 }
