@@ -45,7 +45,8 @@ export interface StoredOutcome {
 /** A failure that the handler had not awaited when it went to sleep. It holds only for its attempt. */
 export interface UnawaitedFailure {
   readonly attempt: number
-  readonly outcome: StoredOutcome
+  /** Undefined if a `retryAfter` of the handler has withdrawn it. */
+  readonly outcome: StoredOutcome | undefined
 }
 
 export interface ChildStart {
@@ -77,7 +78,7 @@ export const outcomeField: Field<StoredOutcome> = record<StoredOutcome>({
 
 export const failureField: Field<UnawaitedFailure> = record<UnawaitedFailure>({
   attempt: count,
-  outcome: outcomeField,
+  outcome: optional(outcomeField),
 })
 
 /** The time from the entry to the deadline of its wait, in ms. */

@@ -71,6 +71,7 @@ export class JournalIndex {
   #addFailure(entry: JournalEntry, current: number): void {
     const { attempt, outcome } = dataOf(failureField, entry)
     if (attempt !== current || this.#outcomes.has(entry.name)) return
+    if (outcome === undefined) return void this.unawaited.delete(entry.name)
     this.unawaited.set(entry.name, outcome)
     this.lastOrder = Math.max(this.lastOrder, outcome.order)
   }

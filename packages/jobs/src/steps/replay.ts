@@ -240,16 +240,17 @@ export class Replay {
       children: open.filter(({ isChild }) => isChild).length,
       isRetry: false,
     }
-    void this.storeCaught()
-    this.#endRun(sleep, this.#inbox?.refusal)
+    this.#endRun(sleep, 'keepAll', this.#inbox?.refusal)
   }
 
   /** If only steps have asked for it, it is no answer to the failures that the handler has caught. */
   retryAfter(givenMs: number, { isOfSteps }: { readonly isOfSteps: boolean }): void {
     this.#requireJournal()
     const delayMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
-    if (isOfSteps) void this.storeCaught()
-    this.#endRun({ delayMs, messages: [], children: 0, isRetry: true }, undefined)
+    this.#endRun(
+      { delayMs, messages: [], children: 0, isRetry: true },
+      isOfSteps ? 'keepAll' : 'dropAll',
+    )
   }
 
   /** The time of the backend, or a little less. */
@@ -258,9 +259,9 @@ export class Replay {
     return (lease.journal?.nowMs ?? 0) + clock.monotonicMs() - startMs
   }
 
-  #endRun(sleep: Sleep, remark: string | undefined): void {
-    const unawaited = this.#failures.unawaited(this.#parts.lease.attempt)
-    if (unawaited.length > 0) void this.#append(...unawaited)
+  #endRun(sleep: Sleep, failures: 'keepAll' | 'dropAll', remark?: string): void {
+    const entries = this.#failures[failures](this.#parts.lease.attempt)
+    if (entries.length > 0) void this.#append(...entries)
     this.#parts.suspend(sleep, remark)
   }
 

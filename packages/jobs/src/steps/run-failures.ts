@@ -4,7 +4,7 @@
 
 import type { NewEntry } from '../backend.ts'
 import { encodeField } from '../rpc/fields.ts'
-import { failureField, outcomeField, type StoredOutcome } from './entries.ts'
+import { failureField, outcomeField, type StoredOutcome, type UnawaitedFailure } from './entries.ts'
 
 export class RunFailures {
   readonly #earlier: ReadonlyMap<string, StoredOutcome>
@@ -31,14 +31,24 @@ export class RunFailures {
     return this.#awaited.splice(0)
   }
 
-  /** What to store when the run ends and its attempt does not. */
-  unawaited(attempt: number): readonly NewEntry[] {
-    return Array.from(this.#unawaited, ([name, outcome]) => ({
-      kind: 'failure',
-      name,
-      data: encodeField(failureField, { attempt, outcome }),
-    }))
+  /** What to store before a sleep, so that no failed step runs again. */
+  keepAll(attempt: number): readonly NewEntry[] {
+    const unawaited = Array.from(this.#unawaited, ([name, outcome]) =>
+      failureEntry(name, { attempt, outcome }),
+    )
+    return [...this.takeCaught(), ...unawaited]
   }
+
+  /** What to store so that each runs again whose failure is not final. */
+  dropAll(attempt: number): readonly NewEntry[] {
+    return Array.from(this.#earlier.keys(), (name) =>
+      failureEntry(name, { attempt, outcome: undefined }),
+    )
+  }
+}
+
+function failureEntry(name: string, failure: UnawaitedFailure): NewEntry {
+  return { kind: 'failure', name, data: encodeField(failureField, failure) }
 }
 
 export function outcomeEntry(name: string, outcome: StoredOutcome): NewEntry {

@@ -104,6 +104,19 @@ export const stepCases: Cases = {
     assert.equal(calls, 1)
   },
 
+  'a retry of the handler repeats all failed steps, awaited or not': async ({ jobs, hand }) => {
+    const called = new Set<string>()
+    let retries = 0
+    hand.jobs.work('q', async ({ step, sleep, retryAfter, id, input: naps }) => {
+      const call = (key: string) => called.has(key) || assert.ok(!called.add(key))
+      const [a, b] = ['a', 'b'].map((name) => step(name, () => call(id + name)))
+      if (naps) await sleep('nap', 0)
+      await a?.then(() => b).catch(() => ++retries && retryAfter(0))
+    })
+    for (const naps of [false, true]) await (await jobs.submit('q', naps, { attempts: 1 })).result()
+    assert.equal(retries, 2)
+  },
+
   'a race has the same winner in each run': async ({ jobs, hand }) => {
     const winners: string[] = []
     const slow = Promise.withResolvers<string>()
