@@ -35,6 +35,7 @@ export async function restoreJobs({ folder, original }: Restoring): Promise<read
   const saved = await readDatabaseCopy(path, folder, idsIn)
   const rows = JobRows.open(path, () => {})
   let count = 0
+  let isInDoubt = false
   try {
     const states: JobStates = new JobStates({
       rows,
@@ -48,8 +49,13 @@ export async function restoreJobs({ folder, original }: Restoring): Promise<read
       (succeeded.has(id) || isInSucceeded(states.find(id)?.journal?.parent?.id))
     for (const id of saved.live) {
       // A job that the original has deleted may have been cancelled, too.
-      const entry = live.has(id) || isInSucceeded(id) ? undefined : states.find(id)
+      const entry = live.has(id) || succeeded.has(id) ? undefined : states.find(id)
       if (entry === undefined || isEnd(entry.state)) continue
+      // Nothing tells how the descendants of a succeeded child have ended, and it needs them again.
+      if (isInSucceeded(id)) {
+        isInDoubt = true
+        continue
+      }
       states.cancel(entry)
       count += 1
     }
@@ -58,7 +64,7 @@ export async function restoreJobs({ folder, original }: Restoring): Promise<read
     await rows.close()
   }
   const cancelled = `Jobs that the original has cancelled or lacks are cancelled (${count}); "myelin job retry" runs one again.`
-  return count === 0 ? [goneBack] : [goneBack, cancelled]
+  return [goneBack].concat(count > 0 ? cancelled : [], isInDoubt ? cancelAgain : [])
 }
 
 function idsIn(database: Database): JobIds {

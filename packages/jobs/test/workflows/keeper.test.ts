@@ -121,7 +121,7 @@ test(
     await second.jobs.delete({ state: 'done' })
     await second.jobs.delete({ queue: 'unwanted', state: 'waiting' })
     await second.close()
-    await restoreJobs({ folder: backup, original } as never)
+    assert.match(`${await restoreJobs({ folder: backup, original } as never)}`, /repeat each/)
     const cancelled = await (await bootAtHome('backup')).jobs.list({ state: 'cancelled' })
     assert.deepEqual(
       cancelled.map(({ queue }) => queue),
