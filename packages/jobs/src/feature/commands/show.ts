@@ -9,7 +9,7 @@ import {
   showValue,
   storedLine,
 } from '@myelin/command'
-import { isEnd } from '../../backend.ts'
+import { isEnd, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../job.ts'
 import { withoutAgent } from './following.ts'
 import { codeOf, harmless, jobOperand, placeOptions, withJobs } from './job-agent.ts'
@@ -43,9 +43,7 @@ export const jobShow = defineCommand({
               ? await calls.call('job-result', asked, signal).catch(refused)
               : undefined,
           waiting:
-            job.sleep?.children && !output.isJson
-              ? (await calls.call('job-list', { at: asked.at, state: 'waiting' }, signal)).jobs
-              : [],
+            job.sleep?.children && !output.isJson ? await stuckJobs(calls, asked.at, signal) : [],
           isAsleep: !calls.isDaemon && (await calls.call('job-place', { at: asked.at })).isOwn,
           nameOf: await agentNaming(calls, output),
         }
@@ -64,9 +62,7 @@ export const jobShow = defineCommand({
       const why = isAsleep
         ? `${reason}the agent is not running; ${withoutAgent}`
         : describeWait(job)
-      const stuck = waiting.find(
-        (one) => one.parent === job.id && (one.workers === 0 || one.isPaused),
-      )
+      const stuck = waiting.find((one) => one.parent === job.id)
       const facts = {
         job: job.id,
         queue: job.queue,
@@ -104,6 +100,20 @@ export const jobShow = defineCommand({
     return 0
   },
 })
+
+/** The newest jobs of each queue that starts none. */
+async function stuckJobs(
+  calls: Parameters<Parameters<typeof withJobs>[1]>[0],
+  at: string | undefined,
+  signal: AbortSignal,
+): Promise<readonly JobStatus[]> {
+  const { queues } = await calls.call('job-queues', { at }, signal)
+  const stuck: JobStatus[] = []
+  for (const { queue, waiting, workers, isPaused } of queues)
+    if (waiting > 0 && (isPaused || workers.length === 0))
+      stuck.push(...(await calls.call('job-list', { at, queue, state: 'waiting' }, signal)).jobs)
+  return stuck
+}
 
 function resultText(value: unknown): string {
   return utf8Decode(bytesOf(value))?.replace(/\n$/, '') ?? payloadLine(showValue(value))
