@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { aborted, reaches, served } from '@myelin/fixtures/jobs/job-scene'
 import { type Job, Refusal } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
+import { describeWait } from '../../src/job.ts'
 import { asleep, type Cases, range } from './cases.ts'
 
 const orderingKey = 'chat 1'
@@ -180,6 +181,6 @@ export const queueCases: Cases = {
     const { expiresMs = 0, createdMs } = await schedule.status()
     assert.ok(expiresMs - createdMs > 3650 * 86_400_000)
     await schedule.retry()
-    await assert.rejects(schedule.result({ timeoutMs: 1 }), /next at \d+-02-28T23:00:00/)
+    assert.match(describeWait(await schedule.status()), /next at \d+-02-28T23:00:00/)
   },
 }

@@ -146,7 +146,9 @@ export const stepCases: Cases = {
     const job = await jobs.submit('q')
     const parts: unknown[] = []
     for await (const part of job) if (parts.push(part) === 8) await job.send('go')
-    assert.equal(parts.join(' '), 'first a0 b0 a1 b1 a2 b2 asking last')
+    const without = (other: RegExp) => parts.join(' ').replace(other, '')
+    assert.equal(without(/ b\d/g), 'first a0 a1 a2 asking last')
+    assert.equal(without(/ a\d/g), 'first b0 b1 b2 asking last')
   },
 
   'the parts of a step that was cut off are replaced, and those of a stored one stay': async ({

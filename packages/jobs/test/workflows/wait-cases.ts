@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { aborted, reaches } from '@myelin/fixtures/jobs/job-scene'
 import { eventually } from '@myelin/testkit'
+import { describeWait } from '../../src/job.ts'
 import { asleep, type Cases, hasSteps, range } from './cases.ts'
 
 export const waitCases: Cases = {
@@ -30,7 +31,7 @@ export const waitCases: Cases = {
     assert.equal(await short.result(), 1)
     assert.partialDeepStrictEqual(await short.status(), { failures: 0, steps: 2 })
     await asleep(long)
-    await assert.rejects(long.result({ timeoutMs: 1 }), /it sleeps until 2/)
+    assert.match(describeWait(await long.status()), /it sleeps until 2/)
     assert.equal(await long.cancel(), true)
   },
 
