@@ -11,6 +11,7 @@ import {
   defineBench,
   median,
 } from './harness.ts'
+import { baselineTitle, besideBaseline } from './jobs/baseline.ts'
 import { Crew, type Place, type Turn } from './jobs/crew.ts'
 import { sleeping, stepping, stepsTitle } from './jobs/workflows.ts'
 
@@ -46,11 +47,13 @@ async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
   )
   if (
     only === '' ||
-    ![backlog, keyed, stepsTitle, ...asleep.map(({ title }) => title)].some((title) =>
-      title.includes(only),
+    ![backlog, keyed, stepsTitle, baselineTitle, ...asleep.map(({ title }) => title)].some(
+      (title) => title.includes(only),
     )
   )
     yield* running(options, ['submitter', 'third', 'Redis', 'NATS'])
+  const baseline = process.env.MYELIN_BASELINE
+  if (baseline && baselineTitle.includes(only)) yield* besideBaseline(baseline)
   if (stepsTitle.includes(only)) yield* stepping(options)
   for (const { title, place } of asleep) yield* sleeping(title, { place, count }, options)
   if (keyed.includes(only)) yield* growing(keyed, keyedCount)
