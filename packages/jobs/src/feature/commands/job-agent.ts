@@ -103,7 +103,7 @@ export function harmless(error: unknown): unknown {
 export async function changeQueue(
   context: Pick<RunContext<typeof placeOptions, never>, 'host' | 'options' | 'output' | 'signal'>,
   queue: string,
-  change: Parameters<typeof withJobs>[1],
+  change: (calls: JobCalls) => Promise<unknown>,
 ): Promise<void> {
   const { options, output, signal } = context
   await withJobs(context, async (calls) => {

@@ -12,7 +12,7 @@ import {
 import { isEnd, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../job.ts'
 import { withoutAgent } from './following.ts'
-import { codeOf, harmless, jobOperand, placeOptions, withJobs } from './job-agent.ts'
+import { codeOf, harmless, type JobCalls, jobOperand, placeOptions, withJobs } from './job-agent.ts'
 import { attemptText, bytesOf, shown } from './job-output.ts'
 
 /** Characters of a reason or a result that a terminal gets. */
@@ -103,7 +103,7 @@ export const jobShow = defineCommand({
 
 /** The newest jobs of each queue that starts none. */
 async function stuckJobs(
-  calls: Parameters<Parameters<typeof withJobs>[1]>[0],
+  calls: JobCalls,
   at: string | undefined,
   signal: AbortSignal,
 ): Promise<readonly JobStatus[]> {
