@@ -181,6 +181,8 @@ for (const [what, remove] of Object.entries(removals))
     for (let i = 0; i < 10; i += 1) await send(i)
     // The log may have grown once.
     if (isOnExt4) assert.ok(looks.callCount() <= 1, `${looks.callCount()} looks`)
+    // The mocked clock is ahead of the kernel, whose file times move only every few ms.
+    await new Promise((go) => setTimeout(go, 20))
     remove(path)
     await assert.rejects(send(0), /deleted, moved or replaced/)
   })
