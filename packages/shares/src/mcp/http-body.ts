@@ -28,11 +28,12 @@ export async function* messagesOf(
     const parsed = parseMessage(Buffer.concat(data))
     ;[data, bytes] = [[], 0]
     if (id) cursor.id = id
+    else delete cursor.id
     if (parsed.ok) yield parsed.value
     else if (parsed.isAnswer) yield parsed.fault
   }
   try {
-    for await (const line of new ChunkReader(response).lines(messageBytesMax)) {
+    for await (const line of linesOf(isEvents ? withLineFeeds(response) : response)) {
       bytes += line.length
       if (bytes > messageBytesMax)
         throw new ShareError(
@@ -42,12 +43,35 @@ export async function* messagesOf(
       const start = line.toString('latin1', 0, 6)
       if (!isEvents) data.push(line)
       else if (start.startsWith('data:')) data.push(line.subarray(5))
-      else if (start.startsWith('id:')) id = line.toString('latin1', 3).trim()
-      else if (start === 'retry:') cursor.retryMs = Number(line.toString('latin1', 6)) || 0
-      else if (/^\r?\n/.test(start)) yield* flush()
+      else if (start.startsWith('id:') && !line.includes(0)) id = line.toString('latin1', 3).trim()
+      else if (start === 'retry:' && /^ ?\d+\n/.test(line.toString('latin1', 6)))
+        cursor.retryMs = Number(line.toString('latin1', 6))
+      else if (start === '\n') yield* flush()
     }
     if (!isEvents) yield* flush()
   } finally {
     if (!response.complete) response.destroy()
+  }
+}
+
+/** Without a byte order mark at the start. */
+async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const reader = new ChunkReader(chunks)
+  const first = await reader.line(messageBytesMax)
+  if (first === undefined) return
+  yield first.toString('utf8', 0, 3) === '\ufeff' ? first.subarray(3) : first
+  yield* reader.lines(messageBytesMax)
+}
+
+/** A line of events may also end in CR or in CR LF, whose bytes can arrive apart. */
+async function* withLineFeeds(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const [cr, lf] = [0x0d, 0x0a]
+  let last: number | undefined
+  for await (const chunk of chunks) {
+    const rest = last === cr && chunk[0] === lf ? chunk.subarray(1) : chunk
+    last = chunk.at(-1)
+    yield rest.includes(cr)
+      ? Buffer.from(rest.toString('latin1').replace(/\r\n?/g, '\n'), 'latin1')
+      : rest
   }
 }

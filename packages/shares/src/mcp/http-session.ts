@@ -1,7 +1,7 @@
 // One caller's session with a tool server, over Streamable HTTP. The client of the SDK would round large
 // numbers and read answers of any size, and `fetch` gives up on a call after five silent minutes.
 
-import { Agent, type IncomingMessage, request } from 'node:http'
+import { Agent, type IncomingMessage, type RequestOptions, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { setTimeout as delay } from 'node:timers/promises'
 import { describeError } from '@myelin/base'
@@ -27,12 +27,15 @@ export interface ServerUrl {
   readonly headers: Readonly<Headers>
 }
 
+type SendHttp = (url: string, options: RequestOptions, body?: string) => Promise<IncomingMessage>
+
 const doubt = '; the call may have run'
 
 export class HttpSession implements ToolServer {
   readonly #server: ServerUrl
   readonly #listener: ServerListener
   readonly #agent: Agent
+  readonly #sendHttp: SendHttp
   readonly #closing = new AbortController()
   readonly #calls = new Map<IdKey, AbortController>()
   /** The input schemas of tools by name, for their headers. */
@@ -41,9 +44,10 @@ export class HttpSession implements ToolServer {
   #session: Headers | undefined
   #isListening = false
 
-  constructor(server: ServerUrl, listener: ServerListener) {
+  constructor(server: ServerUrl, listener: ServerListener, send: SendHttp = sendHttp) {
     this.#server = server
     this.#listener = listener
+    this.#sendHttp = send
     // The timeout closes only idle sockets, before most servers do.
     const options = { keepAlive: true, timeout: 2000 }
     this.#agent = server.url.startsWith('https:') ? new SecureAgent(options) : new Agent(options)
@@ -200,12 +204,15 @@ export class HttpSession implements ToolServer {
       ...own,
       ...this.#server.headers,
     }
-    return new Promise((resolve, reject) => {
-      request(this.#server.url, { method, headers, signal, agent: this.#agent }, resolve)
-        .on('error', reject)
-        .end(message && JSON.stringify(message))
-    })
+    const options = { method, headers, signal, agent: this.#agent }
+    return this.#sendHttp(this.#server.url, options, message && JSON.stringify(message))
   }
+}
+
+function sendHttp(url: string, options: RequestOptions, body?: string): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    request(url, options, resolve).on('error', reject).end(body)
+  })
 }
 
 function sessionOver(): ShareError {
