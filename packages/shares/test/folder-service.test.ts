@@ -1,0 +1,154 @@
+// A receiving folder at the edge of its quota, after days, and after a loss of power.
+
+import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import type { AgentId } from '@myelin/identity'
+import { VirtualClock } from '@myelin/testkit'
+import { FolderService } from '../src/files/folder-service.ts'
+import { type Entry, writeManifest } from '../src/files/manifest.ts'
+import { PartialTransfer } from '../src/files/partial-transfer.ts'
+import { sendFiles } from '../src/files/send-files.ts'
+import { listSource } from '../src/files/source-files.ts'
+import { readLine, refuse, writeLine } from '../src/protocol.ts'
+import { StreamLink } from '../src/stream-link.ts'
+import { linkPair, streamPair } from './memory-links.ts'
+
+const slow = { tags: ['slow'] }
+const digest = hash('sha256', 'abc')
+const manifestOf = (entries: Entry[]) => ({ source: digest, version: digest, entries })
+const overQuota = { code: 'SHARE_QUOTA' }
+
+/** The quota has three blocks: for the folder of a transfer, its checksums and one file. */
+function receiving(t: TestContext) {
+  const root = fs.mkdtempSync(join(tmpdir(), 'myelin-folder-'))
+  const [folder, clock] = [join(root, 'in'), new VirtualClock(Date.UTC(2026, 0, 2, 3, 4, 5))]
+  const service = new FolderService({ folder, quotaBytes: 3 * 4096 }, clock)
+  t.after(() => {
+    service.close()
+    fs.rmSync(root, { recursive: true })
+  })
+  const connect = async (peerName: string, check = () => {}) => {
+    const [near, far] = streamPair()
+    const [link, own] = [new StreamLink(near), new StreamLink(far)]
+    const ended = service
+      .serve({ link: own, peer: peerName as AgentId, peerName, check, tell() {}, async audit() {} })
+      .then(
+        () => own.close(),
+        (error) => refuse(own, error),
+      )
+    await readLine(link, {})
+    return { link, ended }
+  }
+  const sourceOf = (name: string, bytes: number) => {
+    fs.writeFileSync(join(root, name), Buffer.alloc(bytes))
+    return listSource({ path: join(root, name), signal: t.signal })
+  }
+  const send = async ({ name = 'a', bytes = 1, peer = 'bob', check = () => {} } = {}) =>
+    await sendFiles((await connect(peer, check)).link, await sourceOf(name, bytes), () => {})
+  const begin = async (peer: string) => {
+    const sender = await connect(peer)
+    await writeManifest(sender.link, manifestOf([{ path: 'a', bytes: 3 }]))
+    await readLine(sender.link, {})
+    return sender
+  }
+  return { root, folder, clock, sourceOf, send, begin }
+}
+
+test("the quota holds to the byte, and leaves out the owner's own files", slow, async (t) => {
+  const { folder, send } = receiving(t)
+  fs.writeFileSync(join(folder, 'own'), 'abc')
+  await assert.rejects(send({ bytes: 4097 }), /needs 16384 bytes, .* has 12288 left/)
+  const sent = await send({ bytes: 4096, peer: '../ä b' })
+  assert.match(sent.folder, /^20260102-030405-_____b-[0-9a-f]{8}$/)
+  await assert.rejects(send({ bytes: 0 }), /has 0 left/)
+})
+
+test('a file named like the checksums is not overwritten by them', slow, async (t) => {
+  const { folder, send } = receiving(t)
+  const sent = await send({ name: 'SHA256SUMS' })
+  const read = (name: string) => fs.readFileSync(join(folder, sent.folder, name), 'utf8')
+  assert.deepEqual(
+    [read('SHA256SUMS'), read('SHA256SUMS.1')],
+    ['\0', `${hash('sha256', '\0')}  SHA256SUMS\n`],
+  )
+})
+
+test('a sender that loses its right after the last byte delivers nothing', slow, async (t) => {
+  const { folder, send } = receiving(t)
+  await assert.rejects(send({ check: () => assert.fail() }), { code: 'SHARE_FAILED' })
+  assert.deepEqual(fs.readdirSync(folder), ['.myelin-partial'])
+})
+
+test(
+  'only its sender takes a transfer over, which then keeps its space for a week',
+  slow,
+  async (t) => {
+    const { folder, clock, send, begin } = receiving(t)
+    const first = await begin('eva')
+    await assert.rejects(begin('bob'), overQuota)
+    const second = await begin('eva')
+    await assert.rejects(readLine(first.link, {}), /taken this transfer over/)
+    second.link.abort()
+    await second.ended
+    for (const path of fs.globSync(join(folder, '.myelin-partial/*')))
+      fs.utimesSync(path, 0, clock.wallMs() / 1000)
+    clock.skew(7 * 86_400_000)
+    await assert.rejects(send(), overQuota)
+    clock.skew(1)
+    await send()
+  },
+)
+
+test('a sender believes no position beyond its files, and no other checksum', slow, async (t) => {
+  const source = await receiving(t).sourceOf('a', 3)
+  for (const [file, offset, reason] of [
+    [2, 0, /claims more/],
+    [1, 1, /claims more/],
+    [0, 4, /claims more/],
+    [0, 3, /another checksum/],
+  ] as const) {
+    const [link, receiver] = linkPair()
+    for (const line of [
+      { file, offset },
+      { folder: 'f', sha256: digest },
+    ])
+      await writeLine(receiver, line)
+    await assert.rejects(
+      sendFiles(link, source, () => {}),
+      reason,
+    )
+  }
+})
+
+for (const [what, name, content, file, offset] of [
+  ['a torn digest', 'digests', `${digest}\n${digest}`, 1, 3],
+  ['zeros before a digest', 'digests', `${'\0'.repeat(65)}${digest}\n`, 0, 3],
+  ['a lost file', '0', undefined, 0, 0],
+  ['a short file', '1', 'a', 1, 1],
+  ['a long file', '1', 'abcd', 1, 3],
+  ['a torn version', 'version', '', 0, 0],
+  ['a delivery that was taken away', 'name', 'gone', 0, 0],
+] as const)
+  test(`after ${what}, a transfer goes on with file ${file} at ${offset}`, slow, async (t) => {
+    const { root, folder } = receiving(t)
+    const manifest = manifestOf([
+      { path: 'd' },
+      { path: 'd/a', bytes: 3 },
+      { path: 'd/b', bytes: 3 },
+    ])
+    const transfer = () => new PartialTransfer(join(root, 'partial'), folder, manifest)
+    const before = transfer()
+    await before.open()
+    for (const number of [0, 1]) {
+      fs.writeFileSync(before.at(number), 'abc')
+      await before.record(digest)
+    }
+    if (content === undefined) fs.rmSync(before.at(name))
+    else fs.writeFileSync(before.at(name), content)
+    assert.deepEqual(await transfer().open(), { file, offset })
+    assert.equal(fs.readFileSync(before.at('digests'), 'utf8'), `${digest}\n`.repeat(file))
+  })
