@@ -57,6 +57,9 @@ export interface PageState extends Omit<Overview, 'nowMs' | 'leases'>, ConsoleSt
   readonly metrics: Readonly<Record<string, { readonly kind: string; readonly value: number }>>
 }
 
+/** Resolves with the parts that it has found, unless it tells them itself. */
+type Look = () => Promise<Partial<PageState>> | Promise<void>
+
 interface PageNewsParts {
   readonly sources: PageSources
   readonly clock: Clock
@@ -135,15 +138,13 @@ export class PageNews implements Disposable {
     const { sources } = this.#parts
     this.#followAssistants()
     this.#repeat(consoleMs, () => this.lookAtConsole())
-    this.#repeat(meshMs, async () => this.#tell({ mesh: await sources.mesh() }))
+    this.#repeat(meshMs, async () => ({ mesh: await sources.mesh() }))
     this.#repeat(metricsMs, async () => {
       // The page draws a line through these values, so it needs the equal ones too.
       this.#told.delete('metrics')
       this.#tell({ metrics: totalsOf(sources.metrics()), work: sources.work() })
     })
-    this.#repeat(sectionsMs, async () =>
-      this.#tell({ sections: (await sources.sections?.()) ?? [] }),
-    )
+    this.#repeat(sectionsMs, async () => ({ sections: (await sources.sections?.()) ?? [] }))
     this.#repeat(beatMs, async () => this.#send('{}'))
   }
 
@@ -154,7 +155,7 @@ export class PageNews implements Disposable {
     const find = async () => (sources.hasAssistants?.() === false ? undefined : sources.human())
     const look = this.#repeat(undefined, async () => {
       const overview = await (await find())?.overview()
-      this.#tell(overview === undefined ? noAssistants : partsOf(overview))
+      return overview === undefined ? noAssistants : partsOf(overview)
     })
     let watched: MachineOwner | undefined
     let watching: Disposable | undefined
@@ -176,7 +177,7 @@ export class PageNews implements Disposable {
   }
 
   /** Looks at once, then every `everyMs`, and whenever the function that it returns is called. */
-  #repeat(everyMs: number | undefined, look: () => Promise<void>): () => void {
+  #repeat(everyMs: number | undefined, look: Look): () => void {
     const { clock, logger } = this.#parts
     const opened = this.#opened
     let timer: Timer | undefined
@@ -188,9 +189,13 @@ export class PageNews implements Disposable {
       isLooking = true
       isAsked = false
       const startMs = clock.monotonicMs()
-      await look().catch((error: unknown) => {
+      try {
+        const parts = await look()
+        // What no page gets must not count as told.
+        if (parts && !opened.disposed) this.#tell(parts)
+      } catch (error) {
         logger.log('debug', 'page-part-missing', { reason: describeError(error) })
-      })
+      }
       const endMs = clock.monotonicMs()
       restEndMs = endMs + Math.max(lookMsMin, restFactor * (endMs - startMs))
       isLooking = false
