@@ -71,7 +71,7 @@ export class FlowPages {
       open.values = await begin(open.stop.signal, run)
       return {}
     } catch (error) {
-      this.close(number)
+      this.#end(number, open)
       throw error
     }
   }
@@ -87,7 +87,10 @@ export class FlowPages {
         open.pending ??= open.values.next()
         const read = await Promise.race([open.pending, late.promise])
         if (read === undefined) break
-        if (read.done === true) return { ...this.close(number), items, isLast: true }
+        if (read.done === true) {
+          this.#end(number, open)
+          return { items, isLast: true }
+        }
         const item = toJsonForm(read.value) ?? null
         length += JSON.stringify(item).length + 1
         if (items.length === 0) this.#clock.setTimer(0, () => late.resolve(undefined))
@@ -97,7 +100,7 @@ export class FlowPages {
     } catch (error) {
       // The next call hears of the failure, after these values.
       if (items.length > 0) return { items, isLast: false }
-      this.close(number)
+      this.#end(number, open)
       throw error
     }
     return { items, isLast: false }
@@ -111,6 +114,11 @@ export class FlowPages {
 
   closeAll(reason: unknown): void {
     for (const number of this.#flows.keys()) this.close(number, reason)
+  }
+
+  /** The caller may have closed the flow, and given its number to another. */
+  #end(number: number, open: OpenFlow): void {
+    if (this.#flows.get(number) === open) this.close(number)
   }
 }
 
