@@ -88,6 +88,8 @@ export class SegmentSender implements Disposable {
     this.#pace.restart()
     this.#resends = 0
     this.#resend()
+    // The timer still has the long pause of the old path.
+    this.#turn()
   }
 
   [Symbol.dispose](): void {
