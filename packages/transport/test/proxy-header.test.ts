@@ -35,6 +35,7 @@ test('what is no such header is refused by name', () => {
   assert.equal(read(`${signature} 11 11 000c ${'00'.repeat(12)}`), 'proxy_command')
   assert.equal(read(`${signature} 21 31 0000`), 'proxy_family')
   assert.equal(read(`${signature} 21 11 0004 c0000201`), 'proxy_length')
+  assert.equal(read(`${signature} 21 11 000a ${'00'.repeat(10)}`), 'proxy_length')
   const start = decodeProxyStart(bytes(`${signature} 21 11 ffff`))
   assert.deepEqual(start, { ok: false, fault: 'proxy_length' })
 })

@@ -55,9 +55,11 @@ export function decodeProxyStart(bytes: Uint8Array): Result<ProxyStart, ProxyFau
 
 /** Returns the client; undefined if the balancer connects for itself. */
 export function decodeCaller(
-  { command, family }: ProxyStart,
+  { command, family, length }: ProxyStart,
   fields: Uint8Array,
 ): Result<Caller | undefined, ProxyFault> {
+  // A stream that has ended gives fewer bytes than were asked for.
+  if (fields.length < length) return err('proxy_length')
   if (command === 'local') return ok(undefined)
   const size = addressBytes[family]
   if (size === undefined) return err('proxy_family')
@@ -65,6 +67,7 @@ export function decodeCaller(
   const address = reader.take(size).slice()
   reader.take(size)
   const port = reader.u16()
+  reader.u16()
   return reader.isValid ? ok({ host: hostOf(address), port }) : err('proxy_length')
 }
 
