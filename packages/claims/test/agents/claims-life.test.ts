@@ -138,7 +138,7 @@ test('a member takes no handovers of another register than its own', slow, async
   assert.equal(await done(ben.claims.take('build')), ann.id)
 })
 
-test('of rival claims that may have been granted, none is granted again', () => {
+test('of rival claims that may have been granted, none is granted again', slow, () => {
   const rival = (key: string, author: string, value: Uint8Array) =>
     ({ key, author, value }) as Vertex
   const names = ['ann', 'ben'].map((one) => rival('name/build', one, encodeOwner(one)))

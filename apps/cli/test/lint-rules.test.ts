@@ -1,29 +1,12 @@
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, test } from 'node:test'
-import { createAgent } from '@myelin/node'
-import { lint, passes, toSarif } from '@myelin/node/lint'
-import { skipWithoutTool } from '@myelin/testkit'
+import { test } from 'node:test'
+import { lint, passes } from '@myelin/node/lint'
+import { lintFiles } from './lint-files.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'myelin-lint-'))
-after(() => rmSync(folder, { recursive: true }))
-
-/** Lints a file of these lines. An issue is given as "line rule". */
-async function judge(name: string, lines: readonly string[], mode = 0o600) {
-  const path = join(folder, name)
-  writeFileSync(path, lines.join('\n'))
-  chmodSync(path, mode)
-  const results = await lint({ paths: [path] })
-  assert.doesNotMatch(JSON.stringify([results, toSarif(results)]), /hunter2/)
-  return {
-    results,
-    found: results.issues.map(({ line, rule }) => `${line} ${rule}`).sort(),
-    statusOf: (id: string) => results.checks.find(({ rule }) => rule === id)?.status,
-  }
-}
+const slow = { tags: ['slow'] }
+const { folder, judge } = lintFiles()
 
 const service = (line: string) =>
   judge('compose.yaml', ['services:', '  agent:', '    image: myelin', `    ${line}`])
@@ -41,10 +24,11 @@ for (const [line, rule] of [
   ['command: myelin train --epsilon $LATER --epsilon 11', 'epsilon-privacy-policy'],
   ['command: myelin train --epsilon 10'],
 ] as const)
-  test(`${rule ?? 'no issue'} for ${line}`, async () =>
-    assert.deepEqual((await service(line)).found, rule === undefined ? [] : [`4 ${rule}`]))
+  test(`${rule ?? 'no issue'} for ${line}`, slow, async () =>
+    assert.deepEqual((await service(line)).found, rule === undefined ? [] : [`4 ${rule}`]),
+  )
 
-test('a value that is not known is no pass', async () => {
+test('a value that is not known is no pass', slow, async () => {
   for (const [line, rule] of [
     ['command: myelin train --epsilon many', 'epsilon-privacy-policy'],
     ['command: myelin attest verify quote --allow $LATER', 'debug-evidence'],
@@ -54,7 +38,7 @@ test('a value that is not known is no pass', async () => {
     assert.equal((await service(line)).statusOf(rule), 'not-checked', line)
 })
 
-test('a finding does not hide that a part of its rule was not checked', async () => {
+test('a finding does not hide that a part of its rule was not checked', slow, async () => {
   const lines = ['MYELIN_KEYS__ADDRESS=$VAULT', 'MYELIN_TRACES__URL=http://collector:4318']
   const { results } = await judge('.env', lines)
   const own = results.checks.filter(({ rule }) => rule === 'cleartext-service')
@@ -65,12 +49,12 @@ test('a finding does not hide that a part of its rule was not checked', async ()
   assert.equal(passes(results, { failOn: 'critical', isStrict: true }), false)
 })
 
-test('a setting that FIPS mode excludes is invalid', async () => {
+test('a setting that FIPS mode excludes is invalid', slow, async () => {
   const lines = ['crypto.isFips = true', 'libp2p.isOn = true']
   assert.deepEqual((await judge('fips.toml', lines)).found, ['2 invalid-setting'])
 })
 
-test('a role that the policy lacks is invalid where an agent refuses it', async () => {
+test('a role that the policy lacks is invalid where an agent refuses it', slow, async () => {
   await judge('roles.toml', ['[roles.proven]', 'sends = []', 'receives = []'])
   const [admits, visits] = [
     'certificates.admission = "accept"',
@@ -93,7 +77,7 @@ test('a role that the policy lacks is invalid where an agent refuses it', async 
   }
 })
 
-test('a .env file may hold a secret only if others cannot read it', async () => {
+test('a .env file may hold a secret only if others cannot read it', slow, async () => {
   const lines = ['export MYELIN_ONION__HOPS="1"', 'MYELIN_PASSPHRASE=hunter2']
   assert.deepEqual((await judge('.env', lines)).found, ['1 onion-hops'])
   assert.deepEqual((await judge('.env', lines, 0o644)).found, ['1 onion-hops', '2 secret-readable'])
@@ -114,7 +98,7 @@ const secretPlaces = {
 }
 
 for (const [where, judgeValue] of Object.entries(secretPlaces))
-  test(`a secret beside a reference is found in ${where}`, async () => {
+  test(`a secret beside a reference is found in ${where}`, slow, async () => {
     const rule = where === '.env' ? 'secret-readable' : 'hard-coded-secret'
     for (const [value, status] of [
       ['hunter2$word', 'failed'],
@@ -129,7 +113,7 @@ for (const [where, judgeValue] of Object.entries(secretPlaces))
       assert.equal((await judgeValue(value)).statusOf(rule), status, value)
   })
 
-test('a secret in a comment is found, but prose and waivers are none', async () => {
+test('a secret in a comment is found, but prose and waivers are none', slow, async () => {
   const { found } = await judge('comments.toml', [
     '# password = "hunter2"',
     'name = "a" # old.token: hunter2',
@@ -147,7 +131,7 @@ test('a secret in a comment is found, but prose and waivers are none', async () 
   )
 })
 
-test('ConfigMaps and Secrets are read, as variables and as files', async () => {
+test('ConfigMaps and Secrets are read, as variables and as files', slow, async () => {
   const { found } = await judge('objects.yaml', [
     ...['apiVersion: v1', 'kind: ConfigMap', 'data:', '  MYELIN_ONION__HOPS: "1"'],
     ...['  myelin.toml: |', '    [mix]', '    delayMs = 0', '---'],
@@ -156,7 +140,7 @@ test('ConfigMaps and Secrets are read, as variables and as files', async () => {
   assert.deepEqual(found, ['12 hard-coded-secret', '4 onion-hops', '7 mix-delay'])
 })
 
-test('a policy is judged', async () => {
+test('a policy is judged', slow, async () => {
   const { found } = await judge('policy.toml', [
     ...['[roles.guest]', 'sends = []', 'receives = []', 'lends = true'],
     ...['[response]', 'onEvidence = "log"', 'blockedPercentMax = 100', 'unblockedMin = 0'],
@@ -164,49 +148,11 @@ test('a policy is judged', async () => {
   assert.deepEqual(found, ['4 stranger-rights', '6 abuse-tracking', '7 alarms-block-all'])
 })
 
-test('a short RSA key is found', { skip: skipWithoutTool('openssl') }, async () => {
-  for (const bits of [1024, 2048]) {
-    const words = `req -x509 -newkey rsa:${bits} -nodes -subj /CN=a -keyout a.key -out a.pem`
-    execFileSync('openssl', words.split(' '), { cwd: folder, stdio: 'ignore' })
-    chmodSync(join(folder, 'a.pem'), 0o600)
-    const { found } = await judge('tls.toml', ['tls.caFile = "a.pem"'])
-    assert.deepEqual(found, bits < 2048 ? ['1 weak-certificate'] : [])
-  }
-})
+test('a call without options says what the linter needs', slow, () =>
+  assert.rejects(lint(undefined as never), /needs one of the first four/),
+)
 
-test('a key file with less work than RFC 9106 §4 recommends is found', async () => {
-  const home = join(folder, 'home')
-  await (await createAgent({ home })).close()
-  const { issues } = await lint({ paths: [home] })
-  const file = issues.find(({ rule }) => rule === 'key-unencrypted')?.file ?? assert.fail()
-  const content = JSON.parse(readFileSync(file, 'utf8'))
-  for (const passes of [2, 3]) {
-    writeFileSync(file, JSON.stringify({ ...content, argon2id: { memoryKib: 65_536, passes } }))
-    const { checks } = await lint({ paths: [home] })
-    const { status } = checks.find(({ rule }) => rule === 'argon2id-parameters') ?? {}
-    assert.equal(status, passes < 3 ? 'failed' : 'passed')
-  }
-})
-
-test('a key file of FIPS mode counts as encrypted, and too few iterations are found', async () => {
-  const home = join(folder, 'fips-home')
-  await (await createAgent({ home })).close()
-  const file = join(home, 'agent.key')
-  const content = JSON.parse(readFileSync(file, 'utf8'))
-  for (const iterations of [600_000, 599_999]) {
-    writeFileSync(file, JSON.stringify({ ...content, pbkdf2: { iterations } }))
-    const { issues } = await lint({ paths: [home] })
-    assert.deepEqual(
-      issues.map(({ rule }) => rule),
-      iterations < 600_000 ? ['argon2id-parameters'] : [],
-    )
-  }
-})
-
-test('a call without options says what the linter needs', () =>
-  assert.rejects(lint(undefined as never), /needs one of the first four/))
-
-test('a post-quantum key without a requirement is noted, and so is the reverse', async () => {
+test('a post-quantum key without a requirement is noted, and so is the reverse', slow, async () => {
   const [key, rule] = ['keys.postQuantum = "ml-dsa-65"', 'session.postQuantumPeers = "require"']
   for (const lines of [[key], [rule], [key, rule]]) {
     const { found } = await judge('quantum.toml', lines)
@@ -214,7 +160,7 @@ test('a post-quantum key without a requirement is noted, and so is the reverse',
   }
 })
 
-test('of an authority, the keys are judged, and its own files are no settings', async () => {
+test('of an authority, the keys are judged, and its own files are no settings', slow, async () => {
   const authority = join(folder, 'site', 'ca')
   mkdirSync(join(authority, 'keys'), { recursive: true })
   writeFileSync(join(authority, 'register.sqlite'), '')
