@@ -1,0 +1,130 @@
+// What a coordinator stores, and what its sites hear, when a training goes wrong.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { emptyBytes, type Store } from '@myelin/base'
+import { memoryStore } from '@myelin/base/system'
+import { taskMessage } from '../../../src/secure-aggregation/messages.ts'
+import type { TablePlan } from '../../../src/tables/training/fit-plan.ts'
+import {
+  actions,
+  bytesOfNumbers,
+  fieldsIn,
+  questionOf,
+  setupOf,
+} from '../../../src/tables/training/protocol.ts'
+import {
+  runTableCoordinator,
+  type TableCoordinatorOptions,
+} from '../../../src/tables/training/table-coordinator.ts'
+import { siteLine } from './site-line.ts'
+import { alone, madeUp, siteOf } from './sites.ts'
+
+const slow = { tags: ['slow'] }
+
+function training(names = 'ab', wishes: Partial<TablePlan> = {}) {
+  const table = madeUp('t', 60, (random, at) => ({ x: at, y: 2 * at + random.between(0, 1) }))
+  const sites = new Map(Array.from(names, (name) => [name, siteOf(table)]))
+  const endings: unknown[] = []
+  const line = siteLine(names, async (name, { action, body }) => {
+    assert.ok(line.present.has(name), 'it is away')
+    if (action === actions.setup) await sites.get(name)!.setUp(setupOf(body))
+    if (action === actions.end) endings.push(fieldsIn(body).reason ?? 'model')
+    if (action !== actions.sum) return emptyBytes
+    const task = Object(taskMessage.decode(body)).value
+    return bytesOfNumbers(
+      await sites.get(name)!.answer(questionOf(task, task.parameters.setup), alone),
+    )
+  })
+  const plan = {
+    target: 'y',
+    sites: names.length,
+    rounds: 3,
+    seed: 1,
+    ignore: [],
+    categorical: [],
+    isPrivate: false,
+    ...wishes,
+  }
+  const train = (more: Partial<TableCoordinatorOptions> = {}) =>
+    line.run(
+      runTableCoordinator({
+        ...line.parts,
+        plan,
+        store: memoryStore(),
+        gatherMs: 5000,
+        ownSites: 0,
+        async keep() {},
+        ...more,
+      }),
+    )
+  return { ...line, endings, train }
+}
+
+/** Returns a store that has taken so many checkpoints before its training failed. */
+async function stoppedAfter(checkpoints: number): Promise<Store> {
+  const [store, { endings, train }] = [memoryStore(), training()]
+  let left = checkpoints
+  const put: Store['put'] = (...given) =>
+    left-- > 0 ? store.put(...given) : assert.fail('no room')
+  await assert.rejects(train({ store: { ...store, put } }), /no room/)
+  assert.deepEqual(endings, [])
+  return store
+}
+
+test('a training gives the same model, at whichever checkpoint it was stopped', slow, async () => {
+  const { model } = await training().train()
+  for (const checkpoints of [0, 1, 2, 3])
+    assert.deepEqual(
+      (await training().train({ store: await stoppedAfter(checkpoints) })).model,
+      model,
+    )
+})
+
+test(
+  'a site that takes the place of another is noted, and none counts as missing',
+  slow,
+  async () => {
+    const { report } = await training('ac').train({ store: await stoppedAfter(2) })
+    assert.match(report.notes.join(), /in round 2, a site was replaced/)
+    assert.deepEqual(
+      report.rounds.map(({ updates }) => updates),
+      [2, 2, 2],
+    )
+  },
+)
+
+test('a checkpoint without its privacy account gets no new budget', slow, async () => {
+  await assert.rejects(
+    training('ab', { epsilon: 1 }).train({ store: await stoppedAfter(1) }),
+    /privacy account .* is missing/,
+  )
+})
+
+test(
+  'sites hear of a model only after it is stored, and one that misses it is named',
+  slow,
+  async () => {
+    const { present, endings, notes, train } = training()
+    await assert.rejects(train({ keep: () => assert.fail('no room') }), /no room/)
+    await train({ keep: async () => void present.delete('b') })
+    assert.deepEqual(endings, ['model'])
+    assert.match(notes.join(), /^the site "b" .* has not confirmed the model/)
+  },
+)
+
+for (const [wishes, presence, reason] of [
+  [{ ignore: ['z'] }, {}, /no table has a column "z"; they have "x", "y"/],
+  [{ ignore: ['x'] }, {}, /no column besides "y"/],
+  [{}, { columns: ['x'] }, /"b" .* no column "y"; rename it there$/],
+  [{}, { version: 1 }, /"b" .* another version/],
+] as const)
+  test(`all sites are told ${reason}`, slow, async () => {
+    const { present, endings, train } = training('ab', wishes)
+    present.set('b', presence)
+    await assert.rejects(train(), reason)
+    assert.deepEqual(
+      endings.map((one) => reason.test(`${one}`)),
+      [true, true],
+    )
+  })
