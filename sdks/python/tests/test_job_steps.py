@@ -153,6 +153,11 @@ class Steps(JobCase):
             "cannot be stored": lambda job: job.step("a", object),
             "cannot contain": lambda job: job.step("a", job.sleep, "b", 1),
             "agent ids": lambda job: job.receive("a", senders="alice"),
+            "senders must": lambda job: job.receive("a", senders=[]),
+            "seconds from 0": lambda job: job.receive("a", timeout=timedelta(-1)),
+            "not inf": lambda job: job.sleep("a", float("inf")),
+            "not None": lambda job: job.retry_after(None),
+            "child: a time": lambda job: job.child("a", "q", delay="soon"),
             "limit is 8 MiB": lambda job: job.step("a", bytes, (8 << 20) - 4),
         }.items():
             await self.fails("JOB_DEAD", (await self.run_job(handler, backoff=3600)).result(), words)

@@ -137,6 +137,10 @@ class StepScheduler:
     def stop(self, reason: MyelinError) -> None:
         with self._lock:
             self._stopped = self._stopped or reason
+            # The handler gets these in a later run, so asyncio must not log them as lost.
+            for call in self._failed:
+                if call.task is not None and has_unawaited_exception(call.task):
+                    call.task.exception()
             while self._waiting:
                 self._waiting.pop().answer.set_exception(copy.copy(self._stopped))
             if self._draining is not None and not self._draining.done():

@@ -59,6 +59,15 @@ class Steps:
         self.scheduler.retry(call, delay_ms, _current.get())
         return _blocking(call) if asyncio._get_running_loop() is None else _Retrying(call)
 
+    @contextlib.contextmanager
+    def checking(self, method: str) -> Generator[None, None, None]:
+        """A malformed argument would recur in each attempt, so it ends the job."""
+        try:
+            yield
+        except (TypeError, ValueError, OverflowError, MyelinError) as error:
+            self._refuse(Call(""), f"{method}: {getattr(error, 'message', error)}")
+            raise
+
     def _wait(self, call: Call, begin: Callable[[], None], read: Read) -> Any:
         async def in_task() -> Any:
             if (task := asyncio.current_task()) is not None and is_under_timeout(task):

@@ -87,9 +87,12 @@ class RunningJob:
 
     def sleep(self, name: str, time: float | timedelta | datetime) -> Any:
         """Sleeps for so many seconds, or until a time, without a slot. The handler then begins again."""
-        if isinstance(time, datetime):
-            return self._steps.wait("sleep", name, {"untilMs": max(0, math.ceil(time.timestamp() * 1000))})
-        return self._steps.wait("sleep", name, {"delayMs": _delay_ms(time)})
+        with self._steps.checking("sleep"):
+            if isinstance(time, datetime):
+                params = {"untilMs": max(0, math.ceil(time.timestamp() * 1000))}
+            else:
+                params = {"delayMs": _delay_ms(time)}
+        return self._steps.wait("sleep", name, params)
 
     def receive(
         self,
@@ -104,8 +107,11 @@ class RunningJob:
         :param type: the default is the name of the wait.
         :param senders: the ids of the agents whose message counts. By default, the roles decide.
         """
-        timeout_ms = _delay_ms(timeout) if isinstance(timeout, timedelta) else span(timeout)
-        named = [senders] if isinstance(senders, str) else senders
+        with self._steps.checking("receive"):
+            timeout_ms = span(_seconds(timeout))
+            named = [senders] if isinstance(senders, str) else senders
+            if named is not None and not named:
+                raise ValueError("senders must have the id of an agent, or be None")
         options = given(type=type, timeoutMs=timeout_ms, **{"from": named})
         return self._steps.wait("receive", name, {"options": options}, _message_from)
 
@@ -125,24 +131,34 @@ class RunningJob:
     ) -> Any:
         """Starts a child job once, sleeps until it has ended, and returns its result. Raises ``JOB_DEAD`` or
         ``JOB_CANCELLED`` if there is none. The options are those of ``submit``."""
-        options = given(priority=priority, delayMs=span(delay), attempts=attempts, backoffMs=span(backoff))
-        options |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit), affinity=affinity)
-        options |= given(orderingKey=ordering_key)
+        options = given(priority=priority, attempts=attempts, affinity=affinity, orderingKey=ordering_key)
+        with self._steps.checking("child"):
+            options |= given(delayMs=span(delay), backoffMs=span(backoff))
+            options |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
         params = {"queue": queue, "value": pack_or_refuse("input", input), "options": options}
         return self._steps.wait("child", name, params)
 
     def retry_after(self, seconds: float | timedelta) -> Any:
         """Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step that
         calls it runs again."""
-        return self._steps.retry(_delay_ms(seconds))
+        with self._steps.checking("retry_after"):
+            delay_ms = _delay_ms(seconds)
+        return self._steps.retry(delay_ms)
 
     def set_result(self, value: Any) -> None:
         """Sets the result of a handler that returns none, as an asynchronous generator has to."""
         self._result = value
 
 
+def _seconds(time: Any) -> Any:
+    return time.total_seconds() if isinstance(time, timedelta) else time
+
+
 def _delay_ms(time: float | timedelta) -> int:
-    return math.ceil((time.total_seconds() if isinstance(time, timedelta) else float(time)) * 1000)
+    try:
+        return math.ceil(float(_seconds(time)) * 1000)
+    except (TypeError, ValueError, OverflowError):
+        raise ValueError(f"a delay must be a number of seconds or a timedelta, not {time!r}") from None
 
 
 def _message_from(outcome: dict[str, Any]) -> JobMessage | None:
