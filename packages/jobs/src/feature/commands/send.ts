@@ -10,6 +10,7 @@ export const jobSend = defineCommand({
   summary: 'Send a signed message to a job, such as an approval.',
   details: [
     'The job keeps the message until its handler asks for that type. "myelin job show" says what a job waits for.',
+    'Success means that the message is stored. The worker decides later whether your agent may answer.',
     'An INPUT that is JSON is passed as such, and any other as text.',
   ],
   options: {
@@ -42,6 +43,8 @@ export const jobSend = defineCommand({
     output.result({ id, type }, () => [`sent to ${id}`])
     if (before.sleep?.messages.includes(type) === false)
       output.note(printableReason(`the job keeps it for later, since ${describeWait(before)}`))
+    else if (before.sleep !== undefined && before.error !== undefined)
+      output.note(printableReason(`it may not count, since ${before.error}`))
     return 0
   },
 })
