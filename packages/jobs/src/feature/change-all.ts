@@ -1,6 +1,6 @@
 // Cancels or retries many jobs, with the calls that every backend has.
 
-import type { JobState } from '../backend.ts'
+import type { JobState, JobStatus } from '../backend.ts'
 import { hasCode } from '../errors.ts'
 import { listedMax } from '../limits.ts'
 import type { ListOptions } from '../options.ts'
@@ -26,9 +26,14 @@ export async function changeAll(jobs: Jobs, step: Step, options: ListOptions): P
 
 async function changeState(jobs: Jobs, step: Step, filter: ListOptions): Promise<number> {
   const { at, timeoutMs, signal } = filter
-  const change = async (id: string) => {
+  const change = async ({ id, parent }: JobStatus) => {
     const { backend, retrier } = await jobs.partsOf(id, { at })
     try {
+      // Its parent has gone on without it, or starts it again in a retry of its own.
+      if (step === 'retry' && parent !== undefined) {
+        const { schedule } = await retrier.call(() => backend.status(parent), { timeoutMs })
+        if (schedule === undefined) return false
+      }
       const { state } = await retrier.call(() => backend[step](id), { timeoutMs })
       return step === 'retry' || state === 'cancelled'
     } catch (error) {
@@ -43,7 +48,7 @@ async function changeState(jobs: Jobs, step: Step, filter: ListOptions): Promise
     const before = page.length < listedMax ? undefined : page.at(-1)?.id
     const next =
       before === undefined ? [] : await jobs.list({ ...filter, before, limit: listedMax })
-    changed += (await Promise.all(page.map(({ id }) => change(id)))).filter(Boolean).length
+    changed += (await Promise.all(page.map(change))).filter(Boolean).length
     page = next
   }
   return changed

@@ -8,8 +8,10 @@ import { test } from 'node:test'
 import { systemRandom as random, systemClock } from '@myelin/base/system'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { AgentKeys } from '@myelin/identity'
-import type { RunningJob } from '@myelin/node'
+import { Refusal, type RunningJob } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
+import { changeAll } from '../../src/feature/change-all.ts'
+import { jobs as jobsFeature } from '../../src/feature/index.ts'
 import { restoreJobs } from '../../src/feature/restored-jobs.ts'
 import { taskDigest } from '../../src/result-proof.ts'
 import { signingInTurns } from '../../src/result-signing.ts'
@@ -129,6 +131,16 @@ test(
     )
   },
 )
+
+test('a retry of all dead jobs runs no child whose parent has gone on', slow, async (t) => {
+  const agent = await scene(t).boot('solo')
+  const { jobs } = agent
+  jobs.work('leaf', () => Promise.reject(new Refusal('no')))
+  jobs.work('q', ({ child }) => child('a', 'leaf').catch(() => 'another way'))
+  await (await jobs.submit('q')).result()
+  await assert.rejects((await jobs.submit('leaf')).result())
+  assert.equal(await changeAll(await agent.features.open(jobsFeature), 'retry', {}), 1)
+})
 
 test('each replay checks the right of a sender again', slow, async (t) => {
   const { boot, guestOf } = scene(t)

@@ -37,6 +37,7 @@ export const jobRetry = defineCommand({
   summary: 'Give dead or cancelled jobs all their attempts again.',
   details: [
     'The exit code is 1 if a job that you name is in another state, and so stays as it is.',
+    '--queue and --all leave out the children of handlers; a retry of their parent starts them again.',
   ],
   options: optionsFor('dead jobs'),
   operands,
