@@ -254,9 +254,9 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'scripts/coverage.ts',
       summary: 'measure what the tests cover of the lowest packages',
     },
-    'unit-coverage': {
-      file: 'scripts/unit-coverage.ts',
-      summary: 'measure what the tests in memory cover of all sources',
+    'suite-coverage': {
+      file: 'scripts/suite-coverage.ts',
+      summary: 'measure what the tests in memory and the whole suite cover of all sources',
     },
     dependencies: {
       file: 'scripts/dependencies.ts',

@@ -5,8 +5,10 @@
 import assert from 'node:assert/strict'
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { bundleBrowser } from './bundle-browser.ts'
+import { BundleMaps } from './coverage/bundle-maps.ts'
 import { commandThreads, embeddedThreads, threads } from './release/contents.ts'
 import { embedThread, guardOptionalImports } from './release/for-bundlers.ts'
 
@@ -73,6 +75,7 @@ export async function bundlePackage(folder: string): Promise<readonly string[]> 
 /** Resolves to the paths of the modules that went into the embedded threads. */
 async function prepareForBundlers(folder: string, files: readonly string[]): Promise<string[]> {
   const modules = new Map(files.map((file) => [file, readFileSync(join(folder, file), 'utf8')]))
+  const before = new Map(modules)
   guardOptionalImports(modules)
   const paths: string[] = []
   const output = { minify: true, codeSplitting: false }
@@ -83,6 +86,8 @@ async function prepareForBundlers(folder: string, files: readonly string[]): Pro
   }
   rmSync(alone.folder, { recursive: true })
   for (const [file, code] of modules) writeFileSync(join(folder, file), code)
+  const maps = BundleMaps.ofEnvironment()
+  for (const [file, code] of before) maps?.keepRewritten(file, code, modules.get(file) ?? code)
   return paths
 }
 
@@ -154,6 +159,8 @@ export async function write(
   input: Readonly<Record<string, string>>,
   { folder, isOutside, cwd = root, plugins = [], output = {} }: BundleOptions,
 ): Promise<Chunks> {
+  // A minifier merges branches, and a plugin may change a source, so their maps could credit lines that never ran.
+  const maps = output.minify || plugins.length > 0 ? undefined : BundleMaps.ofEnvironment()
   await using build = await rolldown({
     input,
     cwd,
@@ -172,6 +179,7 @@ export async function write(
   const written = await build.write({
     dir: folder,
     keepNames: true,
+    sourcemap: maps === undefined ? false : 'hidden',
     // They stand in the declarations, and Node would keep them in memory.
     comments: { legal: true, annotation: true, jsdoc: false },
     entryFileNames: '[name].mjs',
@@ -191,7 +199,16 @@ export async function write(
   const chunks = written.output.filter((file) => file.type === 'chunk')
   requireThreadsApart(chunks)
   for (const { fileName, code } of chunks) writeFileSync(join(folder, fileName), inAscii(code))
+  if (maps !== undefined) for (const chunk of chunks) moveMap(chunk, folder, maps)
   return new Map(chunks.map(({ fileName, moduleIds }) => [fileName, moduleIds]))
+}
+
+function moveMap({ fileName, code, map }: OutputChunk, folder: string, maps: BundleMaps): void {
+  rmSync(join(folder, `${fileName}.map`), { force: true })
+  if (!map) return
+  const sources = map.sources.map((path) => pathToFileURL(resolve(folder, path ?? '')).href)
+  const payload = { ...map, sources, sourceRoot: '', sourcesContent: [] }
+  maps.keep(fileName, { map: payload, mapped: code, code: inAscii(code) })
 }
 
 /** A thread starts to work when it is loaded, so nothing else may need a file that it is in. */

@@ -17,7 +17,7 @@ export const goals: Readonly<Record<string, Share>> = {
 
 export const goalOfOthers: Share = { lines: 90, branches: 80 }
 
-/** In percent of the lines of code that the tests in memory run, by scripts/unit-coverage.ts. */
+/** In percent of the lines of code that the tests in memory run, by scripts/suite-coverage.ts. */
 export const unitGoal = 90
 
 /** These reach it, and have to go on doing so. */
@@ -29,3 +29,9 @@ export const unitPackages: readonly string[] = [
 
 /** All sources together do not reach it yet, and must not fall below this. */
 export const unitFloor = 77
+
+/** In percent of the lines of code that any test of the full tier runs. It holds for all sources together and for each package. */
+export const suiteGoal = 90
+
+/** These do not reach it: Chromium is not measured, and real proofs are made only in the lab. */
+export const belowSuiteGoal: readonly string[] = ['browser', 'scores']

@@ -43,8 +43,8 @@ export const stages: Readonly<Record<string, Stage>> = {
     environment: { FAKETIME_DONT_FAKE_MONOTONIC: '1', NO_FAKE_STAT: '1' },
   },
   coverage: {
-    summary: 'what the tests in memory cover of all sources',
-    command: lab('unit-coverage'),
+    summary: 'what the tests in memory and the whole suite cover of all sources',
+    command: lab('suite-coverage'),
   },
   jobs: {
     summary: '1,000 simulated queues with broken workers, crashes, deploys and an absent keeper',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CoveredLines } from '../covered-lines.ts'
+import { coveredLines, linesOfCode, missedRanges } from '../coverage/covered-lines.ts'
 
 const source = `// A comment.
 interface Size {
@@ -23,12 +23,13 @@ const range = (from: string, to: string, count: number) => ({
   count,
 })
 
-test('only code counts, by its innermost range, and the runs of processes add up', () => {
-  const lines = new CoveredLines(source)
+test('only code counts, by its innermost range', () => {
   const whole = { startOffset: 0, endOffset: source.length, count: 1 }
-  assert.deepEqual([lines.covered, lines.total], [0, 4])
-  lines.add([range('{\n    return -1', 'return 1', 0), whole])
-  assert.equal(lines.covered, 3)
-  lines.add([whole, { ...whole, startOffset: source.indexOf('return 1'), count: 0 }])
-  assert.equal(lines.covered, 4)
+  const ranges = [range('{\n    return -1', 'return 1', 0), whole]
+  const lines = coveredLines(linesOfCode(source), ranges).map(({ line }) => line)
+  assert.deepEqual(lines, [9, 10, 13])
+})
+
+test('a range of missed lines reaches across what is no code', () => {
+  assert.equal(missedRanges(linesOfCode(source), new Set([10])), '9 11-13')
 })

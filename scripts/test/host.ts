@@ -7,6 +7,7 @@ import { resolve } from 'node:path'
 import { beforeEach, getTestContext, suite, type TestContext } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
+import { shareStrippedSources } from '../coverage/stripped-sources.ts'
 import { tell } from './events.ts'
 
 const files = process.argv.splice(2)
@@ -31,6 +32,7 @@ beforeEach((context) => {
   signal.addEventListener('abort', () => tell({ kind: 'ended', id }))
 })
 
+if (process.env.COVERAGE_STRIPPED) shareStrippedSources(process.env.COVERAGE_STRIPPED)
 if (files.some(hasProperties)) {
   const { configureGlobal } = await import('fast-check')
   configureGlobal({ seed: Number(process.env.TEST_SEED ?? 1) })
