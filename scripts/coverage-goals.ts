@@ -33,5 +33,5 @@ export const unitFloor = 77
 /** In percent of the lines of code that any test of the full tier runs. It holds for all sources together and for each package. */
 export const suiteGoal = 90
 
-/** These do not reach it: Chromium is not measured, and real proofs are made only in the lab. */
-export const belowSuiteGoal: readonly string[] = ['browser', 'scores']
+/** Exempt from it. Much of `browser` runs only in Chromium, which is not measured. */
+export const belowSuiteGoal: readonly string[] = ['browser']
