@@ -2098,7 +2098,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
       'Unit coverage 90 %+; integration: full network, multi-peer, dark routing, discovery+gossip',
     criterion: 'gates',
     status: 'planned',
-    lacks: 'The gate of 90 % holds for 18 packages. The tests in memory cover 79 % of all sources.',
+    lacks:
+      'The gate of 90 % counts end-to-end tests too. The tests in memory alone cover less (docs/evidence/coverage.md).',
   },
   R281: {
     document: '004',
