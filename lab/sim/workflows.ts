@@ -51,7 +51,7 @@ class Trial {
     const [simulation, fleet] = [this.#simulation, this.#fleet]
     fleet.startKeeper()
     await this.#rules.start(fleet)
-    simulation.schedule(troubleMs, () => this.#due.push((backend) => this.#rules.stop(backend)))
+    simulation.schedule(troubleMs, () => this.#due.push((backend) => this.#stopSchedule(backend)))
     for (const at of [0, 1]) this.#startWorker(at)
     for (const depth of [0, 1, 2, 2])
       this.#within(troubleMs / 2, (backend) => this.#submit(backend, depth))
@@ -67,6 +67,10 @@ class Trial {
     for (const job of this.#rules.judge(all)) await this.#judge(backend, job)
     must(this.#faults.length === 0, this.#faults.join('; '), simulation)
     return { ...this.#facts, jobs: all.length }
+  }
+
+  async #stopSchedule(backend: QueueBackend): Promise<void> {
+    if (!(await this.#rules.stop(backend))) this.#within(1000, (later) => this.#stopSchedule(later))
   }
 
   async #judge(backend: QueueBackend, job: JobStatus): Promise<void> {

@@ -27,8 +27,12 @@ export class QueueRules {
     await backend?.submit({ ...termsOf(queue, 'tick', {}), id: scheduleId, keepMs: 1e8, schedule })
   }
 
-  async stop(backend: QueueBackend): Promise<void> {
+  /** False while the schedule is overdue, as when the keeper has just come back. */
+  async stop(backend: QueueBackend): Promise<boolean> {
+    const { dueMs = 0 } = await backend.status(scheduleId)
+    if (dueMs <= this.#simulation.wallMs) return false
     await backend.cancel(scheduleId)
+    return true
   }
 
   keyFor(id: string): string {
