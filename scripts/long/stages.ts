@@ -50,6 +50,10 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: '1,000 simulated queues with broken workers, crashes, deploys and an absent keeper',
     command: lab('sim', '--scenario', 'jobs', '--seeds', '1000'),
   },
+  workflows: {
+    summary: '300 simulated queues with steps, waits, children, a rate limit and a schedule',
+    command: lab('sim', '--scenario', 'workflows', '--seeds', '300'),
+  },
   fleet: {
     summary: '50 workers and 20 submitters at Redis and at NATS, and their commands',
     command: lab('fleet', '--jobs', '10000'),
