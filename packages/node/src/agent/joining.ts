@@ -176,6 +176,10 @@ async function spend(
   try {
     await fabric.showAccessToken(issuer, secret, { signal })
   } catch (error) {
-    if (!(error instanceof MyelinError) || error.code !== 'FABRIC_FORBIDDEN') throw error
+    const code = error instanceof MyelinError ? error.code : undefined
+    if (code === 'FABRIC_FORBIDDEN') return
+    if (code !== 'SESSION_NOT_TRUSTED') throw error
+    // The issuer may have ended the session before it read the token, so a new one shows it again.
+    await fabric.connect(issuer, { token: secret, signal }).catch(() => Promise.reject(error))
   }
 }
