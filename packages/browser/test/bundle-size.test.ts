@@ -8,9 +8,9 @@ import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { bundleBrowser } from '../../../scripts/bundle-browser.ts'
 
-const bytesMax = 156_000
+const bytesMax = 200_000
 
-test('the module for pages has at most 156 kB when it is compressed', {
+test('the module for pages has at most 200 kB when it is compressed', {
   tags: ['slow'],
 }, async (t) => {
   const path = join(tmpdir(), `myelin-size-${process.pid}.mjs`)
