@@ -105,6 +105,13 @@ const guarantees: Readonly<Record<string, RegExp>> = {
   isPostQuantum: /^true$/,
 }
 
+/** These take one of a few words, and their names are close to ordinary ones. */
+const wordGuarantees: readonly string[] = ['path', 'delivery', 'receipt']
+
+/** Words in the names under which a value such as `onion` asks for a route. Elsewhere it is data. */
+const routeWords =
+  /\b(paths?|rout(es?|ing)|via|through|over|way|transports?|network|tunnel|mode|delivery|privacy|anonym\w*|hid(e|ing))\b/i
+
 const warned = new RecentMap<string, true>(optionWarningsMax)
 
 /** Marks an option that its caller relies on: a misspelling of its name is refused. */
@@ -184,13 +191,21 @@ function mayBeGuarantee(value: unknown, rules: Rules): boolean {
 function unknownName(call: string, name: string, value: unknown, rules: Rules): [string, boolean] {
   const names = Object.keys(rules)
   const nearest = nearestOption(name, names)
-  const meant = names.find((known) => {
-    const { guarantee } = rules[known] as OptionRule
-    return guarantee === true ? known === nearest : guarantee?.(name, value)
-  })
   const shown = Object(value) === value ? typeof value : String(value)
+  const meant = names.find((known) => {
+    const { guarantee, accepts } = rules[known] as OptionRule
+    if (guarantee !== true) return guarantee?.(name, value)
+    // `recipe: 'soup'` is data, and `reciept: 'stored'` a typing error.
+    const mayAsk = () => guarantees[known]?.test(shown) !== false || accepts(value)
+    return (
+      known === nearest &&
+      (name.toLowerCase() === known || !wordGuarantees.includes(known) || mayAsk())
+    )
+  })
   const isForeign = guarantees[nearestName(name, Object.keys(guarantees)) ?? '']?.test(shown)
-  const isHiding = /^(circuit|onion|mix)$/i.test(value === true ? name : shown)
+  const isRoute = routeWords.test(name.replace(/_|(?<=[a-z])(?=[A-Z])/g, ' '))
+  const isHiding =
+    (value === true || isRoute) && /^(circuit|onion|mix)$/i.test(value === true ? name : shown)
   const right = meant ?? nearest
   const advice = right ? `did you mean "${right}"?` : `it has ${names.join(', ')}`
   const message = `${call} has no option ${JSON.stringify(name.slice(0, comparedLengthMax))}; ${advice}`

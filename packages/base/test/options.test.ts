@@ -42,6 +42,9 @@ test('each option is taken, warned of or refused', (t) => {
       { ttl: 1 },
       { z: {} },
       { path: '/tmp' },
+      { input: 'onion' },
+      { model: 'Mix' },
+      { trivia: 'circuit' },
       { role: 'member' },
       { ttlMs: '5' },
       { ttlMs: new Date(0) },
@@ -66,6 +69,9 @@ test('each option is taken, warned of or refused', (t) => {
       { roles: null },
       { idempotency_key: 'a' },
       { onion: true },
+      { via: 'onion' },
+      { routingMode: 'mix' },
+      { send_through: 'circuit' },
     ],
   }
   for (const [expected, all] of Object.entries(cases))

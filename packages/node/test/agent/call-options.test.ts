@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { type TestContext, test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { createAgent, localControl } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 
 async function scene(t: TestContext) {
   const ann = await createAgent({ name: 'ann', listen: [`/memory/options-${t.name.length}`] })
@@ -106,4 +107,25 @@ test('a time limit from the environment is that number', async (t) => {
     timeoutMs: '7200000' as never,
   })
   assert.deepEqual([...payload], [2])
+})
+
+test('a job or a message can be passed as options for its signal, whatever data it holds', async (t) => {
+  const { ann, bob, heard } = await scene(t)
+  const forward = async (word: unknown, options: { readonly signal: AbortSignal }) => {
+    await bob.send(ann.id, 'json', word, options)
+    await bob.request(ann.id, 'json', word, options)
+    await bob.mail.send(ann.id, 'json', word, options)
+    await bob.broadcast('json', word, options)
+    return word
+  }
+  bob.jobs.work('mix', (job) => forward(job.input, job))
+  bob.handle('json', (message) => forward(message.payload, message))
+  for (const word of ['onion', 'mix', 'Circuit']) {
+    const job = await bob.jobs.submit('mix', word, { attempts: 1 })
+    assert.equal(await job.result(), word)
+    assert.equal((await ann.request(bob.id, 'json', word)).payload, word)
+    const context = { signal: t.signal, recipe: word, patch: '+1', delivered: false }
+    await forward(word, context)
+  }
+  await eventually(() => heard.length === 3 * 3 * 4)
 })
