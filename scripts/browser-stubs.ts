@@ -133,7 +133,7 @@ const stubs: readonly Stub[] = [
   // An agent in a page offers no datagrams, shows no access token, and has no mesh or gateway.
   {
     path: /packages.fabric.src.fabric\.ts$/,
-    part: /^ {2}(?:async |get )?(?:handledTypes|doorway|datagramAddresses|datagrams|handleDatagrams|multicastGroup|joinMulticastGroup|showAccessToken|introduce|receiveStream|move|beforeLookup|findBy|findOtherwise|hideBy|deferBy|sessionsWith)\([\s\S]*?^ {2}\}$/gm,
+    part: /^ {2}(?:async |get )?(?:handledTypes|doorway|datagramAddresses|datagrams|handleDatagrams|multicastGroup|joinMulticastGroup|showAccessToken|introduce|receiveStream|move|beforeLookup|findBy|findOtherwise|hideBy|sessionsWith)\([\s\S]*?^ {2}\}$/gm,
     code: '',
   },
   {
@@ -235,12 +235,6 @@ const stubs: readonly Stub[] = [
     path: /packages.fabric.*targets\.ts$/,
     part: /^ {2}(whenResolved|isPending|named)\(.*\{$[\s\S]*?^ {2}\}$/gm,
     code: '$1() {}',
-  },
-  // Nor does anything arrive before its program runs.
-  {
-    path: /packages.fabric.src.messages.dispatcher\.ts$/,
-    part: /this\.defer\?\.\(/g,
-    code: 'false && Boolean(',
   },
   // This shortcut is for files with many wrong settings.
   { path: /packages.base.src.nearest-name\.ts$/, part: /^ .*lettersOf\(.*$/gm, code: '' },

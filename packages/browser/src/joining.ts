@@ -56,6 +56,7 @@ export async function join(
     throw error
   }
   await rememberPeer(store, { agent: issuer, addresses, staticKey })
+  await fabric.whenReady(issuer, signal)
   return issuer
 }
 

@@ -188,6 +188,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     log,
     transport,
     links: connections.links,
+    openings: connections.openings,
     closing,
     sessionsMax: parts.sessionsMax ?? limits.sessionsMax,
     handshakesPendingMax: parts.handshakesPendingMax ?? limits.handshakesPendingMax,

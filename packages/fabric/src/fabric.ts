@@ -2,6 +2,7 @@
 // through `Messenger` or `mailSender` and arrive through `Dispatcher`; peers come in through
 // `Reception`. The file is one table: each member of the interface, and the part that serves it.
 
+import { withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
@@ -43,6 +44,7 @@ import { Audience, type TellOptions } from './messages/audience.ts'
 import type { HiddenRoutes } from './messages/circuit-path.ts'
 import type { Deliverable } from './messages/deliverable.ts'
 import type { Deferral } from './messages/dispatcher.ts'
+import { EarlyArrivals } from './messages/early-arrivals.ts'
 import type { DispatchCounts } from './messages/handler-runs.ts'
 import type {
   DeliveryOptions,
@@ -100,6 +102,8 @@ export class Fabric implements Agent {
   readonly targets: Targets
   /** @internal */
   readonly sendMail: SendMail
+  /** @internal */
+  readonly earlyArrivals: EarlyArrivals
   readonly #parts: FabricWorks
   readonly #messenger: Messenger
   readonly #closing = new AbortController()
@@ -115,6 +119,7 @@ export class Fabric implements Agent {
     this.#parts = works
     this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
     this.sendMail = mailSender(works, parts.gateOfAbsent)
+    this.earlyArrivals = new EarlyArrivals(this, works.clock)
     this.targets = works.targets
     this.mailbox = works.mailbox
     this.shedding = works.shedding
@@ -411,6 +416,20 @@ export class Fabric implements Agent {
     const finding = this.targets.whenResolved(to, { signal: options.signal })
     if (finding !== undefined) await finding
     return infoOf(await this.#parts.connections.link(this.targets.other(to), options, true))
+  }
+
+  /**
+   * Resolves when both sides of a new session can call and publish, or when `signal` or the end of
+   * the session stops the wait.
+   * @internal
+   */
+  async whenReady(peer: AgentId, signal: AbortSignal | undefined): Promise<void> {
+    const { connections, publisher, clock } = this.#parts
+    const link = connections.links.get(peer)
+    const exchange = link && publisher.lists.pending(link)
+    if (exchange === undefined) return
+    const wait = withDeadline(exchange, { clock, signal, what: 'the peer' })
+    await this.earlyArrivals.during(wait.catch(() => {}))
   }
 
   /**

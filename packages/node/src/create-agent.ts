@@ -125,7 +125,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   belongings.access.watch(agent.fabric)
   const refreshHome = () => agent.refreshHome()
   const { memory } = belongings
-  const release = agent.earlyArrivals.hold()
+  const release = agent.fabric.earlyArrivals.hold()
   try {
     // The features add the members that its class lacks.
     const whole = agent as ConfiguredAgent & AgentMembers

@@ -263,7 +263,7 @@ export class Establishment implements Phase {
 
   #accept(session: LastingSession): void {
     session.accept()
-    this.#accepting.admitted?.()
+    this.#accepting.admitted?.(session.peer.agent)
     this.#awaitConfirmation(session)
   }
 

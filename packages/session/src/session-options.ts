@@ -249,7 +249,7 @@ export interface AcceptSessionOptions {
    */
   readonly greeted?: (() => SessionErrorCode | undefined) | undefined
   /** Called when the caller has proved its identity and was admitted. */
-  readonly admitted?: (() => void) | undefined
+  readonly admitted?: ((peer: AgentId) => void) | undefined
   /**
    * Whether sessions may move from this connection or to it, with the extension `roaming`. If one
    * moves here, `acceptSession` resolves with that session, which keeps its handlers.

@@ -75,6 +75,8 @@ interface Attempt {
 export class Connections {
   readonly book = new AddressBook()
   readonly links = new Links()
+  /** Callers that were admitted and may hold their session to be open. Each resolves when it is, or has failed. */
+  readonly openings = new Map<AgentId, Promise<void>>()
   readonly events: PeerEvents
   readonly pool: Pool
   readonly keeper: Keeper
@@ -164,6 +166,12 @@ export class Connections {
     this.#parts.closing.throwIfAborted()
     for (;;) {
       const open = this.links.get(agent)
+      const opening = open || this.hasAddress(agent) ? undefined : this.openings.get(agent)
+      if (opening !== undefined) {
+        const { clock } = this.#parts.environment
+        await withDeadline(opening, { clock, signal: options.signal, what: 'the session' })
+        continue
+      }
       const link = open ?? (await this.#dial(agent, options, isAsked))
       if (link.after === undefined) return link
       await link.after
@@ -234,7 +242,11 @@ export class Connections {
 
   /** Throws `FABRIC_PEER_UNKNOWN` for a peer without a session and without an address. */
   requireReachable(agent: AgentId): void {
-    if (this.links.any(agent) === undefined && !this.hasAddress(agent)) {
+    if (
+      this.links.any(agent) === undefined &&
+      !this.hasAddress(agent) &&
+      !this.openings.has(agent)
+    ) {
       const message = `no address of ${agent} is known; give one that ends in /p2p/${agent}`
       throw new FabricError('FABRIC_PEER_UNKNOWN', message, { kind: 'usage' })
     }

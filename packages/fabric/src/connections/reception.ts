@@ -1,6 +1,7 @@
 // Accepts incoming connections, and refuses them if there is no room.
 
 import type { Guard, SecurityLog } from '@myelin/guard'
+import type { AgentId } from '@myelin/identity'
 import {
   type Admission,
   acceptSession,
@@ -24,6 +25,7 @@ export interface ReceptionParts {
   readonly log: SecurityLog
   readonly transport: Pick<StreamTransport, 'listen'>
   readonly links: Links
+  readonly openings: Map<AgentId, Promise<void>>
   readonly closing: AbortSignal
   readonly sessionsMax: number
   readonly handshakesPendingMax: number
@@ -83,13 +85,17 @@ export class Reception {
       return
     }
     const caller = this.#limiter.enter(stream)
+    let endOpening: (() => void) | undefined
     try {
       const { adopt } = adoption(environment.clock.monotonicMs())
       await acceptSession(stream, this.#accepting, {
         handlers: adopt,
         signal: caller.signal,
         greeted: caller.greet,
-        admitted: caller.admit,
+        admitted: (peer) => {
+          caller.admit()
+          endOpening = this.#beginOpening(peer)
+        },
         isRoaming: needsRoaming(stream),
       })
     } catch (error) {
@@ -98,6 +104,17 @@ export class Reception {
       log.record({ kind: 'handshake-refused', severity: 'warning', reason, detail })
     } finally {
       caller.leave()
+      endOpening?.()
+    }
+  }
+
+  #beginOpening(peer: AgentId): () => void {
+    const { openings } = this.#parts
+    const { promise, resolve } = Promise.withResolvers<void>()
+    openings.set(peer, promise)
+    return () => {
+      if (openings.get(peer) === promise) openings.delete(peer)
+      resolve()
     }
   }
 

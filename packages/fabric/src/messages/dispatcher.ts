@@ -68,7 +68,7 @@ export interface RunRoute {
 export type Deferral = (kind: string, isHandled: boolean, again: () => void) => boolean
 
 export class Dispatcher {
-  /** Set only while an agent starts. */
+  /** Set only while an agent starts or joins. */
   defer: Deferral | undefined
   readonly counts: DispatchCounts = {
     handled: 0,

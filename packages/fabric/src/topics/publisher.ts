@@ -2,7 +2,7 @@
 // all of them. Every session gets the same bytes, and copies them only into its own record, where
 // they are encrypted.
 
-import { type Clock, describeError, mib } from '@myelin/base'
+import { type Clock, describeError, mib, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { publicationTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
@@ -10,6 +10,7 @@ import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
 import { subscriptionsMax } from '../limits.ts'
 import { postToAudience, type Subject } from '../messages/audience.ts'
+import { ListExchange } from './list-exchange.ts'
 import type { PublishOptions, PublishOutcome } from './ports.ts'
 import { PublicationBurst } from './publication-burst.ts'
 import {
@@ -46,15 +47,19 @@ export interface PublisherParts {
 }
 
 export class Publisher {
+  readonly lists: ListExchange
   readonly #parts: PublisherParts
   readonly #table = new TopicTable<Subscriber>()
   readonly #subscribers = new Map<AgentId, Subscriber>()
   readonly #burst: PublicationBurst
+  /** By topic, the last publication that waits for the lists of new sessions. None overtakes it. */
+  readonly #waiting = new Map<string, Promise<unknown>>()
   #last: (Subject & { readonly topic: string }) | undefined
   #spare: Uint8Array | undefined
 
   constructor(parts: PublisherParts) {
     this.#parts = parts
+    this.lists = new ListExchange(parts.clock)
     this.#burst = new PublicationBurst(parts)
   }
 
@@ -69,9 +74,42 @@ export class Publisher {
   ): PublishOutcome | Promise<PublishOutcome> {
     const subject = this.#subjectOf(frame)
     options.signal?.throwIfAborted()
+    const earlier = this.#waiting.size > 0 ? this.#waiting.get(frame.topic) : undefined
+    if (earlier !== undefined) return this.#postAfter(earlier, frame, options)
     const batched = this.#burst.add(frame, subject, options)
     if (batched > 0) return { delivered: batched, failed: [] }
+    const wouldFail = options.ifUnheard !== 'ignore' && this.#table.of(frame.topic).size === 0
+    const lists = wouldFail ? this.#listsInFlight() : undefined
+    if (lists !== undefined) return this.#postAfter(lists, frame, options)
     return this.#postToEach(frame, subject, options)
+  }
+
+  /** Undefined if no session is so new that its peer may yet turn out to subscribe. */
+  #listsInFlight(): Promise<unknown> | undefined {
+    const { links, openings } = this.#parts.connections()
+    const exchanges = () => links.all().flatMap((link) => this.lists.pending(link) ?? [])
+    const waits = [...openings.values(), ...exchanges()]
+    return waits.length > 0 ? Promise.all(waits).then(() => Promise.all(exchanges())) : undefined
+  }
+
+  async #postAfter(
+    earlier: Promise<unknown>,
+    { topic, type, payload }: PublicationFrame,
+    options: PublishOptions,
+  ): Promise<PublishOutcome> {
+    const { signal } = options
+    // The caller may use its memory again while this waits.
+    const frame = { topic, type, payload: new Uint8Array(payload) }
+    const turn = Promise.withResolvers<void>()
+    this.#waiting.set(topic, turn.promise)
+    const outcome = earlier.then(() => {
+      turn.resolve()
+      if (this.#waiting.get(topic) === turn.promise) this.#waiting.delete(topic)
+      signal?.throwIfAborted()
+      this.#burst.end()
+      return this.#postToEach(frame, this.#subjectOf(frame), options)
+    })
+    return await withDeadline(outcome, { clock: this.#parts.clock, signal, what: 'subscribers' })
   }
 
   #postToEach(

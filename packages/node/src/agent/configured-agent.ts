@@ -45,7 +45,6 @@ import { AgentHealth, type HealthReport } from './agent-health.ts'
 import type { AgentSecurity, OwnMembers, OwnNetwork } from './agent-members.ts'
 import { agentMetrics } from './agent-metrics.ts'
 import { agentNnp } from './agent-nnp.ts'
-import { EarlyArrivals } from './early-arrivals.ts'
 import { signEvidence } from './evidence.ts'
 import { type AgentState, featureHost } from './feature-host.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
@@ -80,7 +79,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly resources: AgentResources
   readonly discovery: AgentDiscovery
   readonly contacts: Contacts
-  readonly earlyArrivals: EarlyArrivals
   mesh: AgentMesh | undefined
   relay: AgentRelay | undefined
   libp2p: P2PNode | undefined
@@ -102,7 +100,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     const { access, certificates, clock, configuration, home, logger, meshTrust, random } = state
     this.fabric = new Fabric(parts)
     const { fabric } = this
-    this.earlyArrivals = new EarlyArrivals(fabric, clock)
     opened.defer(() => this.features.detach())
     opened.defer(() => fabric.close(this.#drainMs === undefined ? {} : { drainMs: this.#drainMs }))
     opened.use(reviewSessions({ agent: fabric, judge: access.judge, guard: access.guard, clock }))

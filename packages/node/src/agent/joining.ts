@@ -124,6 +124,7 @@ export async function join(
     throw error
   }
   await memory.remember(fabric.known(issuer) ?? { agent: issuer, addresses }, { isJoined: true })
+  await fabric.whenReady(issuer, signal)
   return issuer
 }
 

@@ -48,7 +48,7 @@ export async function servePrivately(
 ): Promise<void> {
   let release = (): void => {}
   const hold = (made: NodeAgent): void => {
-    release = (made as NodeAgent & Pick<ConfiguredAgent, 'earlyArrivals'>).earlyArrivals.hold()
+    release = (made as NodeAgent & Pick<ConfiguredAgent, 'fabric'>).fabric.earlyArrivals.hold()
   }
   if (home === undefined) {
     const prepare = (made: NodeAgent): void => {

@@ -1,16 +1,21 @@
 // An agent listens before its program has added its handlers, and peers that have waited for it call
-// at once. What arrives in between is held back, in its order. The credit of each session bounds it.
+// at once. So may an inviter, before `join` has resolved. What arrives in between is held back, in its
+// order. The credit of each session bounds it.
 
 import type { Clock, Timer } from '@myelin/base'
-import type { Fabric } from '@myelin/fabric'
+import type { Deferral } from './dispatcher.ts'
 
 /** How often held messages look for their handler, in ms. */
 const retryMs = 10
 /** A start that takes longer may itself be waiting for a peer that waits for an answer. */
 const retriesMax = 500
 
+interface Deferring {
+  deferBy(defer: Deferral | undefined): void
+}
+
 export class EarlyArrivals {
-  readonly #fabric: Fabric
+  readonly #fabric: Deferring
   readonly #clock: Clock
   readonly #held: (() => void)[] = []
   /** A message must not overtake a held one of its type. */
@@ -19,13 +24,14 @@ export class EarlyArrivals {
   #retries = 0
   #timer: Timer | undefined
 
-  constructor(fabric: Fabric, clock: Clock) {
+  constructor(fabric: Deferring, clock: Clock) {
     this.#fabric = fabric
     this.#clock = clock
   }
 
   /** Holds back messages and streams without a handler, until every hold has been released once. */
   hold(): () => void {
+    if (this.#holds === 0) this.#retries = 0
     this.#holds += 1
     this.#fabric.deferBy((kind, isHandled, again) => {
       if (isHandled && !this.#heldKinds.has(kind)) return false
@@ -37,6 +43,18 @@ export class EarlyArrivals {
     return () => {
       this.#holds -= 1
       this.#retry()
+    }
+  }
+
+  /** Holds back what arrives during a wait, and gives the program as long again to add its handler. */
+  async during(wait: Promise<unknown>): Promise<void> {
+    const release = this.hold()
+    const startedMs = this.#clock.monotonicMs()
+    try {
+      await wait
+    } finally {
+      if (this.#held.length === 0) release()
+      else this.#clock.setTimer(retryMs + this.#clock.monotonicMs() - startedMs, release)
     }
   }
 
