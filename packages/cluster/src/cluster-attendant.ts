@@ -81,6 +81,10 @@ export class Attendant implements Disposable {
     this.#presence.heard(from, committed)
   }
 
+  refusedToJoin(from: string): void {
+    this.#presence.refusedToJoin(from)
+  }
+
   /** Returns why a frame was refused, or undefined. */
   take(from: AgentId, bytes: Uint8Array, snapshot: Uint8Array | undefined): string | undefined {
     const { core, identity, notes } = this.#parts

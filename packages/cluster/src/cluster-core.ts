@@ -26,6 +26,7 @@ import { clusterFault } from './cluster-members.ts'
 import type { CoreStatus } from './cluster-status.ts'
 import type { FrameLanes } from './frame-lanes.ts'
 import { pbftName, raftName } from './frame-names.ts'
+import { ambiguousJoinNotice } from './inviter-poll.ts'
 import { wishFor } from './pbft-wishes.ts'
 import { RaftPeers } from './raft-peers.ts'
 
@@ -67,6 +68,8 @@ export interface ClusterCoreParts {
   adopt(lineage: string): void
   /** A frame of this cluster has come. Some say what their sender has committed. */
   heard(from: AgentId, committed?: number): void
+  /** An agent that is being added has said that it cannot choose between two clusters. */
+  refusedToJoin?(from: AgentId): void
   /** Whether a leader of Raft may let the members become these. */
   mayBecome(members: Membership): boolean
   /** Signs with the identity key. Undefined if the key is in a device that is too slow for it. */
@@ -117,6 +120,7 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     transfer: (to) => replica.transfer(to),
     take: (from, bytes, snapshot) => {
       if (peers.take(from, bytes)) return undefined
+      if (bytes[0] === ambiguousJoinNotice) return void parts.refusedToJoin?.(from)
       if (!peers.admits(from)) return 'sender_no_member'
       if (bytes[0] === largeFrameNotice) return void replica.expectDelay(from)
       const [theirs, frame] = readLineage(bytes)

@@ -4,12 +4,16 @@
 //
 //   question   f7 · the id of the peer
 //   answer     f9 from a member of a cluster that lacks it, else f8 · the id of the peer
+//   refusal    fa, to the peer that was disowned
 
 import { type Clock, concatBytes, type Logger, utf8Decode, utf8Encode } from '@myelin/base'
 import { parseAgentId } from '@myelin/identity'
 import { answersMs, leaderQuestionMs, rememberedMax, silenceMs } from './limits.ts'
 
 const frameKinds = { question: 0xf7, agreement: 0xf8, objection: 0xf9 } as const
+
+/** Tells an inviter that this agent has a second cluster in reach, so that it need not wait. */
+export const ambiguousJoinNotice = 0xfa
 
 export interface InviterPollParts {
   readonly id: string
@@ -74,7 +78,9 @@ export class InviterPoll {
     }
     const answers = this.#polls.get(inviter)?.answers
     const answer = kind === frameKinds.objection ? 'objection' : 'agreement'
-    if (!answers?.has(from) || answers.get(from) === answer) return true
+    if (!answers?.has(from)) return true
+    if (answer === 'objection') send(inviter, Uint8Array.of(ambiguousJoinNotice))
+    if (answers.get(from) === answer) return true
     answers.set(from, answer)
     const mend = 'run "myelin cluster leave", then "myelin cluster join --from AGENT"'
     if (answer === 'objection')

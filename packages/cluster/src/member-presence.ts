@@ -26,9 +26,15 @@ interface Asked {
   isReady?: boolean
   /** What it has said in the roll call that rules it out. */
   obstacle?: string | undefined
+  /** How often it has said that it has a second cluster in reach. */
+  refusals?: number
 }
 
 const rejoin = 'there, run "myelin cluster leave" and then "myelin cluster join"'
+const ambiguity =
+  'it has two clusters in reach; there, run "myelin cluster leave" and "myelin cluster join --from AGENT", or call cluster.start([], { from })'
+/** A member that lags may disown the inviter for a moment, so the first refusals do not count. */
+const refusalsMax = 2
 
 export class Presence {
   readonly #parts: PresenceParts
@@ -41,6 +47,10 @@ export class Presence {
   /** A replica of this cluster has spoken. That of Raft may have said what it has committed. */
   heard(from: string, committed = 0): void {
     this.#note(from, (one) => committed >= one.mark)
+  }
+
+  refusedToJoin(from: string): void {
+    for (const one of this.#asked) if (one.node === from) one.refusals = (one.refusals ?? 0) + 1
   }
 
   answered(from: string, answer: RollAnswer, isForeign: boolean): void {
@@ -80,6 +90,7 @@ export class Presence {
     const allowedMs = catchUpMs + stateBytes() / slowLinkBytesPerMs
     const faultAfter = (waitedMs: number) => {
       if (one.obstacle !== undefined) return one.obstacle
+      if ((one.refusals ?? 0) > refusalsMax) return ambiguity
       if (startMs + waitedMs - (one.heardMs ?? startMs) > newcomerSilenceMs)
         return `it does not answer, or is in another cluster; start it, and run "myelin cluster join" there${isRaft ? '' : ' with the founders'}`
       if (waitedMs <= allowedMs) return undefined

@@ -101,6 +101,7 @@ export async function openReplicatedStore(
     lineage: () => notes.kind.lineage ?? '',
     adopt: (lineage) => void notes.note({ lineage }),
     heard: (from, committed) => attendant?.heard(from, committed),
+    refusedToJoin: (from) => attendant?.refusedToJoin(from),
     mayBecome: (members) => attendant?.changes.mayBecome(members) ?? true,
   })
   const own: Attendant = new Attendant({

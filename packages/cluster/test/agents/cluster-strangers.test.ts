@@ -103,3 +103,17 @@ test('an agent that names no member does not obey the first of two clusters', sl
   await done(ben.cluster.start([], { from: [ann.id] }))
   await done(add(ann))
 })
+
+test('adding an agent that has two clusters in reach fails within seconds', slow, async () => {
+  const { simulation, ann, ben, cem, dan, done } = await scene()
+  await done(Promise.all([ann, cem].map(({ cluster }) => cluster.start([ann.id, cem.id]))))
+  await done(dan.cluster.start([dan.id]))
+  await done(ann.cluster.put('key', value))
+  await done(ben.cluster.start([]))
+  // One of the two is the leader.
+  for (const { cluster } of [ann, cem]) {
+    const adding = cluster.change([{ kind: 'voter', node: ben.id }])
+    await simulation.complete(assert.rejects(adding, /two clusters.*--from/), 5_000, 'the refusal')
+    assert.deepEqual((await cluster.status()).members.learners, [])
+  }
+})
