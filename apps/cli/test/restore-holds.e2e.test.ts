@@ -48,7 +48,10 @@ test(
     await restoreFolder({ from: place('saved'), folder: place('new'), after: place('first') })
     await using ann = await start('new')
     await assert.rejects(eve.connect(ann.id), { code: 'SESSION_BUSY' })
-    await assert.rejects(ann.connect(eve.addresses[0] ?? ''), /restore --done/)
+    await assert.rejects(
+      ann.connect(eve.addresses[0] ?? ''),
+      /this agent takes no session.*restore --done/,
+    )
     const sent = bob.send(ann.id, 'json', 'meanwhile', { receipt: 'stored' })
     await ann.trust.remove(eve.id)
     await ok('restore --done --home new')

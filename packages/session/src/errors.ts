@@ -137,7 +137,8 @@ export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> =
     'the peer does not trust this agent; add it to the trust store or use a join token',
   SESSION_TOKEN_UNKNOWN: 'the join token is unknown or has been used',
   SESSION_TOKEN_EXPIRED: 'the join token has expired; ask for a new one',
-  SESSION_BUSY: 'the peer has no room for another session; try again later',
+  SESSION_BUSY:
+    'the peer takes no session for now: it is full, or waits after a restore; try again later',
   SESSION_CERTIFICATE:
     'the peer does not accept the certificate; use one from an authority that it trusts',
   SESSION_CERTIFICATE_EXPIRED: 'the certificate has expired; renew it',
@@ -158,4 +159,17 @@ export function refusal(
       ? explanation
       : `${explanation} (${details.detail})`
   return new SessionError(code, message, details)
+}
+
+/** The error for this agent's decision against a session. If it is busy itself, the peer is not blamed. */
+export function ownRefusal({
+  code,
+  detail,
+}: {
+  code: SessionErrorCode
+  detail?: string | undefined
+}): SessionError {
+  if (detail === undefined) return refusal(code)
+  if (code !== 'SESSION_BUSY') return refusal(code, { detail })
+  return new SessionError(code, `this agent takes no session for now: ${detail}`)
 }

@@ -8,7 +8,7 @@ import type { ByteStream } from '@myelin/transport'
 import { encodePacket, type PacketFault } from '@myelin/wire'
 import { beginProof, Mover, RoamingStream } from '#platform'
 import { Connection, type Phase } from './connection.ts'
-import { refusal, SessionError, type SessionErrorCode } from './errors.ts'
+import { ownRefusal, refusal, SessionError, type SessionErrorCode } from './errors.ts'
 import { decodeAlert, encodeAlert } from './handshake/alert.ts'
 import type { AwaitingAccept, AwaitingFinish, AwaitingHello } from './handshake/handshake.ts'
 import { type Established, forget, type HandshakeStep } from './handshake/handshake-steps.ts'
@@ -295,8 +295,7 @@ export class Establishment implements Phase {
         return
       }
       if (!admission.isAdmitted) {
-        const { code, detail } = admission
-        this.#refuseSealed(established, refusal(code, detail === undefined ? {} : { detail }))
+        this.#refuseSealed(established, ownRefusal(admission))
         return
       }
       if (send !== undefined) stream.write(encodePacket(0, send))
