@@ -94,7 +94,7 @@ export const claims: Feature<Claims, Record<never, never>, Shape> = {
         })
       },
     }
-    return { members: { claims } }
+    return { members: { claims }, releaseType: () => void host.fabric.types.unregister(claimType) }
   },
   open: async (host) => (await import('./agent-claims.ts')).openClaims(host),
   control: async () => (await import('./control.ts')).claimControl,

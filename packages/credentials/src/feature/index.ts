@@ -24,6 +24,7 @@ export const credentials: Feature<OpenCredentials, CredentialSettings, Shape> = 
   name: 'credentials',
   needs: [onionRoutes],
   settings: { credentials: credentialSettings },
+  reservedTypes: ['onion-visit'],
   stores: [{ path: walletName, writers: 'several', save: 'copy', restore: 'goes on' }],
   forOneCall: ({ credentials }) => ({ credentials: { ...credentials, accept: [] } }),
   isConfigured: ({ settings }) => settings.credentials.accept.length > 0,

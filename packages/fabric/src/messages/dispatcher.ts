@@ -114,6 +114,7 @@ export class Dispatcher {
   }
 
   handleStream(type: string, handler: StreamHandler): Disposable {
+    if (this.#streamHandlers.has(type)) this.#parts.types.reclaim?.(type)
     if (this.#streamHandlers.has(type)) throw exists(type)
     if (this.#streamHandlers.size >= handledTypesMax) throw full()
     this.#streamHandlers.set(type, handler)
@@ -338,6 +339,7 @@ export class Dispatcher {
   }
 
   #requireFree(type: string): void {
+    if (this.#handlers.has(type)) this.#parts.types.reclaim?.(type)
     if (this.#handlers.has(type) || this.#readers.has(type)) throw exists(type)
     if (this.#handlers.size + this.#readers.size >= handledTypesMax) throw full()
   }

@@ -75,7 +75,7 @@ export function agentTransports(parts: TransportParts): AgentTransports {
     logger,
     admits,
   })
-  const overUdp = configuration.crypto.isFips ? refusing(anyQuic) : anyQuic
+  const overUdp = configuration.crypto?.isFips ? refusing(anyQuic) : anyQuic
   const transports = [
     memory(),
     session.sharedMemory ? withSharedMemory(tcp(doors), { logger }) : tcp(doors),

@@ -124,7 +124,7 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
     mailStore,
     record,
     claim,
-    companion: configuration.crypto.isFips
+    companion: configuration.crypto?.isFips
       ? undefined
       : await prepareP256Companion(keys, random, hybridKey),
   }
@@ -172,7 +172,7 @@ function recordOf(
       ...configuration.announce,
       ...agent().addresses,
     ],
-    mailKeys: configuration.crypto.isFips ? undefined : mailKeys,
+    mailKeys: configuration.crypto?.isFips ? undefined : mailKeys,
     pass: meshTrust && ((expiresMs) => meshTrust.pass(expiresMs)),
   })
 }

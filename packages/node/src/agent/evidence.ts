@@ -70,7 +70,7 @@ export async function signEvidence({
     algorithms: {
       sessions: configuration.session.ciphers,
       isHybridRequired: configuration.session.requireHybrid,
-      tlsSuites: configuration.crypto.isFips ? configuration.tls.suites : tlsSuites,
+      tlsSuites: configuration.crypto?.isFips ? configuration.tls.suites : tlsSuites,
       tlsGroups: presentTlsGroups(),
       certificates: modernAlgorithms,
     },

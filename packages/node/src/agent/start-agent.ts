@@ -55,6 +55,7 @@ export async function startAgent(parts: StartParts): Promise<void> {
       ...listening,
       agent,
       movesNamedPorts,
+      features: agent.features.features,
       store: home.store,
     })
   } else await listenOnAll({ ...listening, listen: (address) => agent.listen(address) })

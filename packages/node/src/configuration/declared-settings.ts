@@ -10,6 +10,7 @@ import {
 } from '@myelin/feature'
 import { featureFault } from '../features/declaration-check.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
+import { declaresSetting, isBuiltIn, laterSettings } from '../features/later-names.ts'
 import { type Configuration, ownRelations, ownSettings } from './config-settings.ts'
 import { checkValue } from './config-values.ts'
 import { fipsRelations } from './fips-rules.ts'
@@ -55,13 +56,16 @@ export function declaredSettings(features = builtInFeatures): DeclaredSettings {
 
 function declare(features: readonly AnyFeature[]): DeclaredSettings {
   const members: Record<string, Setting | Group> = { ...ownSettings }
+  for (const name of laterSettings) if (declaresSetting(features, name)) delete members[name]
+  const isOption = (name: string) =>
+    codeOptions.some((option) => option === name) && !laterSettings.includes(name)
   for (const feature of features)
     for (const [name, declared] of Object.entries<Setting | Group>(feature.settings ?? {})) {
-      if (name in members || codeOptions.some((option) => option === name))
+      if (name in members || isOption(name))
         throw featureFault(
           `the feature "${feature.name}" declares the setting "${name}", which an agent has already`,
         )
-      if (!builtInFeatures.includes(feature)) requireValid(feature, name, declared)
+      if (!isBuiltIn(feature)) requireValid(feature, name, declared)
       members[name] = declared
     }
   const root = group('The configuration of one agent.', members)

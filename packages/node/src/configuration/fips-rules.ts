@@ -54,7 +54,7 @@ const refused: Readonly<Record<string, readonly [what: string, (c: Configuration
 export const fipsRelations: readonly Relation<Configuration>[] = Object.entries(refused).map(
   ([path, [what, isAsked]]) => ({
     paths: [path],
-    holds: (configuration) => !configuration.crypto.isFips || !isAsked(configuration),
+    holds: (configuration) => !configuration.crypto?.isFips || !isAsked(configuration),
     problem: `asks for ${what}, which FIPS mode does not have`,
     expected: 'a value that docs/guides/fips.md allows',
   }),

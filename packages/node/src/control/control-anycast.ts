@@ -9,13 +9,13 @@ import { payloadOf } from './control-send.ts'
 import { PeerNames } from './peer-names.ts'
 
 export const anycastCalls: MethodCalls<AnycastMethods, CallParts> = {
-  anycast: async (call, { agent, signal }) => {
+  anycast: async (call, { agent, signal, isOwner }) => {
     const { topic, type, balance, key, isRepeatable, timeoutMs } = call
     const options = { balance, key, isRepeatable, timeoutMs, signal }
     const answer = await requireMesh(agent).anycast(
       topic,
       type,
-      payloadOf(agent, call).value,
+      payloadOf(agent, call, isOwner).value,
       options,
     )
     return describeAnswer(answer, { agent })

@@ -10,7 +10,8 @@ import {
 import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'
-import { refuseIfOffInFipsMode } from '../features/feature-list.ts'
+import { builtInFeatures, refuseIfOffInFipsMode } from '../features/feature-list.ts'
+import { isBuiltIn, laterMethods } from '../features/later-names.ts'
 import { within } from './control-deadline.ts'
 import { checkParams, type ParameterChecks, unknownMethod } from './control-lines.ts'
 import { ownCalls } from './control-methods.ts'
@@ -42,31 +43,40 @@ const flowCalls: MethodCalls<FlowMethods, CallParts & { readonly flows: FlowPage
 /** The methods by which a connection follows others. */
 export const flowMethods: MethodTable = new Map(methodsOf(flowSchemas, flowCalls, (parts) => parts))
 
-/** Throws `NODE_FEATURE` if two features have the same method. */
+/** A program's method replaces that of a built-in feature. Throws `NODE_FEATURE` for other names that are taken. */
 export async function loadMethods(features: readonly AnyFeature[]): Promise<MethodTable> {
   const table = new Map(methodsOf(ownSchemas, ownCalls, (parts) => parts))
   const controls = await Promise.all(features.map((feature) => feature.control?.()))
+  const replaceable = new Set(laterMethods)
   for (const [at, feature] of features.entries()) {
     const { schemas = {}, calls = {} } = controls[at] ?? {}
     for (const [name, method] of methodsOf(schemas, calls, callOf.bind(undefined, feature))) {
-      if (table.has(name) || flowMethods.has(name))
+      const isReplacing = !isBuiltIn(feature) && replaceable.delete(name)
+      if ((table.has(name) && !isReplacing) || flowMethods.has(name))
         throw featureFault(
           `the feature "${feature.name}" has the control method "${name}", which an agent has already`,
         )
       table.set(name, method)
+      if (isBuiltIn(feature)) replaceable.add(name)
     }
   }
   return table
 }
 
-/** Checks and runs one call in this process. Rejects with the error of the method. */
+/**
+ * Checks and runs one call in this process. Rejects with the error of the method. With `isBuiltIn`,
+ * a method of the program that has the same name is passed over.
+ */
 export async function callControlMethod<Name extends ControlMethod>(
   name: Name,
   params: ControlMethods[Name]['params'],
-  parts: CallParts,
+  { isBuiltIn = false, ...parts }: CallParts & { readonly isBuiltIn?: boolean },
 ): Promise<ControlMethods[Name]['result']> {
-  const { features } = runnerOf(parts.agent)
-  const table = await tableOf(Object.hasOwn(ownCalls, name) ? noFeatures : features)
+  const features = isBuiltIn ? builtInFeatures : runnerOf(parts.agent).features
+  const mayBeReplaced = features !== builtInFeatures && laterMethods.includes(name)
+  const table = await tableOf(
+    Object.hasOwn(ownCalls, name) && !mayBeReplaced ? noFeatures : features,
+  )
   const method = table.get(name)
   const problem = method
     ? checkParams(name.replace(/^door\//, ''), method.schema, { ...params })
@@ -111,7 +121,11 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
     upgrade: parts.upgrade,
     timeoutMs: agent.configuration.request.timeoutMs,
     callMethod: (name, its) =>
-      callControlMethod(name as ControlMethod, its, { ...parts, values: undefined }),
+      callControlMethod(name as ControlMethod, its, {
+        ...parts,
+        values: undefined,
+        isBuiltIn: isBuiltIn(feature),
+      }),
     within: (limit, work) => within(parts, limit, work),
     peers: {
       target: (written) => targetOf(agent, written),

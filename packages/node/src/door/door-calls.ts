@@ -13,6 +13,7 @@ import { callControlMethod } from '../control/method-table.ts'
 import { PeerNames } from '../control/peer-names.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
+import { isBuiltIn, laterMethods } from '../features/later-names.ts'
 import { forbidden, misuse } from './door-faults.ts'
 import { type DoorFrame, headBytes, packedFlag } from './door-frame.ts'
 import type { DoorRights } from './door-rights.ts'
@@ -57,15 +58,24 @@ const hasAddresses: ReadonlySet<ControlMethod> = new Set(['peers', 'ping', 'expl
 
 /** The method behind each call and who may make it, also for those that the features offer. */
 export function doorCalls(features: readonly AnyFeature[] = builtInFeatures) {
-  const offered = [...features.map(({ doorCalls: its = {} }) => its), ownCalls]
-  return new Map(
-    offered
-      .flatMap((its) => Object.entries<DoorCaller | undefined>(its))
-      .map(([method, caller]) => [
-        method.replace(/^door\//, ''),
-        { method: method as ControlMethod, caller },
-      ]),
-  )
+  const calls = new Map(features.flatMap((one) => offersOf(one.doorCalls ?? {}, isBuiltIn(one))))
+  for (const [name, offer] of offersOf(ownCalls, true))
+    if (!calls.has(name) || !laterMethods.includes(name)) calls.set(name, offer)
+  return calls
+}
+
+interface DoorOffer {
+  readonly method: ControlMethod
+  readonly caller: DoorCaller | undefined
+  /** The right to a built-in method gives none to a program's method of the same name. */
+  readonly isBuiltIn: boolean
+}
+
+function offersOf(calls: object, isBuiltIn: boolean): [string, DoorOffer][] {
+  return Object.entries(calls).map(([method, caller]) => [
+    method.replace(/^door\//, ''),
+    { method: method as ControlMethod, caller, isBuiltIn },
+  ])
 }
 
 /** The roles that a program at a shared agent may give an issuer: the usual one, or less. */
@@ -82,12 +92,12 @@ export function methodFor(
   const { features } = runnerOf(agent)
   const calls = callers.get(features) ?? doorCalls(features)
   callers.set(features, calls)
-  const { method, caller } = calls.get(asked.type) ?? {}
+  const { method, caller, isBuiltIn = true } = calls.get(asked.type) ?? {}
   if (method === undefined || caller === undefined)
     throw misuse(`there is no call "${asked.type}"; use one of ${[...calls.keys()].join(', ')}`)
   const check = () => requireCaller(asked.type, caller, rights)
   check()
-  const isOwn = Object.hasOwn(ownCalls, method)
+  const isOwn = isBuiltIn && Object.hasOwn(ownCalls, method)
   const isPacked = (asked.flags & packedFlag) !== 0
   if (isOwn && asked.payload.length > doorCallBytesMax)
     throw misuse(`the parameters of "${method}" can have at most ${doorCallBytesMax} bytes`)
@@ -109,7 +119,7 @@ export function methodFor(
     const answer = rights.isOwner || !hasAddresses.has(method) ? text : redactAddresses(text)
     return isPacked ? encode(JSON.parse(answer)) : utf8Encode(answer)
   }
-  const parts = { agent, clock, connection, values, nameOf }
+  const parts = { agent, clock, connection, values, nameOf, isBuiltIn }
   return {
     check,
     run: (signal) =>

@@ -154,7 +154,7 @@ export class NarrowedAgent {
   /** Begins messages of one type to one peer, which are sent together. Send them in the same turn. */
   batch(to: string, type: string): { add(payload: Uint8Array): void; send(): Promise<void> } {
     const target = this.#target(to)
-    this.#requireType(type)
+    this.#useType(type)
     const values: unknown[] = []
     return {
       add: (payload) => void values.push(payloadValue(this.#agent, type, payload)),
@@ -205,6 +205,7 @@ export class NarrowedAgent {
 
   async publish(topic: string, parcel: Parcel, options: PublishOptions): Promise<PublishOutcome> {
     const { type, payload } = parcel
+    this.#reclaim(type)
     this.#requirePublication(topic, type)
     const value = payloadValue(this.#agent, type, payload) as Uint8Array
     const isFor = this.#rights.limitsPeers ? this.#rights.allowsPeer : undefined
@@ -217,6 +218,7 @@ export class NarrowedAgent {
     { type, payload }: Parcel,
     isNeeded: boolean,
   ): Promise<number> {
+    this.#reclaim(type)
     this.#requirePublication(topic, type)
     if (this.#rights.limitsPeers) throw forbidden('publish to the whole mesh')
     const value = payloadValue(this.#agent, type, payload)
@@ -228,6 +230,7 @@ export class NarrowedAgent {
 
   /** A request goes to a peer, or as an anycast to a topic. */
   #requireDestination(to: string, type: string, { topic, balance, key }: PoolOptions): void {
+    this.#reclaim(type)
     if (topic === undefined) {
       if ((balance ?? key) !== undefined) throw misuse('the options balance and key need a topic')
     } else if (to !== '')
@@ -289,6 +292,7 @@ export class NarrowedAgent {
     take: (publication: Arrival, topic: string) => unknown,
     { isMesh, serves }: MeshOptions = {},
   ): Channel & { readonly ready?: Promise<void> } {
+    if (serves !== undefined) this.#reclaim(serves)
     const check = () => this.#requirePublication(pattern, serves ?? plainType)
     check()
     if (serves !== undefined) {
@@ -317,7 +321,7 @@ export class NarrowedAgent {
   ): Channel & { next(): Promise<ArrivedMail | undefined> } {
     const check = () => {
       if (types === undefined) this.#requireWhole('read mail of all types; name some')
-      else for (const type of types) this.#requireType(type)
+      else for (const type of types) this.#useType(type)
     }
     check()
     const reader = this.#agent.mail.inbox({ types, from: this.#rights.allowsPeer })
@@ -383,13 +387,23 @@ export class NarrowedAgent {
   }
 
   #decode({ type, payload }: Parcel): unknown {
-    this.#requireType(type)
+    this.#useType(type)
     return payloadValue(this.#agent, type, payload)
   }
 
   #register(type: string): void {
-    this.#requireType(type)
+    this.#useType(type)
     registerBytes(this.#agent, type)
+  }
+
+  /** For a type that the program has named itself. A peer must not be able to turn a feature off. */
+  #useType(type: string): void {
+    this.#reclaim(type)
+    this.#requireType(type)
+  }
+
+  #reclaim(type: string): void {
+    if (this.#rights.isOwner) this.#agent.types.reclaim?.(type, 'client')
   }
 
   #require(peer: AgentId, type: string): void {

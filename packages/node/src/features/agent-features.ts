@@ -17,7 +17,9 @@ import type { AgentId } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import { isFeatureType, keepTypesForFeatures } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
-import { isOffInFipsMode, typeNamesOf } from './feature-list.ts'
+import { isOffInFipsMode } from './feature-list.ts'
+import { isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
+import { typeNamesOf } from './name-conflicts.ts'
 import { type SharedHost, Slot } from './slot.ts'
 
 export interface FeatureHealth extends HealthLine {
@@ -86,13 +88,25 @@ export class FeatureRunner implements AgentFeatures {
     keepTypesForFeatures(types, names)
     // Unread mail goes to a handler as soon as there is one, and would open a feature that is half attached.
     for (const type of names) mailbox.limitHandler(type, () => false)
-    for (const slot of this.#slots) {
-      await slot.attach()
-      const { members = {}, network = {} } = slot.attached
-      addMembers(agent, members, slot.feature)
-      addMembers(agent.network, network, slot.feature)
+    for (const slot of this.#slots) await slot.attach()
+    const rank = ({ feature }: Slot) => Number(isLaterBuiltIn(feature))
+    for (const { attached, feature } of this.#slots.toSorted((a, b) => rank(a) - rank(b))) {
+      addMembers(agent, attached.members ?? {}, feature)
+      addMembers(agent.network, attached.network ?? {}, feature)
     }
     for (const type of names) mailbox.limitHandler(type, undefined)
+    types.reclaim = (type, by) => this.#reclaim(type, by === 'client')
+  }
+
+  /** Clients could never use the types of the first features, so they get only those of later ones. */
+  #reclaim(type: string, isClient: boolean): void {
+    const { types } = this.#host.fabric
+    if (!isFeatureType(types, type)) return
+    const mayRelease = isClient ? isLaterBuiltIn : isBuiltIn
+    const slot = this.#slots.find(({ feature }) => typeNamesOf(feature).includes(type))
+    if (slot === undefined || !mayRelease(slot.feature) || !slot.releaseType(type)) return
+    const isKept = (name: string) => name !== type && isFeatureType(types, name)
+    keepTypesForFeatures(types, this.features.flatMap(typeNamesOf).filter(isKept))
   }
 
   /** Adds their members to an `AgentFabric`. Those of a subclass stay. */
@@ -209,7 +223,7 @@ export class FeatureRunner implements AgentFeatures {
   }
 
   slotOf(feature: AnyFeature): Slot {
-    const slot = this.#slots.find((one) => one.feature === feature)
+    const slot = this.#slots.find((one) => originalOf(one.feature) === originalOf(feature))
     if (slot !== undefined) return slot
     const mend = 'pass it to createAgent in "features"'
     throw featureFault(`this agent does not have the feature "${feature?.name}"; ${mend}`)
@@ -225,14 +239,15 @@ function requireFreeTypes(feature: AnyFeature, types: Agent['types']): void {
     )
 }
 
-function addMembers(to: object, members: object, { name }: AnyFeature): void {
-  const added = Object.getOwnPropertyDescriptors(members)
-  const taken = Object.keys(added).find((member) => member in to)
-  if (taken !== undefined)
-    throw featureFault(
-      `the feature "${name}" adds the member "${taken}", which an agent has already`,
-    )
-  Object.defineProperties(to, added)
+function addMembers(to: object, members: object, feature: AnyFeature): void {
+  for (const member of Reflect.ownKeys(members)) {
+    const added = Object.getOwnPropertyDescriptor(members, member) as PropertyDescriptor
+    if (!(member in to)) Object.defineProperty(to, member, added)
+    else if (!isLaterBuiltIn(feature))
+      throw featureFault(
+        `the feature "${feature.name}" adds the member "${String(member)}", which an agent has already`,
+      )
+  }
 }
 
 /** The runner behind `agent.features`, for the control socket and the daemon. */

@@ -2,16 +2,16 @@
 // those that it needs. Two features can share no name, message type, door operation or store.
 
 import { getFips } from 'node:crypto'
-import { type AnyFeature, type FeatureStore, isInStore } from '@myelin/feature'
+import type { AnyFeature, FeatureStore } from '@myelin/feature'
 import * as builtIn from '../features.ts'
 import { featureFault, requireComplete } from './declaration-check.ts'
+import { isBuiltIn, isLaterBuiltIn } from './later-names.ts'
+import { givingWay, sharedBy } from './name-conflicts.ts'
 
 /** What belongs to the agent itself. */
 const ownStores =
-  /^(?:(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|ports|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|restore-holds|restored-settings|tpm)(?:$|\/)/i
+  /^(?:(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|restore-holds|restored-settings|tpm)(?:$|\/)/i
 const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/
-/** A store, and the files that SQLite keeps beside it. */
-export const storeEndings = ['', '-wal', '-shm', '-journal'] as const
 
 /** The built-in features that have run under a FIPS provider. The mode refuses all others. */
 const fipsFeatures: readonly string[] = ['claims', 'cluster', 'jobs', 'vault']
@@ -22,24 +22,16 @@ export const builtInFeatures: readonly AnyFeature[] = inOrder(Object.values(buil
 export function featureList(own: readonly AnyFeature[] = []): readonly AnyFeature[] {
   if (!Array.isArray(own)) throw featureFault('features must be a list')
   if (own.length === 0) return builtInFeatures
-  const features = inOrder([...builtInFeatures, ...own])
+  const all = inOrder([...builtInFeatures, ...own])
+  const added = all.filter((one) => !isBuiltIn(one))
+  const features = all.map((one) => (isLaterBuiltIn(one) ? givingWay(one, added) : one))
   requireApart(features)
   return features
 }
 
-/** The names of all message types that a feature declares. */
-export function typeNamesOf({ messageTypes = [], reservedTypes = [] }: AnyFeature): string[] {
-  return [
-    ...messageTypes.map((type) => (typeof type === 'string' ? type : type.name)),
-    ...reservedTypes,
-  ]
-}
-
 /** Whether this process runs in FIPS mode, and the mode refuses the feature. */
 export function isOffInFipsMode(feature: AnyFeature): boolean {
-  return (
-    getFips() === 1 && builtInFeatures.includes(feature) && !fipsFeatures.includes(feature.name)
-  )
+  return getFips() === 1 && isBuiltIn(feature) && !fipsFeatures.includes(feature.name)
 }
 
 /** Throws `NODE_FEATURE` for a feature that is off in FIPS mode. */
@@ -57,8 +49,7 @@ export function requireApart(features: readonly AnyFeature[]): void {
   for (const [at, feature] of features.entries()) {
     const { name, stores = [] } = feature
     // Nothing here could tell whether the pattern of another feature covers the agent's own files.
-    const plain = (path: string) =>
-      builtInFeatures.includes(feature) ? path.replace('*', '0') : path
+    const plain = (path: string) => (isBuiltIn(feature) ? path.replace('*', '0') : path)
     const wrong = stores.find(({ path }) => !pathPattern.test(plain(path)) || ownStores.test(path))
     if (wrong !== undefined)
       throw featureFault(
@@ -84,27 +75,6 @@ function isDeclaredWhole({ writers, save, restore }: FeatureStore): boolean {
     ['one', 'own lock', 'several'].includes(writers) &&
     (save === 'copy' || save === 'never' || typeof save === 'function') &&
     ['goes on', 'catches up', 'starts anew'].includes(restore)
-  )
-}
-
-function sharedBy(one: AnyFeature, other: AnyFeature): string | undefined {
-  if (one.name === other.name) return 'this name'
-  const type = typeNamesOf(one).find((name) => typeNamesOf(other).includes(name))
-  if (type !== undefined) return `the message type "${type}"`
-  const operation = one.doorOperations?.find(({ op, flag }) =>
-    other.doorOperations?.some((its) => its.op === op && its.flag === flag),
-  )
-  if (operation !== undefined) return `the door operation ${operation.op}`
-  const store = one.stores?.find((mine) =>
-    other.stores?.some((its) => covers(its, mine) || covers(mine, its)),
-  )
-  return store && `the store "${store.path}"`
-}
-
-/** Whether ending one store deletes the other, also on a file system that ignores case. */
-function covers(one: FeatureStore, other: FeatureStore): boolean {
-  return storeEndings.some((ending) =>
-    isInStore({ ...one, path: (one.path + ending).toLowerCase() }, other.path.toLowerCase()),
   )
 }
 

@@ -39,7 +39,7 @@ export interface OnionShape {
 export const onionRoutes: Feature<OnionRoutes, { onion: typeof onionSettings }, OnionShape> = {
   name: 'onion',
   settings: { onion: onionSettings },
-  reservedTypes: ['onion', 'onion-peer', 'onion-visit'],
+  reservedTypes: ['onion', 'onion-peer'],
   stores: [{ path: hiddenFolder, writers: 'several', save: 'copy', restore: 'goes on' }],
   restore: ({ names }) =>
     names.some((name) => name.startsWith(`${hiddenFolder}/`))

@@ -20,10 +20,10 @@ export const shares: Feature<Shares, typeof settings, Shape> = {
   settings,
   reservedTypes: [streamType],
   attach: ({ fabric }, slot) => {
-    fabric.handleStream(streamType, async (stream, from) =>
+    const handling = fabric.handleStream(streamType, async (stream, from) =>
       (await slot.open()).accept(stream, from),
     )
-    return {}
+    return { releaseType: () => handling[Symbol.dispose]() }
   },
   open: async (host) =>
     new (await import('./agent-shares.ts')).Shares(host, () => {

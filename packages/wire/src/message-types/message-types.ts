@@ -62,6 +62,12 @@ export class MessageTypes {
    * type.
    */
   revision = 0
+  /**
+   * Asks an unused built-in feature to leave the name of a type to the program, which runs in this
+   * process or is a `client` in another one.
+   * @internal
+   */
+  reclaim: ((name: string, by?: 'client') => void) | undefined
 
   constructor(options: MessageTypesOptions = {}) {
     const { fixed = [], defaults = [], typesMax = messageTypesMaxDefault } = options
@@ -129,6 +135,7 @@ export class MessageTypes {
         `"${name}" is reserved for the library; use another name`,
       )
     }
+    if (this.#byName.has(name)) this.reclaim?.(name)
     if (this.#byName.has(name) || (id !== undefined && this.#byId.has(id))) {
       const mend = 'unregister the other type, or use another name and id'
       throw new WireError(
