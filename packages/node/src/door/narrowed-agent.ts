@@ -18,19 +18,19 @@ import type {
 } from '@myelin/fabric'
 import { FabricError, reply } from '@myelin/fabric'
 import { failureNumbers } from '@myelin/fabric/lone-session'
-import { type AnyFeature, type DoorOperation, registerBytes } from '@myelin/feature'
+import type { AnyFeature, DoorOperation } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
-import { featureTypeProblem, isFeatureType } from '@myelin/wire'
+import { isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { requireMesh } from '../mesh/require-mesh.ts'
+import { AccessChecks, type AccessParts, plainType } from './access-checks.ts'
 import type { AskedCall, PermittedMethod } from './door-calls.ts'
 import { forbidden, misuse } from './door-faults.ts'
 import type { MeshOptions, PoolOptions } from './door-options.ts'
 import type { DoorLimits, DoorRights } from './door-rights.ts'
 import { payloadBytes, payloadValue } from './payloads.ts'
 import type { SharedTypes } from './shared-types.ts'
-import type { Targets } from './targets.ts'
 
 /** The members that a door uses. An agent inside an app has them, too. */
 export type DoorAgent = Pick<
@@ -39,12 +39,9 @@ export type DoorAgent = Pick<
 >
 type Sending = 'send' | 'sendMany' | 'request' | 'requestStream' | 'stream'
 
-export interface NarrowedAgentParts {
+export interface NarrowedAgentParts extends AccessParts {
   readonly agent: DoorAgent
   readonly shared: SharedTypes
-  readonly rights: DoorRights
-  readonly targets: Pick<Targets, 'find' | 'identify' | 'named'> &
-    Partial<Pick<Targets, 'isPending'>>
   readonly runner: {
     readonly features: readonly AnyFeature[]
     open(feature: AnyFeature): Promise<object>
@@ -105,20 +102,17 @@ export interface PermittedOperation {
 
 type RequestOptions = Parameters<NodeAgent['request']>[3] & PoolOptions
 
-/** The type of plain bytes. A topic that is allowed can always carry it. */
-const plainType = 'data'
-
 export class NarrowedAgent {
   readonly #agent: DoorAgent
   readonly #parts: NarrowedAgentParts
   readonly #rights: DoorRights
-  readonly #targets: NarrowedAgentParts['targets']
+  readonly #checks: AccessChecks
 
   constructor(parts: NarrowedAgentParts) {
     this.#parts = parts
     this.#agent = parts.agent
     this.#rights = parts.rights
-    this.#targets = parts.targets
+    this.#checks = new AccessChecks(parts)
   }
 
   get self(): Pick<NodeAgent, 'id' | 'name' | 'addresses'> {
@@ -128,24 +122,24 @@ export class NarrowedAgent {
 
   /** Takes rights away. Afterwards, `check` everything that is open. */
   narrow({ types, peers }: DoorLimits): void {
-    const named = peers?.map((peer) => this.#targets.named(peer))
+    const named = peers?.map((peer) => this.#parts.targets.named(peer))
     this.#rights.narrow(types, named)
   }
 
   // ── Sending ────────────────────────────────────────────────────────────────────────────────────────────
 
   send(to: string, parcel: Parcel, options?: SendOptions): Promise<void> {
-    const target = this.#target(to)
-    return this.#agent.send(target, parcel.type, this.#decode(parcel), options)
+    const target = this.#checks.target(to)
+    return this.#agent.send(target, parcel.type, this.#checks.decode(parcel), options)
   }
 
   mail(to: string, parcel: Parcel, options: MailSendOptions): Promise<Receipt | undefined> {
-    const target = this.#target(to)
+    const target = this.#checks.target(to)
     const { idempotencyKey: key } = options
     // A key names a mail to one peer. A limited program must reach only mail that it could have sent.
     const isApart = key !== undefined && this.#rights.isNarrowed
     const idempotencyKey = isApart ? `limited program ${parcel.type} ${key}` : key
-    return this.#agent.send(target, parcel.type, this.#decode(parcel), {
+    return this.#agent.send(target, parcel.type, this.#checks.decode(parcel), {
       ...options,
       idempotencyKey,
     })
@@ -153,8 +147,8 @@ export class NarrowedAgent {
 
   /** Begins messages of one type to one peer, which are sent together. Send them in the same turn. */
   batch(to: string, type: string): { add(payload: Uint8Array): void; send(): Promise<void> } {
-    const target = this.#target(to)
-    this.#useType(type)
+    const target = this.#checks.target(to)
+    this.#checks.useType(type)
     const values: unknown[] = []
     return {
       add: (payload) => void values.push(payloadValue(this.#agent, type, payload)),
@@ -168,8 +162,8 @@ export class NarrowedAgent {
     this.#requireDestination(to, type, options)
     const answer =
       topic === undefined
-        ? this.#agent.request(this.#target(to), type, this.#decode(parcel), options)
-        : requireMesh(this.#agent).anycast(topic, type, this.#decode(parcel), {
+        ? this.#agent.request(this.#checks.target(to), type, this.#checks.decode(parcel), options)
+        : requireMesh(this.#agent).anycast(topic, type, this.#checks.decode(parcel), {
             ...rest,
             isFor: this.#rights.allowsPeer,
           })
@@ -183,14 +177,19 @@ export class NarrowedAgent {
     this.#requireDestination(to, type, options)
     if (topic !== undefined) {
       const pool = { ...rest, isFor: this.#rights.allowsPeer }
-      const values = requireMesh(this.#agent).anycastStream(topic, type, this.#decode(parcel), pool)
-      return { values, read, check: () => this.#requirePublication(topic, type) }
+      const values = requireMesh(this.#agent).anycastStream(
+        topic,
+        type,
+        this.#checks.decode(parcel),
+        pool,
+      )
+      return { values, read, check: () => this.#checks.requirePublication(topic, type) }
     }
-    const target = this.#target(to)
+    const target = this.#checks.target(to)
     return {
-      values: this.#agent.requestStream(target, parcel.type, this.#decode(parcel), options),
+      values: this.#agent.requestStream(target, parcel.type, this.#checks.decode(parcel), options),
       read,
-      check: () => this.#require(this.#idOf(target), parcel.type),
+      check: () => this.#checks.require(this.#checks.idOf(target), parcel.type),
     }
   }
 
@@ -198,15 +197,15 @@ export class NarrowedAgent {
     const { from, type } = answer
     const payload = payloadBytes(this.#agent, type, answer.payload)
     const isConfirmation = type === plainType && payload.length === 0
-    const check = () => this.#require(from, isConfirmation ? askedType : type)
+    const check = () => this.#checks.require(from, isConfirmation ? askedType : type)
     check()
     return { from, type, payload, check }
   }
 
   async publish(topic: string, parcel: Parcel, options: PublishOptions): Promise<PublishOutcome> {
     const { type, payload } = parcel
-    this.#reclaim(type)
-    this.#requirePublication(topic, type)
+    this.#checks.reclaim(type)
+    this.#checks.requirePublication(topic, type)
     const value = payloadValue(this.#agent, type, payload) as Uint8Array
     const isFor = this.#rights.limitsPeers ? this.#rights.allowsPeer : undefined
     return await this.#agent.topics.publish(topic, value, { ...options, type, isFor })
@@ -218,8 +217,8 @@ export class NarrowedAgent {
     { type, payload }: Parcel,
     isNeeded: boolean,
   ): Promise<number> {
-    this.#reclaim(type)
-    this.#requirePublication(topic, type)
+    this.#checks.reclaim(type)
+    this.#checks.requirePublication(topic, type)
     if (this.#rights.limitsPeers) throw forbidden('publish to the whole mesh')
     const value = payloadValue(this.#agent, type, payload)
     const recipients = await requireMesh(this.#agent).publish(topic, value, type)
@@ -230,33 +229,33 @@ export class NarrowedAgent {
 
   /** A request goes to a peer, or as an anycast to a topic. */
   #requireDestination(to: string, type: string, { topic, balance, key }: PoolOptions): void {
-    this.#reclaim(type)
+    this.#checks.reclaim(type)
     if (topic === undefined) {
       if ((balance ?? key) !== undefined) throw misuse('the options balance and key need a topic')
     } else if (to !== '')
       throw misuse('a request goes to a peer or to a topic; leave out one of them')
-    else this.#requirePublication(topic, type)
+    else this.#checks.requirePublication(topic, type)
   }
 
   async stream(to: string, type: string): Promise<PermittedStream> {
-    const target = this.#target(to)
-    this.#register(type)
+    const target = this.#checks.target(to)
+    this.#checks.register(type)
     const stream = await this.#agent.stream(target, type)
-    const peer = this.#idOf(target)
-    return { stream, peer, check: () => this.#require(peer, type) }
+    const peer = this.#checks.idOf(target)
+    return { stream, peer, check: () => this.#checks.require(peer, type) }
   }
 
   // ── Receiving ──────────────────────────────────────────────────────────────────────────────────────────
 
   handle(type: string, isShared: boolean, take: (message: ArrivedMessage) => unknown): Channel {
     const { shared } = this.#parts
-    this.#register(type)
+    this.#checks.register(type)
     const registration = shared.add(type, {
       isShared,
       takes: this.#rights.allowsPeer,
       handle: (input) => {
         const { from, payload, kind, isAwaited = false } = input
-        const check = () => this.#require(from, type)
+        const check = () => this.#checks.require(from, type)
         return take({
           from,
           type,
@@ -267,24 +266,24 @@ export class NarrowedAgent {
           check,
           reply: (answer) => {
             check()
-            return reply(answer.type, this.#decode(answer))
+            return reply(answer.type, this.#checks.decode(answer))
           },
         })
       },
     })
-    return channel(registration, () => this.#requireType(type))
+    return channel(registration, () => this.#checks.requireType(type))
   }
 
   handleStream(type: string, take: (stream: PermittedStream) => unknown): Channel {
-    this.#register(type)
+    this.#checks.register(type)
     const registration = this.#agent.handleStream(type, (stream, peer) => {
       if (this.#rights.allowsPeer(peer))
-        return take({ stream, peer, check: () => this.#require(peer, type) })
+        return take({ stream, peer, check: () => this.#checks.require(peer, type) })
       stream.reset(failureNumbers.FABRIC_NO_HANDLER)
       stream.stop(failureNumbers.FABRIC_NO_HANDLER)
       return undefined
     })
-    return channel(registration, () => this.#requireType(type))
+    return channel(registration, () => this.#checks.requireType(type))
   }
 
   subscribe(
@@ -292,21 +291,22 @@ export class NarrowedAgent {
     take: (publication: Arrival, topic: string) => unknown,
     { isMesh, serves }: MeshOptions = {},
   ): Channel & { readonly ready?: Promise<void> } {
-    if (serves !== undefined) this.#reclaim(serves)
-    const check = () => this.#requirePublication(pattern, serves ?? plainType)
+    if (serves !== undefined) this.#checks.reclaim(serves)
+    const check = () => this.#checks.requirePublication(pattern, serves ?? plainType)
     check()
     if (serves !== undefined) {
-      this.#register(serves)
+      this.#checks.register(serves)
       return channel(
         requireMesh(this.#agent).subscribe(pattern, () => {}, { serves }),
         check,
       )
     }
     const handle = ({ from, topic, type, payload }: Publication) => {
-      if (!this.#rights.allowsPeer(from) || !this.#allowsPublication(topic, type)) return undefined
+      if (!this.#rights.allowsPeer(from) || !this.#checks.allowsPublication(topic, type))
+        return undefined
       const check = () => {
-        this.#requirePeer(from)
-        this.#requirePublication(topic, type)
+        this.#checks.requirePeer(from)
+        this.#checks.requirePublication(topic, type)
       }
       return take({ from, type, payload: payloadBytes(this.#agent, type, payload), check }, topic)
     }
@@ -320,8 +320,8 @@ export class NarrowedAgent {
     types: readonly string[] | undefined,
   ): Channel & { next(): Promise<ArrivedMail | undefined> } {
     const check = () => {
-      if (types === undefined) this.#requireWhole('read mail of all types; name some')
-      else for (const type of types) this.#useType(type)
+      if (types === undefined) this.#checks.requireWhole('read mail of all types; name some')
+      else for (const type of types) this.#checks.useType(type)
     }
     check()
     const reader = this.#agent.mail.inbox({ types, from: this.#rights.allowsPeer })
@@ -333,7 +333,7 @@ export class NarrowedAgent {
       if (mail === undefined) return undefined
       const { from, type } = mail
       const payload = payloadBytes(this.#agent, type, mail.payload)
-      return { from, type, payload, mail, check: () => this.#require(from, type) }
+      return { from, type, payload, mail, check: () => this.#checks.require(from, type) }
     }
     return { ...channel(reader, check), next }
   }
@@ -346,7 +346,7 @@ export class NarrowedAgent {
     for (const feature of runner.features) {
       const operation = feature.doorOperations?.find(matches)
       if (operation === undefined) continue
-      const check = () => this.#requireWhole(operation.purpose)
+      const check = () => this.#checks.requireWhole(operation.purpose)
       return {
         operation,
         use: async (work) => {
@@ -363,76 +363,6 @@ export class NarrowedAgent {
   /** The method of the control socket that a frame asks for. */
   method(asked: AskedCall, connection: AbortSignal): PermittedMethod {
     return this.#parts.method(asked, connection)
-  }
-
-  // ── Checks ─────────────────────────────────────────────────────────────────────────────────────────────
-
-  /** A program that is limited to some peers learns nothing about others, not even from an error. */
-  #target(written: string): string {
-    if (this.#rights.limitsPeers) this.#requirePeer(this.#targets.identify(written))
-    // The agent waits for such a name, and keeps the order of the calls.
-    else if (this.#targets.isPending?.(written)) return written
-    const target = this.#targets.find(written)
-    this.#requirePeer(target)
-    return target
-  }
-
-  /** A name that stands for nobody matches no agent that the rights name. */
-  #idOf(target: string): AgentId {
-    try {
-      return this.#targets.named(target)
-    } catch {
-      return target as AgentId
-    }
-  }
-
-  #decode({ type, payload }: Parcel): unknown {
-    this.#useType(type)
-    return payloadValue(this.#agent, type, payload)
-  }
-
-  #register(type: string): void {
-    this.#useType(type)
-    registerBytes(this.#agent, type)
-  }
-
-  /** For a type that the program has named itself. A peer must not be able to turn a feature off. */
-  #useType(type: string): void {
-    this.#reclaim(type)
-    this.#requireType(type)
-  }
-
-  #reclaim(type: string): void {
-    if (this.#rights.isOwner) this.#agent.types.reclaim?.(type, 'client')
-  }
-
-  #require(peer: AgentId, type: string): void {
-    this.#requirePeer(peer)
-    this.#requireType(type)
-  }
-
-  #requirePeer(peer: AgentId | undefined): void {
-    if (peer === undefined || !this.#rights.allowsPeer(peer)) throw forbidden('talk to that peer')
-  }
-
-  #requireType(type: string): void {
-    if (isFeatureType(this.#agent.types, type))
-      throw forbidden(`do that: ${featureTypeProblem(type)}`)
-    if (!this.#rights.allowsType(type)) throw forbidden(`use the type "${type}"`)
-  }
-
-  #allowsPublication(topic: string, type: string): boolean {
-    if (isFeatureType(this.#agent.types, type)) return false
-    return this.#rights.allowsType(topic) && (type === plainType || this.#rights.allowsType(type))
-  }
-
-  #requirePublication(topic: string, type: string): void {
-    if (!this.#allowsPublication(topic, type))
-      throw forbidden(`use the topic "${topic}" with the type "${type}"`)
-  }
-
-  #requireWhole(what: string): void {
-    if (this.#rights.isNarrowed) throw forbidden(what)
   }
 }
 
