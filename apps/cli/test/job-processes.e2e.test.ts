@@ -1,6 +1,7 @@
 // What becomes of the processes that a command of `myelin work` starts.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { ends, folder, shell } from '@myelin/fixtures/command/job-folder'
 
@@ -35,7 +36,7 @@ test('a job ends with its command, and has all of its output', { skip }, async (
 
 test('all descendants end with their command, and no others', { skip }, async (t) => {
   const { run, start, submit, pidIn } = await folder(t)
-  const worker = start('work', '--concurrency', '2', ...shell.slice(1))
+  const worker = start('work', '--end-daemons', '--concurrency', '2', ...shell.slice(1))
   await worker.line(/working on/)
   const toolsOf = (name: string) =>
     Promise.all(Object.keys(escapes).map((way) => pidIn(`${name}-${way}`)))
@@ -50,6 +51,27 @@ test('all descendants end with their command, and no others', { skip }, async (t
   for (const pid of neighbours) process.kill(pid, 0)
   worker.kill('SIGKILL')
   await Promise.all(neighbours.map(ends))
+})
+
+test('the daemons of a command that succeeds outlive it and its worker', { skip }, async (t) => {
+  const { start, submit, pidIn } = await folder(t)
+  const worker = start(...shell)
+  await worker.line(/working on/)
+  const daemon = (name: string) => `setsid sleep 120 >/dev/null 2>&1 & echo $! >${name}\n`
+  await submit(daemon('last'), '--wait')
+  await submit(startTools('done'), '--wait')
+  const spared = [await pidIn('last'), await pidIn('done-descriptor')]
+  t.after(() => {
+    for (const pid of spared) process.kill(pid, 'SIGKILL')
+  })
+  for (const way of ['group', 'child', 'variable']) await ends(await pidIn(`done-${way}`))
+  await submit(`${daemon('failed')}sleep 0.2; exit 1`, '--attempts', '1')
+  await ends(await pidIn('failed'))
+  await submit(`${daemon('killed')}sleep 120`)
+  const killed = await pidIn('killed')
+  worker.kill('SIGKILL')
+  await ends(killed)
+  for (const pid of spared) assert.match(readFileSync(`/proc/${pid}/stat`, 'utf8'), /\(sleep\) S/)
 })
 
 test('a command that dies of the signal that stops its worker has not failed', {

@@ -17,6 +17,8 @@ export interface Group {
   readonly graceMs: number
   /** Whether the command or a descendant is known to compute. */
   isBusy(): boolean
+  /** Lets descendants outlast `end` if they have a session of their own and do not hold the output. */
+  spareDaemons(): Promise<void>
   /** Sends TERM, and KILL after the grace. Resolves when neither the command nor a descendant runs. */
   end(): Promise<void>
 }
@@ -25,13 +27,13 @@ const isWindows = process.platform === 'win32'
 
 export class ProcessGroups implements Disposable {
   readonly #graceMs: number
-  readonly #mark = `myelin-work-${randomUUID()}`
-  readonly #groups = new Set<number>()
+  /** The mark of each running command, by its process id. */
+  readonly #groups = new Map<number, string>()
   readonly #guard: ProcessGuard | undefined
 
   constructor(graceMs: number) {
     this.#graceMs = graceMs
-    this.#guard = isWindows ? undefined : new ProcessGuard(graceMs, this.#mark)
+    this.#guard = isWindows ? undefined : new ProcessGuard(graceMs)
   }
 
   start(
@@ -39,7 +41,7 @@ export class ProcessGroups implements Disposable {
     environment: Environment,
     cwd?: string,
   ): Group {
-    const [graceMs, mark] = [this.#graceMs, `${this.#mark}-${randomUUID()}`]
+    const [graceMs, mark] = [this.#graceMs, `myelin-work-${randomUUID()}`]
     using file = openMark(mark)
     const further = file ? [...Array<'ignore'>(markDescriptor - 3).fill('ignore'), file.fd] : []
     const child = spawn(program, words, {
@@ -50,9 +52,16 @@ export class ProcessGroups implements Disposable {
       windowsHide: true,
     }) as ChildProcessWithoutNullStreams
     const { pid } = child
-    if (pid === undefined) return { child, graceMs, isBusy: () => false, end: async () => {} }
+    if (pid === undefined)
+      return {
+        child,
+        graceMs,
+        isBusy: () => false,
+        spareDaemons: async () => {},
+        end: async () => {},
+      }
     const tree = isWindows ? undefined : new ProcessTree(pid, mark)
-    this.#groups.add(pid)
+    this.#groups.set(pid, mark)
     this.#guard?.watch(this.#groups)
     const end = async (): Promise<void> => {
       if (tree === undefined) endTasks(child)
@@ -61,7 +70,14 @@ export class ProcessGroups implements Disposable {
       this.#guard?.watch(this.#groups)
     }
     let ending: Promise<void> | undefined
-    return { child, graceMs, isBusy: () => tree?.isBusy() === true, end: () => (ending ??= end()) }
+    return {
+      child,
+      graceMs,
+      isBusy: () => tree?.isBusy() === true,
+      spareDaemons: async () =>
+        await tree?.spareDaemons(() => child.stdout.readable || child.stderr.readable),
+      end: () => (ending ??= end()),
+    }
   }
 
   [Symbol.dispose](): void {

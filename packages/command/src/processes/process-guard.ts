@@ -7,14 +7,14 @@ import { hasProc, markDescriptor } from './process-tree.ts'
 
 /** Each line of its input lists the commands. The input ends with this process, also after a KILL. */
 const script = `trap '' INT TERM HUP
-left=$1; mark=$2; roots=; known=
-while read -r line; do roots=$line; done
+left=$1; has_proc=$2; roots=; known=
+while read -r line; do roots=\${line%:*}; marks=\${line#*:}; done
 [ -n "$roots" ] || exit 0
 
 find_targets() {
-  if [ -z "$mark" ]; then targets=$(printf ' -%s' $roots); return; fi
-  marked=$(grep -lF "$mark" /proc/[0-9]*/environ
-    ls -ld /proc/[0-9]*/fd/${markDescriptor} | grep -F "$mark")
+  if [ -z "$has_proc" ]; then targets=$(printf ' -%s' $roots); return; fi
+  marked=$(grep -lF $marks /proc/[0-9]*/environ
+    ls -ld /proc/[0-9]*/fd/${markDescriptor} | grep -F $marks)
   targets=; before=none
   until [ "$targets" = "$before" ]; do
     before=$targets
@@ -45,9 +45,8 @@ send KILL && send KILL && send KILL`
 export class ProcessGuard implements Disposable {
   readonly #shell: ChildProcess
 
-  /** The marks of all commands begin with `mark`. */
-  constructor(graceMs: number, mark: string) {
-    const terms = [`${Math.ceil(graceMs / 1000)}`, hasProc() ? mark : '']
+  constructor(graceMs: number) {
+    const terms = [`${Math.ceil(graceMs / 1000)}`, hasProc() ? 'yes' : '']
     this.#shell = spawn('/bin/sh', ['-c', script, 'myelin-work-guard', ...terms], {
       detached: true,
       stdio: ['pipe', 'ignore', 'ignore'],
@@ -57,9 +56,11 @@ export class ProcessGuard implements Disposable {
     this.#shell.unref()
   }
 
-  /** Replaces the list of the commands that run. */
-  watch(pids: Iterable<number>): void {
-    if (this.#shell.stdin?.writable) this.#shell.stdin.write(`${[...pids].join(' ')}\n`)
+  /** Replaces the list of the commands that run, each with its mark. Daemons of ended ones have other marks. */
+  watch(commands: ReadonlyMap<number, string>): void {
+    const pids = [...commands.keys()].join(' ')
+    const marks = Array.from(commands.values(), (mark) => `-e ${mark}`).join(' ')
+    if (this.#shell.stdin?.writable) this.#shell.stdin.write(`${pids}:${marks}\n`)
   }
 
   [Symbol.dispose](): void {

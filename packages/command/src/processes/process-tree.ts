@@ -25,6 +25,8 @@ const lookMsMin = 10
 const lookMsMax = 200
 /** A process may fork just before its KILL, and one that waits for a disk outlasts it. */
 const killsMax = 10
+/** How long a process that still computes gets to leave the session of a command that has ended, in ms. */
+const detachMsMax = 500
 
 /** What a tree needs of the operating system. What is gone or forbidden gives undefined or false. */
 export interface ProcessSystem {
@@ -70,10 +72,15 @@ export class ProcessTree {
   #known = new Map<number, Process>()
   /** Whether an unrelated process has got the id of the command. */
   #isRootReused = false
+  /** The sessions that end with the command although daemons are spared. */
+  readonly #attached = new Set<number>()
+  /** Set by `spareDaemons`. */
+  #isOutputOpen: (() => boolean) | undefined
 
   /** `root` leads a session, and has not been waited for. */
   constructor(root: number, mark: string, system: ProcessSystem = ownSystem) {
     this.#root = root
+    this.#attached.add(root)
     this.#mark = mark
     this.#system = system
     this.#start = system.hasProc() ? readProcess(system, root)?.start : undefined
@@ -82,6 +89,16 @@ export class ProcessTree {
   /** Whether one of its processes computes or waits for a disk. */
   isBusy(): boolean {
     return this.#members().some(({ state }) => 'RDU'.includes(state))
+  }
+
+  /**
+   * Takes the processes that have a session of their own out of the tree, unless they hold the output
+   * of the command. One that the command has started last may not have called setsid(2) yet.
+   */
+  async spareDaemons(isOutputOpen: () => boolean): Promise<void> {
+    this.#isOutputOpen = isOutputOpen
+    const endMs = this.#system.monotonicMs() + detachMsMax
+    while (this.isBusy() && this.#system.monotonicMs() < endMs) await this.#system.delay(lookMsMin)
   }
 
   /** Sends TERM, and KILL after the grace. */
@@ -114,7 +131,25 @@ export class ProcessTree {
     for (const { pid } of members) for (const child of children.get(pid) ?? []) members.add(child)
     this.#known = new Map(Array.from(members, (one) => [one.pid, one]))
     // In a container, there may be no process that collects orphans.
-    return [...members].filter(({ state }) => state !== 'Z')
+    const living = [...members].filter(({ state }) => state !== 'Z')
+    return this.#isOutputOpen ? this.#withoutDaemons(living, this.#isOutputOpen()) : living
+  }
+
+  #withoutDaemons(members: readonly Process[], isOutputOpen: boolean): readonly Process[] {
+    for (const one of isOutputOpen ? members : []) {
+      // A daemon may have given its children sockets of its own.
+      const parent = this.#known.get(one.parent)
+      const isFirst = parent === undefined || sessionOf(parent) === this.#root
+      if (isFirst && this.#writesToSocket(one)) this.#attached.add(sessionOf(one))
+    }
+    return members.filter((one) => this.#attached.has(sessionOf(one)))
+  }
+
+  /** The pipes of a child of Node.js are sockets. */
+  #writesToSocket({ pid }: Process): boolean {
+    return [1, 2].some((fd) =>
+      this.#system.readLink(`/proc/${pid}/fd/${fd}`)?.startsWith('socket:'),
+    )
   }
 
   #table(): readonly Process[] {
@@ -133,6 +168,11 @@ export class ProcessTree {
       () => this.#system.readFile(`/proc/${pid}/environ`),
     ].some((read) => read()?.includes(this.#mark))
   }
+}
+
+/** ps(1) has no portable column for the session. */
+function sessionOf({ session, group }: Process): number {
+  return session ?? group
 }
 
 /** Whether there is a /proc, and its ids are not those of another namespace. */

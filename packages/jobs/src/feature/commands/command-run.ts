@@ -14,6 +14,8 @@ export interface CommandTerms {
   readonly command: readonly string[]
   readonly environment: Environment
   readonly groups: ProcessGroups
+  /** Whether daemons end with a command that succeeds. With any other they always do. */
+  readonly endsDaemons: boolean
   /** Gets the standard error of the command. */
   complains(text: string): void
 }
@@ -43,7 +45,7 @@ const interruptions: readonly unknown[] = ['SIGINT', 'SIGTERM', 130, 143]
 /** EX_TEMPFAIL of sysexits.h. */
 const temporaryFailure = 75
 
-/** Never rejects. Resolves when nothing of the command runs any more. */
+/** Never rejects. Resolves when nothing of the command runs any more, except for spared daemons. */
 export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<CommandEnding> {
   const { job, signal } = parts
   let group: Group | undefined
@@ -80,7 +82,11 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     await send(lines.rest())
     const { exitCode: code, signalCode: killer } = child
     if (isStopped) throw failure ?? signal.reason
-    if (code === 0) return { result: lines.result() }
+    if (code === 0) {
+      const result = lines.result()
+      if (!terms.endsDaemons) await group.spareDaemons()
+      return { result }
+    }
     if (interruptions.includes(code ?? killer)) parts.interrupted()
     const how = code === null ? `was killed by ${killer}` : `has ended with the exit code ${code}`
     const words = tail.trim().toWellFormed()

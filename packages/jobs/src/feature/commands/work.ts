@@ -46,6 +46,7 @@ const ownOptions = {
     describes:
       'After the exit code 75, wait so long and use no attempt (default: it is a failure).',
   },
+  'end-daemons': { kind: 'flag', describes: 'Also end the daemons of a command that succeeds.' },
   'wait-for-agent': { kind: 'flag', describes: 'Never start the agent, because a service does.' },
   check: { kind: 'flag', describes: 'Only check the queue name, the options and the program.' },
 } as const satisfies OptionSpecs
@@ -56,7 +57,7 @@ export const work = define({
   runsAgent: true,
   summary: 'Run a command for each job of a queue.',
   details: [
-    'The command gets the input of the job on its standard input. Each line of its output is a part, and all of it is the result. Another exit code than 0 fails the attempt, with the end of the standard error as its reason. A cancellation or a time limit ends the command. The processes that it has started end with it, also when it succeeds.',
+    'The command gets the input of the job on its standard input. Each line of its output is a part, and all of it is the result. Another exit code than 0 fails the attempt, with the end of the standard error as its reason. A cancellation or a time limit ends the command. The processes that it has started end with it, except for the daemons of a command that succeeds.',
     `Its environment has ${jobVariables.join(', ')}.`,
     'If the agent is not running, it runs inside this command. Ctrl-C takes no more jobs and waits for those that run; a second one aborts them.',
   ],
@@ -108,6 +109,7 @@ export const work = define({
       command,
       environment,
       groups,
+      endsDaemons: own['end-daemons'],
       complains,
       output,
       signal,
