@@ -137,6 +137,8 @@ export class ModelClient implements EncryptedModel {
       hasProbabilities: is.flag,
       signal: is.signal,
       keepsTexts: is.flag,
+      parsesAll: is.flag,
+      onWarning: is.callback,
     })
     const { schema, layout } = this.description
     const signal = AbortSignal.any(
@@ -155,7 +157,7 @@ export class ModelClient implements EncryptedModel {
     })
     // A server that saw where a client stops would learn which row is out of the range that it has chosen.
     const check = scorer((_, rows) => new Float32Array(rows * layout.outputs))
-    for await (const _ of predictBy(check, table, { signal }));
+    for await (const _ of predictBy(check, table, { ...options, signal, onWarning: () => {} }));
     const ask = scorer((inputs, rows) => {
       const scores = this.#turn.then(() => this.#score(inputs, rows, { ...this.#calling, signal }))
       this.#turn = scores.catch(() => {})

@@ -104,3 +104,30 @@ test('a training on tables is exported once it has ended', async () => {
     assert.deepEqual(readFileSync(join(folder, name)), Buffer.from(content))
   }
 })
+
+test('numbers that are copied as strings bring a warning, and --parse-all converts them', async () => {
+  const lines = ['2.50', '3.25', '4.0', 'NA'].map((fee) => `${fee},True,1,north,40`)
+  const fees = file('fees.csv', ['fee,smokes,dose,ward,age', ...lines].join('\n'))
+  const feesIn = (json: string) => JSON.parse(json).map(({ fee }: { fee: unknown }) => fee)
+  const copied = await predict(days, fees, '--json')
+  assert.deepEqual(feesIn(copied.stdout), ['2.50', 3.25, '4.0', 'NA'])
+  assert.match(copied.stderr, /^warning: column "fee" .* --parse-all.*\n$/)
+  const parsed = await predict(days, fees, '--json', '--parse-all')
+  assert.deepEqual([feesIn(parsed.stdout), parsed.stderr], [[2.5, 3.25, 4, null], ''])
+})
+
+test('a model that has learned from dates predicts rows that have none', async () => {
+  const lines = Array.from({ length: 300 }, (_, at) => {
+    const day = new Date(Date.UTC(2024, 0, (at * 29) % 600)).toISOString().slice(0, 10)
+    const weight = 10 + ((at * 13) % 80)
+    return `${day},${weight},${5 * weight + (at % 3)}`
+  })
+  const data = file('parcels.csv', ['shipped,weight,fee', ...lines].join('\n'))
+  const model = join(folder, 'parcels.safetensors')
+  await runMyelin(['swarm', '--agents', '2', '--data', data, '--target', 'fee', '--save', model])
+  const { stdout, stderr } = await predict(model, file('new.csv', 'weight\n40\n'), '--json')
+  assert.match(stderr, /warning: the date column "shipped" is missing and counts as empty/)
+  assert.ok(Math.abs(JSON.parse(stdout)[0].prediction - 201) < 20, stdout)
+  const dates = file('dates.csv', 'shipped\n2024-05-17\n')
+  await assertRefused(['predict', model, dates], /the column "weight" is missing/)
+})

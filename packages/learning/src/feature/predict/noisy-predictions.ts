@@ -18,6 +18,7 @@ export interface NoiseOptionValues {
   readonly range: string | undefined
   readonly home: string | undefined
   readonly probabilities: boolean
+  readonly 'parse-all': boolean
 }
 
 /** Noise that has been paid for. */
@@ -42,8 +43,9 @@ export async function payForNoise(
   const budget = readEpsilon('budget', values.budget)
   const hide = hiderOf(model, new PredictionNoise(systemRandom, epsilon), values.range)
   // A table that is refused costs nothing.
+  const trial = { parsesAll: values['parse-all'], onWarning: () => {} }
   let count = 0
-  for await (const { rows } of predict(model, table)) count += rows.length
+  for await (const { rows } of predict(model, table, trial)) count += rows.length
   using _lock = lockTraining(home)
   const spent = await chargePredictions(fileStore(home), { count, epsilon, budget })
   return {

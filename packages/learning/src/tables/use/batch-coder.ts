@@ -25,9 +25,24 @@ export function readingFor(schema: TableSchema, ...more: string[]): BatchOptions
   }
 }
 
-/** Refuses a table as `predict` does. */
-export function batchCoder(schema: TableSchema, table: Table): BatchCoder {
-  demandColumns(schema, table)
+/** The date columns of the model that the table lacks. A table without any of its columns has none to spare. */
+export function missingDates({ inputs }: TableSchema, { columns }: Table): string[] {
+  if (!inputs.some(({ name }) => columns.includes(name))) return []
+  return inputs
+    .filter((input) => input.kind === 'number' && input.date && !columns.includes(input.name))
+    .map(({ name }) => name)
+}
+
+/** Refuses a table that lacks a column of the model. Those in `optional` count as empty. */
+export function batchCoder(
+  schema: TableSchema,
+  table: Table,
+  optional: readonly string[] = [],
+): BatchCoder {
+  demandColumns(
+    inputNames(schema).filter((name) => !optional.includes(name)),
+    table,
+  )
   const { inputs } = schema
   const { name, columns, rules } = table
   const places = inputs.map((input) => columns.indexOf(input.name))
@@ -66,10 +81,8 @@ function isUnread(column: NumberRules, cell: Cell): boolean {
   )
 }
 
-function demandColumns(schema: TableSchema, { name, columns }: Table): void {
-  const missing = inputNames(schema)
-    .filter((input) => !columns.includes(input))
-    .map(shown)
+function demandColumns(needed: readonly string[], { name, columns }: Table): void {
+  const missing = needed.filter((input) => !columns.includes(input)).map(shown)
   if (missing.length === 0) return
   const more = missing.length - namedColumnsMax
   const list = `${missing.slice(0, namedColumnsMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`

@@ -1,12 +1,12 @@
 // Applies a model to the rows of a table, batch by batch. The columns are found by their names.
 
-import { is } from '@myelin/base/options'
+import { is, warnOnce } from '@myelin/base/options'
 import { checkOptions } from '../../errors.ts'
 import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, type Network } from '../../network.ts'
 import { shiftsOf } from '../class-weights.ts'
 import { columnName } from '../files/cell-text.ts'
-import { refusal } from '../files/refusal.ts'
+import { refusal, shown } from '../files/refusal.ts'
 import { tableOfRows } from '../files/table-of-rows.ts'
 import {
   expand,
@@ -18,7 +18,7 @@ import {
 } from '../schema.ts'
 import type { BatchOptions, RowBatch, Table } from '../table.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
-import { batchCoder, readingFor } from './batch-coder.ts'
+import { batchCoder, missingDates, readingFor } from './batch-coder.ts'
 
 /** So many rows are computed at once: with the widest layer, they take 4 MiB. */
 const rowsAtOnce = 256
@@ -49,12 +49,16 @@ export interface PredictedBatch extends RowBatch {
 /** Options of `predict`. */
 export interface PredictOptions extends Pick<BatchOptions, 'keepsTexts' | 'signal'> {
   readonly hasProbabilities?: boolean
+  /** Reads the columns that the model does not use as it reads the others, so that `2.50` is a number and `NA` is null. */
+  readonly parsesAll?: boolean
+  /** Gets the warning about a missing date column, which otherwise is one of the process. */
+  readonly onWarning?: (text: string) => void
 }
 
 /**
  * Reads a table in a stream and yields its rows with their predictions. Its columns may have any order, and those that
- * the model does not use are copied. Throws `LEARNING_DATASET_INVALID` for a missing column, and for a text where a
- * number belongs.
+ * the model does not use are copied. Throws `LEARNING_DATASET_INVALID` for a text where a number belongs, and for a
+ * missing column, unless it is one of dates. That counts as empty, with a warning.
  */
 export async function* predict(
   { schema, network }: TableModel,
@@ -65,6 +69,8 @@ export async function* predict(
     hasProbabilities: is.flag,
     signal: is.signal,
     keepsTexts: is.flag,
+    parsesAll: is.flag,
+    onWarning: is.callback,
   })
   yield* predictBy({ schema, rowsAtOnce, score: forwardPass(network) }, table, options)
 }
@@ -85,13 +91,19 @@ export interface Scorer {
 export async function* predictBy(
   { schema, rowsAtOnce, score }: Scorer,
   table: Table,
-  { hasProbabilities = false, ...options }: PredictOptions = {},
+  { hasProbabilities = false, parsesAll, onWarning = warnOfDates, ...options }: PredictOptions = {},
 ): AsyncGenerator<PredictedBatch> {
-  const code = batchCoder(schema, table)
+  const dates = missingDates(schema, table)
+  const code = batchCoder(schema, table, dates)
+  for (const name of dates)
+    onWarning(
+      `the date column ${shown(name)} is missing and counts as empty; add it for better predictions, or train with --ignore`,
+    )
   const read = outputReader(schema.target, hasProbabilities)
   const [stride, width] = [schema.inputs.length, outputCount(schema)]
   const inputs = new Float32Array(rowsAtOnce * inputCount(schema))
   const reading = { ...options, ...readingFor(schema), copiesOthers: true }
+  if (parsesAll) reading.columns = undefined
   for await (const whole of table.batches(reading)) {
     const { codes, ...counts } = code(whole)
     const { texts: _, ...batch } = whole
@@ -113,16 +125,24 @@ export async function* predictBy(
   }
 }
 
+function warnOfDates(text: string): void {
+  warnOnce('DATE_MISSING', text)
+}
+
 /**
  * Does what `predict` does for objects such as `{ age: 52, ward: 'north' }`. Write `null` for an empty cell: a column
- * that no object has is refused, because its name is probably misspelt.
+ * that no object has counts as missing, because its name is probably misspelt.
  */
 export async function predictRows(
   model: TableModel,
   rows: Iterable<object>,
-  options: Omit<PredictOptions, 'keepsTexts'> = {},
+  options: Omit<PredictOptions, 'keepsTexts' | 'parsesAll'> = {},
 ): Promise<Prediction[]> {
-  checkOptions('predictRows', options, { signal: is.signal, hasProbabilities: is.flag })
+  checkOptions('predictRows', options, {
+    signal: is.signal,
+    hasProbabilities: is.flag,
+    onWarning: is.callback,
+  })
   const used = new Set(inputNames(model.schema))
   // Other fields may hold anything. What is no object is left for `tableOfRows` to refuse.
   const objects = [...rows].map((row) =>
