@@ -8,6 +8,7 @@ import importlib.util
 import unittest
 import uuid
 from typing import Any
+from unittest import mock
 
 import myelin
 from myelin import MyelinError, payloads
@@ -71,6 +72,25 @@ class Values(unittest.TestCase):
     def test_text_stays_text(self) -> None:
         for text in ("Paris", "42", "", "NaN", '"so"', '{"a":1}', "[" * 500_000, "a" + payloads._TEXT_MARK):
             self.travels(text, text)
+
+    def test_encoded_json_warns_once_unless_the_program_says_what_it_means(self) -> None:
+        order = '{"item": "tea", "count": 3}'
+        self.bob.handle("order", lambda message: [message.value])
+        with mock.patch.object(payloads, "_has_warned", False):
+            with self.assertNoLogs("myelin"):
+                self.travels(myelin.Text(order), order)
+                for text in ("42", "[sic] it is"):
+                    self.travels(text, text)
+                reply = self.alice.request("bob", "order", order.encode())
+                self.assertEqual(reply.value, [{"item": "tea", "count": 3}])
+            with self.assertLogs("myelin") as logged:
+                self.travels(order, order)
+        self.assertEqual(len(logged.output), 1)
+        self.assertIn("myelin.Text(text)", logged.output[0])
+
+    def test_only_an_exact_json_string_loses_its_quotes(self) -> None:
+        self.assertEqual(payloads.text_of("quote", b'"To be"'), "To be")
+        self.assertEqual(payloads.text_of("quote", b'"To be"\n'), '"To be"\n')
 
     def test_dataclasses_travel(self) -> None:
         id = uuid.UUID(int=1)

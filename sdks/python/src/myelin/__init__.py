@@ -20,6 +20,7 @@ from .job import Job, JobEvent, JobStatus, SignedResult
 from .locks import LockLost
 from .messages import Mail, Message, Publication
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
+from .payloads import Text
 from .running_job import RunningJob
 from .signals import Signal
 from .vaults import Vault
@@ -49,6 +50,7 @@ __all__ = [
     "SignedResult",
     "Stream",
     "SwarmNetwork",
+    "Text",
     "Topic",
     "Vault",
     "Worker",
