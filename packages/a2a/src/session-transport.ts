@@ -61,6 +61,7 @@ function transportTo(agent: Pick<Agent, 'stream'>, peer: string, path: string): 
       }
     } finally {
       signal?.removeEventListener('abort', stop)
+      stop()
     }
   }
   const one =

@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { compliance, missingTools } from '../../compliance/compliance.ts'
 import { inFolder, readmeBlock, runIn } from '../../compliance/example.ts'
+import { streamOutcomes } from '../../compliance/unfinished-streams.ts'
 
 const folder = resolve(import.meta.dirname, '..')
 const built = resolve(folder, '../../dist/sdks/java')
@@ -36,5 +37,42 @@ test(
       cpSync(join(folder, 'src'), join(place, 'src'), { recursive: true })
       writeFileSync(join(place, 'Greeting.java'), readmeBlock(folder, 'java'))
       assert.equal(await runIn(place, ['sh', '-ec', readmeBlock(folder, 'sh')]), 'Hello, Alice\n')
+    }),
+)
+
+const closing = `public class Closing {
+    static volatile boolean fails;
+
+    public static void main(String[] words) throws Exception {
+        try (var agent = myelin.Agent.start()) {
+            agent.join(words[0]).join();
+            try (var stream = agent.openStream("store", "download").join()) {
+                stream.input().readAllBytes();
+            }
+            agent.request("store", "outcome", new byte[0]).join();
+            agent.accept("file", stream -> {
+                try (stream) {
+                    stream.output().write("whole".getBytes());
+                    if (fails) throw new IllegalStateException("the disk has failed");
+                }
+            }).join();
+            agent.request("store", "fetch", new byte[0]).join();
+            fails = true;
+            agent.request("store", "fetch", new byte[0]).join();
+        }
+    }
+}`
+
+test(
+  'close finishes a whole download, and leaves the stream of a handler to its outcome',
+  { tags: ['slow'], skip: missingTools(needs) },
+  () =>
+    inFolder(async (place) => {
+      writeFileSync(join(place, 'Closing.java'), closing)
+      await runIn(place, ['javac', '-d', '.', '-sourcepath', join(folder, 'src'), 'Closing.java'])
+      const outcomes = await streamOutcomes((invitation) =>
+        runIn(place, ['java', ...quick, '-cp', '.', 'Closing', invitation]),
+      )
+      assert.deepEqual(outcomes, ['', 'whole', 'SESSION_STREAM_RESET'])
     }),
 )

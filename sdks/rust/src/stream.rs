@@ -3,13 +3,14 @@ use crate::link::{lock, Link, Taker};
 use crate::Error;
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, Once, PoisonError};
 
 /// The most that one frame carries.
 const CHUNK_BYTES: usize = 64 * 1024;
 
 /// Bytes in order, in both directions, between this program and a peer. Dropping it stops reading, and
-/// aborts it unless you have called `finish`. Only the stream of a handler that does not panic finishes by itself.
+/// aborts it unless you have called `finish`. Except in a panic, three kinds finish by themselves: the stream
+/// of a handler, one that you have only read and to its end, and one with `finish_on_drop`.
 pub struct Stream {
     /// The other side.
     pub peer: String,
@@ -19,7 +20,16 @@ pub struct Stream {
     chunk: (Vec<u8>, usize),
     read_bytes: usize,
     is_written: bool,
-    finishes_on_drop: bool,
+    has_bytes: bool,
+    has_read_end: bool,
+    on_drop: OnDrop,
+}
+
+enum OnDrop {
+    Finish,
+    Abort,
+    /// The program has not said which, and may have left early.
+    Undecided,
 }
 
 /// What the connection changes.
@@ -52,8 +62,13 @@ impl Stream {
             chunk,
             read_bytes: 0,
             is_written: false,
+            has_bytes: false,
+            has_read_end: false,
             // Only a stream that a peer has opened has its id from the start.
-            finishes_on_drop: id != 0,
+            on_drop: match id {
+                0 => OnDrop::Undecided,
+                _ => OnDrop::Finish,
+            },
         };
         (stream, taker)
     }
@@ -65,9 +80,17 @@ impl Stream {
         }
     }
 
+    /// Lets a drop finish the stream, for a writer that takes it over. After an early return, the peer then
+    /// takes a part for the whole.
+    #[must_use]
+    pub fn finish_on_drop(mut self) -> Stream {
+        self.on_drop = OnDrop::Finish;
+        self
+    }
+
     /// Ends both directions. Unless you have called `finish`, the peer's reader gets an error.
     pub fn abort(mut self) {
-        self.finishes_on_drop = false;
+        self.on_drop = OnDrop::Abort;
     }
 }
 
@@ -92,6 +115,7 @@ impl Read for Stream {
                 self.read_bytes += HEAD_BYTES;
                 self.chunk = (next, 0);
             } else if state.is_read {
+                self.has_read_end = true;
                 return Ok(0);
             } else if let Some(end) = &state.end {
                 return Err(io::Error::new(io::ErrorKind::ConnectionReset, end.clone()));
@@ -147,6 +171,7 @@ impl Write for Stream {
         state.granted -= frame.size() as i64;
         drop(state);
         self.link.send(&frame);
+        self.has_bytes = true;
         Ok(count)
     }
 
@@ -157,12 +182,29 @@ impl Write for Stream {
 
 impl Drop for Stream {
     fn drop(&mut self) {
-        if self.finishes_on_drop && !std::thread::panicking() {
-            self.finish();
+        let is_open = !self.is_written && lock(&self.shared.state).end.is_none();
+        match self.on_drop {
+            _ if std::thread::panicking() => {}
+            OnDrop::Finish => self.finish(),
+            OnDrop::Undecided if self.has_read_end && !self.has_bytes => self.finish(),
+            OnDrop::Undecided if self.has_bytes && is_open => warn_of_abort(),
+            _ => {}
         }
         let is_over = self.is_written && lock(&self.shared.state).is_read;
         if self.link.remove(self.id) && !is_over {
             self.link.send(&Frame::about(CLOSE, self.id));
         }
     }
+}
+
+fn warn_of_abort() {
+    static WARNED: Once = Once::new();
+    WARNED.call_once(|| {
+        // Unlike `eprintln!`, this cannot panic.
+        let _ = writeln!(
+            io::stderr(),
+            "myelin: a stream was dropped after a write, so it is aborted; \
+             call finish(), finish_on_drop() or abort() first"
+        );
+    });
 }

@@ -274,8 +274,7 @@ export class Dispatcher {
     this.#running.begin()
     this.#running.hold(from, messagesOfStream, 0)
     Promise.resolve()
-      .then(() => handler(stream, from))
-      .then(() => stream.handled())
+      .then(() => stream.serve(() => handler(stream, from)))
       .catch((error: unknown) => {
         if (error instanceof Refusal) return refuseStream(stream, 'FABRIC_HANDLER_REFUSED')
         // A peer that cancels its stream has not found a fault.

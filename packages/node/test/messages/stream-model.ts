@@ -109,8 +109,11 @@ async function check({ caller, worker }: Pair, plan: Plan): Promise<void> {
   const got = Buffer.concat(chunks)
   assert.ok(got.equals(content.subarray(0, got.length)), 'the reader got other bytes')
   if (seen.isEnded) assert.deepEqual([got.length, plan.ofWriter], [total, null], 'a false end')
-  assert.equal(seen.isSuccess, seen.isConfirmed, 'the sides disagree')
-  assert.equal(seen.isSuccess, plan.ofWriter === null && plan.ofReader === null)
+  // The disposal of a download that was read to its end confirms it, whatever its block does then.
+  const isWhole =
+    plan.isDownload && seen.isEnded && !['reset', 'lose'].includes(plan.ofReader?.act ?? '')
+  assert.equal(seen.isSuccess, seen.isConfirmed || isWhole, 'the sides disagree')
+  assert.equal(seen.isSuccess, plan.ofWriter === null && (plan.ofReader === null || isWhole))
 }
 
 export function checkPlans(pair: Pair, numRuns: number): Promise<void> {

@@ -5,6 +5,7 @@ import { Duplex, PassThrough, Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { after, test } from 'node:test'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import { Refusal, type SessionStream } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
@@ -126,4 +127,68 @@ test('what is neither bytes nor text is refused', async () => {
     assert.throws(() => near.write(value as never), { code: 'SESSION_OPTION' })
   await assert.rejects(near.writable.getWriter().write({} as never), { code: 'SESSION_OPTION' })
   await assert.rejects(text(far), { code: 'SESSION_STREAM_RESET' })
+})
+
+/** A handler that never calls `finish`. */
+function disposing(use: (stream: SessionStream) => unknown, afterwards = () => {}) {
+  return async (given: SessionStream) => {
+    {
+      await using stream = given
+      await use(stream)
+    }
+    await nextTurn()
+    afterwards()
+  }
+}
+
+async function upload(handler: (stream: SessionStream) => unknown): Promise<void> {
+  const stream = await open(handler)
+  stream.write(new Uint8Array(50_000))
+  stream.finish()
+  await stream.closed()
+}
+
+test('a stream that its handler disposes of ends as the handler does', async () => {
+  const failed = { code: 'SESSION_STREAM_RESET', remoteCode: 7 }
+  const refuse = () => {
+    throw new Refusal('the disk is full')
+  }
+  const send = (stream: SessionStream) => stream.write(large)
+  await upload(disposing(text))
+  await assert.rejects(upload(disposing(text, refuse)), failed)
+  assert.equal((await text(await open(disposing(send)))).length, large.length)
+  await assert.rejects(text(await open(disposing(send, refuse))), failed)
+})
+
+test('a handler that disposes of an upload without reading it does not confirm it', async () => {
+  await assert.rejects(upload(disposing(() => {})), { code: 'SESSION_STREAM_RESET' })
+})
+
+test('a disposal that interrupts a handler aborts its stream', async () => {
+  const waits: ((stream: SessionStream) => unknown)[] = [text, (stream) => stream.closed()]
+  for (const wait of waits)
+    for (const isBefore of [true, false]) {
+      const stream = await open(async (stream) => {
+        stream.write('half')
+        if (isBefore) await stream[Symbol.asyncDispose]()
+        else setImmediate(() => stream[Symbol.asyncDispose]())
+        await wait(stream)
+      })
+      await assert.rejects(text(stream), { code: 'SESSION_STREAM_RESET' })
+    }
+})
+
+test('the disposal of a download confirms it only if it was read to its end', async () => {
+  const download = async (read: (stream: SessionStream) => unknown) => {
+    const [near, far] = await ends()
+    far.write('all')
+    far.finish()
+    await disposing(read)(near)
+    await far.closed()
+  }
+  await download(text)
+  await assert.rejects(
+    download(() => nextTurn()),
+    { code: 'SESSION_STREAM_RESET' },
+  )
 })

@@ -3,13 +3,13 @@
 // wait. The peer's reader sees a clean end only after `finish` and all bytes before it.
 
 import { AsyncQueue } from '@myelin/base'
-import { warnOnce } from '@myelin/base/options'
 import type { SessionError, SessionErrorCode } from '../errors.ts'
 import { dataWindowBytes, streamHighWaterBytes } from '../limits.ts'
 import { ReceiveCredit, SendCredit } from '../messages/credit.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { Lane } from './lane.ts'
 import { bytesOfChunk } from './stream-chunk.ts'
+import { disposalOf, type StreamUse, warnOfAbort } from './stream-disposal.ts'
 import { endedHere, StreamOutcome } from './stream-outcome.ts'
 import { readableOf, writableOf } from './web-streams.ts'
 
@@ -46,8 +46,12 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   #queuedBytes = 0
   readonly #outcome = new StreamOutcome()
   readonly #waiters: (() => void)[] = []
-  #sendState: 'open' | 'finishing' | 'done' = 'open'
+  /** `deferred` means that the handler has disposed of the stream, and its outcome will end it. */
+  #sendState: 'open' | 'deferred' | 'finishing' | 'done' = 'open'
+  #role: StreamUse['role']
   #hasWritten = false
+  #hasReadEnd = false
+  #pendingReads = 0
   #isFinishCalled = false
   #isFinSent = false
   #isReceiveDone = false
@@ -77,6 +81,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.type = type
     this.isOpening = isOpening
     this.#isUnanswered = isOpening
+    this.#role = isOpening ? 'opener' : 'accepted'
     this.#receiveCredit = new ReceiveCredit(host.window())
     this.#inbox = new AsyncQueue(chunksMax, (chunk) => {
       host.taken(
@@ -124,6 +129,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.#hasWritten = true
     const outcome = this.#outcome
     if (outcome.failure !== undefined || this.#sendState !== 'open') {
+      this.#abortIfDisposed()
       this.#isWatched = true
       const isByPeer = outcome.stopCode !== undefined && !this.#isFinishCalled
       throw outcome.failure ?? (isByPeer ? outcome.stopError : endedHere('finished'))
@@ -147,6 +153,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
 
   /** Ends the sending direction. What is queued is still sent. */
   finish(): void {
+    this.#abortIfDisposed()
     this.#isFinishCalled = true
     if (this.#sendState !== 'open') return
     this.#sendState = 'finishing'
@@ -189,6 +196,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    * after your own `reset`, or a `stop` that came before any answer.
    */
   async delivered(): Promise<void> {
+    this.#abortIfDisposed()
     for (;;) {
       this.#report()
       if (this.#sendState === 'done') {
@@ -205,6 +213,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    * peer has refused or reset the stream, or has stopped reading while bytes were queued.
    */
   async closed(): Promise<void> {
+    this.#abortIfDisposed()
     this.#isWatched = true
     while (!this.#isOver && this.#outcome.failure === undefined) await this.#change()
     this.#report()
@@ -221,28 +230,53 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   /**
-   * Stops reading, and resets the stream unless `finish` was called. After `finish` it waits until
-   * all is sent, and throws if bytes were lost and no other call could report it.
+   * Stops reading. After `finish` it waits until all is sent, and throws if bytes were lost and no
+   * other call could report it. Without `finish`, the stream is reset, with two exceptions: that of a
+   * handler ends as the handler does, and a download that you have read to its end is finished.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const isSilent = this.#isWatched || !this.#isFinishCalled
-    if (this.#hasWritten && this.#sendState === 'open' && !this.#isWatched)
-      warnOnce(
-        'STREAM_UNFINISHED',
-        `a stream "${this.type}" was aborted; call finish before it is disposed of`,
-      )
-    if (!this.#isFinishCalled) this.reset()
+    if (this.#sendState === 'open') this.#endUnfinished()
     this.stop()
+    if (this.#sendState === 'deferred') return
     await this.closed().catch((error: unknown) => {
       const isLost = !this.#isFinSent || Boolean(this.#outcome.stopCode)
       if (isLost && !isSilent) throw error
     })
   }
 
+  #endUnfinished(): void {
+    const disposal = disposalOf({
+      role: this.#role,
+      hasWritten: this.#hasWritten,
+      hasReadEnd: this.#hasReadEnd,
+      isReadCut: this.#isReadCut || !this.#isFinReceived || this.#inbox.size > 0,
+      isAwaited: this.#pendingReads + this.#waiters.length > 0,
+    })
+    if (this.#outcome.error !== undefined) this.reset()
+    else if (disposal === 'finish') this.finish()
+    else if (disposal === 'defer') this.#sendState = 'deferred'
+    else this.#abort()
+  }
+
+  /** A handler that goes on using the stream was interrupted by its disposal, or would wait for itself. */
+  #abortIfDisposed(): void {
+    if (this.#sendState === 'deferred') this.#abort()
+  }
+
+  #abort(): void {
+    if (this.#hasWritten || this.#hasReadEnd) warnOfAbort(this.type)
+    this.reset()
+  }
+
   /** A direction that was cut fails every read after its last bytes, not only the first. */
   async #next(): Promise<IteratorResult<Uint8Array>> {
     this.#isWatched = true
+    this.#abortIfDisposed()
+    this.#pendingReads += 1
     const next = await this.#inbox.next()
+    this.#pendingReads -= 1
+    if (next.done && this.#isFinReceived && !this.#isReadCut) this.#hasReadEnd = true
     if (!next.done || this.#isFinReceived || this.#isStopped) return next
     const error = this.#outcome.resetError ?? this.#outcome.failure
     if (error !== undefined) throw error
@@ -279,6 +313,18 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   explainCodes(explain: (code: number) => string | undefined): this {
     this.#outcome.explain = explain
     return this
+  }
+
+  /** Runs the handler of the stream. If this rejects, the caller has to reset the stream. */
+  async serve(handler: () => unknown): Promise<void> {
+    this.#role = 'handler'
+    await handler()
+    this.#role = 'accepted'
+    if (this.#sendState !== 'deferred') return this.handled()
+    this.#sendState = 'open'
+    this.finish()
+    // An agent that closes waits for its handlers, and so for these bytes.
+    await this.closed().catch(() => {})
   }
 
   /**

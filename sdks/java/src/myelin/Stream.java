@@ -34,6 +34,8 @@ public final class Stream implements AutoCloseable {
     private boolean isRead;
     private boolean isWritten;
     private boolean hasBytes;
+    private boolean hasReadEnd;
+    private Thread handlerThread;
     private MyelinException failure;
 
     Stream(Link link, int id, String peer) {
@@ -69,7 +71,8 @@ public final class Stream implements AutoCloseable {
 
     /**
      * Stops reading. What was finished still arrives. Otherwise the stream is aborted, because an exception
-     * may have ended the block.
+     * may have ended the block. A stream that you have only read, and to its end, is finished. That of a
+     * handler which has written or read everything is finished if the handler returns.
      *
      * @throws IllegalStateException if bytes were written and not finished
      */
@@ -77,7 +80,10 @@ public final class Stream implements AutoCloseable {
     public void close() {
         boolean isCut;
         synchronized (this) {
-            isCut = hasBytes && !isWritten && failure == null;
+            boolean isOpen = !isWritten && failure == null;
+            if (isOpen && handlerThread == Thread.currentThread() && (hasBytes || hasReadEnd)) return;
+            if (isOpen && handlerThread == null && hasReadEnd && !hasBytes) finish();
+            isCut = hasBytes && isOpen;
         }
         abort();
         if (isCut) throw new IllegalStateException("the stream was aborted; call finish() before close()");
@@ -90,6 +96,7 @@ public final class Stream implements AutoCloseable {
     }
 
     void use(StreamHandler handler) {
+        handlerThread = Thread.currentThread();
         try {
             handler.handle(this);
             finish();
@@ -148,8 +155,10 @@ public final class Stream implements AutoCloseable {
                         chunk = chunks.poll();
                         at = 0;
                         readBytes += Frame.HEAD_BYTES;
-                    } else if (isRead) return -1;
-                    else if (failure != null) throw new IOException(failure);
+                    } else if (isRead) {
+                        hasReadEnd = true;
+                        return -1;
+                    } else if (failure != null) throw new IOException(failure);
                     else await();
                 }
                 int count = Math.min(length, chunk.length - at);
