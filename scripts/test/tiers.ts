@@ -135,7 +135,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/job-upgrade.e2e.test.ts',
     'examples/research-agent/research-agent.e2e.test.ts',
   ],
-  projects: ['lab/test/projects.e2e.test.ts'],
+  projects: ['lab/test/projects.e2e.test.ts', 'lab/test/python-upgrade.e2e.test.ts'],
   proofs: ['packages/scores/test/real-proof.e2e.test.ts'],
   shares: ['apps/cli/test/frameworks.e2e.test.ts', 'lab/test/tool-servers.e2e.test.ts'],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],

@@ -1,5 +1,5 @@
 // Which release of Myelin each peer says it runs (docs/reference/session-protocol.md §3.8). It is for
-// operators to read, and nothing may depend on it.
+// operators to read. No right and no rule of the protocol may depend on it.
 
 import { RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -18,6 +18,7 @@ export class Releases {
   /** What this agent tells, such as `0.2.0`. */
   readonly own: string
   readonly #told = new RecentMap<AgentId, string>(releasesRemembered)
+  readonly #withoutProofs = new RecentMap<AgentId, true>(releasesRemembered)
 
   constructor(own: string) {
     this.own = own
@@ -26,6 +27,17 @@ export class Releases {
   /** What the peer said in its latest session; undefined if that was nothing, or no version. */
   of(agent: AgentId): string | undefined {
     return this.#told.peek(agent)
+  }
+
+  /** Whether the peer runs 0.2.0. The preview of 0.3.0 tells the same number, but knows post-quantum proofs. */
+  isLegacy(agent: AgentId): boolean {
+    return this.#withoutProofs.peek(agent) === true && this.of(agent) === '0.2.0'
+  }
+
+  /** A resumed handshake shows nothing, so it passes undefined. */
+  noteHandshake(agent: AgentId, predatesProofs: boolean | undefined): void {
+    if (predatesProofs) this.#withoutProofs.take(agent, () => true)
+    else if (predatesProofs === false) this.#withoutProofs.delete(agent)
   }
 
   note(agent: AgentId, text: string | undefined): void {

@@ -79,3 +79,15 @@ test('a peer that is refused is told no release', async () => {
   await assert.rejects(connect(alice, bob))
   assert.equal(heard(alice, bob), undefined)
 })
+
+test('0.2.0 is told from the preview with the same number by its handshake', async () => {
+  const withProofs = (release: string) =>
+    party({ abilities, releases: new Releases(release), postQuantum: () => undefined })
+  for (const isCalled of [true, false]) {
+    const alice = withProofs('0.3.0')
+    const peers = [running('0.2.0'), withProofs('0.2.0'), running('0.3.0')]
+    for (const peer of peers) await (isCalled ? talk(alice, peer) : talk(peer, alice))
+    const legacy = peers.map(({ keys }) => alice.environment.releases?.isLegacy(keys.agent))
+    assert.deepEqual(legacy, [true, false, false])
+  }
+})

@@ -51,6 +51,7 @@ export interface DoorOptions {
   }
   subscribe: Credit & MeshOptions
   accept: Credit
+  confirm: { readonly isBestEffort?: boolean | undefined }
   /** A channel that a feature declares. */
   channel: Credit
   inbox: Credit & { readonly types?: string[] | undefined }
@@ -94,6 +95,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
   listen: { ...credit, isShared: optional(flag), isCancellable: optional(flag) },
   subscribe: { ...credit, isMesh: optional(flag), serves: optional(text) },
   accept: credit,
+  confirm: { isBestEffort: optional(flag) },
   channel: credit,
   inbox: { ...credit, types: optional(listOf(text, listenedTypesMax)) },
 }

@@ -8,7 +8,7 @@ import { agentNumberMin, type DoorFrame, headBytes, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
-import { doorCreditBytes } from './limits.ts'
+import { doorCreditBytes, doorRefusalMs } from './limits.ts'
 import type { PermittedStream } from './narrowed-agent.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 
@@ -35,8 +35,11 @@ export function accept({ id, type, options }: DoorFrame, parts: ProgramParts): v
 }
 
 /** Waits until the stream `number` is delivered. If it is gone, its failure was sent before. */
-export async function confirm({ number }: DoorFrame, { find }: ProgramParts): Promise<void> {
-  await find(number)?.delivered?.()
+export async function confirm(
+  { number, options }: DoorFrame,
+  { find }: ProgramParts,
+): Promise<void> {
+  await find(number)?.delivered?.(readOptions('confirm', options).isBestEffort)
 }
 
 /** A stream under its number. Its failure ends it alone, never the program's connection. */
@@ -47,12 +50,18 @@ class ProgramStream implements Entry {
   readonly #parts: ProgramParts
   readonly #inflow: Inflow
   readonly #outflow: Outflow
+  readonly #isUnconfirmed: boolean
   #isFinished = false
   #isOver = false
 
   /** If the stream cannot get its number, it is cancelled and the error thrown. */
-  constructor({ stream, check }: PermittedStream, id: number, parts: ProgramParts) {
+  constructor(
+    { stream, check, isUnconfirmed = false }: PermittedStream,
+    id: number,
+    parts: ProgramParts,
+  ) {
     this.review = check
+    this.#isUnconfirmed = isUnconfirmed
     this.#stream = stream
     this.#id = id
     this.#parts = parts
@@ -98,8 +107,11 @@ class ProgramStream implements Entry {
     this.#forgetIfDone()
   }
 
-  delivered(): Promise<void> {
-    return this.#stream.delivered()
+  async delivered(isBestEffort = false): Promise<void> {
+    const delivered = this.#stream.delivered()
+    if (!isBestEffort || !this.#isUnconfirmed) return await delivered
+    do await Promise.race([delivered, new Promise((resolve) => setTimeout(resolve, doorRefusalMs))])
+    while (this.#stream.queuedBytes > 0)
   }
 
   close(given?: number): void {

@@ -64,3 +64,6 @@ export const doorNameCharactersMax = 1024
 export const doorTargetsMax = 1024
 
 assert(doorWindowBytes > doorCreditBytes, 'a program must be able to fill a stream')
+
+/** How long a stream waits for a refusal from a peer that confirms none, in ms. */
+export const doorRefusalMs = 250

@@ -22,6 +22,7 @@ import type { AnyFeature, DoorOperation } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
 import { isFeatureType } from '@myelin/wire'
+import { withoutTextMark } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { requireMesh } from '../mesh/require-mesh.ts'
 import { AccessChecks, type AccessParts, plainType } from './access-checks.ts'
@@ -46,6 +47,8 @@ export interface NarrowedAgentParts extends AccessParts {
     readonly features: readonly AnyFeature[]
     open(feature: AnyFeature): Promise<object>
   }
+  /** Whether a peer is known to run 0.2.0, which has no text mark and confirms no stream. */
+  isLegacy?(peer: AgentId): boolean
   /** Throws if the program may not make the call. */
   method(asked: AskedCall, connection: AbortSignal): PermittedMethod
 }
@@ -81,6 +84,8 @@ export interface ArrivedMail extends Arrival {
 export interface PermittedStream extends Permitted {
   readonly stream: SessionStream
   readonly peer: AgentId
+  /** Whether the peer never says that its handler has returned. */
+  readonly isUnconfirmed?: boolean | undefined
 }
 
 export interface PermittedAnswer extends Permitted {
@@ -130,7 +135,7 @@ export class NarrowedAgent {
 
   send(to: string, parcel: Parcel, options?: SendOptions): Promise<void> {
     const target = this.#checks.target(to)
-    return this.#agent.send(target, parcel.type, this.#checks.decode(parcel), options)
+    return this.#agent.send(target, parcel.type, this.#valueFor(target, parcel), options)
   }
 
   mail(to: string, parcel: Parcel, options: MailSendOptions): Promise<Receipt | undefined> {
@@ -139,7 +144,7 @@ export class NarrowedAgent {
     // A key names a mail to one peer. A limited program must reach only mail that it could have sent.
     const isApart = key !== undefined && this.#rights.isNarrowed
     const idempotencyKey = isApart ? `limited program ${parcel.type} ${key}` : key
-    return this.#agent.send(target, parcel.type, this.#checks.decode(parcel), {
+    return this.#agent.send(target, parcel.type, this.#valueFor(target, parcel), {
       ...options,
       idempotencyKey,
     })
@@ -151,7 +156,8 @@ export class NarrowedAgent {
     this.#checks.useType(type)
     const values: unknown[] = []
     return {
-      add: (payload) => void values.push(payloadValue(this.#agent, type, payload)),
+      add: (payload) =>
+        void values.push(payloadValue(this.#agent, type, this.#bytesFor(target, type, payload))),
       send: async () => await this.#agent.sendMany(target, type, values),
     }
   }
@@ -162,7 +168,7 @@ export class NarrowedAgent {
     this.#requireDestination(to, type, options)
     const answer =
       topic === undefined
-        ? this.#agent.request(this.#checks.target(to), type, this.#checks.decode(parcel), options)
+        ? this.#agent.request(this.#checks.target(to), type, this.#valueFor(to, parcel), options)
         : requireMesh(this.#agent).anycast(topic, type, this.#checks.decode(parcel), {
             ...rest,
             isFor: this.#rights.allowsPeer,
@@ -187,10 +193,24 @@ export class NarrowedAgent {
     }
     const target = this.#checks.target(to)
     return {
-      values: this.#agent.requestStream(target, parcel.type, this.#checks.decode(parcel), options),
+      values: this.#agent.requestStream(
+        target,
+        parcel.type,
+        this.#valueFor(target, parcel),
+        options,
+      ),
       read,
       check: () => this.#checks.require(this.#checks.idOf(target), parcel.type),
     }
+  }
+
+  #valueFor(to: string, { type, payload }: Parcel): unknown {
+    return this.#checks.decode({ type, payload: this.#bytesFor(to, type, payload) })
+  }
+
+  #bytesFor(to: string, type: string, payload: Uint8Array): Uint8Array {
+    const bare = withoutTextMark(this.#agent.types, type, payload)
+    return bare !== payload && this.#parts.isLegacy?.(this.#checks.idOf(to)) ? bare : payload
   }
 
   #readAnswer(askedType: string, answer: Received): Arrival {
@@ -242,7 +262,8 @@ export class NarrowedAgent {
     this.#checks.register(type)
     const stream = await this.#agent.stream(target, type)
     const peer = this.#checks.idOf(target)
-    return { stream, peer, check: () => this.#checks.require(peer, type) }
+    const isUnconfirmed = this.#parts.isLegacy?.(peer)
+    return { stream, peer, isUnconfirmed, check: () => this.#checks.require(peer, type) }
   }
 
   // ── Receiving ──────────────────────────────────────────────────────────────────────────────────────────
@@ -266,7 +287,7 @@ export class NarrowedAgent {
           check,
           reply: (answer) => {
             check()
-            return reply(answer.type, this.#checks.decode(answer))
+            return reply(answer.type, this.#valueFor(from, answer))
           },
         })
       },

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { type Logger, silentLogger } from '@myelin/base'
 import { type ByteStream, ipc, ipcAddress } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import type { AgentCore } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { socketPath } from '../home/socket-path.ts'
 import { methodFor } from './door-calls.ts'
@@ -54,6 +55,7 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
       rights,
       targets: new Targets(agent),
       runner: runnerOf(agent),
+      isLegacy: (peer) => (agent as unknown as AgentCore).contacts.isLegacy(peer),
       method: (asked, connection) => methodFor({ agent, rights }, asked, connection),
     })
   const admit = (stream: ByteStream, own: NarrowedAgent, left: () => void) => {

@@ -38,6 +38,11 @@ export class Contacts {
     return this.#releases?.of(agent)
   }
 
+  /** Whether the peer is known to run 0.2.0. */
+  isLegacy(agent: AgentId): boolean {
+    return this.#releases?.isLegacy(agent) === true
+  }
+
   #note(event: PeerEvent): void {
     if (event.kind === 'connected') this.#change(event.peer.agent, { failing: undefined })
     else if (event.kind === 'disconnected')

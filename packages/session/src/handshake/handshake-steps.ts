@@ -86,6 +86,8 @@ export interface Established {
   readonly early?: EarlyData | undefined
   /** The fingerprint of the ML-DSA key that the peer has proved, if any. */
   readonly postQuantumKey?: string | undefined
+  /** After a full handshake: whether the peer has shown that it knows no post-quantum proofs. */
+  readonly predatesProofs?: boolean | undefined
   /** Set until the bindings of this handshake are proved. */
   readonly unproved?: Unproved | undefined
 }

@@ -17,7 +17,7 @@ from .errors import MyelinError, Refused
 log = logging.getLogger("myelin")
 
 PART_BYTES = 1 << 18
-# How long the end of a block waits for the peer's handler. That of an older agent may never confirm.
+# How long the end of a block waits for the peer's handler. That of an agent before 0.3.0 may never confirm.
 _CONFIRM_SECONDS = 5
 # The failure numbers of docs/reference/session-protocol.md.
 _HANDLER_FAILED, _HANDLER_REFUSED = 1, 7
@@ -106,12 +106,15 @@ class Stream:
     async def delivered(self) -> None:
         """After ``finish``, waits until the peer's handler has returned, finished or begun to answer.
         Raises if there is no handler, or if it has refused or failed."""
+        await self._confirm(None)
+
+    async def _confirm(self, options: dict[str, Any] | None) -> None:
         self._is_watched = True
         self._report()
         if not self._is_sent:
             raise ValueError("the stream is not finished; call finish() first")
         if self._link.has_streams:
-            await self._link.call(f.CONFIRM, number=self.id)
+            await self._link.call(f.CONFIRM, options=options, number=self.id)
         else:
             while not (self._is_accepted or self._is_received or self._chunks or self._failure):
                 await self._changed.wait()
@@ -184,7 +187,7 @@ class Stream:
             self.finish()
             if not (self._is_accepted or self._is_watched):
                 try:
-                    await asyncio.wait_for(self.delivered(), _CONFIRM_SECONDS)
+                    await asyncio.wait_for(self._confirm({"isBestEffort": True}), _CONFIRM_SECONDS)
                 except asyncio.TimeoutError:
                     log.warning("a stream was left before its handler had confirmed it; await delivered()")
         finally:
