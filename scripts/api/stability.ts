@@ -98,7 +98,9 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/node/audit': experimental('the audit log in SQLite'),
   'myelin/node/claims': experimental('proofs of [claims](../guides/claims.md)'),
   'myelin/node/faces': experimental('adapters that give an agent other interfaces'),
-  'myelin/node/jobs': experimental('proofs of the results of [jobs](../guides/jobs.md)'),
+  'myelin/node/jobs': experimental(
+    'proofs of the results of [jobs](../guides/jobs.md), and jobs for tests',
+  ),
   'myelin/privacy': experimental('onion routing, onion services, the mixnet and HTTPS camouflage'),
   'myelin/privacy/betanet': experimental('the rules of Betanet, which agents do not use'),
   'myelin/privacy/sphinx': experimental(

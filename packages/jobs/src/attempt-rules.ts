@@ -52,6 +52,12 @@ export interface Failure {
   readonly isExcused?: boolean | undefined
 }
 
+/** What an agent's settings add to these rules. */
+export interface AttemptPolicy {
+  /** Whether every start counts against `attempts`, however it has ended. */
+  readonly countsEveryStart?: boolean | undefined
+}
+
 export interface Verdict {
   readonly history: AttemptHistory
   /** How long the job waits for its next attempt. Undefined if it is dead. */
@@ -130,7 +136,11 @@ export function waitingLane(job: AttemptedJob): number {
 export function judgeFailure(
   job: AttemptedJob,
   failure: Failure,
-  { nowMs, random }: { readonly nowMs: number; readonly random: Random },
+  {
+    nowMs,
+    random,
+    countsEveryStart,
+  }: AttemptPolicy & { readonly nowMs: number; readonly random: Random },
 ): Verdict {
   const { outcome, worker, stack } = failure
   const { history, delayMs } =
@@ -152,7 +162,8 @@ export function judgeFailure(
       lease: undefined,
       stack,
     },
-    delayMs: job.attempts === 1 ? undefined : delayMs,
+    delayMs:
+      job.attempts === 1 || (countsEveryStart && job.attempt >= job.attempts) ? undefined : delayMs,
   }
 }
 

@@ -9,13 +9,14 @@ import type { Lease, LeasedAttempt } from './backend.ts'
 import type { ChildWaits } from './child-waits.ts'
 import { hasCode, type JobError, jobError, lostLease } from './errors.ts'
 import type { RunningJob } from './handler.ts'
-import { detailsOf, reasonOf } from './handler-errors.ts'
+import { detailsOf, reasonOf, revealsCause } from './handler-errors.ts'
 import { callMsDefault, lossGraceMs } from './limits.ts'
 import { isParts, type PartSink, streamParts } from './part-stream.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
 import { HandlerSteps, stepMethods } from './steps/handler-steps.ts'
 import { Replay, type ReplayParts } from './steps/replay.ts'
 import { decodeValue, encodeValue, type ValueKind } from './values.ts'
+import { warnOfSharedCause } from './warnings.ts'
 
 export interface AttemptParts extends Pick<ReplayParts, 'mayAnswer'> {
   readonly queue: string
@@ -28,6 +29,8 @@ export interface AttemptParts extends Pick<ReplayParts, 'mayAnswer'> {
   readonly waits: ChildWaits
   /** Whether the causes and the stack of an error go to the backend. */
   readonly sharesStacks: boolean
+  /** The agent of the worker. */
+  readonly self?: string | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly tracer: Tracer
@@ -181,12 +184,16 @@ export class Attempt implements LeasedAttempt {
 
   #failureOf(error: unknown): Ending {
     if (error instanceof Refusal) return { outcome: 'refused', error: reasonOf(error.message) }
-    const { logger, queue, decode, sharesStacks } = this.#parts
-    const { id: job, attempt } = this.#lease
+    const { logger, queue, decode, sharesStacks, self } = this.#parts
+    const { id: job, attempt, from, submitter } = this.#lease
     // Only a program at the door has a decoder, and it prints its exceptions itself.
     if (this.#aborted === undefined && decode === undefined)
       logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(error) })
-    return { outcome: 'failed', ...(sharesStacks ? detailsOf(error) : { error: reasonOf(error) }) }
+    if (!sharesStacks) return { outcome: 'failed', error: reasonOf(error) }
+    const details = detailsOf(error)
+    const isForOthers = this.#aborted === undefined && (from !== self || submitter !== self)
+    if (isForOthers && revealsCause(error, details.error)) warnOfSharedCause()
+    return { outcome: 'failed', ...details }
   }
 
   async #work(): Promise<Ending> {

@@ -12,3 +12,4 @@ export type {
   WorkOptions,
 } from './options.ts'
 export { type ProofFault, type ProvenResult, verifyJobResult } from './result-proof.ts'
+export { createTestJob } from './test-job.ts'

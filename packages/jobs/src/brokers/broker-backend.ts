@@ -2,6 +2,7 @@
 
 import { emptyBytes, withDeadline } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
+import type { AttemptPolicy } from '../attempt-rules.ts'
 import {
   type Consumer,
   isEnd,
@@ -40,7 +41,8 @@ import { type Found, RecordStore } from './record-store.ts'
 import { canReplay, WorkerRegistry } from './worker-registry.ts'
 
 export interface BrokerBackendParts
-  extends Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange' | 'rates'> {
+  extends AttemptPolicy,
+    Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange' | 'rates'> {
   readonly credentials: AgentCredentials
 }
 

@@ -1,6 +1,7 @@
 // The next record of a job. Its steps are those of a keeper, in a store that holds only this job.
 
 import { type Clock, emptyBytes, type Random } from '@myelin/base'
+import type { AttemptPolicy } from '../attempt-rules.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
 import { JobStates, type StateRows } from '../keeper/job-states.ts'
 import type { JobRecord, Kept } from './job-record.ts'
@@ -8,7 +9,7 @@ import { inlineBytesMax } from './limits.ts'
 import { appendTo } from './stored-journal.ts'
 import { batchKey, encodeBatch } from './stored-parts.ts'
 
-export interface DraftParts {
+export interface DraftParts extends AttemptPolicy {
   /** Its wall clock is that of the broker. */
   readonly clock: Clock
   readonly random: Random
@@ -25,13 +26,13 @@ export class JobDraft {
   input: Uint8Array = emptyBytes
   isChanged = false
 
-  constructor(record: JobRecord, { clock, random }: DraftParts) {
+  constructor(record: JobRecord, parts: DraftParts) {
     this.entry = { ...record.entry }
     this.record = { ...record, entry: this.entry }
     const changed = () => {
       this.isChanged = true
     }
-    this.states = new JobStates({ rows: this.#rows(random), clock, random, changed })
+    this.states = new JobStates({ ...parts, rows: this.#rows(parts.random), changed })
   }
 
   /** Values are fetched when they are needed, so the store reads none here. */

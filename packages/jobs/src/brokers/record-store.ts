@@ -2,6 +2,7 @@
 
 import { hexEncode, type Logger, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { AttemptPolicy } from '../attempt-rules.ts'
 import { waitingLane } from '../attempt-rules.ts'
 import {
   isEnd,
@@ -27,7 +28,7 @@ export interface Found extends Stored {
   readonly record: JobRecord
 }
 
-export interface RecordStoreParts {
+export interface RecordStoreParts extends AttemptPolicy {
   readonly link: BrokerLink
   readonly random: Random
   readonly logger: Logger
@@ -99,7 +100,8 @@ export class RecordStore {
   }
 
   draft({ record }: Found): JobDraft {
-    return new JobDraft(record, { clock: this.link.clock, random: this.#parts.random })
+    const { random, countsEveryStart } = this.#parts
+    return new JobDraft(record, { clock: this.link.clock, random, countsEveryStart })
   }
 
   /** Resolves with the job after the step, or with undefined if it is gone. */

@@ -81,6 +81,7 @@ export class Jobs {
           self: fabric.id,
           path,
           bytesMax: settings.jobs.bytesMax,
+          countsEveryStart: settings.jobs.countsEveryStart,
           clock: host.clock,
           random: host.random,
           logger: host.logger,

@@ -93,6 +93,7 @@ export class Workers {
       admission,
       mayAnswer: (sender, wait) => mayAnswer(host, queue, { sender, ...wait }),
       waits: this.waits,
+      self: host.fabric.id,
       sharesStacks: host.settings.jobs.sharesStacks,
       ended: (outcome, durationMs) => {
         attempts.add(1, queue, outcome)

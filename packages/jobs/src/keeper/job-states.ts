@@ -5,6 +5,7 @@ import { type Clock, emptyBytes, equalBytes, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   type AttemptHistory,
+  type AttemptPolicy,
   type Failure,
   isolationOf,
   judgeFailure,
@@ -34,6 +35,7 @@ import {
 } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
+import { warnOfExtraStart } from '../warnings.ts'
 import { adopt, filedLane, hasScheduleOf, type JobEntry, newEntry } from './job-entry.ts'
 import { JobJournals } from './job-journals.ts'
 import type { JobRows } from './job-rows.ts'
@@ -52,7 +54,7 @@ export interface StateRows
   >
 }
 
-export interface StatesParts<Rows = JobRows> {
+export interface StatesParts<Rows = JobRows> extends AttemptPolicy {
   readonly rows: Rows
   readonly clock: Clock
   readonly random: Random
@@ -217,8 +219,11 @@ export class JobStates<Rows extends StateRows = JobRows> {
       this.#move(entry, 'waiting', undefined)
       return
     }
-    const { random } = this.#parts
-    const { history, delayMs } = judgeFailure(entry, failure, { nowMs: this.#nowMs, random })
+    const { history, delayMs } = judgeFailure(entry, failure, {
+      ...this.#parts,
+      nowMs: this.#nowMs,
+    })
+    if (delayMs !== undefined && entry.attempt >= entry.attempts) warnOfExtraStart()
     const isSuspect = outcome === 'lost' && delayMs === undefined && history.losses > 1
     const hint = `; the job has lost ${history.losses} workers, so it probably crashes or blocks them`
     entry.error = isSuspect

@@ -2,6 +2,7 @@
 
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { AttemptPolicy } from '../attempt-rules.ts'
 import {
   isEnd,
   type JobFilter,
@@ -33,7 +34,7 @@ import { Leases, type Registration } from './leases.ts'
 import { ReopeningStore, rowBytes } from './reopening-store.ts'
 import { SweepTimer } from './sweep-timer.ts'
 
-export interface KeeperParts {
+export interface KeeperParts extends AttemptPolicy {
   readonly self: AgentId
   /** Undefined for jobs in memory. */
   readonly path: string | undefined

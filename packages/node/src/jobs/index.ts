@@ -1,5 +1,5 @@
 /**
- * Checks the signature of a worker under the result of a job, without taking part.
+ * Checks the signature of a worker under the result of a job, without taking part, and makes jobs for unit tests.
  *
  * ```ts
  * import { createAgent } from 'myelin'
@@ -13,4 +13,4 @@
  * ```
  */
 
-export { type ProofFault, type ProvenResult, verifyJobResult } from '@myelin/jobs'
+export { createTestJob, type ProofFault, type ProvenResult, verifyJobResult } from '@myelin/jobs'

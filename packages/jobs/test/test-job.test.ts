@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { createTestJob, type RunningJob } from '../src/index.ts'
+
+test('a handler runs on a job that has only the members of 0.2.0', async () => {
+  async function handler(job: RunningJob<number, { page: number }>) {
+    await job.save({ page: job.attempt })
+    await job.sleep('rest', 86_400_000)
+    return await job.step('double', function* () {
+      yield 'working'
+      return 2 * job.input
+    })
+  }
+  const saved: unknown[] = []
+  const save = async (checkpoint: { page: number }) => void saved.push(checkpoint)
+  assert.equal(await handler(createTestJob({ input: 21, attempt: 3, save })), 42)
+  assert.deepEqual(saved, [{ page: 3 }])
+  assert.equal(await handler(createTestJob({ input: 1 })), 2)
+})
+
+test('a test job invents no answer, and stores nothing that a real one refuses', async () => {
+  const job = createTestJob()
+  await assert.rejects(job.receive('approval'), /called receive; pass one/)
+  await assert.rejects(
+    job.step('odd', () => Symbol('odd')),
+    { code: 'JOB_INPUT' },
+  )
+})
