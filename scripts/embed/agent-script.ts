@@ -2,27 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { type Plugin, rolldown } from 'rolldown'
+import { join } from 'node:path'
+import { rolldown } from 'rolldown'
 import { inAscii } from '../bundle.ts'
 import { pageInput, pageOutput } from '../bundle-browser.ts'
 
-const root = resolve(import.meta.dirname, '../..')
-const globals = join(root, 'sdks/c/embed/node-globals.ts')
-
-/** For the door alone: other modules take a `Buffer` as a sign that they run in Node.js. */
-const doorGlobals: Plugin = {
-  name: 'door-globals',
-  transform: (source, path) =>
-    /packages.node.src.door/.test(path)
-      ? `import { Buffer, process } from ${JSON.stringify(globals)}\n${source}`
-      : undefined,
-}
-
 /** Writes myelin-agent.js, and the same as myelin_agent.c. */
 export async function layAgentScript(folder: string): Promise<void> {
-  const base = pageInput({ main: 'sdks/c/embed/main.ts' })
-  await using build = await rolldown({ ...base, plugins: [base.plugins, doorGlobals] })
+  await using build = await rolldown(pageInput({ main: 'sdks/c/embed/main.ts' }))
   const { output } = await build.generate({
     ...pageOutput,
     format: 'iife',

@@ -1,6 +1,7 @@
 // Calls of control methods: `call` for one result, and `follow` for a channel of them.
 
 import { begin, refuseFlow } from '@myelin/feature/calls'
+import { nextTick } from '#platform'
 import { misuse } from './door-faults.ts'
 import { type DoorFrame, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
@@ -59,7 +60,7 @@ export async function follow(frame: DoorFrame, parts: ProgramParts): Promise<voi
     }
   }
   // The answer is written by then.
-  process.nextTick(() => endWith(feed(), id, inflow, parts))
+  nextTick(() => endWith(feed(), id, inflow, parts))
 }
 
 function closed(): Error {

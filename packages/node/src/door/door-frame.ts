@@ -6,6 +6,7 @@
 // Pure.
 
 import { err, ok, type Result } from '@myelin/base'
+import { Buffer } from '#platform'
 import { doorChunkBytes, doorFrameBytesMax } from './limits.ts'
 
 /** All numbers of the protocol, also those of operations that features declare. */

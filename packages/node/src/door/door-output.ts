@@ -3,6 +3,7 @@
 
 import type { ByteStream } from '@myelin/transport'
 import { wasMarkedAsText } from '@myelin/wire/values'
+import { Buffer, nextTick } from '#platform'
 import {
   encodeFrame,
   type FrameParts,
@@ -57,7 +58,7 @@ export class DoorOutput {
 
   /** The same for frames that come one by one through promises, which then share a write. */
   readonly gather = (parts: FrameParts): number => {
-    if (!this.#isScheduled) process.nextTick(this.flush)
+    if (!this.#isScheduled) nextTick(this.flush)
     this.#isScheduled = true
     return this.write(parts)
   }

@@ -3,6 +3,7 @@
 
 import { describeError, type Logger, MyelinError } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
+import { Buffer } from '#platform'
 import { describeFault, misuse } from './door-faults.ts'
 import { call, follow } from './door-follow.ts'
 import { agentNumberMin, type DoorFrame, FrameReader, op, type ReadWaiting } from './door-frame.ts'

@@ -1,11 +1,12 @@
-// What the sources of the door use of the globals `Buffer` and `process`. The bundler gives them these.
+// The counterpart of node.ts for the engine of an app, with as much of `Buffer` as the door uses. It is
+// not a global, because other modules would take that as a sign that they run in Node.js.
 
 import { concatBytes, utf8Encode } from '@myelin/base'
 
 class DoorBuffer extends Uint8Array {
   static alloc = (length: number): DoorBuffer => new DoorBuffer(length)
-  static allocUnsafe = DoorBuffer.alloc
-  static allocUnsafeSlow = DoorBuffer.alloc
+  static allocUnsafe: (length: number) => DoorBuffer = DoorBuffer.alloc
+  static allocUnsafeSlow: (length: number) => DoorBuffer = DoorBuffer.alloc
   static byteLength = (text: string): number => utf8Encode(text).length
   static concat = (parts: Uint8Array[]): DoorBuffer => new DoorBuffer(concatBytes(...parts))
 
@@ -44,9 +45,11 @@ class DoorBuffer extends Uint8Array {
   }
 }
 
-export const Buffer = Object.assign(DoorBuffer, {
+export const Buffer: typeof DoorBuffer = Object.assign(DoorBuffer, {
   from: (memory: ArrayBuffer, at: number, length: number) => new DoorBuffer(memory, at, length),
 })
 
 /** The door needs its callback to run after all promises that are ready. */
-export const process = { nextTick: (callback: () => void): void => void setTimeout(callback, 0) }
+export function nextTick(callback: () => void): void {
+  setTimeout(callback, 0)
+}
