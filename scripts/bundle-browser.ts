@@ -5,7 +5,6 @@ import assert from 'node:assert/strict'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { type InputOptions, type OutputOptions, rolldown } from 'rolldown'
-import { stubbing } from './browser-stubs.ts'
 
 const root = resolve(import.meta.dirname, '..')
 
@@ -34,13 +33,12 @@ export interface BrowserBundle {
   readonly others: ReadonlyMap<string, string>
 }
 
-/** How every bundle for pages and apps reads the sources. */
+/** How every bundle for pages and apps reads the sources. It has no plugin, so a page runs the text that the compiler has checked. */
 export function pageInput(input: Readonly<Record<string, string>>): InputOptions {
   return {
     input,
     cwd: root,
     platform: 'browser',
-    plugins: [stubbing],
     resolve: { conditionNames: ['browser', '@myelin/source', 'import'] },
     transform: { target: 'es2023' },
     optimization: { inlineConst: { mode: 'all', pass: 3 } },
@@ -90,10 +88,7 @@ export async function bundleBrowser(
   const buffered = chunks
     .flatMap(({ modules }) => Object.entries(modules))
     .filter(
-      ([path, { code }]) =>
-        /packages.(?!groups.src.suite)/.test(path) &&
-        !path.includes('node_modules') &&
-        /\bBuffer\.\w+\(/.test(code ?? ''),
+      ([path, { code }]) => !path.includes('node_modules') && /\bBuffer\.\w+\(/.test(code ?? ''),
     )
   assert.deepEqual(
     buffered.map(([path]) => path),

@@ -2,7 +2,7 @@
 // written yet or not. While it awaits something, other transactions wait, and so do single changes of
 // the entries that it has read. So nothing is lost between its reading and its writing.
 
-import { AsyncLocalStorage } from 'node:async_hooks'
+import { AsyncLocalStorage } from '#platform'
 import type { Change } from './batches/content.ts'
 import { type EntryChange, entryAfter } from './entry-value.ts'
 import { VaultError } from './errors.ts'

@@ -5,7 +5,6 @@
 // The X-Wing suite has the number that the library uses (83), because IANA has not assigned one
 // yet.
 
-import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
 import type { Random } from '@myelin/base'
 import { isAcceptableEd25519, verifyEd25519 } from '@myelin/crypto'
 import {
@@ -14,6 +13,7 @@ import {
   ciphersuites,
 } from 'ts-mls/crypto/ciphersuite.js'
 import type { Signature } from 'ts-mls/crypto/signature.js'
+import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from '#platform'
 import { GroupError } from '../errors.ts'
 import { digest, expand, hashBytes, hmac, isMac, type SuiteHash } from './hashes.ts'
 import { hpke, padded, type SuiteAead } from './hpke.ts'

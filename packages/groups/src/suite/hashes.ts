@@ -1,8 +1,8 @@
 // HMAC, HKDF (RFC 5869) and digests for the three hashes of MLS cipher suites (RFC 9420 §17.1).
 
-import { createHmac, hash as hashOnce } from 'node:crypto'
 import { concatBytes } from '@myelin/base'
 import { equalConstantTime, hmac as fastHmac, type HpkeKdf, wipe } from '@myelin/crypto'
+import { createHmac, hash as hashOnce } from '#platform'
 
 export type SuiteHash = 'sha256' | 'sha384' | 'sha512'
 

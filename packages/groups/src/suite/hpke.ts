@@ -2,10 +2,10 @@
 // the form that the MLS library needs. Failed decryption throws here, and the callers turn that
 // into a fault.
 
-import { createCipheriv, createDecipheriv } from 'node:crypto'
 import { concatBytes, emptyBytes, kib, type Random, utf8Encode } from '@myelin/base'
 import { hpkeExpand, hpkeExtract, hpkeSchedule, wipe } from '@myelin/crypto'
 import type { Hpke, PrivateKey, PublicKey } from 'ts-mls/crypto/hpke.js'
+import { compareBytes, createCipheriv, createDecipheriv } from '#platform'
 import { GroupError } from '../errors.ts'
 import { hashBytes, kdfOf, type SuiteHash } from './hashes.ts'
 import type { Kem } from './kem.ts'
@@ -48,7 +48,7 @@ export function hpke({ kem, kdf: hashName, aead, random }: HpkeParts): Hpke {
   // is faster than hashing.
   let lastInfo: { readonly info: Uint8Array; readonly hash: Uint8Array } | undefined
   const infoHashOf = (info: Uint8Array): Uint8Array => {
-    if (lastInfo !== undefined && Buffer.compare(lastInfo.info, info) === 0) return lastInfo.hash
+    if (lastInfo !== undefined && compareBytes(lastInfo.info, info) === 0) return lastInfo.hash
     const hash = hpkeExtract(suite, emptyBytes, 'info_hash', info, kdf)
     lastInfo = info.length < largeInfoBytes ? undefined : { info, hash }
     return hash

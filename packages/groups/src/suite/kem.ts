@@ -4,15 +4,16 @@
 //
 // Keys are bytes. `decapsulate` returns undefined for an invalid ciphertext.
 
+import { concatBytes, emptyBytes, hexDecode, type Random, utf8Encode } from '@myelin/base'
+import { encapsulateXWing, hpkeExpand, hpkeExtract, wipe, XWingKeyPair } from '@myelin/crypto'
 import {
+  compareBytes,
   createPrivateKey,
   createPublicKey,
   diffieHellman,
   hash as hashOnce,
   type KeyObject,
-} from 'node:crypto'
-import { concatBytes, emptyBytes, hexDecode, type Random, utf8Encode } from '@myelin/base'
-import { encapsulateXWing, hpkeExpand, hpkeExtract, wipe, XWingKeyPair } from '@myelin/crypto'
+} from '#platform'
 import { hashBytes, kdfOf, type SuiteHash } from './hashes.ts'
 
 export interface RawKeyPair {
@@ -193,7 +194,7 @@ export const xWing: Kem = {
 /** Whether 0 < scalar < order. Both are big-endian and have the same length. */
 function isScalar(scalar: Uint8Array, order: Uint8Array): boolean {
   if (scalar.every((byte) => byte === 0)) return false
-  return Buffer.compare(scalar, order) < 0
+  return compareBytes(scalar, order) < 0
 }
 
 function hex(text: string): Uint8Array {

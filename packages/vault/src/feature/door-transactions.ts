@@ -1,9 +1,9 @@
 // Transactions of programs at the door. One that reads keeps its turn from call to call, as one of this
 // process does while it awaits something, and stores nothing unless it is committed.
 
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { emptyBytes } from '@myelin/base'
 import { type CallBasics, parameterFault, perConnection } from '@myelin/feature'
+import { AsyncLocalStorage } from '#platform'
 import type { Change } from '../batches/content.ts'
 import { bytesWithFloats, fromForeign } from '../batches/foreign-values.ts'
 import type { VaultTransaction } from '../transaction.ts'

@@ -1,9 +1,9 @@
 // Carries what copies of a vault tell each other, over sessions and as mail.
 
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Clock, withDeadline } from '@myelin/base'
 import type { Audience, Fabric } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { nextTurn } from '#platform/feature'
 import type { VaultNetwork } from '../sync/network.ts'
 import { handoverMs, waitingBytesMax, waitingMailsMax } from './limits.ts'
 import { parcelType } from './names.ts'

@@ -1,9 +1,9 @@
 // How far a copy is in step with the others: when it last had all that a member has, and whether it
 // still holds back after a restore, because it may not know of a revocation.
 
-import { rmSync, statSync } from 'node:fs'
 import { type Clock, describeError, type Logger, utf8Decode, utf8Encode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { rmSync, statSync } from '#platform/feature'
 import type { VaultStore } from '../ports.ts'
 
 export interface VaultProgressParts {

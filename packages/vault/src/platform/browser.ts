@@ -1,5 +1,5 @@
-// What the bundle gives the transactions of vaults in place of `node:async_hooks`. A context lasts only
-// until the first `await`.
+// The counterpart of node.ts for browsers. They cannot follow asynchronous calls, so a context lasts
+// only until the first `await`.
 
 let stores: ReadonlyMap<object, unknown> = new Map()
 
