@@ -12,14 +12,12 @@ const root = resolve(import.meta.dirname, '..')
 const entries = {
   browser: 'packages/browser/src/index.ts',
   embedded: 'packages/browser/src/embedded/index.ts',
-}
-
-/** With groups and vaults, which would make the package too large. `npm run embed` writes them. */
-export const allEntries: typeof entries & Readonly<Record<string, string>> = {
-  ...entries,
   'browser-groups': 'packages/browser/src/features/groups.ts',
   'browser-vaults': 'packages/browser/src/features/vaults.ts',
 }
+
+/** Apps and vaults both encode with it. Outside the main module, it would be one more file for each of them to load. */
+const messagePack = /node_modules.@msgpack./
 
 /** Older browsers lack the two symbols, by which `using` finds what it has to call. */
 const banner = `Symbol.dispose ??= Symbol('Symbol.dispose')
@@ -60,11 +58,8 @@ export const pageOutput: OutputOptions = {
 }
 
 /** Writes `myelin/browser` to `file`, or a program of one module that uses it. */
-export async function bundleBrowser(
-  file: string,
-  entry: string | typeof entries = entries,
-): Promise<BrowserBundle> {
-  const input = typeof entry === 'string' ? { browser: entry } : entry
+export async function bundleBrowser(file: string, entry?: string): Promise<BrowserBundle> {
+  const input = entry === undefined ? entries : { browser: entry }
   await using alone = await rolldown(pageInput({ browser: input.browser }))
   const plain = new Set((await alone.generate()).output[0].moduleIds)
   await using build = await rolldown({
@@ -74,8 +69,14 @@ export async function bundleBrowser(
   const { output } = await build.generate({
     ...pageOutput,
     entryFileNames: '[name].mjs',
-    chunkFileNames: 'page-[name].mjs',
-    codeSplitting: { groups: [{ name: 'browser', test: (path) => plain.has(path) }] },
+    // People copy what groups and vaults share by its name, so that must not follow a source file's.
+    chunkFileNames: ({ moduleIds }) =>
+      moduleIds.some((path) => /browser.src.features/.test(path))
+        ? 'browser-shared.mjs'
+        : 'page-[name].mjs',
+    codeSplitting: {
+      groups: [{ name: 'browser', test: (path) => plain.has(path) || messagePack.test(path) }],
+    },
   })
   const chunks = output.filter((one) => one.type === 'chunk')
   const [own, ...others] = chunks.toSorted(
@@ -104,8 +105,9 @@ export async function bundleBrowser(
   }
 }
 
-/** Writes the modules for pages and apps, with groups and vaults, into a folder. */
-export async function layWebModules(folder: string): Promise<void> {
-  const { others } = await bundleBrowser(join(folder, 'browser.mjs'), allEntries)
+/** Writes all modules for pages and apps into a folder. Resolves to the paths of the modules that went into them. */
+export async function layWebModules(folder: string): Promise<readonly string[]> {
+  const { modules, others } = await bundleBrowser(join(folder, 'browser.mjs'))
   for (const [name, code] of others) writeFileSync(join(folder, name), code)
+  return modules
 }

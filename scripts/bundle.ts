@@ -7,7 +7,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
-import { bundleBrowser } from './bundle-browser.ts'
+import { layWebModules } from './bundle-browser.ts'
 import { BundleMaps } from './coverage/bundle-maps.ts'
 import { commandThreads, embeddedThreads, threads } from './release/contents.ts'
 import { embedThread, guardOptionalImports } from './release/for-bundlers.ts'
@@ -67,8 +67,7 @@ export function isContained(name: string): boolean {
 export async function bundlePackage(folder: string): Promise<readonly string[]> {
   const chunks = await bundleEntries(folder)
   const embedded = await prepareForBundlers(folder, [...chunks.keys()])
-  const { modules, others } = await bundleBrowser(join(folder, 'browser.mjs'))
-  for (const [name, code] of others) writeFileSync(join(folder, name), code)
+  const modules = await layWebModules(folder)
   return [...chunks.values(), embedded, modules].flat()
 }
 

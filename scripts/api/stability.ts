@@ -71,6 +71,12 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/feature': experimental('[features of your own](../guides/writing-a-feature.md)'),
   'myelin/embedded': experimental('[agents inside apps](../guides/apps.md)'),
   'myelin/browser': experimental('[agents in web pages](../guides/web-pages.md)'),
+  'myelin/browser/groups': experimental(
+    '[groups in pages and apps](../guides/web-pages.md#groups-and-vaults)',
+  ),
+  'myelin/browser/vaults': experimental(
+    '[vaults in pages and apps](../guides/web-pages.md#groups-and-vaults)',
+  ),
   'myelin/compliance': experimental('compliance tests for your own transports and stores'),
   'myelin/engines': experimental(
     '[brokers](../guides/relays-and-brokers.md) that keep encrypted mail',

@@ -20,15 +20,17 @@ export interface Site {
 type Owner = Pick<TestContext, 'after'>
 
 /** Serves an empty page and a module, which is `myelin/browser` unless `entry` names another. */
-export async function openSite(
-  t: Owner,
-  entry?: Parameters<typeof bundleBrowser>[1],
-): Promise<Site> {
+export async function openSite(t: Owner, entry?: string): Promise<Site> {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-site-'))
   t.after(() => rmSync(folder, { recursive: true, force: true }))
-  const { code, others } = await bundleBrowser(join(folder, 'myelin.mjs'), entry)
+  const { code } = await bundleBrowser(join(folder, 'myelin.mjs'), entry)
+  return await serveModules(t, new Map([['/myelin.mjs', code]]))
+}
+
+/** Serves modules by their paths, and an empty page at any other path. */
+export async function serveModules(t: Owner, modules: ReadonlyMap<string, string>): Promise<Site> {
   const server = createServer(({ url = '' }, response) => {
-    const module = /^\/(?:myelin|browser)\.mjs$/.test(url) ? code : others.get(url.slice(1))
+    const module = modules.get(url)
     response
       .setHeader('content-type', module ? 'text/javascript' : 'text/html')
       .end(module ?? '<!doctype html><title>Agent</title>')

@@ -9,7 +9,7 @@ import { AsyncQueue } from '@myelin/base'
 import type { HostSocket } from '@myelin/browser/embedded'
 import { MemoryFile, nodeHost } from '@myelin/fixtures/browser/node-host'
 import { verifies } from '@myelin/testkit'
-import { bundleBrowser } from '../../../scripts/bundle-browser.ts'
+import { layWebModules } from '../../../scripts/bundle-browser.ts'
 import { layAgentScript } from '../../../scripts/embed/agent-script.ts'
 import { missingTools } from '../../compliance/compliance.ts'
 import { App, liveAsApp, newFolder } from './app-scene.ts'
@@ -27,8 +27,7 @@ test('in JavaScriptCore, the script for C joins, answers and gets its mail', opt
 
 test('so do the modules of myelin/embedded', options, async (t) => {
   const folder = newFolder(t)
-  const { others } = await bundleBrowser(join(folder, 'browser.mjs'))
-  for (const [name, code] of others) writeFileSync(join(folder, name), code)
+  await layWebModules(folder)
   writeFileSync(
     join(folder, 'app.mjs'),
     `import { embed } from './embedded.mjs'; runApp({ embed })`,

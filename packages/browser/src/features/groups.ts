@@ -1,4 +1,4 @@
-// End-to-end encrypted groups for an agent in a page or an app: the module browser-groups.mjs.
+// End-to-end encrypted groups for an agent in a page or an app: `myelin/browser/groups`.
 
 import { type AgentGroups, openPageGroups } from '@myelin/groups/page'
 import type { PageFeature } from '../create-agent.ts'

@@ -1,4 +1,4 @@
-// Vaults for an agent in a page or an app: the module browser-vaults.mjs.
+// Vaults for an agent in a page or an app: `myelin/browser/vaults`.
 
 import type { AgentVaults } from '@myelin/vault/feature'
 import { openPageVaults } from '@myelin/vault/page'
