@@ -30,7 +30,12 @@ else if (audit.status !== 0) {
 }
 
 const names = { name: 'myelin', tool: 'myelin-dependencies' }
-const document = billOfMaterials(packages, { created: new Date(), id: randomUUID(), ...names })
+// Workspaces have no version of their own, and are released with that of the root.
+const version: string = read('package.json').version
+const versioned: Lock = Object.fromEntries(
+  Object.entries(packages).map(([path, one]) => [path, { version, ...one }]),
+)
+const document = billOfMaterials(versioned, { created: new Date(), id: randomUUID(), ...names })
 mkdirSync(dirname(values.sbom), { recursive: true })
 writeFileSync(values.sbom, `${JSON.stringify(document, null, 2)}\n`)
 for (const fault of faults) console.error(`dependencies: ${fault}`)

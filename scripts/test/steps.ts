@@ -33,6 +33,7 @@ export const checks: Readonly<Record<string, Step>> = {
   requirements: { command: [node, 'scripts/check-requirements.ts'], expectedMs: 300 },
   docs: { command: [node, 'scripts/check-docs.ts'], expectedMs: 4_000 },
   loads: { command: [node, 'scripts/check-loads.ts'], expectedMs: 3_000 },
+  version: { command: [node, 'scripts/check-version.ts'], expectedMs: 200 },
   exports: { command: [node, 'scripts/check-exports.ts'], expectedMs: 300 },
 }
 

@@ -1,6 +1,7 @@
 // What this program does for the commands of features. A command that needs more than `CommandHost` declares that
 // in its own package, and gets it here.
 
+import { ownVersion } from '@myelin/base'
 import type { AgentCalls, AgentChoice, CommandHost, MethodTypes } from '@myelin/command'
 import { controlSocket, userFolder } from '@myelin/node/control/place'
 import type { BuiltInFeature, PartsOf } from '@myelin/node/features'
@@ -44,7 +45,7 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       (await import('@myelin/node/control/call')).callAgent(home, method as never, params as never),
     stopAgent: async (home) =>
       (await import('./running/stop-agent.ts')).stopAgent(home, new AbortController().signal),
-    version: async () => (await import('./own-version.ts')).ownVersion(),
+    version: async () => ownVersion(),
     readAddresses: async (setting, written) =>
       (await import('./configuration/configuration.ts')).readListSetting(setting, written),
     meshKey: async () => (await import('./agent/user-mesh-key.ts')).ownMeshKey(),

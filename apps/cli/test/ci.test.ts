@@ -47,7 +47,7 @@ async function dependencies(t: TestContext, advisories: object) {
   const registry = createServer(({ method, url = '' }, response) => {
     // Asked for a package, it names the version that we have.
     const name = decodeURIComponent(url.slice(1))
-    const version = packages[`node_modules/${name}`]?.version ?? '0.2.0'
+    const version = packages[`node_modules/${name}`]?.version ?? '0.0.0'
     const known = { name, versions: { [version]: { name, version } } }
     response.end(JSON.stringify(method === 'POST' ? advisories : known))
   }).listen(0, '127.0.0.1')

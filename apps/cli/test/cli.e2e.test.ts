@@ -12,7 +12,7 @@ after(() => rmSync(folder, { recursive: true }))
 
 test('version tells what runs, as text and as JSON', async () => {
   const manifest = JSON.parse(
-    readFileSync(resolve(import.meta.dirname, '../package.json'), 'utf8'),
+    readFileSync(resolve(import.meta.dirname, '../../../package.json'), 'utf8'),
   ) as { version: string }
   const { code, stdout, stderr } = await runMyelin(['version', '--json'])
   const { node, openssl } = process.versions

@@ -6,8 +6,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
+import { ownVersion } from '@myelin/base'
 import { runTool, skipWithoutTool } from '@myelin/testkit'
-import { ownVersion } from '../../../packages/node/src/agent/own-version.ts'
 import { tarGzip, zip } from '../../../scripts/release/archive.ts'
 import {
   commandThreads,

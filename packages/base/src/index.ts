@@ -56,6 +56,7 @@ export {
   openMetricsType,
   type Reading,
 } from './metrics.ts'
+export { ownVersion } from './own-version.ts'
 export {
   type Clock,
   type LogFields,

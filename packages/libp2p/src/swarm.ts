@@ -12,7 +12,7 @@ import { type Ping, ping } from '@libp2p/ping'
 import { tcp } from '@libp2p/tcp'
 import { webSockets } from '@libp2p/websockets'
 import { yamux } from '@libp2p/yamux'
-import type { Clock, Random } from '@myelin/base'
+import { type Clock, ownVersion, type Random } from '@myelin/base'
 import type { AgentKeys, ProvidedAgentKeys } from '@myelin/identity'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import { libp2pKeyOf } from './agent-key.ts'
@@ -59,7 +59,7 @@ export async function createSwarm(config: P2PConfig, parts: SwarmParts): Promise
   const swarm: Swarm = await createLibp2p({
     start: false,
     privateKey: libp2pKeyOf(parts.keys),
-    nodeInfo: { name: 'myelin', version: '0.2.0' },
+    nodeInfo: { name: 'myelin', version: ownVersion() },
     addresses: {
       // The last entry asks a relay for an address as soon as one is known.
       listen: [...listenAddresses, ...(config.relay ? ['/p2p-circuit'] : [])],

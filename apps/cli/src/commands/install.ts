@@ -12,7 +12,7 @@ import {
 import { alignColumns, CliError, defineCommand, usageError } from '@myelin/command'
 import { isInstalled, partNames as known } from '../install/installed-packages.ts'
 import { type AddCommand, addCommandFor, myelinOf } from '../install/package-manager.ts'
-import { ownManifest, ownManifestPath } from '../own-version.ts'
+import { ownManifest, ownManifestPath } from '../own-manifest.ts'
 
 export const install = defineCommand({
   name: 'install',

@@ -3,9 +3,8 @@
 import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
-import { decodeTextFile, shellWord } from '@myelin/base'
+import { decodeTextFile, ownVersion, shellWord } from '@myelin/base'
 import { CliError, defineCommand } from '@myelin/command'
-import { ownVersion } from '../own-version.ts'
 import type { Lock } from '../sbom/bill-of-materials.ts'
 
 /** File names in the order in which npm looks for them. */

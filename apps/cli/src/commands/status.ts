@@ -1,14 +1,13 @@
 // myelin status: one screen on an agent, and an exit code for monitors.
 
 import { resolve } from 'node:path'
-import { redactAddresses } from '@myelin/base'
+import { ownVersion, redactAddresses } from '@myelin/base'
 import { agentOptions, alignColumns, defineCommand, printable } from '@myelin/command'
 import type { ControlStatus } from '@myelin/node'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 import { askAgent } from '../doctor/agent-report.ts'
 import type { Finding } from '../doctor/finding.ts'
 import { findingLines, verdictLine } from '../doctor/finding-lines.ts'
-import { ownVersion } from '../own-version.ts'
 
 const exitCodes = { ok: 0, fault: 1, warning: 3 } as const
 const addressesShown = 3

@@ -1,7 +1,7 @@
 // myelin version: shows the versions in use.
 
+import { ownVersion } from '@myelin/base'
 import { alignColumns, defineCommand } from '@myelin/command'
-import { ownVersion } from '../own-version.ts'
 
 export const version = defineCommand({
   name: 'version',

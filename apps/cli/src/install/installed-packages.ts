@@ -1,7 +1,7 @@
 // Tells which optional packages this copy of Myelin can use.
 
 import { optionalParts, type PartName, versionConflicts } from '@myelin/base/optional'
-import { isBundled } from '../own-version.ts'
+import { isBundled } from '../own-manifest.ts'
 
 export const quicPackage = '@chainsafe/libp2p-quic'
 

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { decodeTextFile } from '@myelin/base'
-import { ownManifestPath, ownVersion } from '../own-version.ts'
+import { decodeTextFile, ownVersion } from '@myelin/base'
+import { ownManifestPath } from '../own-manifest.ts'
 import { bundledFile, type Lock, type LockedPackage, nameOf } from './bill-of-materials.ts'
 
 /** Adds them to each copy of Myelin in the lock file. `warn` hears of a copy whose list is not at hand. */

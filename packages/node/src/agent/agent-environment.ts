@@ -1,6 +1,6 @@
 // Creates what sessions need from a configuration and a home: keys, admission and limits.
 
-import { type Clock, kib, type Logger, type Random } from '@myelin/base'
+import { type Clock, kib, type Logger, ownVersion, type Random } from '@myelin/base'
 import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
 import {
   Bandwidth,
@@ -19,7 +19,6 @@ import type { Home } from '../home/home.ts'
 import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import type { OwnRecord } from './own-record.ts'
-import { ownVersion } from './own-version.ts'
 
 /** The time that one record may take of a limited bandwidth, and the shortest records. */
 const recordSeconds = 0.02

@@ -12,6 +12,7 @@ import {
   concatBytes,
   err,
   ok,
+  ownVersion,
   type Result,
   utf8Encode,
 } from '@myelin/base'
@@ -28,7 +29,6 @@ import {
 import { presentTlsGroups, tlsSuites } from '@myelin/transport'
 import { canonicalJson, type JsonValue } from '@myelin/wire'
 import type { AgentCore } from '../core.ts'
-import { ownVersion } from './own-version.ts'
 
 export interface SignedEvidence {
   readonly evidence: JsonValue

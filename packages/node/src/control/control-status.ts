@@ -1,8 +1,7 @@
 // The control method `status`: who the agent is, and which machines it knows.
 
 import { resolve } from 'node:path'
-import { redactAddresses } from '@myelin/base'
-import { ownVersion } from '../agent/own-version.ts'
+import { ownVersion, redactAddresses } from '@myelin/base'
 import { knownAgents } from '../agent/topology.ts'
 import type { AgentCore } from '../core.ts'
 import type { ControlParts } from './control-parts.ts'

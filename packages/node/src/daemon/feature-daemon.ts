@@ -2,8 +2,8 @@
 // compiler checks here that it gets that.
 
 import type { Clock } from '@myelin/base'
+import { ownVersion } from '@myelin/base'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { ownVersion } from '../agent/own-version.ts'
 import { topologyOf } from '../agent/topology.ts'
 import type { ControlMethod } from '../control/control-protocol.ts'
 import { knownName } from '../control/known-name.ts'

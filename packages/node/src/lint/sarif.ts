@@ -3,9 +3,9 @@
 
 import { relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { ownVersion } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is } from '@myelin/base/options'
-import { ownVersion } from '../agent/own-version.ts'
 import type { LintIssue, LintPlace, LintResults, Severity, WaivedIssue } from './model/results.ts'
 import { lintRules } from './rules/all-rules.ts'
 

@@ -5,12 +5,11 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { type Clock, silentLogger as logger } from '@myelin/base'
+import { type Clock, silentLogger as logger, ownVersion } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import type { Certificate } from '@myelin/identity/x509'
 import { createAgent, localControl, type NodeAgent, restingHealth } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { ownVersion } from '../../src/agent/own-version.ts'
 import { certificateLines } from '../../src/health/health-lines.ts'
 
 function folder(t: TestContext): string {

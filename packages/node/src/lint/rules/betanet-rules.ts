@@ -2,8 +2,8 @@
 // the settings and a trial of the installed code show all of it. If docs/evidence/htx.md waives a part
 // of it, it is waived at best.
 
+import { ownVersion } from '@myelin/base'
 import { parseSiteAddress } from '@myelin/transport/site-address'
-import { ownVersion } from '../../agent/own-version.ts'
 import { htx as htxFeature } from '../../features.ts'
 import type { Finding, Judge, Rule } from '../model/rule.ts'
 import { type Judged, notApplicable, notChecked, waivedByMyelin } from '../model/subject.ts'

@@ -1,6 +1,6 @@
 // Rules about the process of an agent.
 
-import { ownVersion } from '../../agent/own-version.ts'
+import { ownVersion } from '@myelin/base'
 import { runtimeRisks, runtimeRisksOf, runtimeVariables } from '../../agent/runtime-risks.ts'
 import type { Finding, Rule } from '../model/rule.ts'
 import { type Judged, notApplicable, notChecked, type RunningFacts } from '../model/subject.ts'

@@ -5,13 +5,7 @@ import { readFileSync } from 'node:fs'
 import { findPackageJSON } from 'node:module'
 
 interface Manifest {
-  readonly version: string
   readonly bundleDependencies?: readonly string[]
-}
-
-/** The version of this command. */
-export function ownVersion(): string {
-  return ownManifest().version
 }
 
 /** Whether the code of this package is part of the command, as it is in a release. */
