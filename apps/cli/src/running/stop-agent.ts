@@ -44,7 +44,7 @@ export async function stopAgent(home: string, signal: AbortSignal): Promise<Stop
   const isProved = await holdsHome(pid, home)
   const drainMs = await askToStop(control, patience)
   if (drainMs === undefined && !isProved) {
-    const problem = `the agent in ${home} is of an earlier release, and process ${pid} cannot be shown to be it`
+    const problem = `the agent in ${home} runs Myelin 0.1.0, and process ${pid} cannot be shown to be it`
     throw new CliError('CLI_RUNNING', `${problem}; stop it where it was started, or ${search}`)
   }
   if (drainMs === undefined) process.kill(pid, 'SIGTERM')

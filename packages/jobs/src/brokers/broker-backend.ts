@@ -157,7 +157,10 @@ export class BrokerBackend implements QueueBackend {
     const after = await this.#records.change(await this.#find(id), ({ states, entry, record }) => {
       // That worker could not open the record any more.
       if (entry.state === 'running' && !canReplay(record.registration ?? ''))
-        throw jobError('JOB_CONFLICT', `the worker of the job ${id} knows no messages; upgrade it`)
+        throw jobError(
+          'JOB_CONFLICT',
+          `the worker of the job ${id} knows no messages; upgrade it to 0.3.0`,
+        )
       states.journals.send(entry, message)
     })
     if (after === undefined) throw unknownJob(id)

@@ -38,7 +38,10 @@ export class BrokerRates {
       ({ name }) => !canReplay(name),
     )
     if (limit !== undefined && old !== undefined)
-      throw jobError('JOB_CONFLICT', `the worker ${old.agent} knows no rate limits; upgrade it`)
+      throw jobError(
+        'JOB_CONFLICT',
+        `the worker ${old.agent} knows no rate limits; upgrade it to 0.3.0`,
+      )
     await this.#windows.change(queue, (known) => limit && { limit, slices: known?.slices ?? [] })
     // Another agent may set or remove the limit between these writes, so the last one checks.
     for (let isSet = limit !== undefined; ; isSet = !isSet) {

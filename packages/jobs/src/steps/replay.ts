@@ -267,7 +267,10 @@ export class Replay {
 
   #requireJournal(): void {
     if (this.#parts.lease.journal === undefined)
-      throw jobError('JOB_INPUT', 'the keeper of the queue knows no steps or waits; upgrade it')
+      throw jobError(
+        'JOB_INPUT',
+        'the keeper of the queue knows no steps or waits; upgrade it to 0.3.0',
+      )
   }
 
   #claim(call: CallKind, name: string): StoredOutcome | undefined {

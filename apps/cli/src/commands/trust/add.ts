@@ -55,7 +55,7 @@ export const trustAdd = defineCommand({
     )
     if (postQuantumKey !== undefined && postQuantumKey !== 'none' && postQuantum === undefined)
       throw usageError(
-        'the running agent is too old to pin the key; restart it, and run this again',
+        'the running agent needs Myelin 0.3.0 to pin the key; restart it, and run this again',
       )
     output.result({ agent, name, roles, source, postQuantum }, () => [
       `${name === undefined ? '' : `${printable(name)} `}${agent} is trusted as ${roles.join(', ')}`,

@@ -36,7 +36,7 @@ export async function connectTeam<More extends MethodTypes<More> = Record<never,
     const isUnknown =
       cause instanceof MyelinError && cause.code === 'NODE_CONTROL' && cause.kind === 'usage'
     if (!isUnknown) throw cause
-    const problem = 'the running agent is of an earlier release, which knows no teams'
+    const problem = 'the running agent has Myelin 0.1.0, which knows no teams'
     throw new CliError('CLI_RUNNING', `${problem}; stop it with "myelin down", and try again`, {
       cause,
     })

@@ -71,7 +71,7 @@ async function examineGuards(host: Host, myelin: MyelinCommand, trial: Trial) {
     else findings.push(judge(repository, 'it names another Node.js or Myelin'))
   }
   const earlier = earlierGuardPlace()
-  const outdated = 'it is of an earlier version, and stops every commit once Node.js has moved'
+  const outdated = 'it is from Myelin 0.1.0, and stops every commit once Node.js has moved'
   return earlier ? [...findings, judge(earlier.repository, outdated)] : findings
 }
 

@@ -20,7 +20,7 @@ export const guardCall: string = `myelin_guard="$(git rev-parse --git-common-dir
 
 const block = `# Added by "myelin lease guard"; it does nothing in clones where that was not run.\n${guardCall}\n`
 const ownHead = '#!/bin/sh\n# This file was created for the guard of Myelin.\n'
-/** The whole hook of Myelin 0.2, which has the paths of the machine in it. */
+/** The whole hook of Myelin 0.1.0, which has the paths of the machine in it. */
 const earlierHook = /^#!\/bin\/sh\n# Written by "myelin lease guard"\.\nexec .*\n/
 const shellHead = /^#![^\n]*[/ ](?:ba|da|k|z|a)?sh(?:[ \t][^\n]*)?\n/
 

@@ -1,7 +1,7 @@
 // The messages of a training on tables: `coordination` requests with these actions. Both sides check all
 // that they get.
 
-import { hexEncode, utf8Decode, utf8Encode } from '@myelin/base'
+import { hexEncode, ownVersion, utf8Decode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
@@ -25,8 +25,6 @@ export const actions = {
 
 /** Changes with the questions. A site or a setup that states none has version 1. */
 export const protocolVersion = 2
-export const otherVersion =
-  'has another version of Myelin than the coordinator; install the same one on all machines'
 
 export interface Presence {
   readonly version: number
@@ -50,6 +48,17 @@ export function encodeJson(value: unknown): Uint8Array {
 
 export function fieldsIn(body: Uint8Array): Readonly<Record<string, unknown>> {
   return fieldsOf(parseJson(utf8Decode(body)))
+}
+
+/** Why a site cannot take part, given the protocol versions of both sides. */
+export function otherVersion(site: unknown, coordinator: unknown): string {
+  const [its, theirs] = [site, coordinator].map(releaseOf)
+  return `has another version of Myelin (${its}) than the coordinator (${theirs}); install the same one on all machines`
+}
+
+function releaseOf(protocol: unknown = 1): string {
+  if (protocol === protocolVersion) return ownVersion()
+  return protocol === 1 ? '0.2.0' : `later than ${ownVersion()}`
 }
 
 export function encodeSetup(setup: Setup): Uint8Array {
@@ -108,7 +117,8 @@ export function questionOf({ parameters, weights }: Task, setup: string | undefi
 
 export function setupOf(body: Uint8Array): Setup {
   const fields = fieldsIn(body)
-  if (fields.version !== protocolVersion) throw new SiteError(`this site ${otherVersion}`)
+  if (fields.version !== protocolVersion)
+    throw new SiteError(`this site ${otherVersion(protocolVersion, fields.version)}`)
   const { id, seed, columns, categorical, hasBudget } = fields
   const { schema: given, parts, heldOutShare } = fieldsOf(fields.layout)
   const schema = readSchema(given)

@@ -242,7 +242,8 @@ async function survey(
 
 function demandOneVersion(roster: SiteRoster): void {
   for (const site of roster.sites)
-    if (site.presence.version !== protocolVersion) roster.exclude(site, otherVersion, unusable)
+    if (site.presence.version !== protocolVersion)
+      roster.exclude(site, otherVersion(site.presence.version, protocolVersion), unusable)
 }
 
 function liarsIn({ rule, sites }: TablePlan): number {
