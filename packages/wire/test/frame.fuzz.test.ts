@@ -177,3 +177,26 @@ test('a request note has its documented bytes, and needs a reader that knows it'
     [rest, rest],
   )
 })
+
+test('a release frame needs a sink that knows it, and a number of 0', () => {
+  const { sink, calls } = recorder()
+  const knowing = { ...sink, releaseReceived: (text: string) => void calls.push(['release', text]) }
+  const frame = Uint8Array.of(0x10, 0, 0, 5, ...Buffer.from('1.2.3'))
+  assert.equal(readFrames(frame, sink), 'frame_kind')
+  assert.equal(readFrames(frame.with(2, 1), knowing), 'frame_flags')
+  assert.equal(readFrames(frame, knowing), undefined)
+  assert.deepEqual(calls, [['release', '1.2.3']])
+})
+
+test('messages that a sink does not take as a run arrive one by one', () => {
+  const record = concatBytes(...[1, 2, 3].map((id) => message(0, 7, id, 0, Uint8Array.of(id))))
+  for (const taken of [0, 2, 3]) {
+    const { sink, calls } = recorder()
+    const runReceived = () => (taken * record.length) / 3
+    assert.equal(readFrames(record, { ...sink, runReceived }), undefined)
+    assert.deepEqual(
+      calls.map((call) => call[3]),
+      [1, 2, 3].slice(taken),
+    )
+  }
+})
