@@ -2,7 +2,8 @@
 
 import { nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { boundCases } from './bound-cases.ts'
-import { brokerCast, workflowSuite } from './suite.ts'
+import { brokerCast } from './broker-cast.ts'
+import { workflowSuite } from './suite.ts'
 
 const servers = await Promise.all(
   [redis, nats].map(async (kind) => ({ ...kind, server: await sharedServer(kind) })),

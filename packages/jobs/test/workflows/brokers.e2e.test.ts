@@ -6,8 +6,9 @@ import { insidesOf, storedKeys } from '@myelin/fixtures/jobs/broker-insides'
 import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { eventually } from '@myelin/testkit'
 import { orderedJobsMax } from '../../src/brokers/limits.ts'
+import { brokerCast } from './broker-cast.ts'
 import { asleep, range } from './cases.ts'
-import { brokerCast, workflowSuite } from './suite.ts'
+import { workflowSuite } from './suite.ts'
 
 const servers = await Promise.all(
   [redis, nats].map(async (kind) => ({ ...kind, server: await sharedServer(kind) })),

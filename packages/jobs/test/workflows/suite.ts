@@ -1,7 +1,6 @@
 // What steps, waits, children, limits and schedules do wherever their queue lives.
 
 import { type TestContext, type TestOptions, test } from 'node:test'
-import { brokerScene } from '@myelin/fixtures/jobs/broker-scene'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
 import type { Agents, Cases } from './cases.ts'
 import { childCases } from './child-cases.ts'
@@ -32,9 +31,4 @@ export async function keeperCast(t: TestContext) {
     submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
     hand: await guestOf(keeper, 'hand', { jobs, roles: ['worker', 'coordinator'] }),
   }
-}
-
-export async function brokerCast(t: TestContext, url: string) {
-  const { submitter, worker } = await brokerScene(t, url)
-  return { submitter, manager: submitter, worker, hand: await worker() }
 }
