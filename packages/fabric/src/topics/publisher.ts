@@ -41,6 +41,9 @@ interface Tally {
 /** Publications up to this length are encoded in memory that is used again. */
 const spareBytesMax = 2 * mib
 
+/** How long a publication that has found a subscriber still waits for the lists of other new peers. */
+const lateListsMs = 250
+
 export interface PublisherParts {
   readonly clock: Clock
   connections(): Connections
@@ -54,6 +57,8 @@ export class Publisher {
   readonly #burst: PublicationBurst
   /** By topic, the last publication that waits for the lists of new sessions. None overtakes it. */
   readonly #waiting = new Map<string, Promise<unknown>>()
+  /** By topic, what to call when it gets its first subscriber. */
+  readonly #unheard = new Map<string, () => void>()
   #last: (Subject & { readonly topic: string }) | undefined
   #spare: Uint8Array | undefined
 
@@ -80,7 +85,8 @@ export class Publisher {
     if (batched > 0) return { delivered: batched, failed: [] }
     const wouldFail = options.ifUnheard !== 'ignore' && this.#table.of(frame.topic).size === 0
     const lists = wouldFail ? this.#listsInFlight() : undefined
-    if (lists !== undefined) return this.#postAfter(lists, frame, options)
+    if (lists !== undefined)
+      return this.#postAfter(this.#untilHeard(frame.topic, lists), frame, options)
     return this.#postToEach(frame, subject, options)
   }
 
@@ -90,6 +96,18 @@ export class Publisher {
     const exchanges = () => links.all().flatMap((link) => this.lists.pending(link) ?? [])
     const waits = [...openings.values(), ...exchanges()]
     return waits.length > 0 ? Promise.all(waits).then(() => Promise.all(exchanges())) : undefined
+  }
+
+  /** A new peer that stands still must not keep a topic from those that answer. */
+  async #untilHeard(topic: string, lists: Promise<unknown>): Promise<void> {
+    await Promise.race([lists, new Promise<void>((resolve) => this.#unheard.set(topic, resolve))])
+    this.#unheard.delete(topic)
+    const terms = { clock: this.#parts.clock, timeoutMs: lateListsMs, what: 'subscribers' }
+    await withDeadline(lists, terms).catch(() => {})
+  }
+
+  #wakeHeard(): void {
+    for (const [topic, wake] of this.#unheard) if (this.#table.of(topic).size > 0) wake()
   }
 
   async #postAfter(
@@ -198,6 +216,7 @@ export class Publisher {
       Object.assign(next, { epoch, version, openedMs: link.openedMs })
       for (const pattern of next.patterns) this.#remove(next, pattern)
       for (const pattern of patterns) this.#add(next, pattern)
+      this.#wakeHeard()
       return true
     }
     if (known === undefined || !isSameLife || version <= known.version) return true
@@ -207,6 +226,7 @@ export class Publisher {
       if (kind === 'added') this.#add(known, pattern)
       else this.#remove(known, pattern)
     }
+    this.#wakeHeard()
     return known.patterns.size <= subscriptionsMax
   }
 

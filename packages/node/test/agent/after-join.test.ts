@@ -100,3 +100,24 @@ for (const side of ['caller', 'listener'])
       await from.sessions.ping(to.id)
       assert.deepEqual(received, [1, 3])
     }))
+
+test('a new peer that stands still keeps no publication from a subscriber', () =>
+  far(async (ann, bob, simulation) => {
+    const { clock, random, store, transports } = simulation.host('cay').ports
+    await using cay = await createAgent({
+      name: 'cay',
+      listen: [],
+      clock,
+      random,
+      store,
+      transports,
+    })
+    await join(ann, bob)
+    await join(ann, cay)
+    simulation.network.partition('ann', 'cay')
+    const startMs = clock.monotonicMs()
+    const published = ann.topics.publish('news', Uint8Array.of(1))
+    bob.topics.subscribe('news', () => {})
+    assert.deepEqual(await published, once)
+    assert.ok(clock.monotonicMs() - startMs < 1000)
+  }))
