@@ -110,7 +110,7 @@ const wordGuarantees: readonly string[] = ['path', 'delivery', 'receipt']
 
 /** Words in the names under which a value such as `onion` asks for a route. Elsewhere it is data. */
 const routeWords =
-  /\b(paths?|rout(es?|ing)|via|through|over|way|transports?|network|tunnel|mode|delivery|privacy|anonym\w*|hid(e|ing))\b/i
+  /\b(paths?|rout(e[sd]?|ing)|proxy|relays?|hops?|via|through|over|way|transports?|network|tunnel|mode|delivery|privacy|anonym\w*|hid(e|ing))\b/i
 
 const warned = new RecentMap<string, true>(optionWarningsMax)
 

@@ -70,6 +70,8 @@ test('each option is taken, warned of or refused', (t) => {
       { idempotency_key: 'a' },
       { onion: true },
       { via: 'onion' },
+      { proxy: 'onion' },
+      { relay: 'onion' },
       { routingMode: 'mix' },
       { send_through: 'circuit' },
     ],
