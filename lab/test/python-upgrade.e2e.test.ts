@@ -7,15 +7,16 @@ import { runIn, whileRunning } from '../../sdks/compliance/example.ts'
 import { skips } from '../faults/job-workers/suite.ts'
 import { bundleReleased, releasedCommit } from '../faults/storm/released.ts'
 
-// An upload that stalls ends with a warning, which is printed too.
+// An upload that stalls ends with another warning.
 const program = `
 import logging, sys, myelin.sync
 logging.basicConfig(stream=sys.stdout)
 with myelin.sync.Agent() as agent:
     agent.join(sys.argv[1])
     print(agent.request("store", "length", "12345678").value)
-    with agent.stream("store", "file") as stream:
-        stream.write(bytes(50_000))
+    for _ in range(2):
+        with agent.stream("store", "file") as stream:
+            stream.write(bytes(50_000))
 `
 
 test('an agent of 0.2.0 gets text without a mark, and stalls no upload', {
@@ -29,7 +30,10 @@ test('an agent of 0.2.0 gets text without a mark, and stalls no upload', {
     released,
     [process.execPath, join(released, 'peer.mjs')],
     async (invitation) => {
-      assert.equal(await runIn(sources, ['python3', '-Bc', program, invitation]), '8\n')
+      assert.match(
+        await runIn(sources, ['python3', '-Bc', program, invitation]),
+        /^8\n.* does not confirm streams.*\n$/,
+      )
     },
   )
 })

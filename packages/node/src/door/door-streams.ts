@@ -38,8 +38,9 @@ export function accept({ id, type, options }: DoorFrame, parts: ProgramParts): v
 export async function confirm(
   { number, options }: DoorFrame,
   { find }: ProgramParts,
-): Promise<void> {
-  await find(number)?.delivered?.(readOptions('confirm', options).isBestEffort)
+): Promise<{ readonly type: string } | undefined> {
+  const isConfirmed = await find(number)?.delivered?.(readOptions('confirm', options).isBestEffort)
+  return isConfirmed === false ? { type: 'unconfirmed' } : undefined
 }
 
 /** A stream under its number. Its failure ends it alone, never the program's connection. */
@@ -107,11 +108,14 @@ class ProgramStream implements Entry {
     this.#forgetIfDone()
   }
 
-  async delivered(isBestEffort = false): Promise<void> {
-    const delivered = this.#stream.delivered()
+  async delivered(isBestEffort = false): Promise<boolean> {
+    const delivered = this.#stream.delivered().then(() => true)
     if (!isBestEffort || !this.#isUnconfirmed) return await delivered
-    do await Promise.race([delivered, new Promise((resolve) => setTimeout(resolve, doorRefusalMs))])
-    while (this.#stream.queuedBytes > 0)
+    do {
+      const pause = new Promise<void>((resolve) => setTimeout(resolve, doorRefusalMs))
+      if (await Promise.race([delivered, pause])) return true
+    } while (this.#stream.queuedBytes > 0)
+    return false
   }
 
   close(given?: number): void {

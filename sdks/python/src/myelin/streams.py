@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import inspect
 import logging
 from collections import deque
@@ -17,7 +18,7 @@ from .errors import MyelinError, Refused
 log = logging.getLogger("myelin")
 
 PART_BYTES = 1 << 18
-# How long the end of a block waits for the peer's handler. That of an agent before 0.3.0 may never confirm.
+# How long the end of a block waits for the peer's handler. That of 0.1.0 or 0.2.0 may never confirm.
 _CONFIRM_SECONDS = 5
 # The failure numbers of docs/reference/session-protocol.md.
 _HANDLER_FAILED, _HANDLER_REFUSED = 1, 7
@@ -114,7 +115,9 @@ class Stream:
         if not self._is_sent:
             raise ValueError("the stream is not finished; call finish() first")
         if self._link.has_streams:
-            await self._link.call(f.CONFIRM, options=options, number=self.id)
+            _, (_, outcome, _) = await self._link.call(f.CONFIRM, options=options, number=self.id)
+            if outcome == "unconfirmed":
+                _warn_of_unconfirmed()
         else:
             while not (self._is_accepted or self._is_received or self._chunks or self._failure):
                 await self._changed.wait()
@@ -254,6 +257,11 @@ class Stream:
             self._report()
         if self._is_sent or self._is_closed_here:
             raise ValueError("the stream is finished; open another to send more")
+
+
+@functools.cache
+def _warn_of_unconfirmed() -> None:
+    log.warning("a peer with 0.2.0 does not confirm streams, so its handler may yet fail; upgrade that peer")
 
 
 def _aborted(reason: str) -> MyelinError:
