@@ -17,8 +17,8 @@ export interface Group {
   readonly graceMs: number
   /** Whether the command or a descendant is known to compute. */
   isBusy(): boolean
-  /** Lets descendants outlast `end` if they have a session of their own and do not hold the output. */
-  spareDaemons(): Promise<void>
+  /** Lets descendants outlast `end` if they have a session of their own and do not hold the output. False if one holds it. */
+  spareDaemons(): Promise<boolean>
   /** Sends TERM, and KILL after the grace. Resolves when neither the command nor a descendant runs. */
   end(): Promise<void>
 }
@@ -57,7 +57,7 @@ export class ProcessGroups implements Disposable {
         child,
         graceMs,
         isBusy: () => false,
-        spareDaemons: async () => {},
+        spareDaemons: async () => true,
         end: async () => {},
       }
     const tree = isWindows ? undefined : new ProcessTree(pid, mark)
@@ -75,7 +75,8 @@ export class ProcessGroups implements Disposable {
       graceMs,
       isBusy: () => tree?.isBusy() === true,
       spareDaemons: async () =>
-        await tree?.spareDaemons(() => child.stdout.readable || child.stderr.readable),
+        tree === undefined ||
+        (await tree.spareDaemons(() => child.stdout.readable || child.stderr.readable)),
       end: () => (ending ??= end()),
     }
   }

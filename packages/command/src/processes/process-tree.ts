@@ -93,12 +93,14 @@ export class ProcessTree {
 
   /**
    * Takes the processes that have a session of their own out of the tree, unless they hold the output
-   * of the command. One that the command has started last may not have called setsid(2) yet.
+   * of the command. One that the command has started last may not have called setsid(2) yet. Resolves
+   * to false if one holds the output.
    */
-  async spareDaemons(isOutputOpen: () => boolean): Promise<void> {
+  async spareDaemons(isOutputOpen: () => boolean): Promise<boolean> {
     this.#isOutputOpen = isOutputOpen
     const endMs = this.#system.monotonicMs() + detachMsMax
     while (this.isBusy() && this.#system.monotonicMs() < endMs) await this.#system.delay(lookMsMin)
+    return this.#attached.size === 1
   }
 
   /** Sends TERM, and KILL after the grace. */

@@ -2,8 +2,7 @@
 
 import { hexEncode, type Logger, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { AttemptPolicy } from '../attempt-rules.ts'
-import { waitingLane } from '../attempt-rules.ts'
+import { type AttemptPolicy, waitingLane } from '../attempt-rules.ts'
 import {
   isEnd,
   type JobInState,

@@ -84,7 +84,10 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     if (isStopped) throw failure ?? signal.reason
     if (code === 0) {
       const result = lines.result()
-      if (!terms.endsDaemons) await group.spareDaemons()
+      if (!terms.endsDaemons && !(await group.spareDaemons()))
+        terms.complains(
+          `a daemon of the job ${job.id} holds its output, so it is ended; start it with >log 2>&1\n`,
+        )
       return { result }
     }
     if (interruptions.includes(code ?? killer)) parts.interrupted()
