@@ -274,7 +274,7 @@ export class Dispatcher {
     this.#running.begin()
     this.#running.hold(from, messagesOfStream, 0)
     Promise.resolve()
-      .then(() => stream.serve(() => handler(stream, from)))
+      .then(() => stream.serve(() => handler(stream, from), this.#parts.clock))
       .catch((error: unknown) => {
         if (error instanceof Refusal) return refuseStream(stream, 'FABRIC_HANDLER_REFUSED')
         // A peer that cancels its stream has not found a fault.

@@ -192,3 +192,29 @@ test('the disposal of a download confirms it only if it was read to its end', as
     { code: 'SESSION_STREAM_RESET' },
   )
 })
+
+test('a handler that may have left early finishes its stream, and is warned', async (t) => {
+  const warning = t.mock.method(process, 'emitWarning', () => {})
+  await upload(
+    disposing((stream) => {
+      void stream.closed()
+      return text(stream)
+    }),
+  )
+  assert.equal(warning.mock.callCount(), 0)
+  assert.equal(await text(await open(disposing(() => {}))), '')
+  assert.equal(await text(await open(disposing((stream) => stream.write('row')))), 'row')
+  const texts = warning.mock.calls.map((call) => String(call.arguments[0]))
+  assert.equal(texts.filter((one) => one.includes('because its handler returned')).length, 2)
+})
+
+test('a handler that waits for the reader of its disposed stream does not hang it', {
+  tags: ['slow'],
+}, async () => {
+  const read = Promise.withResolvers<void>()
+  const stream = await open(async (given) => {
+    await disposing((stream) => stream.write('all'))(given)
+    await read.promise
+  })
+  await assert.rejects(text(stream).finally(read.resolve), { code: 'SESSION_STREAM_RESET' })
+})

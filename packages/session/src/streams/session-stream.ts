@@ -2,14 +2,14 @@
 // that a blocked stream does not slow down others. Read it with `for await`. `write` tells when to
 // wait. The peer's reader sees a clean end only after `finish` and all bytes before it.
 
-import { AsyncQueue } from '@myelin/base'
+import { AsyncQueue, type Clock } from '@myelin/base'
 import type { SessionError, SessionErrorCode } from '../errors.ts'
 import { dataWindowBytes, streamHighWaterBytes } from '../limits.ts'
 import { ReceiveCredit, SendCredit } from '../messages/credit.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { Lane } from './lane.ts'
 import { bytesOfChunk } from './stream-chunk.ts'
-import { disposalOf, type StreamUse, warnOfAbort } from './stream-disposal.ts'
+import { StreamDisposal } from './stream-disposal.ts'
 import { endedHere, StreamOutcome } from './stream-outcome.ts'
 import { readableOf, writableOf } from './web-streams.ts'
 
@@ -46,12 +46,8 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   #queuedBytes = 0
   readonly #outcome = new StreamOutcome()
   readonly #waiters: (() => void)[] = []
-  /** `deferred` means that the handler has disposed of the stream, and its outcome will end it. */
-  #sendState: 'open' | 'deferred' | 'finishing' | 'done' = 'open'
-  #role: StreamUse['role']
-  #hasWritten = false
-  #hasReadEnd = false
-  #pendingReads = 0
+  readonly #disposal: StreamDisposal
+  #sendState: 'open' | 'finishing' | 'done' = 'open'
   #isFinishCalled = false
   #isFinSent = false
   #isReceiveDone = false
@@ -81,7 +77,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.type = type
     this.isOpening = isOpening
     this.#isUnanswered = isOpening
-    this.#role = isOpening ? 'opener' : 'accepted'
+    this.#disposal = new StreamDisposal(this, isOpening)
     this.#receiveCredit = new ReceiveCredit(host.window())
     this.#inbox = new AsyncQueue(chunksMax, (chunk) => {
       host.taken(
@@ -126,10 +122,10 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    */
   write(chunk: Uint8Array | string): boolean {
     const bytes = bytesOfChunk(chunk)
-    this.#hasWritten = true
+    this.#disposal.interrupt()
+    this.#disposal.hasWritten = true
     const outcome = this.#outcome
     if (outcome.failure !== undefined || this.#sendState !== 'open') {
-      this.#abortIfDisposed()
       this.#isWatched = true
       const isByPeer = outcome.stopCode !== undefined && !this.#isFinishCalled
       throw outcome.failure ?? (isByPeer ? outcome.stopError : endedHere('finished'))
@@ -153,7 +149,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
 
   /** Ends the sending direction. What is queued is still sent. */
   finish(): void {
-    this.#abortIfDisposed()
+    this.#disposal.interrupt()
     this.#isFinishCalled = true
     if (this.#sendState !== 'open') return
     this.#sendState = 'finishing'
@@ -180,6 +176,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   stop(code = 0): void {
     const isReceiving = !this.#isReceiveDone
     this.#isReadCut ||= isReceiving || this.#inbox.size > 0
+    this.#disposal.hasDropped ||= this.#inbox.size > 0
     if (isReceiving) {
       this.#host.sendStop(this, code)
       this.#isStopped = this.#outcome.failure === undefined
@@ -196,7 +193,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    * after your own `reset`, or a `stop` that came before any answer.
    */
   async delivered(): Promise<void> {
-    this.#abortIfDisposed()
+    this.#disposal.interrupt()
     for (;;) {
       this.#report()
       if (this.#sendState === 'done') {
@@ -213,7 +210,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    * peer has refused or reset the stream, or has stopped reading while bytes were queued.
    */
   async closed(): Promise<void> {
-    this.#abortIfDisposed()
+    this.#disposal.interrupt()
     this.#isWatched = true
     while (!this.#isOver && this.#outcome.failure === undefined) await this.#change()
     this.#report()
@@ -236,47 +233,27 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const isSilent = this.#isWatched || !this.#isFinishCalled
-    if (this.#sendState === 'open') this.#endUnfinished()
+    if (this.#sendState === 'open') {
+      const isReadWhole = this.#isFinReceived && !this.#isReadCut && this.#inbox.size === 0
+      if (this.#outcome.error !== undefined) this.reset()
+      else this.#disposal.dispose({ isReadWhole, isAwaited: this.#waiters.length > 0 })
+    }
     this.stop()
-    if (this.#sendState === 'deferred') return
+    if (this.#disposal.isDeferred) return
     await this.closed().catch((error: unknown) => {
       const isLost = !this.#isFinSent || Boolean(this.#outcome.stopCode)
       if (isLost && !isSilent) throw error
     })
   }
 
-  #endUnfinished(): void {
-    const disposal = disposalOf({
-      role: this.#role,
-      hasWritten: this.#hasWritten,
-      hasReadEnd: this.#hasReadEnd,
-      isReadCut: this.#isReadCut || !this.#isFinReceived || this.#inbox.size > 0,
-      isAwaited: this.#pendingReads + this.#waiters.length > 0,
-    })
-    if (this.#outcome.error !== undefined) this.reset()
-    else if (disposal === 'finish') this.finish()
-    else if (disposal === 'defer') this.#sendState = 'deferred'
-    else this.#abort()
-  }
-
-  /** A handler that goes on using the stream was interrupted by its disposal, or would wait for itself. */
-  #abortIfDisposed(): void {
-    if (this.#sendState === 'deferred') this.#abort()
-  }
-
-  #abort(): void {
-    if (this.#hasWritten || this.#hasReadEnd) warnOfAbort(this.type)
-    this.reset()
-  }
-
   /** A direction that was cut fails every read after its last bytes, not only the first. */
   async #next(): Promise<IteratorResult<Uint8Array>> {
     this.#isWatched = true
-    this.#abortIfDisposed()
-    this.#pendingReads += 1
+    this.#disposal.interrupt()
+    this.#disposal.pendingReads += 1
     const next = await this.#inbox.next()
-    this.#pendingReads -= 1
-    if (next.done && this.#isFinReceived && !this.#isReadCut) this.#hasReadEnd = true
+    this.#disposal.pendingReads -= 1
+    if (next.done && this.#isFinReceived && !this.#isReadCut) this.#disposal.hasReadEnd = true
     if (!next.done || this.#isFinReceived || this.#isStopped) return next
     const error = this.#outcome.resetError ?? this.#outcome.failure
     if (error !== undefined) throw error
@@ -316,15 +293,9 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   /** Runs the handler of the stream. If this rejects, the caller has to reset the stream. */
-  async serve(handler: () => unknown): Promise<void> {
-    this.#role = 'handler'
-    await handler()
-    this.#role = 'accepted'
-    if (this.#sendState !== 'deferred') return this.handled()
-    this.#sendState = 'open'
-    this.finish()
-    // An agent that closes waits for its handlers, and so for these bytes.
-    await this.closed().catch(() => {})
+  async serve(handler: () => unknown, clock: Clock): Promise<void> {
+    await this.#disposal.run(handler, clock)
+    this.handled()
   }
 
   /**
@@ -399,6 +370,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Returns the code of a violation, or undefined. */
   receive(payload: Uint8Array, isLast: boolean): SessionErrorCode | undefined {
     if (this.#isStopped) {
+      this.#disposal.hasDropped ||= payload.length > 0
       this.#host.taken(this, payload.length, 0)
       return undefined
     }
@@ -445,6 +417,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   #dropOutput(): void {
+    this.#disposal.settled()
     this.#chunks.length = 0
     this.#queuedBytes = 0
     this.#wake()

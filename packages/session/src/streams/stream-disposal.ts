@@ -1,32 +1,97 @@
-// What `await using` does to a stream that was not finished. Pure.
+// What `await using` does to a stream that was not finished (docs/guides/streams.md).
 //
 // Disposal cannot see whether its block has thrown, and a reader must not take a part for the whole.
-// So the stream is reset, unless something else shows that its work is complete.
+// So the stream is reset, unless its use or the return of its handler shows that the work is complete.
 
+import type { Clock, Timer } from '@myelin/base'
 import { warnOnce } from '@myelin/base/options'
 
-export interface StreamUse {
-  /** `accepted` is a stream of the peer whose handler does not run. */
-  readonly role: 'opener' | 'handler' | 'accepted'
-  readonly hasWritten: boolean
-  /** Whether a read has returned the clean end. */
-  readonly hasReadEnd: boolean
-  /** Whether the peer's bytes were not all read. */
-  readonly isReadCut: boolean
-  /** Whether a call still waits, which means that the disposal interrupts it. */
+interface Disposed {
+  readonly type: string
+  finish(): void
+  reset(): void
+  closed(): Promise<void>
+}
+
+interface StateAtDisposal {
+  /** Whether the peer has finished, and all its bytes were read. */
+  readonly isReadWhole: boolean
+  /** Whether `closed`, `delivered` or `drained` waits. */
   readonly isAwaited: boolean
 }
 
-/** With `defer`, the return of the handler finishes the stream, and its exception resets it. */
-export function disposalOf(use: StreamUse): 'finish' | 'reset' | 'defer' {
-  if (use.role === 'opener') return use.hasReadEnd && !use.hasWritten ? 'finish' : 'reset'
-  if (use.role === 'accepted' || use.isAwaited) return 'reset'
-  return use.hasWritten || !use.isReadCut ? 'defer' : 'reset'
-}
+/** How long the end waits for a handler that may itself be waiting for that end. */
+const deferralMsMax = 5000
 
-export function warnOfAbort(type: string): void {
-  warnOnce(
-    'STREAM_UNFINISHED',
-    `a stream "${type}" was aborted; call finish before it is disposed of, or reset if you mean to abort it`,
-  )
+export class StreamDisposal {
+  hasWritten = false
+  /** Whether a read has returned the clean end. */
+  hasReadEnd = false
+  /** Whether bytes of the peer have arrived and will never be read. */
+  hasDropped = false
+  pendingReads = 0
+  readonly #stream: Disposed
+  readonly #isOpener: boolean
+  /** Set while the handler runs. */
+  #clock: Clock | undefined
+  #deferral: { readonly isInDoubt: boolean; readonly timer: Timer | undefined } | undefined
+
+  constructor(stream: Disposed, isOpener: boolean) {
+    this.#stream = stream
+    this.#isOpener = isOpener
+  }
+
+  /** Whether the outcome of the handler will end the stream. */
+  get isDeferred(): boolean {
+    return this.#deferral !== undefined
+  }
+
+  dispose({ isReadWhole, isAwaited }: StateAtDisposal): void {
+    if (this.isDeferred) return
+    const isInDoubt = this.hasWritten || !isReadWhole
+    const isInterrupted = this.pendingReads > 0 || (isAwaited && isInDoubt)
+    if (this.#isOpener && this.hasReadEnd && !this.hasWritten) this.#stream.finish()
+    else if (this.#clock === undefined || isInterrupted) this.#abort()
+    else {
+      const timer =
+        isInDoubt || isAwaited
+          ? this.#clock.setTimer(deferralMsMax, () => this.interrupt())
+          : undefined
+      this.#deferral = { isInDoubt, timer }
+    }
+  }
+
+  /** A handler that goes on using the stream was interrupted by its disposal, or would wait for itself. */
+  interrupt(): void {
+    if (this.isDeferred) this.#abort()
+  }
+
+  /** Called when the sending direction has ended in any way. */
+  settled(): void {
+    this.#deferral?.timer?.cancel()
+    this.#deferral = undefined
+  }
+
+  async run(handler: () => unknown, clock: Clock): Promise<void> {
+    this.#clock = clock
+    await handler()
+    if (this.hasDropped && !this.hasWritten) this.interrupt()
+    this.#clock = undefined
+    if (this.#deferral === undefined) return
+    if (this.#deferral.isInDoubt) this.#warn('finished, because its handler returned')
+    this.settled()
+    this.#stream.finish()
+    // An agent that closes waits for its handlers, and so for these bytes.
+    await this.#stream.closed().catch(() => {})
+  }
+
+  #abort(): void {
+    if (this.hasWritten || this.hasReadEnd || this.#clock !== undefined) this.#warn('aborted')
+    this.#stream.reset()
+  }
+
+  #warn(outcome: string): void {
+    const hint = 'call finish before it is disposed of, or reset if it is incomplete'
+    warnOnce('STREAM_UNFINISHED', `a stream "${this.#stream.type}" was ${outcome}; ${hint}`)
+  }
 }
