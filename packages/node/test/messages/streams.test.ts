@@ -164,7 +164,7 @@ test('a handler that disposes of an upload without reading it does not confirm i
   await assert.rejects(upload(disposing(() => {})), { code: 'SESSION_STREAM_RESET' })
 })
 
-test('a disposal that interrupts a handler aborts its stream', async () => {
+test('a disposal that interrupts a handler aborts its stream', { tags: ['slow'] }, async () => {
   const waits: ((stream: SessionStream) => unknown)[] = [text, (stream) => stream.closed()]
   for (const wait of waits)
     for (const isBefore of [true, false]) {
@@ -201,11 +201,15 @@ test('a handler that may have left early finishes its stream, and is warned', as
       return text(stream)
     }),
   )
-  assert.equal(warning.mock.callCount(), 0)
   assert.equal(await text(await open(disposing(() => {}))), '')
-  assert.equal(await text(await open(disposing((stream) => stream.write('row')))), 'row')
+  assert.equal(
+    await text(await open(disposing((stream) => [stream.closed(), stream.write('row')]))),
+    'row',
+  )
   const texts = warning.mock.calls.map((call) => String(call.arguments[0]))
-  assert.equal(texts.filter((one) => one.includes('because its handler returned')).length, 2)
+  assert.equal(texts.filter((one) => one.includes('because its handler returned')).length, 3)
+  await disposing(() => {})(await open(text))
+  assert.match(String(warning.mock.calls.at(-1)?.arguments[0]), /was aborted/)
 })
 
 test('a handler that waits for the reader of its disposed stream does not hang it', {

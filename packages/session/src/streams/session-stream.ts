@@ -235,8 +235,9 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     const isSilent = this.#isWatched || !this.#isFinishCalled
     if (this.#sendState === 'open') {
       const isReadWhole = this.#isFinReceived && !this.#isReadCut && this.#inbox.size === 0
+      const isAwaited = this.#waiters.length > 0
       if (this.#outcome.error !== undefined) this.reset()
-      else this.#disposal.dispose({ isReadWhole, isAwaited: this.#waiters.length > 0 })
+      else this.#disposal.dispose({ isReadWhole, isAwaited, isWatched: this.#isWatched })
     }
     this.stop()
     if (this.#disposal.isDeferred) return

@@ -18,6 +18,8 @@ interface StateAtDisposal {
   readonly isReadWhole: boolean
   /** Whether `closed`, `delivered` or `drained` waits. */
   readonly isAwaited: boolean
+  /** Whether the program has read, or has asked for the outcome. */
+  readonly isWatched: boolean
 }
 
 /** How long the end waits for a handler that may itself be waiting for that end. */
@@ -34,7 +36,7 @@ export class StreamDisposal {
   readonly #isOpener: boolean
   /** Set while the handler runs. */
   #clock: Clock | undefined
-  #deferral: { readonly isInDoubt: boolean; readonly timer: Timer | undefined } | undefined
+  #deferral: { readonly timer: Timer | undefined } | undefined
 
   constructor(stream: Disposed, isOpener: boolean) {
     this.#stream = stream
@@ -46,18 +48,17 @@ export class StreamDisposal {
     return this.#deferral !== undefined
   }
 
-  dispose({ isReadWhole, isAwaited }: StateAtDisposal): void {
+  dispose({ isReadWhole, isAwaited, isWatched }: StateAtDisposal): void {
     if (this.isDeferred) return
     const isInDoubt = this.hasWritten || !isReadWhole
-    const isInterrupted = this.pendingReads > 0 || (isAwaited && isInDoubt)
     if (this.#isOpener && this.hasReadEnd && !this.hasWritten) this.#stream.finish()
-    else if (this.#clock === undefined || isInterrupted) this.#abort()
+    else if (this.#clock === undefined || this.pendingReads > 0) this.#abort(isWatched)
     else {
       const timer =
         isInDoubt || isAwaited
           ? this.#clock.setTimer(deferralMsMax, () => this.interrupt())
           : undefined
-      this.#deferral = { isInDoubt, timer }
+      this.#deferral = { timer }
     }
   }
 
@@ -78,15 +79,19 @@ export class StreamDisposal {
     if (this.hasDropped && !this.hasWritten) this.interrupt()
     this.#clock = undefined
     if (this.#deferral === undefined) return
-    if (this.#deferral.isInDoubt) this.#warn('finished, because its handler returned')
+    // The handler may have caught an exception of the block.
+    this.#warn('finished, because its handler returned')
     this.settled()
     this.#stream.finish()
     // An agent that closes waits for its handlers, and so for these bytes.
     await this.#stream.closed().catch(() => {})
   }
 
-  #abort(): void {
-    if (this.hasWritten || this.hasReadEnd || this.#clock !== undefined) this.#warn('aborted')
+  /** Leaving a download halfway is no mistake. A stream that was only opened may be an empty upload. */
+  #abort(isWatched = true): void {
+    const isEmptyUpload = this.#isOpener && !isWatched
+    if (this.hasWritten || this.hasReadEnd || isEmptyUpload || this.#clock !== undefined)
+      this.#warn('aborted')
     this.#stream.reset()
   }
 

@@ -87,7 +87,7 @@ public final class Stream implements AutoCloseable {
         synchronized (this) {
             boolean isOpen = !isWritten && failure == null;
             if (isOpen && handlerThread == Thread.currentThread() && (hasBytes || !input.hasUnread())) {
-                isInDoubt = hasBytes || !hasReadEnd;
+                isInDoubt = true;
                 return;
             }
             if (isOpen && handlerThread == null && hasReadEnd && !hasBytes) finish();
