@@ -17,7 +17,7 @@ export interface Group {
   readonly graceMs: number
   /** Whether the command or a descendant is known to compute. */
   isBusy(): boolean
-  /** Lets descendants outlast `end` if they have a session of their own and do not hold the output. False if one holds it. */
+  /** Lets descendants outlast `end` if they have a session of their own and do not hold the output. False if one has detached only in part. */
   spareDaemons(): Promise<boolean>
   /** Sends TERM, and KILL after the grace. Resolves when neither the command nor a descendant runs. */
   end(): Promise<void>

@@ -88,19 +88,22 @@ export class ProcessTree {
 
   /** Whether one of its processes computes or waits for a disk. */
   isBusy(): boolean {
-    return this.#members().some(({ state }) => 'RDU'.includes(state))
+    return this.#members().some(isBusy)
   }
 
   /**
    * Takes the processes that have a session of their own out of the tree, unless they hold the output
    * of the command. One that the command has started last may not have called setsid(2) yet. Resolves
-   * to false if one holds the output.
+   * to false if a process that has left the command's process group stays in the tree.
    */
   async spareDaemons(isOutputOpen: () => boolean): Promise<boolean> {
     this.#isOutputOpen = isOutputOpen
     const endMs = this.#system.monotonicMs() + detachMsMax
-    while (this.isBusy() && this.#system.monotonicMs() < endMs) await this.#system.delay(lookMsMin)
-    return this.#attached.size === 1
+    for (; ; await this.#system.delay(lookMsMin)) {
+      const members = this.#members()
+      if (!members.some(isBusy) || this.#system.monotonicMs() >= endMs)
+        return members.every(({ group }) => group === this.#root)
+    }
   }
 
   /** Sends TERM, and KILL after the grace. */
@@ -170,6 +173,10 @@ export class ProcessTree {
       () => this.#system.readFile(`/proc/${pid}/environ`),
     ].some((read) => read()?.includes(this.#mark))
   }
+}
+
+function isBusy({ state }: Process): boolean {
+  return 'RDU'.includes(state)
 }
 
 /** ps(1) has no portable column for the session. */

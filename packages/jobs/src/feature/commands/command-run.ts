@@ -86,7 +86,7 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
       const result = lines.result()
       if (!terms.endsDaemons && !(await group.spareDaemons()))
         terms.complains(
-          `a daemon of the job ${job.id} holds its output, so it is ended; start it with >log 2>&1\n`,
+          `a background process of the job ${job.id} is ended; to keep it, start it with: setsid PROGRAM >log 2>&1 &\n`,
         )
       return { result }
     }

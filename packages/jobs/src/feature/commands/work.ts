@@ -57,7 +57,7 @@ export const work = define({
   runsAgent: true,
   summary: 'Run a command for each job of a queue.',
   details: [
-    'The command gets the input of the job on its standard input. Each line of its output is a part, and all of it is the result. Another exit code than 0 fails the attempt, with the end of the standard error as its reason. A cancellation or a time limit ends the command. The processes that it has started end with it, except for the daemons of a command that succeeds.',
+    'The command gets the input of the job on its standard input. Each line of its output is a part, and all of it is the result. Another exit code than 0 fails the attempt, with the end of the standard error as its reason. A cancellation or a time limit ends the command. The processes that it has started end with it, except for those that a successful command has started as with "setsid PROGRAM >log 2>&1 &".',
     `Its environment has ${jobVariables.join(', ')}.`,
     'If the agent is not running, it runs inside this command. Ctrl-C takes no more jobs and waits for those that run; a second one aborts them.',
   ],
