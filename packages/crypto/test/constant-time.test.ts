@@ -153,10 +153,21 @@ const publicComparisons: Readonly<Record<string, string>> = {
     'the mark of a segment, which whoever may open it can read',
   'packages/transport/src/tcp/proxy-header.ts': 'the mark with which each header begins',
   'packages/wire/src/encoding/msgpack-scan.ts': 'the name of a map’s key',
+  'packages/crypto/src/public-keys/p256.ts':
+    'a candidate for a scalar with the order, of which only leading ones could show',
+  'packages/dark/src/descriptor-store.ts': 'distances between public names',
+  'packages/groups/src/epochs/lineage.ts': 'ranks of commits, which all members see',
+  'packages/groups/src/membership/epochs.ts': 'ranks and hashes of commits',
+  'packages/learning/src/secure-aggregation/neighbourhood.ts': 'hashes that every member computes',
+  'packages/learning/src/secure-aggregation/roster.ts': 'public keys',
+  'packages/mesh/src/membership/signed-view.ts': 'public keys',
+  'packages/onion/src/hop-choice.ts': 'salted hashes of public keys, with each other',
+  'packages/threshold/src/signed-form.ts': 'two encodings of what is to be signed',
+  'packages/wire/src/cbor/cbor.ts': 'the keys of a map',
 }
 
 test('what is compared byte by byte is public', () => {
-  const uses = linesWith(/equalBytes\(|Buffer\.compare\(|\.compare\(|\.equals\(/)
+  const uses = linesWith(/(?:equal|compare)Bytes\(|Buffer\.compare\(|\.compare\(|\.equals\(/)
   const paths = new Set(uses.map((use) => use.slice(0, use.indexOf(':'))))
   // Where the function itself is.
   paths.delete('packages/base/src/bytes.ts')
