@@ -1,14 +1,40 @@
 // A job for the unit tests of a handler.
 
+import { is, type OptionRule, type OptionRules } from '@myelin/base/options'
 import { systemClock } from '@myelin/base/system'
 import type { AgentId } from '@myelin/identity'
 import { jobError } from './errors.ts'
 import type { RunningJob } from './handler.ts'
+import { checkOptions, childRules, receiveRules } from './options.ts'
 import { isParts, streamParts } from './part-stream.ts'
 import { decodeValue, encodeValue } from './values.ts'
 
 /** The id of the public key in the first test of RFC 8032 §7.1. */
 const testAgent = '12D3KooWQK1wnefoLrcVHbbnf5tLzbopUd3K3bFAoJpA7YJgL5pV' as AgentId
+
+const data: OptionRule = {
+  expects: 'a value that a job can store',
+  accepts: (value) => typeof value !== 'symbol' && typeof value !== 'function',
+}
+
+const rules: OptionRules<RunningJob> = {
+  id: is.text,
+  queue: is.text,
+  input: data,
+  signal: is.signal,
+  from: is.text,
+  submitter: is.text,
+  attempt: is.number,
+  fence: is.number,
+  checkpoint: data,
+  trace: is.text,
+  save: is.callback,
+  step: is.callback,
+  sleep: is.callback,
+  receive: is.callback,
+  child: is.callback,
+  retryAfter: is.callback,
+}
 
 /**
  * Makes a job to pass to a handler in a unit test. It has every member that `given` lacks, also those of
@@ -21,10 +47,7 @@ const testAgent = '12D3KooWQK1wnefoLrcVHbbnf5tLzbopUd3K3bFAoJpA7YJgL5pV' as Agen
 export function createTestJob<Input = undefined, Saved = unknown>(
   given: Partial<RunningJob<Input, Saved>> = {},
 ): RunningJob<Input, Saved> {
-  const missing = (name: string) => (): Promise<never> =>
-    Promise.reject(
-      jobError('JOB_INPUT', `the handler has called ${name}; pass one to createTestJob`),
-    )
+  checkOptions('createTestJob', given, rules)
   return {
     id: '0'.repeat(32),
     queue: 'test',
@@ -39,11 +62,21 @@ export function createTestJob<Input = undefined, Saved = unknown>(
     save: async () => {},
     step: runStep as RunningJob['step'],
     sleep: async () => {},
-    receive: missing('receive'),
-    child: missing('child'),
-    retryAfter: missing('retryAfter'),
+    receive: async (_name, options = {}) => {
+      checkOptions('receive', options, receiveRules)
+      throw missing('receive')
+    },
+    child: async (...[, , , options = {}]) => {
+      checkOptions('child', options, childRules)
+      throw missing('child')
+    },
+    retryAfter: () => Promise.reject(missing('retryAfter')),
     ...given,
   }
+}
+
+function missing(name: string): Error {
+  return jobError('JOB_INPUT', `the handler has called ${name}; pass one to createTestJob`)
 }
 
 async function runStep(_name: string, work: () => unknown): Promise<unknown> {

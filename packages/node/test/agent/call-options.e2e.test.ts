@@ -78,6 +78,7 @@ async function receivers(stack: AsyncDisposableStack): Promise<Record<string, un
         listen: ['/ip4/127.0.0.1/tcp/0'],
       }),
     ),
+    'myelin/node/jobs:createTestJob()': (await inside('jobs', 'test-job')).createTestJob(),
     'myelin/inference:openEncrypted()': await methodsOf('inference', 'client', 'ModelClient'),
     'myelin/keystore/tpm:tpmKeys()': await methodsOf('keystore', 'tpm/tpm-keys', 'Tpm'),
     'myelin/browser:createAgent()': { join: joinFromPage.bind(undefined, {}) },
