@@ -197,7 +197,9 @@ export async function openGroups(
       if (verdict === 'rate-limited' || verdict === 'expired') return 'later'
       if (verdict !== undefined) return verdict === 'allowed'
       const judgement = judge.of(member)
-      return judgement.isAdmitted || judgement.step === 'certificate' ? 'later' : false
+      if (judgement.isAdmitted || judgement.step === 'certificate') return 'later'
+      // The member was trusted when its frame came. A command may lack the settings that vouch for it.
+      return judgement.reason === 'not_trusted' && 'later'
     },
     post: async (to, frame) => {
       await fabric.send(to, groupFrameType, frame, { receipt: 'none', ttlMs: frameTtlMs })
