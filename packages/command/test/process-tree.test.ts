@@ -120,3 +120,45 @@ test('a command that obeys TERM is not waited for', slow, async () => {
   await ending
   assert.deepEqual([sent.length, system.monotonicMs()], [1, 10])
 })
+
+test('daemons are spared with their children, unless they hold the output', async () => {
+  const daemon = (session: number, more: Row = {}) => ({
+    group: session,
+    session,
+    environ: 'the-mark',
+    ...more,
+  })
+  const socket = { file: 'socket:[9]' }
+  const rows = {
+    200: daemon(200),
+    201: daemon(200, { parent: 200, ...socket }),
+    300: daemon(300, socket),
+    301: daemon(300, { parent: 300 }),
+  }
+  for (const [isOutputOpen, ended] of [
+    [true, [-100, 300, 301]],
+    [false, [-100]],
+  ] as const) {
+    const { tree, targets } = treeWith(rows)
+    assert.equal(await tree.spareDaemons(() => isOutputOpen), !isOutputOpen)
+    assert.deepEqual(targets(), ended)
+  }
+})
+
+test('a process that computes gets a bounded time to leave the session', async () => {
+  for (const [leavesMs, ended] of [
+    [100, [-100]],
+    [60_000, [-100, 200]],
+  ] as const) {
+    const { tree, rows, system, targets } = treeWith({
+      200: { group: 200, session: 100, state: 'R' },
+    })
+    const { delay } = system
+    system.delay = async (ms) => {
+      await delay(ms)
+      if (system.monotonicMs() >= leavesMs) rows[200] = { ...rows[200], session: 200 }
+    }
+    await tree.spareDaemons(() => false)
+    assert.deepEqual(targets(), ended)
+  }
+})
