@@ -150,7 +150,7 @@ async function bundle(
   rmSync(folder, { recursive: true, force: true })
   // The files of the dashboard are served as they are, from beside the modules.
   const filter = (path: string) => !path.endsWith('tsconfig.json')
-  cpSync(join(root, 'packages/dashboard/page'), join(folder, 'page'), { recursive: true, filter })
+  cpSync(join(root, 'features/dashboard/page'), join(folder, 'page'), { recursive: true, filter })
   return await write(input, options)
 }
 

@@ -14,7 +14,10 @@ const root = resolve(import.meta.dirname, '..')
 const chosen = process.argv[2]?.replace(/\/$/, '')
 
 const files = new Map<string, readonly string[]>()
-for (const found of globSync(`${chosen ?? '{packages,apps,lab}/*'}/src/**/*.ts`, { cwd: root })) {
+for (const found of globSync(
+  `${chosen ?? '{packages,features,integrations,apps,lab}/*'}/src/**/*.ts`,
+  { cwd: root },
+)) {
   const path = found.replaceAll('\\', '/')
   const named = importedBy(readFileSync(join(root, path), 'utf8'))
   files.set(

@@ -20,6 +20,7 @@ import { layerDiagram } from './docs/layer-diagram.ts'
 import { wrongCalls } from './docs/npm-scripts.ts'
 import { checkMarkedNames, stabilityTables } from './docs/stability-tables.ts'
 import { checkWording } from './docs/wording.ts'
+import { packagePath } from './layers/workspaces.ts'
 
 const root = resolve(import.meta.dirname, '..')
 process.chdir(root)
@@ -37,7 +38,7 @@ const threatPages = ['THREAT_MODEL.md', ...globSync('docs/threats/*.md')]
 const threatTestsPage = join('docs', 'evidence', 'threat-tests.md')
 const pages = [
   ...globSync('*.md'),
-  ...globSync('{docs,examples,lab,packages/*,apps/*,sdks/*}/**/*.md', {
+  ...globSync('{docs,examples,lab,{packages,features,integrations,apps,sdks}/*}/**/*.md', {
     exclude: (path) => path.includes('node_modules'),
   }),
 ]
@@ -48,7 +49,7 @@ const faults = [
   ...checkReadmes(),
   ...checkLinks(),
   ...checkComments(),
-  ...checkCommentCitations(globSync('{packages,apps}/*/src/**/*.ts')),
+  ...checkCommentCitations(globSync('{packages,features,integrations,apps}/*/src/**/*.ts')),
   ...checkErrors(),
   ...checkProtocolNumbers(),
   ...checkSettings(printed.settings),
@@ -86,7 +87,7 @@ function* checkTracked(): Generator<string> {
 }
 
 function* checkReadmes(): Generator<string> {
-  for (const manifest of globSync('{packages,apps,lab}/*/package.json')) {
+  for (const manifest of globSync('{packages,features,integrations,apps,lab}/*/package.json')) {
     const readme = manifest.replace('package.json', 'README.md')
     if (!existsSync(readme)) yield `${readme} is missing`
     else if (readFileSync(readme, 'utf8').split('\n').length > 61)
@@ -111,7 +112,7 @@ function* checkLinks(): Generator<string> {
 
 /** Pages that comments name, such as `docs/guides/mail.md#limits`. */
 function* checkComments(): Generator<string> {
-  for (const source of globSync('{packages,apps,lab}/*/src/**/*.ts')) {
+  for (const source of globSync('{packages,features,integrations,apps,lab}/*/src/**/*.ts')) {
     const named = readFileSync(source, 'utf8').matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)
     for (const [, page = '', heading] of named) {
       if (!existsSync(page)) yield `${source} names ${page}: no such file`
@@ -125,8 +126,8 @@ function* checkComments(): Generator<string> {
 function* checkErrors(): Generator<string> {
   const rows = readFileSync(errorsPage, 'utf8').match(/^\| `[A-Z0-9_]+` \|(?: (?:\d+|–) \|)?/gm)
   const unexplained = new Set<string>(rows)
-  for (const path of globSync('{packages,apps,lab}/*/src/errors.ts')) {
-    const declared = path.includes('feature')
+  for (const path of globSync('{packages,features,integrations,apps,lab}/*/src/errors.ts')) {
+    const declared = path.startsWith(join('packages', 'feature'))
       ? agentErrorRows()
       : errorRows(readFileSync(path, 'utf8'))
     if (declared.length === 0) yield `${path} declares no error codes that this check can find`
@@ -138,7 +139,7 @@ function* checkErrors(): Generator<string> {
 
 /** The codes of `NodeError` are declared nowhere, since each feature has its own: these are the ones in use. */
 function agentErrorRows(): string[] {
-  const sources = globSync('{packages,apps}/*/src/**/*.ts').map((path) =>
+  const sources = globSync('{packages,features,integrations,apps}/*/src/**/*.ts').map((path) =>
     readFileSync(path, 'utf8'),
   )
   const codes = sources.flatMap((source) => source.match(/(?<=')NODE_[A-Z_]+(?=')/g) ?? [])
@@ -241,7 +242,7 @@ function* checkThreats(): Generator<string> {
   }
   for (const threat of untested) yield `${threatTestsPage} cites no test for ${threat}`
   for (const [, part, file] of model.matchAll(/`([a-z]+)\/([a-z0-9/-]+\.ts)`/g))
-    if (!existsSync(`packages/${part}/src/${file}`) && !existsSync(`${part}/${file}`))
+    if (!existsSync(packagePath(`${part}/src/${file}`)) && !existsSync(`${part}/${file}`))
       yield `the threat model names ${part}/${file}: no such file`
 }
 

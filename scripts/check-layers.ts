@@ -3,10 +3,11 @@
 // when something reaches into a feature (layers/features.ts) or into the tests of another package
 // (layers/test-folders.ts).
 
-import { existsSync, globSync, readFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { featureFaults } from './layers/features.ts'
 import { testFolderFaults } from './layers/test-folders.ts'
+import { packagePath } from './layers/workspaces.ts'
 
 interface Manifest {
   readonly name: string
@@ -51,10 +52,10 @@ const shellFiles = [
   ...['file-rules', 'http-server', 'system', 'system-clock', 'work-thread', 'young-garbage'].map(
     (name) => `packages/base/src/${name}.ts`,
   ),
-  'packages/learning/src/tables/files/table-file.ts',
-  'packages/learning/src/tables/files/table-of-rows.ts',
-  'packages/learning/src/tables/files/workbook-table.ts',
-  'packages/learning/src/tables/training/row-store.ts',
+  'features/learning/src/tables/files/table-file.ts',
+  'features/learning/src/tables/files/table-of-rows.ts',
+  'features/learning/src/tables/files/workbook-table.ts',
+  'features/learning/src/tables/training/row-store.ts',
 ]
 
 const faults = [
@@ -70,7 +71,7 @@ console.log('layers: every arrow points up')
 
 function* checkOrder(): Generator<string> {
   const { layers, beside } = readJson<{ layers: string[]; beside: string[] }>('layers.json')
-  for (const path of globSync('packages/*/package.json', { cwd: root })) {
+  for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const manifest = readJson<Manifest>(path)
     const name = manifest.name.slice(scope.length)
     if (beside.includes(name)) continue
@@ -84,7 +85,9 @@ function* checkOrder(): Generator<string> {
 }
 
 function* checkReferences(): Generator<string> {
-  for (const path of globSync('{packages,apps,lab}/*/package.json', { cwd: root })) {
+  for (const path of globSync('{packages,features,integrations,apps,lab}/*/package.json', {
+    cwd: root,
+  })) {
     const manifest = readJson<Manifest>(path)
     const folder = path.slice(0, -'/package.json'.length)
     // It is not built: tsconfig.tests.json checks it with the tests.
@@ -100,8 +103,7 @@ function* checkReferences(): Generator<string> {
 
 function* checkPurity(): Generator<string> {
   for (const name of purePackages) {
-    if (!existsSync(join(root, 'packages', name))) continue
-    for (const path of globSync(`packages/${name}/src/**/*.ts`, { cwd: root })) {
+    for (const path of globSync(packagePath(`${name}/src/**/*.ts`), { cwd: root })) {
       // A feature's shell stands beside its pure core.
       if (shellFiles.includes(path) || path.includes('/src/feature/')) continue
       // The samples in comments are programs of users, which may read files and clocks.
@@ -118,8 +120,12 @@ function* checkPurity(): Generator<string> {
 }
 
 function checkFeatures(): Iterable<string> {
-  const sources = readSources(globSync('{packages,apps,lab}/*/src/**/*.ts', { cwd: root }))
-  const manifests = globSync('{packages,lab}/*/package.json', { cwd: root }).map(readJson<Manifest>)
+  const sources = readSources(
+    globSync('{packages,features,integrations,apps,lab}/*/src/**/*.ts', { cwd: root }),
+  )
+  const manifests = globSync('{packages,features,integrations,lab}/*/package.json', {
+    cwd: root,
+  }).map(readJson<Manifest>)
   const entries = manifests.map(
     ({ name, exports = {} }) => [name.slice(scope.length), Object.keys(exports)] as const,
   )
@@ -127,10 +133,13 @@ function checkFeatures(): Iterable<string> {
 }
 
 function checkTestFolders(): Iterable<string> {
-  const paths = globSync('{apps,examples,lab,packages,scripts,sdks}/**/*.{ts,mjs}', {
-    cwd: root,
-    exclude: (path) => ['dist', 'node_modules'].includes(basename(path)),
-  })
+  const paths = globSync(
+    '{apps,examples,lab,packages,features,integrations,scripts,sdks}/**/*.{ts,mjs}',
+    {
+      cwd: root,
+      exclude: (path) => ['dist', 'node_modules'].includes(basename(path)),
+    },
+  )
   return testFolderFaults(readSources(paths))
 }
 

@@ -7,6 +7,7 @@ import { globSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { run } from 'node:test'
 import { goalOfOthers, goals } from './coverage-goals.ts'
+import { packagePath } from './layers/workspaces.ts'
 
 const root = resolve(import.meta.dirname, '..')
 process.chdir(root)
@@ -69,14 +70,14 @@ async function isCovered(name: string): Promise<boolean> {
 async function coverageOf(
   name: string,
 ): Promise<{ readonly files: readonly FileCoverage[]; readonly failures: number }> {
-  const own = globSync(`packages/${name}/test/**/*.test.ts`)
+  const own = globSync(packagePath(`${name}/test/**/*.test.ts`))
   const paths = [...own, ...(drivers[name] ?? [])].map((path) => resolve(path))
   const stream = run({
     files: paths,
     isolation: 'process',
     concurrency: 2,
     coverage: true,
-    coverageIncludeGlobs: [`packages/${name}/src/**/*.ts`],
+    coverageIncludeGlobs: [packagePath(`${name}/src/**/*.ts`)],
     execArgv: ['--conditions=@myelin/source'],
   })
   let files: readonly FileCoverage[] = []

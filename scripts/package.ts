@@ -12,6 +12,7 @@ import { outlineOf } from './api/outline.ts'
 import { StabilityTags } from './api/tags.ts'
 import { bundlePackage, isContained } from './bundle.ts'
 import { layManual, withInstalledPaths } from './docs/packed-manual.ts'
+import { libraryFolders, packagePath } from './layers/workspaces.ts'
 import { layBundled } from './release/bundled.ts'
 
 interface Manifest {
@@ -39,7 +40,7 @@ async function layPackage(): Promise<void> {
     shell: process.platform === 'win32',
   })
   const own = readManifest('.')
-  const folders = globSync('{packages,apps,lab}/*/package.json')
+  const folders = globSync('{packages,features,integrations,apps,lab}/*/package.json')
     .map(dirname)
     .filter((folder) => basename(folder) !== 'fixtures')
     .sort()
@@ -50,12 +51,14 @@ async function layPackage(): Promise<void> {
   const tags = new StabilityTags(outlineOf(root))
   assert.deepEqual(tags.lacking(), [], 'scripts/api/stability.ts marks members that are not there')
   // Only the declarations that an entry point leads to: each file takes a block of the disk.
-  const entries = folders.filter((one) => one.startsWith('packages')).flatMap(placesOf)
+  const entries = folders
+    .filter((one) => libraryFolders.some((folder) => one.startsWith(folder)))
+    .flatMap(placesOf)
   const reached = new Set(entries.map(([, place]) => place.replace(/js$/, 'd.ts')))
   for (const [name, { types }] of Object.entries(own.exports))
     if (name !== '.') reached.add(types.replace('./dist/package/', ''))
   for (const path of reached) {
-    const text = layTypes(join('packages', path.replace('/', '/dist/')), path, { places, tags })
+    const text = layTypes(packagePath(path.replace('/', '/dist/')), path, { places, tags })
     for (const [, name] of text.replace(/\/\*\*[\s\S]*?\*\//g, '').matchAll(relativeImport))
       reached.add(posix.join(posix.dirname(path), `${name}.d.ts`))
   }

@@ -40,7 +40,9 @@ else if (values.keep && !existsSync(resultFile)) {
 } else await main()
 
 async function main(): Promise<void> {
-  const paths = globSync('{packages,apps}/*/src/**/*.ts').filter((path) => !path.endsWith('.d.ts'))
+  const paths = globSync('{packages,features,integrations,apps}/*/src/**/*.ts').filter(
+    (path) => !path.endsWith('.d.ts'),
+  )
   const tally = new Tally(paths.map((path) => path.replaceAll('\\', '/')).sort())
   for (const path of values.keep ? tally.load(resultFile) : [])
     console.error(

@@ -22,17 +22,17 @@ const testMs = 300_000
 const root = resolve(import.meta.dirname, '..')
 const cache = join(root, 'node_modules/.cache/myelin-servers')
 const engines = [
-  'packages/engines/test/engines.e2e.test.ts',
+  'integrations/engines/test/engines.e2e.test.ts',
   'packages/node/test/relay/mail-engine.e2e.test.ts',
 ]
 const queuesIn = (broker: string) =>
   [`${broker}-backend`, `${broker}-troubles`, 'broker-access', 'broker-operation'].map(
-    (file) => `packages/jobs/test/${file}.e2e.test.ts`,
+    (file) => `features/jobs/test/${file}.e2e.test.ts`,
   )
 const redisTests = [
   ...engines,
   ...['redis', 'redis-link', 'redis-failover'].map(
-    (file) => `packages/engines/test/${file}.e2e.test.ts`,
+    (file) => `integrations/engines/test/${file}.e2e.test.ts`,
   ),
   ...queuesIn('redis'),
 ]
@@ -55,13 +55,13 @@ const subjects: readonly Subject[] = [
     name: 'nats-2.14',
     source: { go: olderNats },
     program: 'nats-server',
-    tests: [...engines, 'packages/engines/test/nats.e2e.test.ts', ...queuesIn('nats')],
+    tests: [...engines, 'integrations/engines/test/nats.e2e.test.ts', ...queuesIn('nats')],
   },
   {
     name: 'vault',
     source: { conda: 'vault' },
     program: 'vault',
-    tests: ['packages/keystore/test/real-vault.e2e.test.ts'],
+    tests: ['integrations/keystore/test/real-vault.e2e.test.ts'],
   },
 ]
 

@@ -2,7 +2,7 @@
 // measures an adapter in software, which trainings skip, and names it as such.
 
 import { describeError } from '@myelin/base'
-import { openGpuDevice } from '../../packages/learning/src/prio3/engines/gpu-device.ts'
+import { openGpuDevice } from '../../features/learning/src/prio3/engines/gpu-device.ts'
 import { defineBench } from './harness.ts'
 import { uploadContest } from './proofs/prio3.ts'
 

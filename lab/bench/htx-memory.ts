@@ -4,13 +4,13 @@
 import { execFile } from 'node:child_process'
 import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { HtxKeys } from '../../features/htx/src/feature/htx-keys.ts'
+import { HtxTransport } from '../../features/htx/src/feature/htx-transport.ts'
 import {
   systemClock as clock,
   memoryStore,
   systemRandom as random,
 } from '../../packages/base/src/system.ts'
-import { HtxKeys } from '../../packages/htx/src/feature/htx-keys.ts'
-import { HtxTransport } from '../../packages/htx/src/feature/htx-transport.ts'
 import { type ByteStream, tls, transports } from '../../packages/transport/src/index.ts'
 
 interface Identity {

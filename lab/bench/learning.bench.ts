@@ -14,7 +14,7 @@ import {
   type WeightUpdate,
   weightAverage,
 } from '@myelin/learning'
-import { backends, convolutionRate } from '../../packages/learning/bench/model-speed.ts'
+import { backends, convolutionRate } from '../../features/learning/bench/model-speed.ts'
 import { type Contender, type Contest, defineBench } from './harness.ts'
 import { aggregationTurn } from './learning/aggregation.ts'
 import { meanOfFiles } from './learning/mean-of-files.ts'

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { type AddressInfo, connect as connectTcp } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect, createServer } from 'node:tls'
+import { BrowserSocket } from '../../features/htx/src/feature/client/browser-socket.ts'
+import { chromiumTemplate, currentChromium } from '../../features/htx/src/tls/index.ts'
 import { systemRandom } from '../../packages/base/src/system.ts'
-import { BrowserSocket } from '../../packages/htx/src/feature/client/browser-socket.ts'
-import { chromiumTemplate, currentChromium } from '../../packages/htx/src/tls/index.ts'
 
 export interface HandshakeTimes {
   readonly browserMs: number

@@ -36,13 +36,13 @@ export const plantedGateBugs = [
     what: 'a job that always fails is tried for ever',
     edits: [
       {
-        file: 'packages/jobs/src/keeper/job-states.ts',
+        file: 'features/jobs/src/keeper/job-states.ts',
         find: 'entry.attempt += 1',
         replace: 'entry.attempt = 1',
       },
     ],
     by: {
-      test: 'packages/jobs/test/backends.test.ts',
+      test: 'features/jobs/test/backends.test.ts',
       title:
         'one agent: a handler that throws is tried again, and its job is then dead until it is retried',
     },
@@ -58,7 +58,7 @@ export const plantedGateBugs = [
       },
     ],
     by: {
-      test: 'packages/cluster/test/agents/cluster.e2e.test.ts',
+      test: 'features/cluster/test/agents/cluster.e2e.test.ts',
       title: 'a value that one agent stores is there for the others at once',
     },
   },

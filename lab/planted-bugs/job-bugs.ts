@@ -1,6 +1,6 @@
 // Planted bugs of job queues, which the trial of kills must find (see list.ts).
 
-const states = 'packages/jobs/src/keeper/job-states.ts'
+const states = 'features/jobs/src/keeper/job-states.ts'
 const commits = 'packages/storage/src/group-commit.ts'
 
 export const plantedJobBugs = [
@@ -19,7 +19,7 @@ export const plantedJobBugs = [
         replace: 'proven.ok',
       },
       {
-        file: 'packages/jobs/src/holds.ts',
+        file: 'features/jobs/src/holds.ts',
         find: 'const all = [...this.#held.values()]\n    this.#held.clear()',
         replace: 'const all: Held[] = []',
       },

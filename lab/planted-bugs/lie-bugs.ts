@@ -1,9 +1,10 @@
 // Bugs in what an agent believes, tells and stores, which the misbehaving peers must find.
 
+import { packagePath } from '../../scripts/layers/workspaces.ts'
 import type { PlantedBug } from './list.ts'
 
 const edit = (file: string, find: string, replace: string) => ({
-  file: `packages/${file}`,
+  file: packagePath(file),
   find,
   replace,
 })

@@ -352,7 +352,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'announced-before-durable',
     what: 'a round is announced before it is on disk, so it is trained again after a crash',
     edits: edit(
-      'packages/learning/src/rounds/engine.ts',
+      'features/learning/src/rounds/engine.ts',
       '      await task.save()',
       '      if (round % 2 === 0) await task.save()',
     ),

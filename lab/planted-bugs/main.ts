@@ -23,10 +23,11 @@ import {
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { libraryFolders } from '../../scripts/layers/workspaces.ts'
 import { type PlantedBug, plantedBugs } from './list.ts'
 
 const root = resolve(import.meta.dirname, '../..')
-const copied = ['packages', 'apps', 'examples', 'lab', 'scripts', 'docs', 'requirements.ts']
+const copied = [...libraryFolders, 'apps', 'examples', 'lab', 'scripts', 'docs', 'requirements.ts']
 const settings = ['package.json', 'tsconfig*.json', 'layers.json']
 const leftOut = /(?:^|\/)(?:node_modules|dist|\.git)(?:\/|$)|\.tsbuildinfo$/
 /** A bug that makes its finder run for so long is found, too: as a hang. */
@@ -62,12 +63,12 @@ class Copy implements Disposable {
       const original = join(root, 'node_modules', entry)
       if (entry !== '@myelin') symlinkSync(original, join(modules, entry))
     }
-    for (const folder of globSync('{packages,apps,lab}/*/package.json', { cwd: this.path }).map(
-      dirname,
-    ))
+    for (const folder of globSync('{packages,features,integrations,apps,lab}/*/package.json', {
+      cwd: this.path,
+    }).map(dirname))
       symlinkSync(join(this.path, folder), join(modules, '@myelin', basename(folder)))
     // Some packages need another version of a dependency than the one at the root.
-    for (const own of globSync('packages/*/node_modules', { cwd: root }))
+    for (const own of globSync('{packages,features,integrations}/*/node_modules', { cwd: root }))
       symlinkSync(join(root, own), join(this.path, own))
   }
 

@@ -1,11 +1,13 @@
 // Losses that the checks of the storm must find (see list.ts). They are planted together, since a storm takes minutes.
 
+import { packagePath } from '../../scripts/layers/workspaces.ts'
+
 /** A condition that holds once, at the agent that is never restarted. */
 const once = (name: string): string =>
   `process.argv.at(-1) === 'agent-1' && (globalThis.${name} = (globalThis.${name} ?? 0) + 1) === 3`
 
 const begin = (file: string, find: string, line: string) => ({
-  file: `packages/${file}`,
+  file: packagePath(file),
   find,
   replace: `${find}\n${line}`,
 })

@@ -1,6 +1,6 @@
 // Bugs in vaults and privacy that would matter, as data (list.ts).
 
-const vault = 'packages/vault/src'
+const vault = 'features/vault/src'
 const edit = (file: string, find: string, replace: string) => [{ file, find, replace }]
 
 export const plantedVaultBugs = [
@@ -13,7 +13,7 @@ export const plantedVaultBugs = [
       '',
     ),
     by: {
-      test: 'packages/vault/test/vault.test.ts',
+      test: 'features/vault/test/vault.test.ts',
       title: 'of two changes in the same moment, both copies keep the same one',
     },
   },
@@ -26,7 +26,7 @@ export const plantedVaultBugs = [
       '() => false,',
     ),
     by: {
-      test: 'packages/vault/test/vault.test.ts',
+      test: 'features/vault/test/vault.test.ts',
       title: 'what an agent writes after its permission ended counts nowhere',
     },
   },
@@ -39,7 +39,7 @@ export const plantedVaultBugs = [
       'change',
     ),
     by: {
-      test: 'packages/vault/test/liars.test.ts',
+      test: 'features/vault/test/liars.test.ts',
       title: 'a member that may write below a prefix cannot touch other entries',
     },
   },
@@ -48,7 +48,7 @@ export const plantedVaultBugs = [
     what: 'what an agent adds replaces what it has added before',
     edits: edit(`${vault}/replica/counters.ts`, 'sum: known.sum + amount,', 'sum: amount,'),
     by: {
-      test: 'packages/vault/test/vault.test.ts',
+      test: 'features/vault/test/vault.test.ts',
       title: 'what several agents add at the same time is all counted, once',
     },
   },
@@ -61,7 +61,7 @@ export const plantedVaultBugs = [
       'this.#withdrawn.get(log) !== undefined && id.length > 0',
     ),
     by: {
-      test: 'packages/vault/test/early.test.ts',
+      test: 'features/vault/test/early.test.ts',
       title: 'an agent withdraws no changes that it has lost with a restored backup',
     },
   },
@@ -74,7 +74,7 @@ export const plantedVaultBugs = [
       'if (known === undefined) continue',
     ),
     by: {
-      test: 'packages/vault/test/merging.fuzz.test.ts',
+      test: 'features/vault/test/merging.fuzz.test.ts',
       title: 'a copy takes a batch only after everything that its writer had seen',
     },
   },
@@ -87,7 +87,7 @@ export const plantedVaultBugs = [
       'if (works.length >= 0) store.write(done)',
     ),
     by: {
-      test: 'packages/vault/test/early.test.ts',
+      test: 'features/vault/test/early.test.ts',
       title: 'changes that were dated in the future are written again, and counted once',
     },
   },
@@ -100,7 +100,7 @@ export const plantedVaultBugs = [
       'beforeStamp',
     ),
     by: {
-      test: 'packages/vault/test/clean.test.ts',
+      test: 'features/vault/test/clean.test.ts',
       title: 'what is gone stays gone, also when less is old enough the next time',
     },
   },
@@ -113,7 +113,7 @@ export const plantedVaultBugs = [
       'false && !isThere(end)',
     ),
     by: {
-      test: 'packages/vault/test/clean.test.ts',
+      test: 'features/vault/test/clean.test.ts',
       title: 'what was written after a restored backup arrives, though its numbers are gone',
     },
   },
@@ -121,12 +121,12 @@ export const plantedVaultBugs = [
     name: 'mix-repeats',
     what: 'an attacker sends a packet again, and sees where it goes',
     edits: edit(
-      'packages/mix/src/mix-node.ts',
+      'features/mix/src/mix-node.ts',
       "if (!this.#tags.add(tag, madeMs, nowMs)) return err('mix_repeated')",
       'this.#tags.add(tag, madeMs, nowMs)',
     ),
     by: {
-      test: 'packages/mix/test/mix.test.ts',
+      test: 'features/mix/test/mix.test.ts',
       title: 'an agent mixes packets, and refuses those that come again, even after a restart',
     },
   },
@@ -134,12 +134,12 @@ export const plantedVaultBugs = [
     name: 'onion-cells-shrink',
     what: 'the length of a cell tells where on the route it is',
     edits: edit(
-      'packages/onion/src/layer.ts',
+      'features/onion/src/layer.ts',
       'return padBytes(cell, cellBytes, random)',
       'return cell',
     ),
     by: {
-      test: 'packages/onion/test/onion.test.ts',
+      test: 'features/onion/test/onion.test.ts',
       title: 'all cells have one length, and none has anything in common with the one before',
     },
   },

@@ -4,10 +4,10 @@
 
 import { sleep } from '@myelin/base'
 import type { SeededRandom, Simulation } from '@myelin/testkit'
-import { isEnd, type JobOrder, type JobStatus } from '../../packages/jobs/src/backend.ts'
-import type { RunningJob } from '../../packages/jobs/src/handler.ts'
-import { laneOf, newJobId } from '../../packages/jobs/src/job-rules.ts'
-import { encodeValue } from '../../packages/jobs/src/values.ts'
+import { isEnd, type JobOrder, type JobStatus } from '../../features/jobs/src/backend.ts'
+import type { RunningJob } from '../../features/jobs/src/handler.ts'
+import { laneOf, newJobId } from '../../features/jobs/src/job-rules.ts'
+import { encodeValue } from '../../features/jobs/src/values.ts'
 import { type Fleet, leaseMs, queue, type WorkerProcess, withFleet } from './jobs/fleet.ts'
 import { must, type Scenario, type ScenarioResult } from './scenario.ts'
 

@@ -7,7 +7,7 @@ import { insidesOf } from '@myelin/fixtures/jobs/broker-insides'
 import { type BrokerKind, nats, redis } from '@myelin/fixtures/jobs/broker-scene'
 import type { JobStatus } from '@myelin/node'
 import { patientMs } from '@myelin/testkit'
-import { startGraceMs } from '../../packages/jobs/src/limits.ts'
+import { startGraceMs } from '../../features/jobs/src/limits.ts'
 import { bundlePrograms } from '../../scripts/bundle.ts'
 import {
   type Input,

@@ -16,6 +16,6 @@ if (!existsSync(path)) {
   else if (status !== 0) console.log('go-peer: it cannot be built here; its tests are skipped')
 }
 if (existsSync(path)) console.log(`go-peer: ${path}`)
-const tests = ['scripts/test.ts', 'packages/libp2p/test/go-libp2p.e2e.test.ts']
+const tests = ['scripts/test.ts', 'integrations/libp2p/test/go-libp2p.e2e.test.ts']
 const root = join(import.meta.dirname, '../..')
 process.exitCode = spawnSync(process.execPath, tests, { cwd: root, stdio: 'inherit' }).status ?? 1

@@ -97,7 +97,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/keystore/tpm': experimental('signing keys in a TPM'),
   'myelin/keystore/vault': experimental('signing keys in HashiCorp Vault or OpenBao'),
   'myelin/learning': experimental(
-    'federated learning ([introduction](../../packages/learning/README.md))',
+    'federated learning ([introduction](../../features/learning/README.md))',
   ),
   'myelin/libp2p': experimental("[libp2p](../guides/libp2p.md) nodes under an agent's key"),
   'myelin/lint': experimental('the [linter](../guides/lint.md) of settings and agents'),

@@ -1,6 +1,8 @@
 // The packages and what they import, as a Mermaid diagram.
 
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
+import { packagePath } from '../layers/workspaces.ts'
 
 interface Layers {
   readonly layers: readonly string[]
@@ -14,13 +16,12 @@ const scope = '@myelin/'
 /** In the order of layers.json, with the packages that others build on at the top. */
 export function layerDiagram(): string {
   const { layers, beside, lab, apps } = JSON.parse(readFileSync('layers.json', 'utf8')) as Layers
-  const used = new Map<string, readonly string[]>()
-  const folders = { packages: [...layers, ...beside], lab, apps }
-  for (const [folder, names] of Object.entries(folders))
-    for (const name of names) {
-      const manifest = `${folder}/${name}/package.json`
-      if (existsSync(manifest)) used.set(name, dependenciesOf(manifest))
-    }
+  const folders = [
+    ...[...layers, ...beside].map((name) => packagePath(name)),
+    ...lab.map((name) => `lab/${name}`),
+    ...apps.map((name) => `apps/${name}`),
+  ]
+  const used = new Map(folders.map((one) => [basename(one), dependenciesOf(`${one}/package.json`)]))
   const lines = [...used].map(([name, dependencies]) => {
     const direct = dependencies.filter(
       (one) => !dependencies.some((other) => other !== one && reaches(used, other, one)),

@@ -4,8 +4,8 @@ import { posix } from 'node:path'
 
 const imports = /(?:\bfrom |\bimport\(\s*|^import )'([^']+)'/gm
 /** Captures the owner. `scripts/test` is left out: it holds the runner, which others may use. */
-const testFolder = /^((?:packages|apps|sdks|lab)\/[^/]+\/|lab\/)test\//
-const productFolder = /^(?:packages|apps|lab)\/[^/]+\/src\//
+const testFolder = /^((?:packages|features|integrations|apps|sdks|lab)\/[^/]+\/|lab\/)test\//
+const productFolder = /^(?:packages|features|integrations|apps|lab)\/[^/]+\/src\//
 
 /** `sources` has the text of each file by its path from the root of the repository. */
 export function* testFolderFaults(sources: ReadonlyMap<string, string>): Generator<string> {

@@ -102,6 +102,8 @@ function folderOf(path: string): string {
     apps: 'reference',
     deploy: 'operations',
     examples: 'examples',
+    features: 'packages',
+    integrations: 'packages',
     packages: 'packages',
     sdks: 'SDKs',
   }

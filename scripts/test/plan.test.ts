@@ -59,7 +59,7 @@ test('files that may get a second try share no process with tests in memory', ()
 
 test('slow tests are tagged where the plan finds them', () => {
   const sources = globSync([
-    '{packages,apps,lab,sdks}/*/test/**/*.ts',
+    '{packages,features,integrations,apps,lab,sdks}/*/test/**/*.ts',
     '{examples/*,lab/test}/*.ts',
     'lab/fixtures/*/*.ts',
     'sdks/compliance/*.ts',
@@ -86,8 +86,8 @@ test('no file of the gate asks for a program of others', () => {
 test('a word finds the tests of a feature in every package, and says what it leaves out', () => {
   const files = partsOf('quick', 'vault').map(({ file }) => file)
   for (const file of [
-    'packages/vault/test/liars.test.ts',
-    'packages/vault/test/agents/vault.e2e.test.ts',
+    'features/vault/test/liars.test.ts',
+    'features/vault/test/agents/vault.e2e.test.ts',
   ])
     assert.ok(files.includes(file), file)
   assert.ok(files.every((file) => file.includes('vault')))

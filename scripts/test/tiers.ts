@@ -8,49 +8,49 @@ import { globSync, readFileSync } from 'node:fs'
  * or minutes have theirs between whole agents on a simulated network.
  */
 export const featurePaths: Readonly<Record<string, string>> = {
-  a2a: 'packages/a2a/test/tasks.e2e.test.ts',
-  assistants: 'packages/assistants/test/agents/mcp-http.e2e.test.ts',
+  a2a: 'features/a2a/test/tasks.e2e.test.ts',
+  assistants: 'features/assistants/test/agents/mcp-http.e2e.test.ts',
   audit: 'packages/audit/test/witness.e2e.test.ts',
   authority: 'packages/node/test/certificates/enrolment.e2e.test.ts',
   backup: 'packages/node/test/backup/backups-at-once.e2e.test.ts',
-  bridges: 'packages/bridges/test/commands/bridges.e2e.test.ts',
-  bitchat: 'packages/dtn/test/agents/bitchat.e2e.test.ts',
+  bridges: 'features/bridges/test/commands/bridges.e2e.test.ts',
+  bitchat: 'features/dtn/test/agents/bitchat.e2e.test.ts',
   browser: 'packages/browser/test/built-module.e2e.test.ts',
-  bundles: 'packages/dtn/test/agents/bundle-network.e2e.test.ts',
+  bundles: 'features/dtn/test/agents/bundle-network.e2e.test.ts',
   certificates: 'packages/node/test/certificates/certificates-tls.e2e.test.ts',
-  claims: 'packages/claims/test/agents/claims.test.ts',
-  cluster: 'packages/cluster/test/agents/cluster.e2e.test.ts',
+  claims: 'features/claims/test/agents/claims.test.ts',
+  cluster: 'features/cluster/test/agents/cluster.e2e.test.ts',
   command: 'apps/cli/test/agents.e2e.test.ts',
   'command-lines': 'apps/cli/test/samples-commands.e2e.test.ts',
   daemon: 'packages/node/test/daemon/daemon.e2e.test.ts',
-  dark: 'packages/dark/test/agents/dark.test.ts',
-  dashboard: 'packages/dashboard/test/page-routes.e2e.test.ts',
+  dark: 'features/dark/test/agents/dark.test.ts',
+  dashboard: 'features/dashboard/test/page-routes.e2e.test.ts',
   datagrams: 'packages/node/test/messages/datagrams.e2e.test.ts',
   door: 'apps/cli/test/door.e2e.test.ts',
-  jobs: 'packages/jobs/test/backends.test.ts',
-  groups: 'packages/groups/test/agents/restored-member.e2e.test.ts',
+  jobs: 'features/jobs/test/backends.test.ts',
+  groups: 'features/groups/test/agents/restored-member.e2e.test.ts',
   histories: 'lab/histories/test/histories.sim.test.ts',
-  htx: 'packages/htx/test/agents/htx.e2e.test.ts',
-  'htx-sites': 'packages/htx/test/sites/browser-socket.e2e.test.ts',
-  keys: 'packages/keystore/test/vault.e2e.test.ts',
-  libp2p: 'packages/libp2p/test/p2p-node.e2e.test.ts',
+  htx: 'features/htx/test/agents/htx.e2e.test.ts',
+  'htx-sites': 'features/htx/test/sites/browser-socket.e2e.test.ts',
+  keys: 'integrations/keystore/test/vault.e2e.test.ts',
+  libp2p: 'integrations/libp2p/test/p2p-node.e2e.test.ts',
   lies: 'lab/test/misbehaviour.e2e.test.ts',
   mail: 'packages/node/test/relay/relay.e2e.test.ts',
   mesh: 'packages/node/test/mesh/mesh.test.ts',
-  metrics: 'packages/gateway/test/metrics-server.e2e.test.ts',
-  mixes: 'packages/mix/test/agents/mix-threads.e2e.test.ts',
+  metrics: 'integrations/gateway/test/metrics-server.e2e.test.ts',
+  mixes: 'features/mix/test/agents/mix-threads.e2e.test.ts',
   nat: 'packages/fabric/test/hole-ports.e2e.test.ts',
   names: 'packages/node/test/features/program-names.e2e.test.ts',
   nnp: 'packages/node/test/interop/nnp.e2e.test.ts',
-  onion: 'packages/onion/test/agents/onion.test.ts',
+  onion: 'features/onion/test/agents/onion.test.ts',
   'python-style': 'sdks/python/test/lint.e2e.test.ts',
   quic: 'packages/node/test/connections/quic.e2e.test.ts',
   samples: 'apps/cli/test/samples.e2e.test.ts',
   sessions: 'packages/session/test/authentication.e2e.test.ts',
-  shares: 'packages/shares/test/tool-servers.e2e.test.ts',
+  shares: 'features/shares/test/tool-servers.e2e.test.ts',
   topics: 'packages/node/test/messages/topics.test.ts',
-  training: 'packages/learning/test/commands/swarm.e2e.test.ts',
-  vault: 'packages/vault/test/agents/vault.e2e.test.ts',
+  training: 'features/learning/test/commands/swarm.e2e.test.ts',
+  vault: 'features/vault/test/agents/vault.e2e.test.ts',
 }
 
 /**
@@ -63,14 +63,14 @@ export const gate: readonly string[] = Object.entries({
     ...['request.e2e', 'running.e2e', 'secrets.e2e', 'topics.e2e'],
   ],
   'packages/browser/test': ['bundle-size'],
-  'packages/cluster/test/agents': [
+  'features/cluster/test/agents': [
     ...['cluster-changes', 'cluster-disks.e2e', 'cluster-homes.e2e', 'cluster-identity'],
     ...['cluster-liars', 'cluster-life', 'cluster-lock', 'cluster-members', 'cluster-return'],
     ...['cluster-strangers', 'cluster.e2e'],
   ],
   'packages/consensus/test': ['coordination-store', 'pbft/liars', 'pbft/replica', 'replica'],
   'packages/fabric/test': ['relay'],
-  'packages/jobs/test': [
+  'features/jobs/test': [
     'discovery',
     'door-jobs.e2e',
     'liars',
@@ -115,7 +115,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/overhead-bench.e2e.test.ts',
   ],
   simulations: [
-    'packages/mix/test/agents/mixes.sim.test.ts',
+    'features/mix/test/agents/mixes.sim.test.ts',
     'lab/maelstrom/test/maelstrom.sim.test.ts',
     'packages/node/test/agent/scenarios.sim.test.ts',
     'packages/consensus/test/explore.sim.test.ts',
@@ -123,7 +123,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'examples/phones/phones.sim.test.ts',
   ],
   crashes: [
-    'packages/cluster/test/commands/cluster-crash.e2e.test.ts',
+    'features/cluster/test/commands/cluster-crash.e2e.test.ts',
     'packages/node/test/mailbox/mail-crash.e2e.test.ts',
     'packages/node/test/mailbox/outage.e2e.test.ts',
     'lab/test/job-kills.e2e.test.ts',
@@ -137,7 +137,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'examples/research-agent/research-agent.e2e.test.ts',
   ],
   projects: ['lab/test/projects.e2e.test.ts', 'lab/test/python-upgrade.e2e.test.ts'],
-  proofs: ['packages/scores/test/real-proof.e2e.test.ts'],
+  proofs: ['features/scores/test/real-proof.e2e.test.ts'],
   shares: ['apps/cli/test/frameworks.e2e.test.ts', 'lab/test/tool-servers.e2e.test.ts'],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
 }
@@ -156,7 +156,7 @@ export const exclusive: readonly string[] = ['apps/cli/test/duties.e2e.test.ts']
 /** All of them, from the root of the repository, with slashes on every system. */
 export function testFiles(): readonly string[] {
   const patterns = [
-    '{packages,apps,lab,sdks}/*/test/**/*.test.ts',
+    '{packages,features,integrations,apps,lab,sdks}/*/test/**/*.test.ts',
     '{examples/*,lab/test,scripts/test}/*.test.ts',
   ]
   return globSync(patterns)

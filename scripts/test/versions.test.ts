@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { versions } from '../programs/versions.ts'
 
 test('each program in Go or Rust is built with a version of the table', () => {
-  const folders = '{lab,scripts,packages/*/test}'
+  const folders = '{lab,scripts,{packages,features,integrations}/*/test}'
   const exclude = (path: string) => /(?:node_modules|dist|target)$/.test(path)
   const modules = globSync(`${folders}/**/go.mod`, { exclude }).map((path) => ({
     path,
@@ -21,6 +21,6 @@ test('each program in Go or Rust is built with a version of the table', () => {
       modules.some(({ text }) => text.includes(pin)),
       pin,
     )
-  const locked = readFileSync('packages/bbs/test/zkryptium/Cargo.lock', 'utf8')
+  const locked = readFileSync('integrations/bbs/test/zkryptium/Cargo.lock', 'utf8')
   assert.ok(locked.includes(`name = "zkryptium"\nversion = "${versions.cargo.zkryptium}"`))
 })

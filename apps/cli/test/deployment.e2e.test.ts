@@ -96,9 +96,12 @@ test('no key gets into the image, and everything does that it is built from', ()
   ])
     assert.ok(!isSent(file), file)
   const root = join(deploy, '..')
-  const built = globSync(['{apps,lab,packages}/*/{package.json,tsconfig.json,src/**/*.ts}'], {
-    cwd: root,
-  })
+  const built = globSync(
+    ['{apps,lab,packages,features,integrations}/*/{package.json,tsconfig.json,src/**/*.ts}'],
+    {
+      cwd: root,
+    },
+  )
   assert.ok(built.length > 500)
   for (const file of [...built, 'package.json', 'package-lock.json', 'tsconfig.base.json'])
     assert.ok(isSent(file), file)

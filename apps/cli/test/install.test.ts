@@ -18,8 +18,8 @@ import { withBundled } from '../src/sbom/bundled.ts'
 const root = resolve(import.meta.dirname, '../../..')
 
 test('the optional parts have every optional package from its tested version on, and no other', () => {
-  const peers = globSync(join(root, 'packages/*/package.json')).flatMap((path) =>
-    Object.entries(JSON.parse(readFileSync(path, 'utf8')).peerDependencies ?? {}),
+  const peers = globSync(join(root, '{packages,features,integrations}/*/package.json')).flatMap(
+    (path) => Object.entries(JSON.parse(readFileSync(path, 'utf8')).peerDependencies ?? {}),
   )
   const listed = Object.values(optionalParts).flatMap((packages) => Object.entries(packages))
   const written = (entry: readonly unknown[]) => entry.join('@').replace('^', '')

@@ -10,8 +10,8 @@ import { fileStore } from '@myelin/base/system'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { loadUses } from '../../../packages/learning/src/privacy/worker-uses.ts'
-import { chargePredictions } from '../../../packages/learning/src/tables/use/prediction-account.ts'
+import { loadUses } from '../../../features/learning/src/privacy/worker-uses.ts'
+import { chargePredictions } from '../../../features/learning/src/tables/use/prediction-account.ts'
 
 const slow = { tags: ['slow'] }
 

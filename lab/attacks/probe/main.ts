@@ -17,8 +17,8 @@ import {
   probeModern,
   siteAlone,
 } from '@myelin/fixtures/htx/site-probes'
-import { HtxKeys } from '../../../packages/htx/src/feature/htx-keys.ts'
-import { HtxTransport } from '../../../packages/htx/src/feature/htx-transport.ts'
+import { HtxKeys } from '../../../features/htx/src/feature/htx-keys.ts'
+import { HtxTransport } from '../../../features/htx/src/feature/htx-transport.ts'
 import { median } from '../../bench/harness.ts'
 import { hellosOfAgent, hellosOfChromium, traits } from './hellos.ts'
 import { sameKinds, sameMeasures } from './statistics.ts'

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { SeededRandom } from '@myelin/learning'
-import { ModelAverage } from '../../../packages/learning/src/own-model/model-average.ts'
+import { ModelAverage } from '../../../features/learning/src/own-model/model-average.ts'
 import {
   decodeSafetensors,
   encodeSafetensors,
-} from '../../../packages/learning/src/tensors/safetensors.ts'
+} from '../../../features/learning/src/tensors/safetensors.ts'
 import type { Contender } from '../harness.ts'
 import { Stopwatch } from './stopwatch.ts'
 

@@ -13,8 +13,8 @@ import { systemClock as clock, systemRandom as random } from '@myelin/base/syste
 import { AgentKeys, createPeerRecord } from '@myelin/identity'
 import { openP2PNode } from '@myelin/libp2p'
 import { createLibp2p } from 'libp2p'
-import { agentRecordKey, recordRules } from '../../../packages/libp2p/src/agent-records.ts'
-import { p2pDefaults } from '../../../packages/libp2p/src/p2p-config.ts'
+import { agentRecordKey, recordRules } from '../../../integrations/libp2p/src/agent-records.ts'
+import { p2pDefaults } from '../../../integrations/libp2p/src/p2p-config.ts'
 import { type Arena, median } from '../harness.ts'
 
 export interface LookupAmounts {

@@ -8,7 +8,7 @@ import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { systemRandom } from '@myelin/base/system'
 import { createLibp2p } from 'libp2p'
-import { hybridNoise } from '../../../packages/libp2p/src/hybrid-noise.ts'
+import { hybridNoise } from '../../../integrations/libp2p/src/hybrid-noise.ts'
 import { ignore, type Kind, type Link } from './link.ts'
 
 type Encrypter = (components: never) => ConnectionEncrypter

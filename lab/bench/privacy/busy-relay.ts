@@ -6,7 +6,7 @@ import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { type RelayAgent, relayOf } from '../../../packages/onion/src/feature/relay-agents.ts'
+import { type RelayAgent, relayOf } from '../../../features/onion/src/feature/relay-agents.ts'
 import type { Contest } from '../harness.ts'
 import { circuitsAmong, createMember, hostOf, startMember } from './members.ts'
 

@@ -7,8 +7,8 @@ import { systemClock as clock, systemRandom as random } from '@myelin/base/syste
 import { agentIdOf } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { type DarkName, decodeDarkName } from '@myelin/privacy'
-import { DarkNetwork } from '../../../packages/dark/src/feature/dark-network.ts'
-import { relayAgents } from '../../../packages/onion/src/feature/relay-agents.ts'
+import { DarkNetwork } from '../../../features/dark/src/feature/dark-network.ts'
+import { relayAgents } from '../../../features/onion/src/feature/relay-agents.ts'
 import { circuitsAmong, hostOf } from './members.ts'
 
 export type FloodKind = 'extends' | 'introductions'

@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { Circuits } from '../../../packages/onion/src/feature/circuits.ts'
-import type { RelayAgent, RelayHost } from '../../../packages/onion/src/feature/relay-agents.ts'
+import { Circuits } from '../../../features/onion/src/feature/circuits.ts'
+import type { RelayAgent, RelayHost } from '../../../features/onion/src/feature/relay-agents.ts'
 import { Child } from '../../child.ts'
 
 export interface MemberOptions {

@@ -10,7 +10,7 @@ import { err } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { XWingKeyPair } from '@myelin/crypto'
 import { createMixPacket, curveMixFormat, hybridMixFormat, MixNode } from '@myelin/privacy'
-import { MixThreads } from '../../../packages/mix/src/feature/mix-threads.ts'
+import { MixThreads } from '../../../features/mix/src/feature/mix-threads.ts'
 import type { Contest } from '../harness.ts'
 
 const cores = availableParallelism()

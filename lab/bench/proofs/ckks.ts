@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict'
 import { modelOf } from '@myelin/fixtures/learning/inference-models'
 import initialize, { type Ciphertext, type GaloisKeys, type RelinKeys } from 'node-seal/allows'
-import { circuitOf } from '../../../packages/inference/src/ckks/circuit.ts'
+import { circuitOf } from '../../../features/inference/src/ckks/circuit.ts'
 import {
   type Circuit,
   diagonalCount,
   diagonalSlots,
-} from '../../../packages/inference/src/ckks/dense-layer.ts'
+} from '../../../features/inference/src/ckks/dense-layer.ts'
 import {
   keysOf,
   packRows,
@@ -16,11 +16,11 @@ import {
   periodOf,
   queryScale,
   rowsOf,
-} from '../../../packages/inference/src/ckks/layout.ts'
-import { uploadKeys } from '../../../packages/inference/src/key-upload.ts'
-import { type ClientRequest, encodeRequest } from '../../../packages/inference/src/protocol.ts'
-import { ModelServer } from '../../../packages/inference/src/server.ts'
-import { ckksThread } from '../../../packages/inference/src/thread.ts'
+} from '../../../features/inference/src/ckks/layout.ts'
+import { uploadKeys } from '../../../features/inference/src/key-upload.ts'
+import { type ClientRequest, encodeRequest } from '../../../features/inference/src/protocol.ts'
+import { ModelServer } from '../../../features/inference/src/server.ts'
+import { ckksThread } from '../../../features/inference/src/thread.ts'
 import type { BenchOptions, Contender, Contest } from '../harness.ts'
 
 const peer = 'node-seal'

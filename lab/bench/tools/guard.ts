@@ -74,7 +74,10 @@ function newestTag(): string | undefined {
 function checkOut(commit: string): string {
   const folder = join(mkdtempSync(join(tmpdir(), 'myelin-bench-')), 'tree')
   git('worktree', 'add', '--quiet', '--detach', folder, commit)
-  for (const modules of ['node_modules', ...globSync('packages/*/node_modules', { cwd: root })]) {
+  for (const modules of [
+    'node_modules',
+    ...globSync('{packages,features,integrations}/*/node_modules', { cwd: root }),
+  ]) {
     if (!existsSync(dirname(join(folder, modules)))) continue
     mkdirSync(join(folder, modules))
     for (const name of readdirSync(join(root, modules)))
@@ -82,7 +85,9 @@ function checkOut(commit: string): string {
   }
   const scope = join(folder, 'node_modules/@myelin')
   mkdirSync(scope)
-  for (const path of globSync('{packages,apps,lab}/*/package.json', { cwd: folder }).map(dirname))
+  for (const path of globSync('{packages,features,integrations,apps,lab}/*/package.json', {
+    cwd: folder,
+  }).map(dirname))
     symlinkSync(join(folder, path), join(scope, path.slice(path.indexOf('/') + 1)))
   return folder
 }

@@ -3,7 +3,7 @@
 import { hexDecode, silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { Exchange, type VaultNetwork } from '@myelin/vault'
-import { decodeParcel, encodeParcel } from '../../../packages/vault/src/sync/parcel.ts'
+import { decodeParcel, encodeParcel } from '../../../features/vault/src/sync/parcel.ts'
 import type { Copy } from './own.ts'
 
 /**

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { batchOf, DataKeys, Vault, type VaultStore } from '@myelin/vault'
-import { VaultDatabase } from '../../../packages/vault/src/feature/vault-database.ts'
+import { VaultDatabase } from '../../../features/vault/src/feature/vault-database.ts'
 import { temporaryFolder } from '../peers/temporary.ts'
 
 const random = (bytes: number) => systemRandom.fill(new Uint8Array(bytes))

@@ -1,7 +1,7 @@
 // Runs the vectors in the folder of its argument through the shader, and prints the outcomes.
 
 import type { Prio3Engine } from '@myelin/learning'
-import { openGpuDevice } from '../../../packages/learning/src/prio3/engines/gpu-device.ts'
+import { openGpuDevice } from '../../../features/learning/src/prio3/engines/gpu-device.ts'
 import { vdafOn } from '../src/vdaf.ts'
 
 using device = await openGpuDevice()

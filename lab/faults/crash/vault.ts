@@ -5,7 +5,7 @@ import { systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import { SeededRandom } from '@myelin/testkit'
 import { DataKeys, Vault } from '@myelin/vault'
-import { VaultDatabase } from '../../../packages/vault/src/feature/vault-database.ts'
+import { VaultDatabase } from '../../../features/vault/src/feature/vault-database.ts'
 import type { CrashSubject } from './subject.ts'
 
 /** The key of an entry that was confirmed, together with one more at `count`. */

@@ -2,8 +2,8 @@
 
 import type { Logger } from '@myelin/base'
 import { type BrokerOptions, type Bus, bridgeBus } from '@myelin/bridges'
-import { crossingOf } from '../../../packages/bridges/src/feature/bridge-agent.ts'
-import { runningBridges } from '../../../packages/bridges/src/feature/running-bridges.ts'
+import { crossingOf } from '../../../features/bridges/src/feature/bridge-agent.ts'
+import { runningBridges } from '../../../features/bridges/src/feature/running-bridges.ts'
 import type { Cell } from './cell.ts'
 import { login } from './troubled.ts'
 

@@ -1,14 +1,14 @@
 // Well-formed entries of a job's journal, which the liars change.
 
-import type { JournalEntry } from '../../../packages/jobs/src/backend.ts'
-import { termsOf } from '../../../packages/jobs/src/job-order.ts'
-import { encodeField } from '../../../packages/jobs/src/rpc/fields.ts'
+import type { JournalEntry } from '../../../features/jobs/src/backend.ts'
+import { termsOf } from '../../../features/jobs/src/job-order.ts'
+import { encodeField } from '../../../features/jobs/src/rpc/fields.ts'
 import {
   childEndField,
   childStartField,
   outcomeField,
   timerField,
-} from '../../../packages/jobs/src/steps/entries.ts'
+} from '../../../features/jobs/src/steps/entries.ts'
 
 export function journalOf(queue: string, value: Uint8Array): readonly JournalEntry[] {
   const output = { fence: 1, checkpointAt: 1, parts: [{ index: 2, value }] }

@@ -9,20 +9,20 @@ import {
   jobStates,
   outcomes,
   type Report,
-} from '../../../packages/jobs/src/backend.ts'
-import { jobError } from '../../../packages/jobs/src/errors.ts'
-import { keyedJobId, newJobId } from '../../../packages/jobs/src/job-rules.ts'
-import { resultLeaf, signResults, taskDigest } from '../../../packages/jobs/src/result-proof.ts'
+} from '../../../features/jobs/src/backend.ts'
+import { jobError } from '../../../features/jobs/src/errors.ts'
+import { keyedJobId, newJobId } from '../../../features/jobs/src/job-rules.ts'
+import { resultLeaf, signResults, taskDigest } from '../../../features/jobs/src/result-proof.ts'
 import {
   beat,
   type Call,
   keeperNotices,
   submitterCalls,
   workerCalls,
-} from '../../../packages/jobs/src/rpc/calls.ts'
-import { encodeField, type Field } from '../../../packages/jobs/src/rpc/fields.ts'
-import { type ByteStream, RpcStream } from '../../../packages/jobs/src/rpc/rpc-stream.ts'
-import { encodeValue } from '../../../packages/jobs/src/values.ts'
+} from '../../../features/jobs/src/rpc/calls.ts'
+import { encodeField, type Field } from '../../../features/jobs/src/rpc/fields.ts'
+import { type ByteStream, RpcStream } from '../../../features/jobs/src/rpc/rpc-stream.ts'
+import { encodeValue } from '../../../features/jobs/src/values.ts'
 import { journalOf } from './job-journal.ts'
 import type { Liar, Scene } from './scene.ts'
 import { answerMs } from './subject.ts'

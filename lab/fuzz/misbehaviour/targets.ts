@@ -7,7 +7,7 @@ import { getCallSites } from 'node:util'
 import { assistantTools } from '@myelin/assistants/mcp'
 import { Fabric } from '@myelin/fabric'
 import { internalTypes, MessageTypes } from '@myelin/wire'
-import { answers, streams } from '../../../packages/a2a/src/operations.ts'
+import { answers, streams } from '../../../features/a2a/src/operations.ts'
 import { doorCalls } from '../../../packages/node/src/door/door-calls.ts'
 import { op } from '../../../packages/node/src/door/door-frame.ts'
 import { around } from './around.ts'
@@ -47,7 +47,9 @@ export class Targets implements Disposable {
 
   /** `types` are the message types of an agent that uses all features. */
   all(types: readonly string[]): string[] {
-    const gateway = sources('packages/{assistants,dashboard,gateway}/src/**/*.ts')
+    const gateway = sources(
+      '{features/assistants,features/dashboard,integrations/gateway}/src/**/*.ts',
+    )
       .map(([, code]) => code)
       .join()
     const named = (kind: string, names: Iterable<string>) =>
@@ -68,7 +70,7 @@ export class Targets implements Disposable {
 
   /** The files that register a type or a stream, but have not: their feature is not in the scene. */
   get unused(): string[] {
-    return sources('packages/*/src/**/*.ts')
+    return sources('{packages,features,integrations}/*/src/**/*.ts')
       .filter(([file, code]) => registration.test(code) && !registersForPrograms.test(file))
       .map(([file]) => file)
       .filter((file) => !this.#files.has(file) && !registersAgain.test(file))

@@ -21,16 +21,16 @@ import {
   reassembleBundle,
 } from '@myelin/dtn'
 import type { FuzzTarget } from '@myelin/testkit'
-import { decodeFrame, encodeFrame, everyone } from '../../../packages/dtn/src/bitchat/frame.ts'
-import { verifyMessage } from '../../../packages/dtn/src/bitchat/message.ts'
-import { Assemblies } from '../../../packages/dtn/src/bitchat/shards.ts'
+import { decodeFrame, encodeFrame, everyone } from '../../../features/dtn/src/bitchat/frame.ts'
+import { verifyMessage } from '../../../features/dtn/src/bitchat/message.ts'
+import { Assemblies } from '../../../features/dtn/src/bitchat/shards.ts'
 import {
   decodeTcpclMessage,
   encodeTcpclMessage,
   type TcpclMessage,
-} from '../../../packages/dtn/src/layers/tcpcl-message.ts'
-import { examineBundle } from '../../../packages/dtn/src/node/examination.ts'
-import { decodeNotice, encodeNotice } from '../../../packages/dtn/src/routing/notice.ts'
+} from '../../../features/dtn/src/layers/tcpcl-message.ts'
+import { examineBundle } from '../../../features/dtn/src/node/examination.ts'
+import { decodeNotice, encodeNotice } from '../../../features/dtn/src/routing/notice.ts'
 import { boundsWith, texts } from './bounds.ts'
 
 const key = new Uint8Array(32).fill(7)

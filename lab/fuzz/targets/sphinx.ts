@@ -19,7 +19,7 @@ import {
   withLength,
 } from '@myelin/privacy/sphinx'
 import type { FuzzTarget } from '@myelin/testkit'
-import { publicKeyOf } from '../../../packages/privacy/src/sphinx/lightning-curve.ts'
+import { publicKeyOf } from '../../../features/privacy/src/sphinx/lightning-curve.ts'
 import { boundsWith } from './bounds.ts'
 import { Choices, choiceSamples } from './choices.ts'
 

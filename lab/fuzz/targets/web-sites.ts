@@ -23,17 +23,17 @@ import {
   fingerprintOf,
 } from '@myelin/htx/tls'
 import type { FuzzTarget } from '@myelin/testkit'
-import { Http2Reader, http2Frame } from '../../../packages/htx/src/feature/client/http2-frames.ts'
+import { Http2Reader, http2Frame } from '../../../features/htx/src/feature/client/http2-frames.ts'
 import {
   readClassicRequest,
   textsOf,
-} from '../../../packages/htx/src/feature/server/classic-request.ts'
-import { readEchConfigs } from '../../../packages/htx/src/tls/ech/ech-config.ts'
-import { expandCertificate } from '../../../packages/htx/src/tls/messages/compressed-certificate.ts'
+} from '../../../features/htx/src/feature/server/classic-request.ts'
+import { readEchConfigs } from '../../../features/htx/src/tls/ech/ech-config.ts'
+import { expandCertificate } from '../../../features/htx/src/tls/messages/compressed-certificate.ts'
 import {
   encodeMessage,
   MessageReader,
-} from '../../../packages/htx/src/tls/messages/handshake-messages.ts'
+} from '../../../features/htx/src/tls/messages/handshake-messages.ts'
 import {
   decodeCertificate,
   decodeCertificateRequest,
@@ -41,7 +41,7 @@ import {
   decodeEncryptedExtensions,
   decodeNewTicket,
   decodeServerHello,
-} from '../../../packages/htx/src/tls/messages/server-messages.ts'
+} from '../../../features/htx/src/tls/messages/server-messages.ts'
 import { boundsWith } from './bounds.ts'
 import { acmeClientTarget } from './sites/acme-client.ts'
 import { htxPeerTarget } from './sites/htx-peer.ts'

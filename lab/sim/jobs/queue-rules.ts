@@ -1,9 +1,9 @@
 // A rate limit, an ordering key and a schedule in a simulated queue, and the judge of all three.
 
 import type { Simulation } from '@myelin/testkit'
-import type { JobStatus, QueueBackend } from '../../../packages/jobs/src/backend.ts'
-import type { RunningJob } from '../../../packages/jobs/src/handler.ts'
-import { termsOf } from '../../../packages/jobs/src/job-order.ts'
+import type { JobStatus, QueueBackend } from '../../../features/jobs/src/backend.ts'
+import type { RunningJob } from '../../../features/jobs/src/handler.ts'
+import { termsOf } from '../../../features/jobs/src/job-order.ts'
 import { must } from '../scenario.ts'
 import { type Fleet, queue } from './fleet.ts'
 

@@ -4,7 +4,7 @@
 
 import { parseArgs } from 'node:util'
 import { sharedPath } from '@myelin/testkit'
-import { readIdx } from '../../../packages/learning/src/feature/swarm/idx-data.ts'
+import { readIdx } from '../../../features/learning/src/feature/swarm/idx-data.ts'
 import { type Case, cases, comparedRounds } from './cases.ts'
 
 /** The accuracy that the paper counts the rounds to. */

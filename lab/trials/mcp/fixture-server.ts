@@ -8,13 +8,13 @@ import {
   WebStandardStreamableHTTPServerTransport,
 } from '@modelcontextprotocol/server'
 import { silentLogger } from '@myelin/base'
-import { requestOf, send } from '../../../packages/assistants/src/feature/http/fetch-bridge.ts'
+import { requestOf, send } from '../../../features/assistants/src/feature/http/fetch-bridge.ts'
 import {
   type LocalRoutes,
   type LocalServer,
   readBody,
   serveLocally,
-} from '../../../packages/assistants/src/feature/http/local-server.ts'
+} from '../../../features/assistants/src/feature/http/local-server.ts'
 import { fixtureServer } from './fixture-tools.ts'
 
 /** Disposing stops it. */

@@ -13,6 +13,7 @@ import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import type { ModelPlan, SwarmPlan } from '@myelin/learning'
 import { eventually } from '@myelin/testkit'
+import { packagePath } from '../../../scripts/layers/workspaces.ts'
 import { checkouts, commandOf } from './checkouts.ts'
 
 type Party = Awaited<ReturnType<typeof partyOf>>
@@ -60,7 +61,7 @@ async function train({ work, coordinate }: Training, root: string): Promise<bool
 }
 
 async function partyOf(root: string, signal: AbortSignal) {
-  const load = (folder: string) => import(join(root, 'packages', folder, 'index.ts'))
+  const load = (folder: string) => import(join(root, packagePath(folder, root), 'index.ts'))
   const node: typeof import('@myelin/node') = await load('node/src')
   const learning: typeof import('@myelin/learning') = await load('learning/src')
   const sessions: typeof import('@myelin/learning/devices') = await load('learning/src/devices')

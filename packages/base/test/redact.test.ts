@@ -64,6 +64,6 @@ test('an address is shown without its ticket key or caller key', () => {
       `at /dns/a.example/${site}/htx/***/p2p/12D3`,
     )
   assert.equal(redactUrls(`"${caller}.${domain}"`), `"***.${domain}"`)
-  for (const text of [domain, '/ip4/192.0.2.1/tcp/443/htx/p2p/12D3', 'packages/htx/package-lock'])
+  for (const text of [domain, '/ip4/192.0.2.1/tcp/443/htx/p2p/12D3', 'features/htx/package-lock'])
     assert.equal(redactUrls(text), text)
 })

@@ -11,7 +11,7 @@ import { verifies } from '@myelin/testkit'
 verifies('R004', 'R100')
 
 const root = resolve(import.meta.dirname, '../../..')
-const sources = globSync('packages/*/src/**/*.ts', { cwd: root })
+const sources = globSync('{packages,features,integrations}/*/src/**/*.ts', { cwd: root })
   .filter((path) => !path.startsWith('packages/testkit/'))
   .sort()
 const textOf = (path: string) => readFileSync(join(root, path), 'utf8')
@@ -57,8 +57,8 @@ test('challenges and proven keys are compared in constant time', () => {
 
 /** What is compared byte by byte, and why nobody can learn a secret from its time. */
 const publicComparisons: Readonly<Record<string, string>> = {
-  'packages/a2a/src/job-parts.ts': 'the parts of a job and its result, which the caller gets',
-  'packages/assistants/src/credentials.ts': 'public keys in signed statements',
+  'features/a2a/src/job-parts.ts': 'the parts of a job and its result, which the caller gets',
+  'features/assistants/src/credentials.ts': 'public keys in signed statements',
   'packages/authority/src/certificate-authority.ts': 'public keys',
   'packages/authority/src/client/enrol.ts': 'the digest of a root certificate, and public keys',
   'packages/authority/src/issuing/enrolment-tokens.ts': 'digests of public keys, and addresses',
@@ -68,7 +68,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/browser/src/embedded/host-home.ts': 'public keys',
   'packages/browser/src/embedded/record-file.ts':
     'the length and checksum at the head of the own file',
-  'packages/bridges/src/mqtt-inbox.ts': 'a message and its repetition, both from the broker',
+  'features/bridges/src/mqtt-inbox.ts': 'a message and its repetition, both from the broker',
   'packages/browser/src/home/mail-journal.ts': 'the id of the own store',
   'packages/consensus/src/pbft/members-command.ts': 'the mark of a command',
   'packages/consensus/src/pbft/pending-requests.ts': 'signed commands of members',
@@ -80,18 +80,18 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/crypto/src/hashes/merkle.ts': 'the hashes of a public log',
   'packages/crypto/src/public-keys/key-encoding.ts': 'the DER prefix of an algorithm',
   'packages/crypto/src/public-keys/vrf.ts': 'proofs, which travel openly',
-  'packages/dtn/src/bitchat/exchange.ts': 'public keys',
-  'packages/dtn/src/bundle/fragment.ts': 'parts of one payload that came by two ways',
+  'features/dtn/src/bitchat/exchange.ts': 'public keys',
+  'features/dtn/src/bundle/fragment.ts': 'parts of one payload that came by two ways',
   'packages/fabric/src/holes/port-control.ts': 'the fields of a PCP answer, which is not encrypted',
-  'packages/groups/src/branches/replay.ts': 'the public contexts of two epochs',
-  'packages/groups/src/branches/second-welcome.ts': 'the id of a group',
-  'packages/groups/src/membership/state-judgement.ts': 'the id of a group, and signatures',
-  'packages/groups/src/branches/step.ts': 'public keys and signatures',
-  'packages/groups/src/admission/host.ts': 'public keys',
-  'packages/groups/src/joining/tree-check.ts': 'the hash of a group’s public tree',
-  'packages/groups/src/member.ts': 'public keys',
-  'packages/groups/src/suite/hpke.ts': 'the sealed state of a group, which all newcomers get',
-  'packages/groups/src/suite/kem.ts':
+  'features/groups/src/branches/replay.ts': 'the public contexts of two epochs',
+  'features/groups/src/branches/second-welcome.ts': 'the id of a group',
+  'features/groups/src/membership/state-judgement.ts': 'the id of a group, and signatures',
+  'features/groups/src/branches/step.ts': 'public keys and signatures',
+  'features/groups/src/admission/host.ts': 'public keys',
+  'features/groups/src/joining/tree-check.ts': 'the hash of a group’s public tree',
+  'features/groups/src/member.ts': 'public keys',
+  'features/groups/src/suite/hpke.ts': 'the sealed state of a group, which all newcomers get',
+  'features/groups/src/suite/kem.ts':
     'a candidate for a scalar with the order, of which only leading ones could show',
   'packages/guard/src/response/evidence.ts': 'what agents have signed and shown',
   'packages/guard/src/tokens/access-terms.ts': 'the id of the agent that a token is for',
@@ -106,45 +106,45 @@ const publicComparisons: Readonly<Record<string, string>> = {
     'the hashes of a signed tree, which travel openly',
   'packages/identity/src/trust/token-text.ts':
     'a checksum against typing errors, which its reader can compute',
-  'packages/jobs/src/attempt-reports.ts': 'parts that the worker has read and made',
-  'packages/jobs/src/brokers/credential-exchange.ts':
+  'features/jobs/src/attempt-reports.ts': 'parts that the worker has read and made',
+  'features/jobs/src/brokers/credential-exchange.ts':
     'certificates, revocation lists and trust bundles, which are public',
-  'packages/jobs/src/keeper/job-states.ts': 'the submitter’s own inputs',
-  'packages/jobs/src/result-proof.ts': 'digests in a signed proof',
-  'packages/keystore/src/tpm/quote.ts':
+  'features/jobs/src/keeper/job-states.ts': 'the submitter’s own inputs',
+  'features/jobs/src/result-proof.ts': 'digests in a signed proof',
+  'integrations/keystore/src/tpm/quote.ts':
     'the nonce and the registers of a quote, which travel openly',
-  'packages/learning/src/digits/checkpoint.ts': 'the digest of a plan, from the own disk',
-  'packages/learning/src/feature/learn/coordinate-model.ts': 'two model files of the own disk',
-  'packages/learning/src/own-model/update-guard.ts': 'the digest of a model that all workers get',
-  'packages/learning/src/prio3/prio3-sum-vec.ts': 'a seed that both servers know',
-  'packages/learning/src/secure-aggregation/aggregation.ts': 'public keys',
-  'packages/learning/src/secure-aggregation/member.ts': 'public keys',
-  'packages/learning/src/secure-aggregation/member-steps.ts': 'the task, which all members get',
-  'packages/learning/src/secure-aggregation/recovery.ts':
+  'features/learning/src/digits/checkpoint.ts': 'the digest of a plan, from the own disk',
+  'features/learning/src/feature/learn/coordinate-model.ts': 'two model files of the own disk',
+  'features/learning/src/own-model/update-guard.ts': 'the digest of a model that all workers get',
+  'features/learning/src/prio3/prio3-sum-vec.ts': 'a seed that both servers know',
+  'features/learning/src/secure-aggregation/aggregation.ts': 'public keys',
+  'features/learning/src/secure-aggregation/member.ts': 'public keys',
+  'features/learning/src/secure-aggregation/member-steps.ts': 'the task, which all members get',
+  'features/learning/src/secure-aggregation/recovery.ts':
     'hashes and public keys, which all members get',
-  'packages/learning/src/two-servers/messages.ts': 'public keys',
-  'packages/libp2p/src/agent-key.ts': 'public keys',
-  'packages/libp2p/src/hybrid-noise.ts': 'peer ids',
-  'packages/libp2p/src/peer-key.ts': 'public keys',
+  'features/learning/src/two-servers/messages.ts': 'public keys',
+  'integrations/libp2p/src/agent-key.ts': 'public keys',
+  'integrations/libp2p/src/hybrid-noise.ts': 'peer ids',
+  'integrations/libp2p/src/peer-key.ts': 'public keys',
   'packages/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
-  'packages/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
-  'packages/assistants/src/feature/team/team-exchange.ts': 'the own note, which the team gets',
-  'packages/assistants/src/feature/directory/directory.ts': 'two rosters of one machine',
-  'packages/engines/src/key-values/etcd-write.ts': 'a value that this agent has sent to etcd',
-  'packages/dtn/src/feature/radios/advertisements.ts': 'what everyone in range hears',
+  'features/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
+  'features/assistants/src/feature/team/team-exchange.ts': 'the own note, which the team gets',
+  'features/assistants/src/feature/directory/directory.ts': 'two rosters of one machine',
+  'integrations/engines/src/key-values/etcd-write.ts': 'a value that this agent has sent to etcd',
+  'features/dtn/src/feature/radios/advertisements.ts': 'what everyone in range hears',
   'packages/crypto/src/public-keys/frost.ts': 'the points of a proof that all members get',
-  'packages/claims/src/feature/claim-register.ts': 'claims, which all members get',
-  'packages/dtn/src/feature/contacts/bundle-tls.ts': 'the name of a node in its certificate',
-  'packages/htx/src/feature/incoming-bytes.ts':
+  'features/claims/src/feature/claim-register.ts': 'claims, which all members get',
+  'features/dtn/src/feature/contacts/bundle-tls.ts': 'the name of a node in its certificate',
+  'features/htx/src/feature/incoming-bytes.ts':
     'the answer to a ticket, which a site can try only once',
-  'packages/mix/src/feature/mix-threads.ts': 'the id of a public key',
+  'features/mix/src/feature/mix-threads.ts': 'the id of a public key',
   'packages/fabric/src/relay/wrapped-mail.ts': 'a public key',
-  'packages/privacy/src/betanet/vouchers.ts': 'the ids of public keys',
-  'packages/dark/src/address.ts': 'checksums of public keys',
-  'packages/credentials/src/feature/visit.ts': 'the hash of a public key',
+  'features/privacy/src/betanet/vouchers.ts': 'the ids of public keys',
+  'features/dark/src/address.ts': 'checksums of public keys',
+  'features/credentials/src/feature/visit.ts': 'the hash of a public key',
   'packages/authority/src/anonymous/credential-desk.ts': 'certificates of issuers',
-  'packages/privacy/src/sphinx/ntor.ts': 'the id and the public key of a relay',
-  'packages/htx/src/tls/server-choice.ts': 'the fields of a ServerHello, which is not encrypted',
+  'features/privacy/src/sphinx/ntor.ts': 'the id and the public key of a relay',
+  'features/htx/src/tls/server-choice.ts': 'the fields of a ServerHello, which is not encrypted',
   'packages/session/src/handshake/newest-records.ts': 'public keys',
   'packages/session/src/handshake/resumptions.ts': 'our own peer record, as it was and as it is',
   'packages/session/src/post-quantum/binding.ts': 'the DER head of a public key',
@@ -155,14 +155,14 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/wire/src/encoding/msgpack-scan.ts': 'the name of a map’s key',
   'packages/crypto/src/public-keys/p256.ts':
     'a candidate for a scalar with the order, of which only leading ones could show',
-  'packages/dark/src/descriptor-store.ts': 'distances between public names',
-  'packages/groups/src/epochs/lineage.ts': 'ranks of commits, which all members see',
-  'packages/groups/src/membership/epochs.ts': 'ranks and hashes of commits',
-  'packages/learning/src/secure-aggregation/neighbourhood.ts': 'hashes that every member computes',
-  'packages/learning/src/secure-aggregation/roster.ts': 'public keys',
+  'features/dark/src/descriptor-store.ts': 'distances between public names',
+  'features/groups/src/epochs/lineage.ts': 'ranks of commits, which all members see',
+  'features/groups/src/membership/epochs.ts': 'ranks and hashes of commits',
+  'features/learning/src/secure-aggregation/neighbourhood.ts': 'hashes that every member computes',
+  'features/learning/src/secure-aggregation/roster.ts': 'public keys',
   'packages/mesh/src/membership/signed-view.ts': 'public keys',
-  'packages/onion/src/hop-choice.ts': 'salted hashes of public keys, with each other',
-  'packages/threshold/src/signed-form.ts': 'two encodings of what is to be signed',
+  'features/onion/src/hop-choice.ts': 'salted hashes of public keys, with each other',
+  'features/threshold/src/signed-form.ts': 'two encodings of what is to be signed',
   'packages/wire/src/cbor/cbor.ts': 'the keys of a map',
 }
 
@@ -174,7 +174,7 @@ test('what is compared byte by byte is public', () => {
   // Certificates, requests, revocation lists, the hashes of logs, ids and digests of mail hold nothing secret,
   // and neither do the batches of a vault, as everybody in it gets them.
   const publicFolders =
-    /^packages\/(?:identity\/src\/x509|guard\/src\/audit|(?:node\/src\/audit|audit\/src)|fabric\/src\/mailbox|vault\/src)\//
+    /^\w+\/(?:identity\/src\/x509|guard\/src\/audit|(?:node\/src\/audit|audit\/src)|fabric\/src\/mailbox|vault\/src)\//
   for (const path of paths) if (publicFolders.test(path)) paths.delete(path)
   assert.deepEqual([...paths].sort(), Object.keys(publicComparisons).sort())
 })

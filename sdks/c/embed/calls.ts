@@ -5,7 +5,8 @@ import { systemClock as clock } from '@myelin/base/system'
 import type { PeerInfo } from '@myelin/fabric'
 import { type CallBasics, parameterFault } from '@myelin/feature'
 import { jsonCall, packedCall } from '@myelin/feature/calls'
-import { groupControl } from '../../../packages/groups/src/feature/control.ts'
+import { groupControl } from '../../../features/groups/src/feature/control.ts'
+import { vaultControl } from '../../../features/vault/src/feature/control.ts'
 import {
   checkParams,
   type ParameterChecks,
@@ -16,7 +17,6 @@ import { forbidden, misuse } from '../../../packages/node/src/door/door-faults.t
 import { headBytes, packedFlag } from '../../../packages/node/src/door/door-frame.ts'
 import type { DoorRights } from '../../../packages/node/src/door/door-rights.ts'
 import { doorFrameBytesMax } from '../../../packages/node/src/door/limits.ts'
-import { vaultControl } from '../../../packages/vault/src/feature/control.ts'
 import type { AppAgent } from './app-agent.ts'
 
 /** As for a request. */

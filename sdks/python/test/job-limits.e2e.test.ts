@@ -8,7 +8,7 @@ import { folder, shell } from '@myelin/fixtures/command/job-folder'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import * as limits from '../../../packages/jobs/src/limits.ts'
+import * as limits from '../../../features/jobs/src/limits.ts'
 import { skipWithoutPython as skip, startPython } from './python-program.ts'
 
 const cases = {

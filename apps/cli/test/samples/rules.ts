@@ -62,7 +62,7 @@ function* faultsOfImports({ page, isFragment }: Sample, code: string): Generator
   if (names.length === 0) yield 'the sample imports nothing of "myelin"'
   const isInternal =
     isFragment &&
-    page.startsWith('packages/') &&
+    /^(?:packages|features|integrations)\//.test(page) &&
     names.some((name) => entries.get(name)?.isShipped === false)
   for (const name of names)
     if (!(isInternal ? entries.has(name) : Object.hasOwn(shipped, name.replace(/^myelin/, '.'))))
@@ -87,12 +87,12 @@ function* faultsOfFunctions(code: string): Generator<string> {
 function readEntries(): Map<string, Entry> {
   const sources = Object.values(shipped).map((places) => posix.join(places['@myelin/source']))
   const found = new Map<string, Entry>()
-  for (const path of globSync('packages/*/package.json', { cwd: root })) {
+  for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const { name, exports } = readManifest(path)
     const folder = basename(dirname(path))
     for (const [key, places] of Object.entries(exports))
       found.set(posix.join(name, key), {
-        isShipped: sources.includes(posix.join('packages', folder, places['@myelin/source'])),
+        isShipped: sources.includes(posix.join(dirname(path), places['@myelin/source'])),
         types: places.types.replace('./dist', folder),
       })
   }

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { emptyBytes } from '@myelin/base'
-import { Jobs } from '../../../../packages/jobs/src/feature/agent-jobs.ts'
+import { Jobs } from '../../../../features/jobs/src/feature/agent-jobs.ts'
 import { around } from '../around.ts'
 import { type Known, lieAsKeeper, lieAsSubmitter, lieAsWorker } from '../job-liars.ts'
 import type { Liar } from '../scene.ts'

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { fileStore, systemRandom } from '@myelin/base/system'
-import { encodeJson } from '../../../../packages/scores/src/calls.ts'
-import { saveModel } from '../../../../packages/scores/src/model-store.ts'
-import { wordsOf } from '../../../../packages/scores/src/statement.ts'
+import { encodeJson } from '../../../../features/scores/src/calls.ts'
+import { saveModel } from '../../../../features/scores/src/model-store.ts'
+import { wordsOf } from '../../../../features/scores/src/statement.ts'
 import type { OpenSubject } from '../subject.ts'
 
 export const openScores: OpenSubject = async (scene) => {

@@ -10,7 +10,7 @@ import {
   wordOf,
 } from '@myelin/fixtures/certificates/threshold-samples'
 import { threshold } from '@myelin/threshold/feature'
-import { bytesOf } from '../../../../packages/threshold/src/forms.ts'
+import { bytesOf } from '../../../../features/threshold/src/forms.ts'
 import { inTheEnd, type OpenSubject } from '../subject.ts'
 
 export const openThreshold: OpenSubject = async (scene) => {

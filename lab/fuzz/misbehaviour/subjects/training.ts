@@ -6,7 +6,7 @@ import { Coordinator } from '@myelin/fabric'
 import { publicKeyOf } from '@myelin/identity'
 import { runSwarmWorker } from '@myelin/learning'
 import type { Coordination } from '@myelin/wire'
-import { termsMessage } from '../../../../packages/learning/src/secure-aggregation/messages.ts'
+import { termsMessage } from '../../../../features/learning/src/secure-aggregation/messages.ts'
 import type { Liar } from '../scene.ts'
 import { answerMs, type OpenSubject } from '../subject.ts'
 

@@ -8,16 +8,16 @@ import * as learning from '@myelin/learning'
 import { joinSession, runSession } from '@myelin/learning/devices'
 import type { NodeAgent } from '@myelin/node'
 import type { SeededRandom } from '@myelin/testkit'
-import { tableOfRows } from '../../../../packages/learning/src/tables/files/table-of-rows.ts'
-import type { TablePlan } from '../../../../packages/learning/src/tables/training/fit-plan.ts'
-import { Site } from '../../../../packages/learning/src/tables/training/site.ts'
-import { loadCheckpoint } from '../../../../packages/learning/src/tables/training/table-checkpoint.ts'
-import { runTableCoordinator } from '../../../../packages/learning/src/tables/training/table-coordinator.ts'
-import { runTableWorker } from '../../../../packages/learning/src/tables/training/table-worker.ts'
+import { tableOfRows } from '../../../../features/learning/src/tables/files/table-of-rows.ts'
+import type { TablePlan } from '../../../../features/learning/src/tables/training/fit-plan.ts'
+import { Site } from '../../../../features/learning/src/tables/training/site.ts'
+import { loadCheckpoint } from '../../../../features/learning/src/tables/training/table-checkpoint.ts'
+import { runTableCoordinator } from '../../../../features/learning/src/tables/training/table-coordinator.ts'
+import { runTableWorker } from '../../../../features/learning/src/tables/training/table-worker.ts'
 import {
   tableModelFromFile,
   tableModelToFile,
-} from '../../../../packages/learning/src/tables/use/model-file.ts'
+} from '../../../../features/learning/src/tables/use/model-file.ts'
 import { around } from '../around.ts'
 
 export interface Party {

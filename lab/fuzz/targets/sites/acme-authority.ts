@@ -5,7 +5,7 @@ import { decodeCertificateRequest, encodePem } from '@myelin/identity/x509'
 import type {
   AcmeAnswer,
   AcmeRequest,
-} from '../../../../packages/htx/src/feature/acme/acme-exchange.ts'
+} from '../../../../features/htx/src/feature/acme/acme-exchange.ts'
 import type { Choices } from '../choices.ts'
 import { certify, dayMs, nowMs, siteName } from './site-credentials.ts'
 

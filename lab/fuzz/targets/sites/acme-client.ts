@@ -10,9 +10,9 @@ import type { TlsIdentity } from '@myelin/transport'
 import {
   type CertificateTrouble,
   SiteCertificate,
-} from '../../../../packages/htx/src/feature/acme/site-certificate.ts'
-import { orderMsMax } from '../../../../packages/htx/src/feature/limits.ts'
-import { certificateFile } from '../../../../packages/htx/src/feature/names.ts'
+} from '../../../../features/htx/src/feature/acme/site-certificate.ts'
+import { orderMsMax } from '../../../../features/htx/src/feature/limits.ts'
+import { certificateFile } from '../../../../features/htx/src/feature/names.ts'
 import { boundsWith } from '../bounds.ts'
 import { Choices, choiceSamples } from '../choices.ts'
 import { AcmeAuthority, acmeOrigin } from './acme-authority.ts'

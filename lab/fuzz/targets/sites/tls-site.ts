@@ -17,11 +17,11 @@ import {
   type SessionTicket,
   sealRecords,
 } from '@myelin/htx/tls'
-import { groupsOf } from '../../../../packages/htx/src/tls/hello/amend-hello.ts'
-import { hashBytes, mac } from '../../../../packages/htx/src/tls/key-schedule.ts'
-import { encodeMessage } from '../../../../packages/htx/src/tls/messages/handshake-messages.ts'
-import { plainRecord } from '../../../../packages/htx/src/tls/records.ts'
-import { Transcript } from '../../../../packages/htx/src/tls/transcript.ts'
+import { groupsOf } from '../../../../features/htx/src/tls/hello/amend-hello.ts'
+import { hashBytes, mac } from '../../../../features/htx/src/tls/key-schedule.ts'
+import { encodeMessage } from '../../../../features/htx/src/tls/messages/handshake-messages.ts'
+import { plainRecord } from '../../../../features/htx/src/tls/records.ts'
+import { Transcript } from '../../../../features/htx/src/tls/transcript.ts'
 import type { Choices } from '../choices.ts'
 import { type EchOpener, echKey, echType } from './ech-opener.ts'
 import { siteKey } from './site-credentials.ts'

@@ -9,6 +9,7 @@ import { pageOf, pagePath } from '@myelin/fixtures/rights/page'
 import { states } from '@myelin/fixtures/rights/states'
 import { ways } from '@myelin/fixtures/rights/ways'
 import { verifies } from '@myelin/testkit'
+import { libraryFolders, packagePath } from '../../../../scripts/layers/workspaces.ts'
 
 const root = resolve(import.meta.dirname, '../../../..')
 
@@ -56,10 +57,13 @@ const radio = 'dtn/src/feature/radios/agent-radio.ts'
 const visits = ['credentials/src/feature/visit.ts', 'credentials/src/feature/visitor.ts']
 
 test('whatever hands messages to the program belongs to a way that is tried', () => {
-  const folder = join(root, 'packages')
-  const found = globSync('*/src/**/*.ts', { cwd: folder }).filter(
-    (path) => !path.startsWith('guard/') && door.test(readFileSync(join(folder, path), 'utf8')),
-  )
+  const found = libraryFolders
+    .flatMap((folder) => globSync('*/src/**/*.ts', { cwd: join(root, folder) }))
+    .filter(
+      (path) =>
+        !path.startsWith('guard/') &&
+        door.test(readFileSync(join(root, packagePath(path)), 'utf8')),
+    )
   const known = new Set([...common, radio, ...visits, ...ways.flatMap(({ doors }) => doors)])
   assert.deepEqual(found.toSorted(), [...known].toSorted())
 })

@@ -13,10 +13,11 @@ import { systemClock } from '@myelin/base/system'
 import { createAgent, startAgentWorkers } from '@myelin/node'
 import { entryPoints } from '../../../../scripts/api/entry-points.ts'
 import { type OptionCall, optionCalls } from '../../../../scripts/api/option-calls.ts'
+import { packagePath } from '../../../../scripts/layers/workspaces.ts'
 
 const root = resolve(import.meta.dirname, '../../../..')
 const source = (path: string) => import(pathToFileURL(join(root, path)).href)
-const inside = (name: string, file: string) => source(`packages/${name}/src/${file}.ts`)
+const inside = (name: string, file: string) => source(packagePath(`${name}/src/${file}.ts`))
 /** For what needs a network or a device. Its methods check before they touch anything. */
 const methodsOf = async (name: string, file: string, type: string) =>
   (await inside(name, file))[type].prototype

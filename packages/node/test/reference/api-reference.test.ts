@@ -25,9 +25,12 @@ function namesIn(part: string): string[] {
 
 /** What the interfaces of the agent and its features declare, by their sources: types are gone when a program runs. */
 function declared(file: string, ending: string): Map<string, string> {
-  const paths = globSync([`packages/node/src/**/${file}`, 'packages/*/src/feature/index.ts'], {
-    cwd: root,
-  })
+  const paths = globSync(
+    [`packages/node/src/**/${file}`, '{packages,features,integrations}/*/src/feature/index.ts'],
+    {
+      cwd: root,
+    },
+  )
   const pattern = new RegExp(
     `^export interface \\w*${ending}\\b[^\\n]*\\{\\n([\\s\\S]*?)^\\}`,
     'gm',

@@ -67,7 +67,7 @@ async function watchCalls(debug: Session, functions: ReadonlySet<string>): Promi
   const { result } = await debug.post('Profiler.takePreciseCoverage')
   await debug.post('Profiler.stopPreciseCoverage')
   for (const { scriptId, url, functions: covered } of result) {
-    if (!/\/packages\/\w+\/src\//.test(url)) continue
+    if (!/\/(?:packages|features|integrations)\/\w+\/src\//.test(url)) continue
     const { scriptSource } = await debug.post('Debugger.getScriptSource', { scriptId })
     const placeOf = (offset: number) => {
       const lines = scriptSource.slice(0, offset).split('\n')
