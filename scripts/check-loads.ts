@@ -5,7 +5,7 @@
 //   node scripts/check-loads.ts --write    renews the list
 
 import { execFileSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { bundleEntries } from './bundle.ts'
@@ -15,7 +15,8 @@ const folder = join(root, 'dist', 'loads')
 const list = 'docs/reference/plain-agent.txt'
 const header = `# The folders and packages of which an agent without settings loads code.
 # Renew: node scripts/check-loads.ts --write`
-const filesMax = 104
+/** The time to start and the memory grow with the code that Node.js has to parse. */
+const kilobytesMax = 2950
 /** An agent that does not use them loads nothing of these. */
 const unwanted = /^(?:authority|consensus|privacy)\b/
 
@@ -30,6 +31,7 @@ const program = `
 const chunks = await bundleEntries(folder)
 const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', program])
 const files = (JSON.parse(printed.toString()) as string[]).map((url) => fileURLToPath(url))
+const kilobytes = Math.ceil(files.reduce((sum, file) => sum + statSync(file).size, 0) / 1000)
 const modules = files.flatMap(
   (file) => (dirname(file) === folder && chunks.get(basename(file))) || file,
 )
@@ -48,13 +50,13 @@ const faults = [
   ...places
     .filter((place) => unwanted.test(place))
     .map((place) => `a plain agent must not load ${place}`),
-  ...(files.length > filesMax
-    ? [`a plain agent loads ${files.length} files; the limit is ${filesMax}`]
+  ...(kilobytes > kilobytesMax
+    ? [`a plain agent loads ${kilobytes} kB; the limit is ${kilobytesMax} kB`]
     : []),
 ]
 for (const fault of faults) console.error(`loads: ${fault}`)
 if (faults.length > 0) process.exit(1)
-console.log(`loads: a plain agent loads ${files.length} files`)
+console.log(`loads: a plain agent loads ${kilobytes} kB in ${files.length} files`)
 
 /** `fabric/mailbox` for a source, and `npm:name` for a package of others. */
 function placeOf(path: string): string {
