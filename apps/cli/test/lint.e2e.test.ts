@@ -4,12 +4,12 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import { lintFiles } from '@myelin/fixtures/lint/lint-files'
+import { lint } from '@myelin/lint'
 import { createAgent } from '@myelin/node'
-import { lint } from '@myelin/node/lint'
 import { sharedPath, skipWithout, skipWithoutTool, verifies } from '@myelin/testkit'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import formats from 'ajv-formats'
-import { lintFiles } from './lint-files.ts'
 
 const { folder, write, judge } = lintFiles()
 

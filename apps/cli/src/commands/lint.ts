@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { agentOptions, defineCommand, homeByDefault, usageError } from '@myelin/command'
-import type { LintSources, Severity } from '@myelin/node/lint'
+import type { LintSources, Severity } from '@myelin/lint'
 import { findMachineAgent } from '../agent/machine-agent.ts'
 import { filesToRead } from '../configuration/configuration.ts'
 import { lintLines } from '../lint/lint-lines.ts'
@@ -56,7 +56,7 @@ export const lint = defineCommand({
   run: async ({ options, operands, environment, output }) => {
     const format = oneOf('format', options.format ?? (output.isJson ? 'json' : 'text'), formats)
     const failOn = oneOf('fail-on', options['fail-on'] ?? 'error', thresholds)
-    const { lint, lintRules, passes, toSarif } = await import('@myelin/node/lint')
+    const { lint, lintRules, passes, toSarif } = await import('@myelin/lint')
     const print = (document: unknown, lines: () => string[]) =>
       output.result(document, format === 'text' ? lines : () => [JSON.stringify(document, null, 2)])
     if (options.rules) {

@@ -1,7 +1,7 @@
 // The results of the linter as text. An issue begins with `file:line:column`, which editors follow. Pure.
 
 import { printable } from '@myelin/command'
-import type { LintCheck, LintIssue, LintResults } from '@myelin/node/lint'
+import type { LintCheck, LintIssue, LintResults } from '@myelin/lint'
 
 const lineLengthMax = 4096
 /** More names of rules than this are counted instead. */

@@ -3,8 +3,8 @@
 // of it, it is waived at best.
 
 import { ownVersion } from '@myelin/base'
+import { htx as htxFeature } from '@myelin/htx/feature'
 import { parseSiteAddress } from '@myelin/transport/site-address'
-import { htx as htxFeature } from '../../features.ts'
 import type { Finding, Judge, Rule } from '../model/rule.ts'
 import { type Judged, notApplicable, notChecked, waivedByMyelin } from '../model/subject.ts'
 import * as trials from './htx-trials.ts'

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { lint, passes } from '@myelin/node/lint'
-import { lintFiles } from './lint-files.ts'
+import { lintFiles } from '@myelin/fixtures/lint/lint-files'
+import { lint, passes } from '../src/index.ts'
 
 const slow = { tags: ['slow'] }
 const { folder, judge } = lintFiles()

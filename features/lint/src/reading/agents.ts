@@ -5,11 +5,13 @@ import { isAbsolute } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { MyelinError } from '@myelin/base'
 import type { Rules } from '@myelin/guard'
-import type { HealthReport } from '../../agent/agent-health.ts'
-import type { SignedEvidence } from '../../agent/evidence.ts'
-import type { RuntimeRisk } from '../../agent/runtime-risks.ts'
-import type { Configuration } from '../../configuration/config-settings.ts'
-import { connectControl } from '../../control/control-client.ts'
+import type {
+  Configuration,
+  HealthReport,
+  RuntimeRisk,
+  SignedEvidence,
+} from '@myelin/node/inspection'
+import { connectControl } from '@myelin/node/inspection'
 import { answerMs } from '../model/limits.ts'
 import { NoVerdict, notChecked, type Subject, valueAt } from '../model/subject.ts'
 import { addUnread, type Reading } from './reading.ts'

@@ -1,6 +1,6 @@
 // Rules about the anchors of the audit log.
 
-import { restingAnchors } from '../../health/anchor-lines.ts'
+import { restingAnchors } from '@myelin/node/inspection'
 import type { Rule } from '../model/rule.ts'
 import { type Judged, notApplicable, notChecked } from '../model/subject.ts'
 

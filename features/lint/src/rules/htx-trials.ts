@@ -4,8 +4,8 @@
 import { concatBytes, hexDecode, hexEncode, type Timer } from '@myelin/base'
 import { systemRandom as random } from '@myelin/base/system'
 import { X25519KeyPair } from '@myelin/crypto'
+import type { htx } from '@myelin/htx/feature'
 import { encodeCode, parseSiteAddress, ticketWorkBitsMax } from '@myelin/transport/site-address'
-import type { htx } from '../../features.ts'
 
 /** The code that is tried. */
 export type HtxCode = Pick<

@@ -4,11 +4,19 @@
 import { isAbsolute, join } from 'node:path'
 import { expandHome } from '@myelin/feature'
 import { defaultRules, type Rules, readPolicyDocument } from '@myelin/guard'
-import { rulesOf, unknownRole } from '../../admission/agent-access.ts'
-import type { ConfigurationFault, Origin } from '../../configuration/config-faults.ts'
-import type { Configuration, PartialConfiguration } from '../../configuration/config-settings.ts'
-import { expectation } from '../../configuration/config-values.ts'
-import { environmentName, mergeConfiguration } from '../../configuration/configuration.ts'
+import type {
+  Configuration,
+  ConfigurationFault,
+  Origin,
+  PartialConfiguration,
+} from '@myelin/node/inspection'
+import {
+  environmentName,
+  expectation,
+  mergeConfiguration,
+  rulesOf,
+  unknownRole,
+} from '@myelin/node/inspection'
 import type { LintPlace } from '../model/results.ts'
 import {
   type LintDocument,

@@ -1,7 +1,7 @@
 // Finds the agents in a Compose file and in manifests of Kubernetes, with their variables and
 // command lines. A container counts if its image or command is Myelin, or if it has one of its settings.
 
-import { environmentName } from '../../configuration/configuration.ts'
+import { environmentName } from '@myelin/node/inspection'
 import type { LintPlace } from '../model/results.ts'
 import {
   isTable,

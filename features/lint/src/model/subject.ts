@@ -2,9 +2,7 @@
 // something that is not known throws a `NoVerdict`, so no rule can pass on a default that it assumed.
 
 import type { Rules } from '@myelin/guard'
-import type { RuntimeRisk } from '../../agent/runtime-risks.ts'
-import type { Configuration } from '../../configuration/config-settings.ts'
-import type { FeatureHealth } from '../../features/agent-features.ts'
+import type { Configuration, FeatureHealth, RuntimeRisk } from '@myelin/node/inspection'
 import type { LintPlace } from './results.ts'
 
 export type KeyPath = readonly (string | number)[]

@@ -2,7 +2,7 @@
 
 import type { MyelinError } from '@myelin/base'
 import type { Group } from '@myelin/feature'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { Configuration } from '@myelin/node/inspection'
 import type { CheckStatus, LintIssue } from './model/results.ts'
 import type { Finding, LintRuleInfo, Rule } from './model/rule.ts'
 import { type Judged, NoVerdict, type Subject } from './model/subject.ts'

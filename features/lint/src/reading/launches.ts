@@ -1,6 +1,6 @@
 // Makes a subject of the way a process is started: its variables and its command line.
 
-import { builtInFeatures } from '../../features/feature-list.ts'
+import { builtInFeatures } from '@myelin/node/inspection'
 import type { LintPlace } from '../model/results.ts'
 import { type Launch, notChecked, type PlacedText, type Subject } from '../model/subject.ts'
 import type { Reading } from './reading.ts'

@@ -1,6 +1,6 @@
 // Reads one agent as `myelin up` would find it: files, variables and options together, and its home.
 
-import { isAgentHome } from '../../home/agent-keys.ts'
+import { isAgentHome } from '@myelin/node/inspection'
 import { type LintDocument, NoVerdict, type PlacedText, type Subject } from '../model/subject.ts'
 import { addHome } from './agents.ts'
 import { readDocument } from './documents.ts'

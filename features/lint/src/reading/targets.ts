@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { isAgentHome } from '../../home/agent-keys.ts'
+import { isAgentHome } from '@myelin/node/inspection'
 import { folderEntriesMax } from '../model/limits.ts'
 import type { LintPlace } from '../model/results.ts'
 import {

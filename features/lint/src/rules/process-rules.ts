@@ -1,7 +1,7 @@
 // Rules about the process of an agent.
 
 import { ownVersion } from '@myelin/base'
-import { runtimeRisks, runtimeRisksOf, runtimeVariables } from '../../agent/runtime-risks.ts'
+import { runtimeRisks, runtimeRisksOf, runtimeVariables } from '@myelin/node/inspection'
 import type { Finding, Rule } from '../model/rule.ts'
 import { type Judged, notApplicable, notChecked, type RunningFacts } from '../model/subject.ts'
 import { isFilledLater, optionValues } from '../reading/launches.ts'

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isFenced } from '../../src/lint/reading/network-policies.ts'
+import { isFenced } from '../src/reading/network-policies.ts'
 
 const policy = (spec = {}, namespace = 'own') => ({
   kind: 'NetworkPolicy',

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
-import { lint, lintRules, passes, toSarif } from '@myelin/node/lint'
+import { lintFiles } from '@myelin/fixtures/lint/lint-files'
 import { verifies } from '@myelin/testkit'
-import { lintFiles } from './lint-files.ts'
+import { lint, lintRules, passes, toSarif } from '../src/index.ts'
 
 const slow = { tags: ['slow'] }
 const { folder, write, planted, unsafe } = lintFiles()

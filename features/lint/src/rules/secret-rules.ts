@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
-import { keyFileName, staticKeyFileName } from '../../home/agent-keys.ts'
+import { keyFileName, staticKeyFileName } from '@myelin/node/inspection'
 import { argon2idCostMin, keyFileIterationsMin, secretsShownMax } from '../model/limits.ts'
 import type { Finding, Rule } from '../model/rule.ts'
 import {

@@ -1,6 +1,7 @@
 // Finds the line and column of a key in TOML, YAML and JSON. The parsers that read the values report
 // none. JSON is read as YAML here, of which it is a subset.
 
+import { nestingDepthMax } from '@myelin/node/inspection'
 import { type AST, parseTOML } from 'toml-eslint-parser'
 import {
   type Alias,
@@ -13,7 +14,6 @@ import {
   type Pair,
   type YAMLMap,
 } from 'yaml'
-import { nestingDepthMax } from '../../configuration/limits.ts'
 import type { LintPlace } from '../model/results.ts'
 import type { KeyPath } from '../model/subject.ts'
 

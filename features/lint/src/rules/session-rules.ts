@@ -1,6 +1,6 @@
 // Rules about what protects sessions and who is admitted to them.
 
-import { sessionSettings } from '../../configuration/settings/session-settings.ts'
+import { sessionSettings } from '@myelin/node/inspection'
 import { clockWindowMsMax } from '../model/limits.ts'
 import type { Judge, Rule } from '../model/rule.ts'
 

@@ -1,7 +1,7 @@
 // What one run has read so far.
 
 import type { AnyFeature } from '@myelin/feature'
-import type { DeclaredSettings } from '../../configuration/declared-settings.ts'
+import type { DeclaredSettings } from '@myelin/node/inspection'
 import type { SkippedFile } from '../model/results.ts'
 import type { ReadingFault } from '../model/rule.ts'
 import type { Subject } from '../model/subject.ts'

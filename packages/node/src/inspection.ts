@@ -1,0 +1,30 @@
+// What the linter needs to read settings, homes and running agents as an agent does. It loads no agent.
+
+export { rulesOf, unknownRole } from './admission/agent-access.ts'
+export type { HealthReport } from './agent/agent-health.ts'
+export type { SignedEvidence } from './agent/evidence.ts'
+export type { NodeAgent } from './agent/node-agent.ts'
+export {
+  type RuntimeRisk,
+  runtimeRisks,
+  runtimeRisksOf,
+  runtimeVariables,
+} from './agent/runtime-risks.ts'
+export { isNearItsEnd } from './certificates/certificate-expiry.ts'
+export type { ConfigurationFault, Origin } from './configuration/config-faults.ts'
+export type { Configuration, PartialConfiguration } from './configuration/config-settings.ts'
+export type { SyntaxFaultCode, SyntaxResult } from './configuration/config-syntax.ts'
+export { expectation } from './configuration/config-values.ts'
+export { environmentName, mergeConfiguration } from './configuration/configuration.ts'
+export { type DeclaredSettings, declaredSettings } from './configuration/declared-settings.ts'
+export { parseJson } from './configuration/json.ts'
+export { nestingDepthMax } from './configuration/limits.ts'
+export { sessionSettings } from './configuration/settings/session-settings.ts'
+export { parseToml, prepareToml } from './configuration/toml.ts'
+export { parseYaml, prepareYaml } from './configuration/yaml.ts'
+export { connectControl } from './control/control-client.ts'
+export type { FeatureHealth } from './features/agent-features.ts'
+export { builtInFeatures, featureList } from './features/feature-list.ts'
+export { restingAnchors } from './health/anchor-lines.ts'
+export { spanText } from './health/health-lines.ts'
+export { isAgentHome, keyFileName, staticKeyFileName } from './home/agent-keys.ts'
