@@ -40,6 +40,7 @@ const purePackages = [
   'claims',
   'cluster',
   'vault',
+  'tables',
   'learning',
 ]
 const shellModules =
@@ -52,9 +53,9 @@ const shellFiles = [
   ...['file-rules', 'http-server', 'system', 'system-clock', 'work-thread', 'young-garbage'].map(
     (name) => `packages/base/src/${name}.ts`,
   ),
-  'features/learning/src/tables/files/table-file.ts',
-  'features/learning/src/tables/files/table-of-rows.ts',
-  'features/learning/src/tables/files/workbook-table.ts',
+  'features/tables/src/table-file.ts',
+  'features/tables/src/table-of-rows.ts',
+  'features/tables/src/workbook-table.ts',
   'features/learning/src/tables/training/row-store.ts',
 ]
 

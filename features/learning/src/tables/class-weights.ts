@@ -1,8 +1,8 @@
 // Class weights and thresholds move the decision and leave the probabilities alone: the class with the highest
 // product of weight and probability wins. That is the rule with the least weighted error, and it needs no rows.
 
+import { shown } from '@myelin/tables'
 import { demand } from '../errors.ts'
-import { shown } from './files/refusal.ts'
 import { keyOf, type TargetColumn } from './schema.ts'
 import type { TableModel } from './table-model.ts'
 

@@ -1,9 +1,8 @@
 // Tables: reading them from files or from memory, training on them, and predicting from them.
 
-export { csvLine } from './files/csv-line.ts'
-export { openTable } from './files/open-table.ts'
-export { tableOfRows } from './files/table-of-rows.ts'
-export type { TableOptions } from './files/table-options.ts'
+export type { BatchOptions, Cell, RowBatch, Table, TableOptions } from '@myelin/tables'
+export { csvLine, tableOfRows } from '@myelin/tables'
+export { openTable } from '@myelin/tables/open'
 export type {
   CategoryColumn,
   InputColumn,
@@ -11,7 +10,6 @@ export type {
   TableSchema,
   TargetColumn,
 } from './schema.ts'
-export type { BatchOptions, Cell, RowBatch, Table } from './table.ts'
 export type { TableModel } from './table-model.ts'
 export type { Quality, SiteReport, TableReport, TableRound } from './table-report.ts'
 export { tableModelFromFile, tableModelToFile } from './use/model-file.ts'

@@ -1,8 +1,7 @@
 // How the rows of a table become the inputs of a network. The sites of a training agree on it, and the
 // saved model has it.
 
-import type { DateOrder, ReadingRules } from './reading-rules.ts'
-import type { Cell } from './table.ts'
+import type { Cell, DateOrder, ReadingRules } from '@myelin/tables'
 
 /** How the dates of a column are read. Their value is the seconds since 1970. */
 export interface DateRules {

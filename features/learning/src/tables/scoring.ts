@@ -1,9 +1,8 @@
 // For packages that compute the outputs of a model in another way. The package `myelin` does not export this entry.
 
+export { readTableOptions, refusal, tableOptions } from '@myelin/tables'
 export { layersOf } from '../network.ts'
 export { coderOf } from './cells/coder.ts'
-export { refusal } from './files/refusal.ts'
-export { readTableOptions, tableOptions } from './files/table-options.ts'
 export { expand, hasRules, inputCount, inputNames, outputCount } from './schema.ts'
 export { denseFormOf } from './table-model.ts'
 export { batchCoder, readingFor } from './use/batch-coder.ts'

@@ -1,8 +1,7 @@
 // Reads the columns of a training from the table of a site, in the order of the setup.
 
-import { shown } from './files/refusal.ts'
+import { type Cell, shown, type Table } from '@myelin/tables'
 import { SiteError } from './questions.ts'
-import type { Cell, Table } from './table.ts'
 
 export interface RowSource {
   readonly table: Table

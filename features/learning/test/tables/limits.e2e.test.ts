@@ -5,13 +5,11 @@ import { readFileSync, truncateSync } from 'node:fs'
 import { test } from 'node:test'
 import { readInputFile, readProof } from '@myelin/command'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
-import { sheetOf, workbookOf } from '@myelin/fixtures/tables/workbook'
-import type { RowGroup } from 'hyparquet'
-import { parquetWriteBuffer } from 'hyparquet-writer'
+import { assertLimit } from '@myelin/fixtures/tables/assert-limit'
+import { tableFolder } from '@myelin/fixtures/tables/saved-table'
+import * as fileLimits from '@myelin/tables/limits'
 import { decisionOf } from '../../src/feature/tables/decision-options.ts'
-import * as fileLimits from '../../src/tables/files/limits.ts'
-import { pieceRowsOf } from '../../src/tables/files/parquet-table.ts'
-import { openTable, tableModelFromFile } from '../../src/tables/index.ts'
+import { tableModelFromFile } from '../../src/tables/index.ts'
 import * as trainingLimits from '../../src/tables/limits.ts'
 import { inputCount } from '../../src/tables/schema.ts'
 import { asked, firstCandidates } from '../../src/tables/training/fit.ts'
@@ -21,23 +19,12 @@ import {
   questionOf,
   taskOf,
 } from '../../src/tables/training/protocol.ts'
-import { contentOf, tableFolder } from './files/saved-table.ts'
 import { alone, madeUp, planned, setupOf, siteOf } from './training/sites.ts'
 
 const limits = { ...fileLimits, ...trainingLimits }
 const save = tableFolder()
 const listOf = <Item>(length: number, item: (at: number) => Item) =>
   Array.from({ length }, (_, at) => item(at))
-
-async function assertLimit(
-  limit: number,
-  attempt: (size: number) => unknown,
-  message: RegExp,
-  step = 1,
-): Promise<void> {
-  await attempt(limit)
-  await assert.rejects(async () => attempt(limit + step), message)
-}
 
 async function trainByCommand(rows: readonly (readonly unknown[])[]): Promise<void> {
   const words = 'swarm --agents 1 --rounds 1 --activation none --target c0 --data'.split(' ')
@@ -176,66 +163,4 @@ test('files of models and proofs have a size limit, also if they have no end', a
     (await runMyelin(['learn', 'predict', sparseFile(limits.modelBytesMax + 1), 'a.csv'])).stderr,
     /too large/,
   )
-})
-
-test('a row of text has a size limit', () =>
-  assertLimit(
-    limits.rowCharsMax,
-    (size) => contentOf(openTable(save(`a,b\n${'1,2\n'.repeat(300)}${'1,'.padEnd(size, 'x')}`))),
-    /more than 16777216 characters/,
-  ))
-
-test('a workbook is measured before it is unpacked', async () => {
-  const table = sheetOf([
-    ['a', 'b'],
-    ['1', '2'],
-  ])
-  await assertLimit(
-    limits.workbookBytesMax - 1000,
-    (size) => openTable(save(workbookOf(table, size))),
-    /over 128 MiB/,
-    1000,
-  )
-  // XFD is column 16,384.
-  const withCorner = (row: number) =>
-    openTable(save(workbookOf(`${table}<row r="${row}"><c r="XFD${row}"><v>1</v></c></row>`)))
-  await assertLimit(limits.workbookCellsMax / 16_384, withCorner, /span 16793600 cells/)
-})
-
-test('a row group of Parquet is measured before it is read', async () => {
-  const measure = (rows: number, bytes: number) => {
-    const meta_data = {
-      path_in_schema: ['a'],
-      num_values: rows,
-      total_uncompressed_size: bytes,
-      total_compressed_size: 1,
-    }
-    return pieceRowsOf(
-      't',
-      { num_rows: rows, columns: [{ meta_data }] } as unknown as RowGroup,
-      new Set('a'),
-    )
-  }
-  await assertLimit(
-    limits.parquetGroupRowsMax,
-    (rows) => measure(rows, 1),
-    /"a": a row group has 16777217 values/,
-  )
-  await assertLimit(
-    limits.parquetColumnBytesMax,
-    (bytes) => measure(1, bytes),
-    /"a": a row group has 257 MiB/,
-  )
-})
-
-test('a row group that is read in pieces gives each row once', async () => {
-  const data = Int32Array.from({ length: limits.parquetPieceCells / 8 + 99 }, (_, at) => at)
-  const columnData = listOf(8, (at) => ({ name: `c${at}`, data }))
-  const table = await openTable(
-    save(new Uint8Array(parquetWriteBuffer({ columnData, rowGroupSize: data.length }))),
-  )
-  let count = 0
-  for await (const { rows } of table.batches())
-    for (const row of rows) assert.equal(row[7], count++)
-  assert.equal(count, data.length)
 })

@@ -83,9 +83,9 @@ async function receivers(stack: AsyncDisposableStack): Promise<Record<string, un
     'myelin/inference:openEncrypted()': await methodsOf('inference', 'client', 'ModelClient'),
     'myelin/keystore/tpm:tpmKeys()': await methodsOf('keystore', 'tpm/tpm-keys', 'Tpm'),
     'myelin/browser:createAgent()': { join: joinFromPage.bind(undefined, {}) },
-    'myelin/tables:tableOfRows()': (
-      await inside('learning', 'tables/files/table-of-rows')
-    ).tableOfRows('rows', [{ a: 1 }]),
+    'myelin/tables:tableOfRows()': (await inside('tables', 'table-of-rows')).tableOfRows('rows', [
+      { a: 1 },
+    ]),
   }
 }
 

@@ -1,7 +1,6 @@
 // The options of a training that lasts: those of `myelin swarm`, and what belongs to a model of your own.
 
-import type { OptionSpecs } from '@myelin/command'
-import { usageError } from '@myelin/command'
+import { type OptionSpecs, usageError } from '@myelin/command'
 import type { ModelPlan } from '../../own-model/model-events.ts'
 import {
   ruleOf,

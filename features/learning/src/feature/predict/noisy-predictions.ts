@@ -2,7 +2,7 @@
 
 import { fileStore, systemRandom } from '@myelin/base/system'
 import { usageError } from '@myelin/command'
-import type { Table } from '../../tables/table.ts'
+import type { Table } from '@myelin/tables'
 import type { TableModel } from '../../tables/table-model.ts'
 import { classCell, type Prediction, predict } from '../../tables/use/predict.ts'
 import { chargePredictions } from '../../tables/use/prediction-account.ts'

@@ -1,8 +1,7 @@
 // Prints rows with their predictions as they come, as CSV or as one JSON array.
 
 import { type Output, printable } from '@myelin/command'
-import { csvLine } from '../../tables/files/csv-line.ts'
-import type { Cell } from '../../tables/table.ts'
+import { type Cell, csvLine } from '@myelin/tables'
 import type { PredictedBatch } from '../../tables/use/predict.ts'
 
 /** Prints nothing before the first batch, so that a table that is refused at once leaves no output. */

@@ -1,14 +1,12 @@
 // What commands that print predictions for a table share: their options, their columns and their warnings.
 
 import { CliError, type OptionSpecs, type Output, printable, usageError } from '@myelin/command'
-import { cleanText } from '../../tables/files/cell-text.ts'
-import { tableOptions } from '../../tables/files/table-options.ts'
+import { cleanText, type Table, tableOptions } from '@myelin/tables'
 import type { TableSchema } from '../../tables/schema.ts'
-import type { Table } from '../../tables/table.ts'
 import type { PredictedBatch, PredictOptions } from '../../tables/use/predict.ts'
 import { RowPrinter } from './predicted-rows.ts'
 
-export { readTableOptions } from '../../tables/files/table-options.ts'
+export { readTableOptions } from '@myelin/tables'
 
 export const predictionOptions = {
   column: {

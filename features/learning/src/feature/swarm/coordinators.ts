@@ -2,8 +2,7 @@
 // by. The first one founds it, prints a token for each of the others, and adds them as they come.
 
 import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
-import type { OptionSpecs } from '@myelin/command'
-import { usageError } from '@myelin/command'
+import { type OptionSpecs, usageError } from '@myelin/command'
 import type { PeerInfo } from '@myelin/fabric'
 import type { TrainingAgent } from '../host.ts'
 import type { CoordinatorLine } from './events.ts'

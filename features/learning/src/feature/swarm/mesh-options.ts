@@ -1,8 +1,6 @@
 // Options of a swarm whose workers find their coordinator themselves, and join with a mesh key instead of tokens.
 
-import type { OptionSpecs } from '@myelin/command'
-import { usageError } from '@myelin/command'
-import type { OptionValues } from '../../option-values.ts'
+import { type OptionSpecs, type OptionValues, usageError } from '@myelin/command'
 import type { MeshSettings } from '../host.ts'
 
 const ways = ['mdns', 'dht'] as const

@@ -1,9 +1,7 @@
 // Options for a training that hides its examples, and what they change in its plan.
 
-import type { OptionSpecs } from '@myelin/command'
-import { usageError } from '@myelin/command'
+import { type OptionSpecs, type OptionValues, usageError } from '@myelin/command'
 import type { NoiseSource, PlanPrivacy, SwarmPlan } from '../../digits/plan.ts'
-import type { OptionValues } from '../../option-values.ts'
 import { conflictIn } from '../../rounds/defences.ts'
 
 const noiseNames = ['workers', 'coordinator', 'tree'] as const satisfies readonly (

@@ -1,12 +1,10 @@
 // Options for the training, shared by `swarm` and `swarm coordinate`, and the plan that
 // follows from them.
 
-import type { OptionSpecs } from '@myelin/command'
-import { usageError } from '@myelin/command'
+import { type OptionSpecs, type OptionValues, usageError } from '@myelin/command'
 import type { Compression } from '../../compression/compressions.ts'
 import type { SwarmPlan } from '../../digits/plan.ts'
 import type { models } from '../../models/named-models.ts'
-import type { OptionValues } from '../../option-values.ts'
 import { type RobustRule, robustRules } from '../../robust/rules.ts'
 import { type Strategy, strategies } from '../../sessions/server-optimiser.ts'
 import { choiceOf, privacyOptions, refuseConflicts, withBudget } from './privacy-options.ts'

@@ -1,8 +1,7 @@
 // Shows the progress of a swarm: as a moving picture in a terminal, and otherwise with one line for
 // each event. Both are made from the same state.
 
-import type { OutputStream } from '@myelin/command'
-import { liveBlock, shortenIds } from '@myelin/command'
+import { liveBlock, type OutputStream, shortenIds } from '@myelin/command'
 import type { AgentId } from '@myelin/identity'
 import { shortAgentId } from '@myelin/identity'
 import type { RoundResult } from './events.ts'

@@ -2,12 +2,16 @@
 
 import { text as readAll } from 'node:stream/consumers'
 import type { Logger, Result } from '@myelin/base'
-import type { OptionSpecs, Output } from '@myelin/command'
-import { tellingStop, usageError } from '@myelin/command'
+import {
+  type OptionSpecs,
+  type OptionValues,
+  type Output,
+  tellingStop,
+  usageError,
+} from '@myelin/command'
 import type { PeerInfo } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { WeightUpdate } from '../../federated.ts'
-import type { OptionValues } from '../../option-values.ts'
 import type { Prio3Engine } from '../../prio3/engines/program.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import type { WorkerLine } from './events.ts'

@@ -1,9 +1,8 @@
 // The options that move the decision between classes.
 
-import { type OptionSpecs, usageError } from '@myelin/command'
-import type { OptionValues } from '../../option-values.ts'
+import { type OptionSpecs, type OptionValues, usageError } from '@myelin/command'
+import { cleanText } from '@myelin/tables'
 import type { Decision } from '../../tables/class-weights.ts'
-import { cleanText } from '../../tables/files/cell-text.ts'
 import { classWeightMax } from '../../tables/limits.ts'
 
 export const decisionOptions = {

@@ -1,11 +1,9 @@
 // The options of a training on tables, and the plan that follows from them.
 
 import { statSync } from 'node:fs'
-import { type OptionSpecs, usageError } from '@myelin/command'
-import type { OptionValues } from '../../option-values.ts'
+import { type OptionSpecs, type OptionValues, usageError } from '@myelin/command'
+import { cleanText, columnName, type TableOptionValues, tableOptions } from '@myelin/tables'
 import { weightsFor } from '../../tables/class-weights.ts'
-import { cleanText, columnName } from '../../tables/files/cell-text.ts'
-import { type TableOptionValues, tableOptions } from '../../tables/files/table-options.ts'
 import { keyOf } from '../../tables/schema.ts'
 import type { TablePlan } from '../../tables/training/fit-plan.ts'
 import { positiveNumber, refuseConflicts } from '../swarm/privacy-options.ts'

@@ -1,6 +1,6 @@
 // Numbers that a file has as texts: with a currency, a percent sign or a unit, in brackets, or with zeros in front.
 
-import { type Mark, markersOf, numberOf } from '../files/cell-text.ts'
+import { type Mark, markersOf, numberOf } from '@myelin/tables'
 import type { Readings } from './readings.ts'
 
 export interface Amount extends Readings {

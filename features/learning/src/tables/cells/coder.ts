@@ -1,6 +1,6 @@
 // Reads a cell by the rules of its column, in the same way for training and for prediction.
 
-import type { ReadingRules } from '../reading-rules.ts'
+import type { Cell, ReadingRules } from '@myelin/tables'
 import {
   anyUnit,
   type CycleColumn,
@@ -12,7 +12,6 @@ import {
   scaledMax,
   type TargetColumn,
 } from '../schema.ts'
-import type { Cell } from '../table.ts'
 import { amountOf, isBlankWord, isCurrency } from './amounts.ts'
 import { momentOf, secondsOfNumber } from './dates.ts'
 import { onlyReading, readingBy } from './readings.ts'

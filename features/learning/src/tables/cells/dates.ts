@@ -1,7 +1,7 @@
 // Dates and times as seconds since 1970 on the clock that the cell shows. `Date.parse` is of no use here: it
 // guesses the order of day and month, depends on the zone of the machine, and takes "Room 12" for a date.
 
-import type { DateOrder } from '../reading-rules.ts'
+import type { DateOrder } from '@myelin/tables'
 import { type Readings, readingBy } from './readings.ts'
 
 export const daySeconds = 86_400

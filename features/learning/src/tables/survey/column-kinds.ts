@@ -1,8 +1,7 @@
 // Decides what a column holds, from its name and from the forms of its cells at all sites. Pure.
 
+import { dateOrders, type ReadingRules, shown } from '@myelin/tables'
 import { isCurrency } from '../cells/amounts.ts'
-import { shown } from '../files/refusal.ts'
-import { dateOrders, type ReadingRules } from '../reading-rules.ts'
 import { anyUnit, type NumberRules } from '../schema.ts'
 import { mayNameId, namesCode, namesId, namesMoment, namesPeriod } from './column-names.ts'
 import type { ColumnProfile, Forms } from './column-profile.ts'

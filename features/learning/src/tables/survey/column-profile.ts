@@ -1,12 +1,11 @@
 // What one reading of its table tells a site about a column, in bounded memory.
 
+import type { Cell, ReadingRules } from '@myelin/tables'
 import { amountOf, isBlankWord } from '../cells/amounts.ts'
 import { codeOf } from '../cells/coder.ts'
 import { daySeconds, momentOf, secondsOfNumber } from '../cells/dates.ts'
 import { onlyReading, type Readings } from '../cells/readings.ts'
 import { categoriesMax, distinctMax, numberedClassesMax } from '../limits.ts'
-import type { ReadingRules } from '../reading-rules.ts'
-import type { Cell } from '../table.ts'
 import { bucketOf, buckets, dateBucketOf } from './magnitudes.ts'
 import { ValueSample, type Weighted } from './value-sample.ts'
 

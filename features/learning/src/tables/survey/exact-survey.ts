@@ -1,8 +1,8 @@
 // The survey without a budget: finds the kind, the scaling and the categories of each column from sums over all sites.
 
+import { dateOrders, type ReadingRules, shown, unusable } from '@myelin/tables'
 import { daySeconds } from '../cells/dates.ts'
 import { readingBy } from '../cells/readings.ts'
-import { shown, unusable } from '../files/refusal.ts'
 import {
   binsMax,
   columnBinsMax,
@@ -11,7 +11,6 @@ import {
   numberedClassesMax,
 } from '../limits.ts'
 import type { Setup, Sum } from '../questions.ts'
-import { dateOrders, type ReadingRules } from '../reading-rules.ts'
 import type { InputColumn, NumberRules, ScaledColumn } from '../schema.ts'
 import {
   type ColumnFacts,

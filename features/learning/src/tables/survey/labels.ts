@@ -1,10 +1,9 @@
 // Gathers lists of texts from all sites: categories, classes, units, and the options of reading.
 
 import { utf8Length } from '@myelin/base'
-import { shown, unusable } from '../files/refusal.ts'
+import { dateOrders, type ReadingRules, shown, unusable } from '@myelin/tables'
 import { categoriesMax, classesMax, labelBytesMax, vectorLengthMax } from '../limits.ts'
 import type { Question, Sum } from '../questions.ts'
-import { dateOrders, type ReadingRules } from '../reading-rules.ts'
 import { type ClassesColumn, type InputColumn, keyOf } from '../schema.ts'
 import { namesId } from './column-names.ts'
 import { readUnion, unionLength } from './label-union.ts'

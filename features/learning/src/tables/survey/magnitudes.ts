@@ -1,9 +1,9 @@
 // A histogram that fits any column, so that a survey with a budget needs no ranges from the user. The
 // buckets of a column are: kinds of texts, forms of dates, and the numbers by their sign and their power of four.
 
+import type { Cell } from '@myelin/tables'
 import { isBlankWord } from '../cells/amounts.ts'
 import { numberedClassesMax } from '../limits.ts'
-import type { Cell } from '../table.ts'
 
 const powerMin = -10
 const powers = 32

@@ -1,8 +1,8 @@
 // Decides what a column holds, from its name and its histogram with noise. Pure.
 
+import type { ReadingRules } from '@myelin/tables'
 import { daySeconds } from '../cells/dates.ts'
 import { distinctMax } from '../limits.ts'
-import type { ReadingRules } from '../reading-rules.ts'
 import { anyUnit } from '../schema.ts'
 import { type ColumnFacts, type ColumnKind, dateKindOf, openMark } from './column-kinds.ts'
 import { namesId, namesPeriod } from './column-names.ts'

@@ -2,7 +2,7 @@
 // sums of values that are cut to that range give its scaling. A site names a category only if its noisy
 // count there is far above what one row could cause.
 
-import { shown, unusable } from '../files/refusal.ts'
+import { shown, unusable } from '@myelin/tables'
 import { numberedClassesMax } from '../limits.ts'
 import type { Setup, Sum } from '../questions.ts'
 import type { ScaledColumn } from '../schema.ts'

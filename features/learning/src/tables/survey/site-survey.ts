@@ -1,8 +1,8 @@
 // A site's answers about its columns. One reading of the table gives nearly all of them.
 
 import { utf8Length } from '@myelin/base'
+import { shown } from '@myelin/tables'
 import { valueIn } from '../cells/coder.ts'
-import { shown } from '../files/refusal.ts'
 import {
   categoriesMax,
   classesMax,

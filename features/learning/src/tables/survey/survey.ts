@@ -1,9 +1,8 @@
 // What the first round of a training on tables finds, with or without a budget.
 
+import { type ReadingRules, shown, unusable } from '@myelin/tables'
 import { type Decision, weightsFor } from '../class-weights.ts'
-import { shown, unusable } from '../files/refusal.ts'
 import type { Setup, Sum } from '../questions.ts'
-import type { ReadingRules } from '../reading-rules.ts'
 import {
   type CycleColumn,
   type InputColumn,

@@ -1,11 +1,11 @@
 // From the options of a training and the sums of its sites to what is fitted: runs the survey, divides the budget,
 // and checks the size of the models before the first step.
 
+import { shown, unusable } from '@myelin/tables'
 import { noiseFor } from '../../privacy/ledger.ts'
 import { quorumOf } from '../../quorum.ts'
 import type { RobustRule } from '../../robust/rules.ts'
 import type { TaskAccount } from '../../task-account.ts'
-import { shown, unusable } from '../files/refusal.ts'
 import { inputsMax, weightsMax } from '../limits.ts'
 import type { Setup, Sum } from '../questions.ts'
 import { inputCount, inputsOf, outputCount, type TableSchema, withoutBins } from '../schema.ts'

@@ -1,10 +1,9 @@
 // The rows of a site after the survey, and its answers about models: gradients, and scores on held-out rows.
 
+import { markersOf, shown } from '@myelin/tables'
 import { parameterCount } from '../../network.ts'
 import type { SeededRandom } from '../../seeded-random.ts'
 import { coderOf } from '../cells/coder.ts'
-import { markersOf } from '../files/cell-text.ts'
-import { shown } from '../files/refusal.ts'
 import { type Layout, type Question, type Setup, SiteError } from '../questions.ts'
 import { type TableSchema, withoutBins } from '../schema.ts'
 import { cellError, eachRow, type RowSource } from '../site-rows.ts'

@@ -4,6 +4,7 @@
 
 import { type Clock, describeError, hexEncode, type Random, type Result } from '@myelin/base'
 import { type Agent, FabricError, type Received, Refusal } from '@myelin/fabric'
+import { shown } from '@myelin/tables'
 import type { Coordination } from '@myelin/wire'
 import { LearningError } from '../../errors.ts'
 import type { ModelEvent } from '../../own-model/model-events.ts'
@@ -13,7 +14,6 @@ import { type Member, Roster } from '../../rounds/roster.ts'
 import { aggregationOf, collectSum } from '../../secure-aggregation/collect-sum.ts'
 import { fromFixedPoint } from '../../secure-aggregation/fixed-point.ts'
 import { aggregationActions, taskMessage } from '../../secure-aggregation/messages.ts'
-import { shown } from '../files/refusal.ts'
 import { type Question, type Setup, widthOf } from '../questions.ts'
 import {
   actions,

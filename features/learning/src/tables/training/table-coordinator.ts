@@ -2,12 +2,12 @@
 
 import { base64Encode, describeError, err, hexEncode, ok, type Store } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { shown, unusable } from '@myelin/tables'
 import { LearningError } from '../../errors.ts'
 import { liarsAmong } from '../../rounds/average.ts'
 import { demandDefences } from '../../rounds/defences.ts'
 import { type RoundTask, runRounds } from '../../rounds/engine.ts'
 import { TaskAccount } from '../../task-account.ts'
-import { shown, unusable } from '../files/refusal.ts'
 import type { Question, Setup, Sum } from '../questions.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
 import type { TableReport, TableRound } from '../table-report.ts'

@@ -1,11 +1,17 @@
 // Finds the columns of a model in a table by their names, and codes their cells.
 
+import {
+  type BatchOptions,
+  type Cell,
+  markersOf,
+  type RowBatch,
+  refusal,
+  shown,
+  type Table,
+} from '@myelin/tables'
 import { isBlankWord } from '../cells/amounts.ts'
 import { coderOf, valueIn } from '../cells/coder.ts'
-import { markersOf } from '../files/cell-text.ts'
-import { refusal, shown } from '../files/refusal.ts'
 import { inputNames, type NumberRules, type TableSchema } from '../schema.ts'
-import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
 
 /** An error names at most so many missing columns. */
 const namedColumnsMax = 10

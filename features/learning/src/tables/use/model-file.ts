@@ -2,6 +2,7 @@
 // The metadata has the version of this format as `table_model`, and `schema` and `privacy` as JSON.
 
 import { err, mib, ok, type Result } from '@myelin/base'
+import { shown } from '@myelin/tables'
 import { LearningError } from '../../errors.ts'
 import { digitPixels } from '../../limits.ts'
 import type { PrivacyBudget } from '../../privacy/ledger.ts'
@@ -15,7 +16,6 @@ import {
   encodeSafetensors,
   safetensorsMetadata,
 } from '../../tensors/safetensors.ts'
-import { shown } from '../files/refusal.ts'
 import { modelBytesMax } from '../limits.ts'
 import { hasRules, inputCount, outputCount } from '../schema.ts'
 import { denseFormOf, type TableModel } from '../table-model.ts'

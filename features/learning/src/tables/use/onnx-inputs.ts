@@ -1,8 +1,8 @@
 // The part of an ONNX graph that does what `coderOf` and `expand` do, in the same precision.
 
+import { markersOf } from '@myelin/tables'
 import type { GraphWriter } from '../../tensors/onnx-graph.ts'
 import { types } from '../../tensors/onnx-message.ts'
-import { markersOf } from '../files/cell-text.ts'
 import {
   type CategoryColumn,
   type CycleColumn,

@@ -1,13 +1,19 @@
 // Applies a model to the rows of a table, batch by batch. The columns are found by their names.
 
 import { is, warnOnce } from '@myelin/base/options'
+import {
+  type BatchOptions,
+  columnName,
+  type RowBatch,
+  refusal,
+  shown,
+  type Table,
+  tableOfRows,
+} from '@myelin/tables'
 import { checkOptions } from '../../errors.ts'
 import { vectorBackend } from '../../models/vector-backend.ts'
 import { layersOf, type Network } from '../../network.ts'
 import { shiftsOf } from '../class-weights.ts'
-import { columnName } from '../files/cell-text.ts'
-import { refusal, shown } from '../files/refusal.ts'
-import { tableOfRows } from '../files/table-of-rows.ts'
 import {
   expand,
   inputCount,
@@ -16,7 +22,6 @@ import {
   type TableSchema,
   type TargetColumn,
 } from '../schema.ts'
-import type { BatchOptions, RowBatch, Table } from '../table.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
 import { batchCoder, missingDates, readingFor } from './batch-coder.ts'
 

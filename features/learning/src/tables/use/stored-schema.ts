@@ -1,9 +1,9 @@
 // Checks the parts that the file of a model and that of a report have in common. Both may come from others.
 
 import { err, ok, parseBoundedJson, type Result } from '@myelin/base'
+import { dateOrders } from '@myelin/tables'
 import type { PrivacyBudget } from '../../privacy/ledger.ts'
 import { inputsMax } from '../limits.ts'
-import { dateOrders } from '../reading-rules.ts'
 import {
   cycles,
   type InputColumn,

@@ -1,10 +1,9 @@
 // Sites in memory, whose vectors are added without a network.
 
 import { systemRandom } from '@myelin/base/system'
+import { type Table, tableOfRows } from '@myelin/tables'
 import { SeededRandom } from '../../../src/seeded-random.ts'
-import { tableOfRows } from '../../../src/tables/files/table-of-rows.ts'
 import type { Setup, Sum } from '../../../src/tables/questions.ts'
-import type { Table } from '../../../src/tables/table.ts'
 import { Fit } from '../../../src/tables/training/fit.ts'
 import { planFit, type TablePlan } from '../../../src/tables/training/fit-plan.ts'
 import { Site, type SiteParts } from '../../../src/tables/training/site.ts'

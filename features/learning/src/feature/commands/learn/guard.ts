@@ -1,7 +1,6 @@
 // myelin learn guard: masks and noises the results of a worker in another language, which starts it.
 
-import type { DefineCommand } from '@myelin/command'
-import { defineCommand } from '@myelin/command'
+import { type DefineCommand, defineCommand } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
 import { workerOptions } from '../../swarm/work-on-training.ts'
 

@@ -1,9 +1,14 @@
 // myelin learn join: takes part in a training on this machine, until it ends.
 
 import { existsSync } from 'node:fs'
-import type { DefineCommand } from '@myelin/command'
-import { CliError, defineCommand, printableReason, usageError } from '@myelin/command'
-import { tableOptions } from '../../../tables/files/table-options.ts'
+import {
+  CliError,
+  type DefineCommand,
+  defineCommand,
+  printableReason,
+  usageError,
+} from '@myelin/command'
+import { tableOptions } from '@myelin/tables'
 import type { TrainingHost } from '../../host.ts'
 import type { WorkerLine } from '../../swarm/events.ts'
 import { orParentGone } from '../../swarm/parent.ts'

@@ -47,7 +47,7 @@ export const learnPredict = defineCommand({
   run: async ({ operands, options, output }) => {
     const [{ openTable }, { tableModelFromFile }, { predict }, { withDecision }, { biasWarnings }] =
       await Promise.all([
-        import('../../../tables/files/open-table.ts'),
+        import('@myelin/tables/open'),
         import('../../../tables/use/model-file.ts'),
         import('../../../tables/use/predict.ts'),
         import('../../../tables/class-weights.ts'),

@@ -1,8 +1,7 @@
 // myelin swarm coordinate: runs the coordinator of a training as one process. `myelin swarm` starts it. You can also
 // start it yourself on a machine of its own, so that workers elsewhere join with its tokens.
 
-import type { DefineCommand, Output } from '@myelin/command'
-import { defineCommand } from '@myelin/command'
+import { type DefineCommand, defineCommand, type Output } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
 import { coordinateTraining } from '../../swarm/coordinate-training.ts'
 import { standbyOptions } from '../../swarm/coordinators.ts'

@@ -1,8 +1,7 @@
 // myelin swarm second-server: runs the second server of a training, which gets one half of each update.
 
 import { text as readAll } from 'node:stream/consumers'
-import type { DefineCommand } from '@myelin/command'
-import { defineCommand, usageError } from '@myelin/command'
+import { type DefineCommand, defineCommand, usageError } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
 import { orParentGone } from '../../swarm/parent.ts'
 

@@ -1,7 +1,6 @@
 // myelin swarm work: runs one worker of a training as one process.
 
-import type { DefineCommand } from '@myelin/command'
-import { defineCommand, printableReason } from '@myelin/command'
+import { type DefineCommand, defineCommand, printableReason } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
 import { choiceText, type EngineLine, type WorkerLine } from '../../swarm/events.ts'
 import { orParentGone } from '../../swarm/parent.ts'

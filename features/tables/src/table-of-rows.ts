@@ -1,11 +1,11 @@
 // Objects in memory as a table.
 
 import { setImmediate } from 'node:timers/promises'
-import type { BatchOptions, Cell, RowBatch, Table } from '../table.ts'
-import { checkedBatchOptions, columnsRead } from '../table.ts'
 import { columnName, type Markers, markersOf } from './cell-text.ts'
 import { batchCells } from './limits.ts'
 import { demandDistinct, refusal } from './refusal.ts'
+import type { BatchOptions, Cell, RowBatch, Table } from './table.ts'
+import { checkedBatchOptions, columnsRead } from './table.ts'
 import { cellOfValue, copiedValue, textOfValue } from './value-cell.ts'
 
 /**

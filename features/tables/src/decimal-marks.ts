@@ -1,7 +1,6 @@
 // Which decimal mark each column of a file has. A number such as 0,5 or 1,234.5 shows it. 1,234 does not,
 // and is read only when its column, or else all other columns, have shown theirs.
 
-import { type BatchOptions, type Cell, columnsRead } from '../table.ts'
 import {
   cleanText,
   type Mark,
@@ -13,6 +12,7 @@ import {
 import { markRows } from './limits.ts'
 import type { Records } from './records.ts'
 import { refusal, shown } from './refusal.ts'
+import { type BatchOptions, type Cell, columnsRead } from './table.ts'
 import type { TableOptions } from './table-options.ts'
 
 const mend = 'Say which mark is the decimal one: --decimal point or --decimal comma.'

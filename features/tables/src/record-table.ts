@@ -1,5 +1,10 @@
 // Records of texts as a table, whether they come from a text file or from a sheet.
 
+import { copiedCell } from './cell-text.ts'
+import { DecimalMarks } from './decimal-marks.ts'
+import type { Layout } from './layout.ts'
+import { isBlank, type Records } from './records.ts'
+import { demandDistinct, refusal } from './refusal.ts'
 import {
   type BatchOptions,
   type Cell,
@@ -7,12 +12,7 @@ import {
   columnsRead,
   type RowBatch,
   type Table,
-} from '../table.ts'
-import { copiedCell } from './cell-text.ts'
-import { DecimalMarks } from './decimal-marks.ts'
-import type { Layout } from './layout.ts'
-import { isBlank, type Records } from './records.ts'
-import { demandDistinct, refusal } from './refusal.ts'
+} from './table.ts'
 import type { TableOptions } from './table-options.ts'
 import { TotalRow } from './total-row.ts'
 

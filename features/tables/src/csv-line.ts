@@ -1,7 +1,7 @@
 // Writes CSV (RFC 4180) in which a text stays a text when a spreadsheet opens it.
 
-import type { Cell } from '../table.ts'
 import { isNumber } from './cell-text.ts'
+import type { Cell } from './table.ts'
 
 /** A spreadsheet computes a cell that begins so. A sign alone is a text to it. */
 const formula = /^(?:[\t\r]|\s*(?:[=@＝＠]|[-+＋－]\s*\S))/

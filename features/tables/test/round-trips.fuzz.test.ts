@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { contentOf, tableFolder } from '@myelin/fixtures/tables/saved-table'
 import fc from 'fast-check'
-import { numberOf, plainNumber } from '../../../src/tables/files/cell-text.ts'
-import { csvLine } from '../../../src/tables/files/csv-line.ts'
-import { openTable } from '../../../src/tables/files/open-table.ts'
-import type { Cell } from '../../../src/tables/table.ts'
-import { contentOf, tableFolder } from './saved-table.ts'
+import { numberOf, plainNumber } from '../src/cell-text.ts'
+import { csvLine } from '../src/csv-line.ts'
+import { openTable } from '../src/open-table.ts'
+import type { Cell } from '../src/table.ts'
 
 const save = tableFolder()
 const number = fc.oneof(

@@ -1,8 +1,8 @@
 // A value with a type, from Parquet or from memory, as the cell that the same table has in CSV.
 
 import { hexEncode } from '@myelin/base'
-import type { Cell } from '../table.ts'
 import { cleanText, copiedCell, type Markers, numberOf } from './cell-text.ts'
+import type { Cell } from './table.ts'
 
 /** Returns undefined for what is no cell, such as a list. */
 export function cellOfValue(value: unknown, markers: Markers): Cell | undefined {

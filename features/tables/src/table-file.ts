@@ -5,7 +5,7 @@ import type { BigIntStats } from 'node:fs'
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { pipeline, Readable } from 'node:stream'
 import { crc32, createGunzip } from 'node:zlib'
-import { LearningError } from '../../errors.ts'
+import { LearningError } from './errors.ts'
 import { pieceBytes } from './limits.ts'
 import { refusal } from './refusal.ts'
 

@@ -1,6 +1,6 @@
 // The errors of tables. Each says where the fault is and how to mend it.
 
-import { LearningError } from '../../errors.ts'
+import { LearningError } from './errors.ts'
 import { shownCharsMax } from './limits.ts'
 
 /** Where in a table a fault is. */

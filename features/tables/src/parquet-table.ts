@@ -4,15 +4,8 @@
 import { hexEncode, mib, utf8Decode } from '@myelin/base'
 import { importOptional } from '@myelin/base/optional'
 import type { AsyncBuffer, FileMetaData, RowGroup, SchemaElement } from 'hyparquet'
-import { LearningError } from '../../errors.ts'
-import {
-  type BatchOptions,
-  checkedBatchOptions,
-  columnsRead,
-  type RowBatch,
-  type Table,
-} from '../table.ts'
 import { columnName, copiedCell, markersOf } from './cell-text.ts'
+import { LearningError } from './errors.ts'
 import {
   parquetColumnBytesMax,
   parquetGroupRowsMax,
@@ -21,6 +14,13 @@ import {
 } from './limits.ts'
 import { boundedSnappy, compressors } from './parquet-codecs.ts'
 import { demandDistinct, refusal } from './refusal.ts'
+import {
+  type BatchOptions,
+  checkedBatchOptions,
+  columnsRead,
+  type RowBatch,
+  type Table,
+} from './table.ts'
 import type { TableFile } from './table-file.ts'
 import { batchesOf } from './table-of-rows.ts'
 import type { TableOptions } from './table-options.ts'

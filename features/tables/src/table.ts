@@ -1,7 +1,7 @@
 // A table, as training and prediction read it: in batches, and as often as they need.
 
 import { is } from '@myelin/base/options'
-import { checkOptions } from '../errors.ts'
+import { checkOptions } from './errors.ts'
 import type { ReadingRules } from './reading-rules.ts'
 
 /** `null` is an empty cell. A number is finite, and a text has no spaces at its ends. */

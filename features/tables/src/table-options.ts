@@ -1,10 +1,9 @@
 // What settles the form of a table file, for functions and for commands. Commands load this file
 // before they run, so it imports no reader.
 
-import type { OptionSpecs } from '@myelin/command'
-import { demand } from '../../errors.ts'
-import type { OptionValues } from '../../option-values.ts'
-import { type DateOrder, dateOrders } from '../reading-rules.ts'
+import type { OptionSpecs, OptionValues } from '@myelin/command'
+import { demand } from './errors.ts'
+import { type DateOrder, dateOrders } from './reading-rules.ts'
 
 /** Options of `openTable`. Each replaces what would be recognised from the file. */
 export interface TableOptions {

@@ -1,12 +1,12 @@
 // A CSV or TSV file as a table. Only one piece of the file is in memory at a time.
 
-import type { Table } from '../table.ts'
 import { readText } from './file-text.ts'
 import { layoutOf, type Start } from './layout.ts'
 import { layoutCharsMax, layoutLines } from './limits.ts'
 import { recordTable } from './record-table.ts'
 import { breaksIn, readRecords } from './records.ts'
 import { refusal } from './refusal.ts'
+import type { Table } from './table.ts'
 import type { TableFile } from './table-file.ts'
 import type { TableOptions } from './table-options.ts'
 

@@ -1,9 +1,9 @@
 // Opens a file as a table. Its first bytes say what it is, whatever its name.
 
 import { is, type OptionRules } from '@myelin/base/options'
-import { checkOptions } from '../../errors.ts'
-import type { Table } from '../table.ts'
+import { checkOptions } from './errors.ts'
 import { refusal } from './refusal.ts'
+import type { Table } from './table.ts'
 import { TableFile } from './table-file.ts'
 import { checkTableOptions, type TableOptions } from './table-options.ts'
 import { openTextTable } from './text-table.ts'

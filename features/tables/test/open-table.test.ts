@@ -3,9 +3,9 @@ import { appendFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { devNull, tmpdir } from 'node:os'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { openTable } from '../../../src/tables/files/open-table.ts'
-import { readTableOptions, type TableOptions } from '../../../src/tables/files/table-options.ts'
-import { contentOf, tableFolder } from './saved-table.ts'
+import { contentOf, tableFolder } from '@myelin/fixtures/tables/saved-table'
+import { openTable } from '../src/open-table.ts'
+import { readTableOptions, type TableOptions } from '../src/table-options.ts'
 
 type Content = string | Uint8Array
 

@@ -1,7 +1,7 @@
 // Finds the row of sums that a spreadsheet has below a table. As an example, it would outweigh all others.
 
-import type { Cell } from '../table.ts'
 import { refusal } from './refusal.ts'
+import type { Cell } from './table.ts'
 
 const label =
   /^(?:(?:grand )?totals?|sum|summe|gesamt|(?:gesamt)?ergebnis|totale|totaal|итого|合計|合计):?$/i
