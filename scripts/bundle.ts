@@ -7,6 +7,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { mainModuleOf } from './api/entry-points.ts'
 import { layWebModules } from './bundle-browser.ts'
 import { BundleMaps } from './coverage/bundle-maps.ts'
 import { commandThreads, embeddedThreads, threads } from './release/contents.ts'
@@ -101,8 +102,14 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
       moduleName(places.module ?? places.default ?? ''),
       places[condition] ?? '',
     ])
+  // The bundler keeps together what an input exports. Without the modules behind the lists, it splits them by each name's users,
+  // and an agent takes a tenth longer to start.
+  const behind = entries.map(([name, list = '']) => [
+    `${name}-internal`,
+    mainModuleOf(join(root, list)),
+  ])
   const checked = { 'node-version': 'apps/cli/src/node-version.ts' }
-  const input = { ...Object.fromEntries(entries), main, ...checked, ...threads }
+  const input = { ...Object.fromEntries([...entries, ...behind]), main, ...checked, ...threads }
   // Traces have to use the program's own copy of the API of OpenTelemetry.
   const isOutside = (name: string, importer = '') =>
     !isContained(name) || basename(importer) === 'open-telemetry.ts'

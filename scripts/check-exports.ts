@@ -1,17 +1,24 @@
 // Fails unless docs/reference/exports.txt lists the names that the package exports, so that each new one shows in a diff.
-// The list says nothing of where a name is declared: moving code does not change it.
+// The list says nothing of where a name is declared: moving code does not change it. Also fails unless each entry point
+// is a list in packages/api, so that sharing a name among packages cannot publish it.
 //
 //   node scripts/check-exports.ts            checks
 //   node scripts/check-exports.ts --write    renews the list
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { entryPoints, exportedNames } from './api/entry-points.ts'
+import { entryPoints, exportedNames, listFaults } from './api/entry-points.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const list = 'docs/reference/exports.txt'
 const header =
   '# The names that each entry point exports. Renew: node scripts/check-exports.ts --write'
+
+const faults = entryPoints(root).flatMap((entry) => [
+  ...listFaults(entry, readFileSync(join(root, entry.source), 'utf8')),
+])
+for (const fault of faults) console.error(`exports: ${fault}`)
+if (faults.length > 0) process.exit(1)
 
 const current = entryPoints(root).flatMap((entry) =>
   exportedNames(join(root, entry.source)).map(

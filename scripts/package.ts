@@ -35,7 +35,7 @@ await layPackage()
 async function layPackage(): Promise<void> {
   process.chdir(root)
   const compiler = join('node_modules', '.bin', 'tsc')
-  execFileSync(compiler, ['-b', 'apps/cli', 'packages/browser'], {
+  execFileSync(compiler, ['-b', 'apps/cli', 'packages/api'], {
     stdio: ['ignore', 2, 2],
     shell: process.platform === 'win32',
   })
@@ -135,7 +135,7 @@ async function layEntry(): Promise<void> {
     `export const { ${names.join(', ')} } = createRequire(import.meta.url)('./node.mjs')`,
   ]
   writeFileSync(join(target, 'index.mjs'), `${lines.join('\n')}\n`)
-  writeFileSync(join(target, 'index.d.ts'), `export * from './node/index.js'\n`)
+  writeFileSync(join(target, 'index.d.ts'), `export * from './api/index.js'\n`)
 }
 
 /** The package needs what its workspaces need, from the same versions on. */

@@ -41,7 +41,8 @@ else if (values.keep && !existsSync(resultFile)) {
 
 async function main(): Promise<void> {
   const paths = globSync('{packages,features,integrations,apps}/*/src/**/*.ts').filter(
-    (path) => !path.endsWith('.d.ts'),
+    // Neither holds code, which check-exports.ts ensures for the lists of published names.
+    (path) => !path.endsWith('.d.ts') && !/^packages.api.src/.test(path),
   )
   const tally = new Tally(paths.map((path) => path.replaceAll('\\', '/')).sort())
   for (const path of values.keep ? tally.load(resultFile) : [])

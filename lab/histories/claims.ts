@@ -1,7 +1,7 @@
 // Histories of `agent.claims`, and their model: a name has one owner, and a budget is never overspent. Answers that
 // change nothing may be a moment old.
 
-import { verifyClaim } from '@myelin/node/claims'
+import { verifyClaim } from '@myelin/claims'
 import type { SeededRandom } from '@myelin/testkit'
 import { Orders, type Rule } from './orders.ts'
 import { demand, type Outcome, type Play } from './play.ts'

@@ -64,11 +64,17 @@ export class Modules {
     return origin && this.#from(module, origin)
   }
 
-  #from(module: Module, { name, from }: Origin): Declaration | undefined {
+  /** What an import in a module leads to. Undefined for other projects. */
+  imported(module: Module, from: string): Module | undefined {
     const path = from.startsWith('.')
       ? join(dirname(module.path), from.replace(/\.[jt]s$/, '.d.ts'))
       : this.#entries.get(from)
-    return path === undefined ? undefined : this.exported(this.at(path), name)
+    return path === undefined ? undefined : this.at(path)
+  }
+
+  #from(module: Module, { name, from }: Origin): Declaration | undefined {
+    const origin = this.imported(module, from)
+    return origin && this.exported(origin, name)
   }
 }
 

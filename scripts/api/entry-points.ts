@@ -3,6 +3,10 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 
+const listFolder = 'packages/api/src'
+const comments = /^ *(?:\/\*[\s\S]*?\*\/|\/\/.*)/gm
+const reExports = /^export (type )?\{([^}]*)\} from '(@myelin\/[^']+)'$/gm
+
 export interface EntryPoint {
   /** As programs import it: `myelin/guard/audit`. */
   readonly name: string
@@ -14,6 +18,8 @@ export interface ExportedName {
   readonly name: string
   /** Nothing of this name exists when a program runs. */
   readonly isType: boolean
+  /** The module of a workspace, such as `@myelin/guard/audit`. */
+  readonly from: string
 }
 
 type Exports = Readonly<Record<string, { readonly '@myelin/source': string }>>
@@ -27,22 +33,28 @@ export function entryPoints(root: string): EntryPoint[] {
     .sort(byName)
 }
 
-/** Reads the source of an entry point, which names its exports one by one, so nothing has to be built. */
+/** An entry point is a list in packages/api that names its exports one by one, and holds nothing else. */
+export function* listFaults({ name, source }: EntryPoint, text: string): Generator<string> {
+  if (posix.dirname(posix.normalize(source)) !== listFolder)
+    yield `${name} must have a list of its own in ${listFolder}, but is ${source}`
+  else if (text.replace(comments, '').replace(reExports, '').trim() !== '')
+    yield `${source} may only hold lines of the form export { … } from '@myelin/…'`
+}
+
+/** Reads the list of an entry point, so nothing has to be built. */
 export function exportedNames(path: string): ExportedName[] {
-  const source = readFileSync(path, 'utf8').replace(/^ *(?:\/\*[\s\S]*?\*\/|\/\/.*)/gm, '')
-  if (/^export (?:type )?\*|^export default/m.test(source))
-    throw new Error(`${path} must name its exports one by one`)
-  const types = new Map<string, boolean>()
-  const add = (name: string, isType: boolean) =>
-    types.set(name, isType && (types.get(name) ?? true))
-  for (const [, type, list = ''] of source.matchAll(/^export (type )?\{([^}]*)\}/gm))
+  const source = readFileSync(path, 'utf8').replace(comments, '')
+  const names: ExportedName[] = []
+  for (const [, type, list = '', from = ''] of source.matchAll(reExports))
     for (const [, ownType, name = ''] of list.matchAll(/(type )?(?:\w+ as )?(\w+)\s*(?:,|$)/g))
-      add(name, (type ?? ownType) !== undefined)
-  const declaring =
-    /^export (?:abstract |async )?(function\*?|class|const|let|interface|type) (\w+)/gm
-  for (const [, keyword, name = ''] of source.matchAll(declaring))
-    add(name, keyword === 'interface' || keyword === 'type')
-  return [...types].map(([name, isType]) => ({ name, isType })).sort(byName)
+      names.push({ name, isType: (type ?? ownType) !== undefined, from })
+  return names.sort(byName)
+}
+
+/** The module of a workspace from which a list takes most of its names. */
+export function mainModuleOf(path: string): string {
+  const groups = [...Map.groupBy(exportedNames(path), ({ from }) => from)]
+  return groups.sort(([, one], [, other]) => other.length - one.length)[0]?.[0] ?? ''
 }
 
 function byName(one: { readonly name: string }, other: { readonly name: string }): number {

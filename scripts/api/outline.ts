@@ -4,8 +4,8 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { addAnchor } from '../docs/headings.ts'
-import { type Declaration, type Module, Modules } from './declarations.ts'
-import { type EntryPoint, entryPoints } from './entry-points.ts'
+import { type Declaration, Modules } from './declarations.ts'
+import { type EntryPoint, entryPoints, mainModuleOf } from './entry-points.ts'
 import { isDeprecated } from './members.ts'
 import { levels, type Stability, stabilityOf } from './stability.ts'
 
@@ -27,7 +27,7 @@ export interface Page {
   readonly name: string
   /** `myelin-guard-audit.md` */
   readonly file: string
-  readonly module: Module
+  readonly introduction: string
   /** With the deprecated ones. */
   readonly items: readonly Item[]
   /** Names that other projects declare, by the package that they come from. */
@@ -91,14 +91,17 @@ function pageOf(modules: Modules, root: string, { name, source }: EntryPoint): P
   const foreign = new Map<string, string[]>()
   for (const [exported, { isType, from = '' }] of module.exports) {
     const declaration = modules.exported(module, exported)
-    const [origin = 'another project'] = /^(?:@[^/]+\/)?[^/.]+/.exec(from) ?? []
+    const outer = modules.imported(module, from)?.exports.get(exported)?.from ?? ''
+    const [origin = 'another project'] = /^(?:@[^/]+\/)?[^/.]+/.exec(outer) ?? []
     if (declaration !== undefined) items.push({ name: exported, declaration, isType })
     else foreign.set(origin, [...(foreign.get(origin) ?? []), exported])
   }
   items.sort(
     (one, other) => kindOf(one) - kindOf(other) || one.name.localeCompare(other.name, 'en'),
   )
-  return { name, file: `${name.replaceAll('/', '-')}.md`, module, items, foreign }
+  const main = modules.imported(module, mainModuleOf(join(root, source)))
+  const introduction = module.comment || (main?.comment ?? '')
+  return { name, file: `${name.replaceAll('/', '-')}.md`, introduction, items, foreign }
 }
 
 function sectionsOf(

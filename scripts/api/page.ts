@@ -31,7 +31,7 @@ export class PageWriter {
     const parts = [
       `# ${page.name}`,
       `This entry point is [${stability}](../stability.md)${extent}.`,
-      this.#prose(page.module.comment),
+      this.#prose(page.introduction),
       ...levels.flatMap((level) => this.#section(page, level)),
       ...[...page.foreign].map(
         ([origin, names]) =>

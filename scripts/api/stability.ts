@@ -24,7 +24,7 @@ const main: EntryMark = {
   stable:
     names(`createAgent CreateAgentOptions TrustedPeer Configuration PartialConfiguration inMesh
     jsonType SessionStream NodeAgent AgentMembers AgentMail AgentTopics AgentSessions AgentStats AgentNetwork
-    AgentDiscovery JoinOptions JoinTokenOptions NodeError NodeErrorCode`),
+    AgentDiscovery JoinOptions JoinTokenOptions MyelinError NodeError NodeErrorCode`),
   internal: names(`AgentKeyPlace ControlHeard ControlParts ControlServer PeerKeeper PeerKeeperParts
     PeerMemory PrivateAgentOptions ReadConfigurationFile ReadPolicyFile RememberedPeer Home HomeOptions
     ServeControlOptions SettingRow SyntaxFault SyntaxFaultCode SyntaxResult TomlOptions UserHome

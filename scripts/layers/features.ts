@@ -17,7 +17,7 @@ export function* featureFaults(
   for (const [path, source] of sources) {
     const own = path.slice(0, path.indexOf('/src/') + '/src/'.length)
     const isAgent = own === 'packages/node/src/' || own === 'apps/cli/src/'
-    // The entry points of node pass on the names that earlier versions exported from there.
+    // The index of node passes on some names of features, such as the types of an agent's members.
     const mayName =
       path === list || (posix.basename(path) === 'index.ts' && !/^import /m.test(source))
     for (const [, named = ''] of source.replace(/^ *(?:\*|\/\/).*$/gm, '').matchAll(imports)) {

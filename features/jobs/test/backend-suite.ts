@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { type TestContext, type TestOptions, test } from 'node:test'
 import { aborted, reaches, served } from '@myelin/fixtures/jobs/job-scene'
+import { verifyJobResult } from '@myelin/jobs'
 import { type NodeAgent, Refusal } from '@myelin/node'
-import { verifyJobResult } from '@myelin/node/jobs'
 import { eventually, verifies } from '@myelin/testkit'
 
 /** Agents whose calls reach one new, empty backend without an option. */

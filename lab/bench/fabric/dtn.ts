@@ -13,7 +13,7 @@ import {
   type StoreChanges,
   sprayAndWaitRouter,
 } from '@myelin/dtn'
-import { BundleDatabase } from '@myelin/node/dtn'
+import { BundleDatabase } from '@myelin/dtn/shell'
 import type { Arena, Contest } from '../harness.ts'
 import { type Measured, timed } from '../micro/timing.ts'
 

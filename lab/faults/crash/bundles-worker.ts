@@ -9,7 +9,7 @@ import {
   encodeBundle,
   staticRouter,
 } from '@myelin/dtn'
-import { BundleDatabase } from '@myelin/node/dtn'
+import { BundleDatabase } from '@myelin/dtn/shell'
 import { answer } from './answer.ts'
 import { type BundleAnswer, bundlesIn, digestOf } from './bundles.ts'
 

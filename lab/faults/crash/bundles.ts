@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
-import { BundleDatabase } from '@myelin/node/dtn'
+import { BundleDatabase } from '@myelin/dtn/shell'
 import type { CrashSubject } from './subject.ts'
 
 /** What the worker promised to a neighbour. */

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { hexDecode } from '@myelin/base'
-import { verifyJobResult } from '@myelin/node/jobs'
+import { verifyJobResult } from '@myelin/jobs'
 import type { Attempt, Ledger, View } from './ledger.ts'
 import { type End, hasKey, inputOf, isCancelled, queue } from './scene.ts'
 

@@ -17,82 +17,22 @@
  * ```
  */
 
-export type { AgentAssistants, Newcomer } from '@myelin/assistants/feature'
 export { nearestName } from '@myelin/base/options'
-export type { AgentClaims, ClaimsStatus, Spending } from '@myelin/claims/feature'
-export type {
-  ClusterLock,
-  ClusterStatus,
-  ConsensusLevel,
-  DecideOptions,
-  Decision,
-  Judge,
-  LockOptions,
-  Tolerance,
-} from '@myelin/cluster'
-export type { AgentCluster } from '@myelin/cluster/feature'
-export {
-  type Control as ComplianceControl,
-  complianceTables,
-  type Framework,
-  frameworks,
-  type Mechanism,
-  type MechanismName,
-  mechanisms,
-} from '@myelin/compliance'
-export type {
-  AgentMail,
-  AgentSessions,
-  AgentStats,
-  AgentTopics,
-  AgentUdp,
-} from '@myelin/fabric'
+export { complianceTables, frameworks, mechanisms } from '@myelin/compliance'
 export { Refusal } from '@myelin/fabric'
-export { givenName, NodeError, type NodeErrorCode, registerBytes } from '@myelin/feature'
-export type { AgentGroups } from '@myelin/groups/feature'
-export type { AgentHtx, HtxKey, HtxKeyOptions } from '@myelin/htx/feature'
+export { givenName, NodeError, registerBytes } from '@myelin/feature'
+export type { HtxKey } from '@myelin/htx/feature'
 export {
   type Job,
   JobError,
-  type JobErrorCode,
-  type JobEvent,
   type JobHandler,
-  type JobState,
   type JobStatus,
   type QueueStatus,
   type RunningJob,
-  type SignedResult,
   type SubmitOptions,
-  type WorkOptions,
 } from '@myelin/jobs'
-export type { AgentJobs, JobWorker } from '@myelin/jobs/feature'
-export {
-  createLogger,
-  type LoggerOptions,
-  type LogSink,
-  type LogStream,
-  type RotatingFile,
-  type RotatingFileOptions,
-  rotatingFile,
-  streamSink,
-  wantsColour,
-} from '@myelin/logs'
-export type {
-  AgentScores,
-  ChallengeOptions,
-  ChallengeProgress,
-  ModelCommitment,
-  ProvedScore,
-  VerifiedProof,
-} from '@myelin/scores/feature'
+export { createLogger, type LogStream, rotatingFile, streamSink, wantsColour } from '@myelin/logs'
 export type { SessionStream } from '@myelin/session'
-export type {
-  AgentVaults,
-  JoinVaultOptions,
-  ListedVault,
-  VaultFailure,
-  VaultOffer,
-} from '@myelin/vault/feature'
 export { jsonType } from '@myelin/wire'
 export { AgentAccess, rulesOf } from './admission/agent-access.ts'
 export { type ReadPolicyFile, readPolicyFile } from './admission/policy-file.ts'

@@ -4,6 +4,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, posix } from 'node:path'
 import { type Block, root } from '@myelin/fixtures/samples/pages'
 import { isRun, type Sample, scriptOf } from '@myelin/fixtures/samples/sample'
+import { mainModuleOf } from '../../../../scripts/api/entry-points.ts'
 import { isKnownNeed } from './needs.ts'
 
 interface Manifest {
@@ -85,14 +86,16 @@ function* faultsOfFunctions(code: string): Generator<string> {
 }
 
 function readEntries(): Map<string, Entry> {
-  const sources = Object.values(shipped).map((places) => posix.join(places['@myelin/source']))
+  const published = Object.values(shipped).map((places) =>
+    mainModuleOf(join(root, places['@myelin/source'])),
+  )
   const found = new Map<string, Entry>()
   for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const { name, exports } = readManifest(path)
     const folder = basename(dirname(path))
     for (const [key, places] of Object.entries(exports))
       found.set(posix.join(name, key), {
-        isShipped: sources.includes(posix.join(dirname(path), places['@myelin/source'])),
+        isShipped: published.includes(posix.join(name, key)),
         types: places.types.replace('./dist', folder),
       })
   }

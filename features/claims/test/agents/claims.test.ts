@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
+import { type ClaimProof, verifyClaim } from '@myelin/claims'
 import { encodeDagMessage } from '@myelin/consensus'
 import { meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { type ClaimProof, verifyClaim } from '@myelin/node/claims'
 import { Simulation, verifies } from '@myelin/testkit'
 
 const bytes = (value: string) => new TextEncoder().encode(value)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { type TestContext, test } from 'node:test'
 import type { Logger } from '@myelin/base'
-import { BundleDatabase } from '@myelin/node/dtn'
+import { BundleDatabase } from '@myelin/dtn/shell'
 import { bundlesSubject } from '../../../../lab/faults/crash/bundles.ts'
 import { crashRounds } from '../../../../lab/faults/crash/rounds.ts'
 

@@ -14,7 +14,7 @@ import {
   type Router,
   staticRouter,
 } from '@myelin/dtn'
-import { BundleNetwork, type BundleTlsOptions, parseLayerAddress } from '@myelin/node/dtn'
+import { BundleNetwork, type BundleTlsOptions, parseLayerAddress } from '@myelin/dtn/shell'
 import { runTool, skipWithoutTool } from '@myelin/testkit'
 
 interface Place {

@@ -10,7 +10,7 @@ import { type TestContext, test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { BundleNode, MemoryBundleStore, staticRouter } from '@myelin/dtn'
-import { BundleNetwork } from '@myelin/node/dtn'
+import { BundleNetwork } from '@myelin/dtn/shell'
 import { eventually, freePort, runTool, skipWithoutTool } from '@myelin/testkit'
 
 const skip = skipWithoutTool('dtnd')

@@ -1,0 +1,3 @@
+// The published names of `myelin/browser/groups`.
+
+export { groups } from '@myelin/browser/groups'

@@ -1,0 +1,3 @@
+// The published names of `myelin/browser/vaults`.
+
+export { vaults } from '@myelin/browser/vaults'

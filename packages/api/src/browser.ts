@@ -1,0 +1,14 @@
+// The published names of `myelin/browser`.
+
+export {
+  BrowserAgent,
+  BrowserError,
+  type BrowserErrorCode,
+  type CreateAgentOptions,
+  createAgent,
+  type JoinOptions,
+  jsonType,
+  Refusal,
+  reply,
+  type TrustedPeer,
+} from '@myelin/browser'

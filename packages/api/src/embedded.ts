@@ -1,0 +1,12 @@
+// The published names of `myelin/embedded`.
+
+export {
+  type Embedded,
+  type EmbeddedErrorCode,
+  embed,
+  type Host,
+  type HostFile,
+  type HostIdentity,
+  type HostSocket,
+  type HostSocketEvents,
+} from '@myelin/browser/embedded'

@@ -1,0 +1,32 @@
+/**
+ * What you need to write a feature: `defineFeature`, and the functions that declare its settings.
+ *
+ * @see docs/guides/writing-a-feature.md
+ */
+
+export {
+  type AnyFeature,
+  type Attachment,
+  choice,
+  type DashboardPart,
+  type DashboardTable,
+  defineFeature,
+  type Feature,
+  type FeatureCall,
+  type FeatureControl,
+  type FeatureDuties,
+  type FeatureHome,
+  type FeatureHost,
+  type FeatureJudge,
+  type FeatureSlot,
+  type FeatureStore,
+  flag,
+  group,
+  type HealthLine,
+  integer,
+  type RemainingPart,
+  type RemainingParts,
+  type Restoring,
+  text,
+  texts,
+} from '@myelin/feature'

@@ -1,0 +1,19 @@
+// The published names of `myelin/histories`.
+
+export {
+  type CasRegisterCall,
+  type CheckOptions,
+  type Contradiction,
+  casRegister,
+  checkHistory,
+  checkStepsMax,
+  drawHistory,
+  type HistoryVerdict,
+  type KeyValueCall,
+  keyValueStore,
+  type Model,
+  type Operation,
+  type RegisterCall,
+  register,
+  type Value,
+} from '@myelin/testkit/histories'

@@ -1,0 +1,26 @@
+// The published names of `myelin/node/audit`.
+
+export {
+  type Anchor,
+  type AnchorCheck,
+  type AnchorOptions,
+  AuditDatabase,
+  agentLogKey,
+  agentSigningKey,
+  anchorCautions,
+  anchorCheckpoint,
+  auditFileOf,
+  checkAnchors,
+  exportTiles,
+  httpWitness,
+  logKeyOfOrigin,
+  logOriginOf,
+  openLog,
+  rekorKeyOf,
+  SqliteAuditStore,
+  type StoredOpening,
+  serveWitness,
+  TileFolder,
+  type WitnessServer,
+  type WitnessServerOptions,
+} from '@myelin/node/audit'

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { listFaults } from '../api/entry-points.ts'
+
+const list = "/** About. */\nexport {\n  a,\n  type B,\n} from '@myelin/base'\n"
+const faultsOf = (text: string, source = './packages/api/src/base.ts'): string =>
+  [...listFaults({ name: 'myelin/base', source }, text)].join()
+
+test('the index of a package cannot be an entry point', () => {
+  assert.equal(faultsOf(list), '')
+  assert.match(faultsOf(list, './packages/base/src/index.ts'), /a list of its own/)
+})
+
+test('a list names each export and holds no code', () => {
+  for (const line of ["export * from '@myelin/wire'", 'export class C {}', "import 'ws'"])
+    assert.match(faultsOf(list + line), /may only hold/)
+})
