@@ -190,16 +190,6 @@ export async function write(
     comments: { legal: true, annotation: true, jsdoc: false },
     entryFileNames: '[name].mjs',
     chunkFileNames: ({ moduleIds }) => `${placeOf(moduleIds.at(-1) ?? '')}-[hash].mjs`,
-    // Every agent loads the names of all features and the printer of exceptions, and each would be a file of a few lines.
-    codeSplitting: {
-      groups: [
-        {
-          name: 'names',
-          test: /[\\/](?:src[\\/]feature|(?:shares|threshold)[\\/]src)[\\/]names\.ts$|base.src.exceptions\.ts$/,
-        },
-        { name: 'marks', test: /storage.src.(?:place-mark|restore-holds)\.ts$/ },
-      ],
-    },
     ...output,
   })
   const chunks = written.output.filter((file) => file.type === 'chunk')
