@@ -24,13 +24,14 @@ export class PageWriter {
     this.#errors = errorHeadings(readFileSync(errorsPage, 'utf8'))
   }
 
-  /** Its links are those of a page in docs/reference/api. */
-  write(page: Page): string {
+  /** Its links are those of a page in docs/reference/api. It begins with the names in `used`. */
+  write(page: Page, used: readonly string[]): string {
     const { stability } = markOf(page.name)
     const extent = stability === 'stable' ? ' in the names that are marked so' : ''
     const parts = [
       `# ${page.name}`,
       `This entry point is [${stability}](../stability.md)${extent}.`,
+      this.#lead(page, used),
       this.#prose(page.introduction),
       ...levels.flatMap((level) => this.#section(page, level)),
       ...[...page.foreign].map(
@@ -39,6 +40,14 @@ export class PageWriter {
       ),
     ]
     return `${parts.filter((part) => part !== '').join('\n\n')}\n`
+  }
+
+  #lead(page: Page, used: readonly string[]): string {
+    const shown = levels.flatMap((level) => this.#outline.shownOn(page, level))
+    const links = used
+      .flatMap((name) => shown.filter((item) => item.name === name))
+      .map(({ name, anchor }) => `[\`${name}\`](#${anchor})`)
+    return links.length === 0 ? '' : `**The guides use** ${links.join(', ')}.`
   }
 
   #section(page: Page, level: Stability): string[] {

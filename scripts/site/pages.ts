@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { entryPoints, exportedNames } from '../api/entry-points.ts'
+import { guideNames } from '../api/guide-names.ts'
 import { type Outline, outlineOf } from '../api/outline.ts'
 import { PageWriter } from '../api/page.ts'
 import { markOf } from '../api/stability.ts'
@@ -29,7 +30,8 @@ export function gatherContent(root: string): Content {
   const outline = outlineOf(root)
   requireAllNames(root, outline)
   const apiPages = new Map(outline.pages.map(({ name, file }) => [name, `${apiFolder}/${file}`]))
-  for (const [page, text] of readManual(root)) {
+  const manual = readManual(root)
+  for (const [page, text] of manual) {
     const linked = withLinks({ root, page, text }, (link) => {
       const { path, isImage } = link
       if (path.endsWith('.md')) return linkFrom(page, { ...link, path: sitePathOf(path) })
@@ -43,8 +45,10 @@ export function gatherContent(root: string): Content {
     })
     pages.set(sitePathOf(page), page === stabilityPage ? withApiLinks(linked, apiPages) : linked)
   }
+  const used = guideNames(manual)
   const writer = new PageWriter(outline, join(root, 'docs/reference/errors.md'))
-  for (const page of outline.pages) pages.set(`${apiFolder}/${page.file}`, writer.write(page))
+  for (const page of outline.pages)
+    pages.set(`${apiFolder}/${page.file}`, writer.write(page, used.get(page.name) ?? []))
   return { pages, files }
 }
 
