@@ -1,11 +1,12 @@
 // Fails when a package depends on one that does not stand above it in layers.json, when its tsconfig
 // references differ from its dependencies, when a pure package's source imports what only shells may, or
 // when something reaches into a feature (layers/features.ts) or into the tests of another package
-// (layers/test-folders.ts).
+// (layers/test-folders.ts), or when a package breaks the rules of its folder (layers/placement.ts).
 
 import { globSync, readFileSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { featureFaults } from './layers/features.ts'
+import { placementFaults } from './layers/placement.ts'
 import { testFolderFaults } from './layers/test-folders.ts'
 import { packagePath } from './layers/workspaces.ts'
 
@@ -61,6 +62,7 @@ const shellFiles = [
 
 const faults = [
   ...checkOrder(),
+  ...checkPlacement(),
   ...checkReferences(),
   ...checkPurity(),
   ...checkFeatures(),
@@ -83,6 +85,20 @@ function* checkOrder(): Generator<string> {
       if (above < 0 || above >= position) yield `${name} must not depend on ${dependency}`
     }
   }
+}
+
+function checkPlacement(): Iterable<string> {
+  const paths = globSync('{packages,features,integrations}/*/package.json', { cwd: root })
+  const packages = paths.map((path) => {
+    const manifest = readJson<Manifest>(path)
+    return {
+      name: manifest.name.slice(scope.length),
+      folder: dirname(dirname(path)),
+      declaresFeature: manifest.exports?.['./feature'] !== undefined,
+      dependencies: ownDependencies(manifest),
+    }
+  })
+  return placementFaults(packages)
 }
 
 function* checkReferences(): Generator<string> {
