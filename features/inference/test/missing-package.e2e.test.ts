@@ -18,7 +18,8 @@ test('without node-seal, server and client name the command that installs it', a
   for (const name of ['src', 'package.json'])
     cpSync(join(own, name), join(folder.path, name), { recursive: true })
   mkdirSync(join(folder.path, 'node_modules'))
-  symlinkSync(join(own, '..'), join(folder.path, 'node_modules/@myelin'), 'junction')
+  const workspaces = join(own, '../../node_modules/@myelin')
+  symlinkSync(workspaces, join(folder.path, 'node_modules/@myelin'), 'junction')
   const lacking: typeof import('../src/index.ts') = await import(
     pathToFileURL(join(folder.path, 'src/index.ts')).href
   )
