@@ -3,12 +3,18 @@
 
 import { BaseError } from './errors.ts'
 import type { Clock, Timer } from './ports.ts'
+import { setProgressTimer } from './progress.ts'
 
 /** Options of `withDeadline`. */
 export interface DeadlineOptions {
   readonly clock: Clock
   /** How long to wait, in ms; undefined means without end. */
   readonly timeoutMs?: number | undefined
+  /**
+   * Returns the bytes that have moved so far. With it, `timeoutMs` counts only the time without
+   * progress, and each 1,000 bytes earn one second back.
+   */
+  readonly progress?: (() => number) | undefined
   /** Ends the wait when it aborts. */
   readonly signal?: AbortSignal | undefined
   /** What is awaited, for the message of the error, such as `the handshake`. */
@@ -24,7 +30,7 @@ export function withDeadline<Value>(
   work: Promise<Value>,
   options: DeadlineOptions,
 ): Promise<Value> {
-  const { clock, timeoutMs, signal, what } = options
+  const { clock, timeoutMs, progress, signal, what } = options
   if (signal?.aborted) {
     work.catch(() => {})
     return Promise.reject(signal.reason)
@@ -38,10 +44,15 @@ export function withDeadline<Value>(
       finish()
     }
     if (timeoutMs !== undefined) {
-      timer = clock.setTimer(timeoutMs, () => {
-        const message = `${what} took longer than ${timeoutMs} ms; raise the timeout or check the peer`
+      const expire = (): void => {
+        const message = progress
+          ? `${what} made no progress for ${timeoutMs} ms; check the peer and the network`
+          : `${what} took longer than ${timeoutMs} ms; raise the timeout or check the peer`
         settle(() => reject(new BaseError('BASE_DEADLINE', message, { kind: 'recoverable' })))
-      })
+      }
+      timer = progress
+        ? setProgressTimer({ clock, stallMs: timeoutMs, progress }, expire)
+        : clock.setTimer(timeoutMs, expire)
     }
     signal?.addEventListener('abort', onAbort, { once: true })
     work.then(
