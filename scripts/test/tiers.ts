@@ -84,6 +84,7 @@ export const gate: readonly string[] = Object.entries({
   'packages/node/test/admission': ['audience'],
   'packages/node/test/agent': ['services'],
   'packages/node/test/backup': ['backup', 'restore-after'],
+  'packages/node/test/connections': ['dead-paths', 'slow-links'],
   'packages/node/test/control': ['control.e2e'],
   'packages/node/test/door': ['door-order.e2e', 'door-requests.e2e', 'door-rights.e2e'],
   'packages/node/test/home': ['home-database'],

@@ -4,6 +4,7 @@ import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, SessionStream } from '@myelin/session'
 import type { BuiltInName, BuiltInPayloads, MessageTypes } from '@myelin/wire'
 import type { PeerTarget } from './connections/address-book.ts'
+import type { CloseOptions } from './connections/closing.ts'
 import type { KeepOptions } from './connections/keeper.ts'
 import type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
 import type { PoolStats } from './connections/pool.ts'
@@ -262,7 +263,7 @@ export interface Agent extends AsyncDisposable {
    * Closes the agent: it stops listening, aborts the `signal` of running handlers, gives them
    * `drainMs` to finish, and then ends all sessions.
    */
-  close(options?: { readonly drainMs?: number }): Promise<void>
+  close(options?: CloseOptions): Promise<void>
   /** Aborts with `FABRIC_CLOSED` when the agent closes. */
   readonly closeSignal: AbortSignal
 }

@@ -42,6 +42,7 @@ const sendRules: OptionRules<SendOptions> = {
 
 const answerRules: OptionRules<RequestOptions> = {
   timeoutMs: number,
+  stallMs: number,
   signal,
   isJoined: guarantee(flag),
 }

@@ -39,6 +39,8 @@ export type FabricErrorCode =
   /** Too many messages wait for the acknowledgement of a peer. */
   | 'FABRIC_OUTBOX_FULL'
   | 'FABRIC_DELIVERY_TIMEOUT'
+  /** The agent has closed before its messages arrived. */
+  | 'FABRIC_UNDELIVERED'
   | 'FABRIC_OPTION'
   /** The recipient has the mail and will not handle it, or the mail expired before. */
   | 'FABRIC_MAIL_FAILED'

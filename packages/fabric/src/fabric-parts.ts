@@ -16,6 +16,7 @@ import { type MessageTypes, messageCreditBytes } from '@myelin/wire'
 import { Datagrams } from '#datagrams'
 import { agentMailbox, type MailParts, takeMail } from './agent-mail.ts'
 import type { CircuitOptions } from './connections/circuit-breaker.ts'
+import { type CloseOptions, closeLinks } from './connections/closing.ts'
 import { Connections } from './connections/connections.ts'
 import type { PoolOptions } from './connections/pool.ts'
 import { Reception } from './connections/reception.ts'
@@ -25,11 +26,11 @@ import { DeliverySender, type OutboxOptions } from './delivery/delivery-sender.t
 import type { FabricError } from './errors.ts'
 import { intake, type TakeIntroductions, type TakeToken } from './intake.ts'
 import * as limits from './limits.ts'
+import { drainMsDefault } from './limits.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import { CircuitPath } from './messages/circuit-path.ts'
 import { Dispatcher } from './messages/dispatcher.ts'
 import { requireAllowed } from './messages/posting.ts'
-import { closeWhenSent } from './messages/room.ts'
 import { Shedding } from './messages/shedding.ts'
 import type { MessengerParts } from './messenger.ts'
 import { Publisher } from './topics/publisher.ts'
@@ -223,9 +224,10 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
 export async function shutDown(
   works: FabricWorks,
   reason: FabricError,
-  drainMs: number,
+  options: CloseOptions,
 ): Promise<void> {
-  const { clock, connections, dispatcher, mailbox } = works
+  const { drainMs = drainMsDefault } = options
+  const { clock, types, connections, dispatcher, mailbox } = works
   works.deliverySender.close(reason)
   mailbox.stop(reason)
   connections.close()
@@ -239,9 +241,9 @@ export async function shutDown(
   } finally {
     // Also after its store has failed: peers would go on sending their mail into these sessions.
     await works.datagrams.close()
-    const links = connections.links.all()
-    await Promise.all(links.map((link) => closeWhenSent(link, clock, endMs)))
-    dispatcher.close()
-    works.subscriptions.close()
+    await closeLinks(connections.links.all(), { ...options, clock, types, endMs }).finally(() => {
+      dispatcher.close()
+      works.subscriptions.close()
+    })
   }
 }

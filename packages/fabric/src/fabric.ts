@@ -18,6 +18,7 @@ import {
 } from './call-options.ts'
 import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
 import type { CircuitState } from './connections/circuit-breaker.ts'
+import type { CloseOptions } from './connections/closing.ts'
 import type { ConnectOptions } from './connections/dialer.ts'
 import type { HandshakeCounts } from './connections/handshake-limiter.ts'
 import type { KeepOptions } from './connections/keeper.ts'
@@ -60,6 +61,7 @@ import { askUnguarded, encodePayload } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
 import { withReasons } from './messages/stream-refusal.ts'
 import { Messenger } from './messenger.ts'
+import { flush } from './topics/list-exchange.ts'
 import type {
   PublicationHandler,
   PublishOptions,
@@ -516,6 +518,20 @@ export class Fabric implements Agent {
     return await link.session.ping()
   }
 
+  /** Resolves when the peer has received the messages of this priority that were sent before. */
+  async flush(agent: AgentId, options: DeliveryOptions = {}): Promise<void> {
+    const link = this.#parts.connections.links.any(agent)
+    if (link !== undefined) return await flush(link, options)
+    const message = `the session with ${agent} has ended, so its last messages may be lost`
+    throw new FabricError('FABRIC_UNREACHABLE', message, { kind: 'recoverable' })
+  }
+
+  /** Rises while data moves to or from a peer. Give it to `withDeadline` as `progress`. */
+  transferredBytes(agent: AgentId): number {
+    const links = this.#parts.connections.links.all(agent)
+    return links.reduce((sum, link) => sum + link.transferredBytes, 0)
+  }
+
   traffic(): Traffic {
     return this.#parts.connections.traffic()
   }
@@ -528,8 +544,8 @@ export class Fabric implements Agent {
     return this.#parts.connections.events.watch(listener)
   }
 
-  close({ drainMs = 10_000 }: { readonly drainMs?: number } = {}): Promise<void> {
-    this.#closed ??= this.#shutDown(drainMs)
+  close(options: CloseOptions = {}): Promise<void> {
+    this.#closed ??= this.#shutDown(options)
     return this.#closed
   }
 
@@ -542,13 +558,13 @@ export class Fabric implements Agent {
     this.#parts.dispatcher.abort(new FabricError('FABRIC_CLOSED', 'the agent is closing'))
   }
 
-  async #shutDown(drainMs: number): Promise<void> {
+  async #shutDown(options: CloseOptions): Promise<void> {
     const reason = new FabricError('FABRIC_CLOSED', 'the agent is closed; create another', {
       kind: 'usage',
     })
     this.abortHandlers()
     this.#closing.abort(reason)
-    await shutDown(this.#parts, reason, drainMs)
+    await shutDown(this.#parts, reason, options)
   }
 
   #requireOpen(): void {

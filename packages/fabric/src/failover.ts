@@ -6,7 +6,12 @@ import type { AgentId } from '@myelin/identity'
 import { RequestFailure, type RequestOptions } from '@myelin/session'
 import { FabricError } from './errors.ts'
 import type { Fabric } from './fabric.ts'
-import { failoverAvoidedMax, failoverAvoidMs, failoverConnectMs } from './limits.ts'
+import {
+  failoverAvoidedMax,
+  failoverAvoidMs,
+  failoverConnectMs,
+  requestTimeoutMs,
+} from './limits.ts'
 import type { Subject } from './messages/audience.ts'
 import { closingText, notStartedText } from './messages/deliverable.ts'
 import type { MessageOptions, Received } from './messages/message.ts'
@@ -94,7 +99,8 @@ export class Failover {
     ask: Ask<Value>,
   ): Promise<Value> {
     const { signal } = options
-    const dueMs = this.#clock.monotonicMs() + (options.timeoutMs ?? Infinity)
+    const { stallMs = requestTimeoutMs, timeoutMs: limitMs = stallMs } = options
+    let dueMs = this.#clock.monotonicMs() + limitMs
     const leftMs = () => Math.ceil(dueMs - this.#clock.monotonicMs())
     const tried = new Set<AgentId>()
     /** Peers that were left for another while their session was still being opened. */
@@ -131,6 +137,8 @@ export class Failover {
       } catch (error) {
         if (!mayGoElsewhere(error, choice, options)) throw error
         refusal = error
+        // The time of a transfer does not count against the next peer.
+        if (options.timeoutMs === undefined) dueMs = this.#clock.monotonicMs() + limitMs
       }
     }
   }

@@ -91,7 +91,7 @@ export const healthSamplesMin = 5
  * peer.
  */
 export const healthStalledBytesMax = 4096
-/** How long a replaced session may take to hand over. An unhealthy one gets less time. */
+/** How long a replaced session may stand still while it hands over. An unhealthy one gets less time. */
 export const handoverMs = 30_000
 export const handoverUnhealthyMs = 5_000
 
@@ -103,6 +103,11 @@ export const unhealthyRedialMs = 30_000
  */
 export const abandonedMs = 300
 export const abandonedTrips = 3
+/** Added to the time that a silent session gets once a new one has opened: its peer may be moving it. */
+export const silentGraceMs = 3_000
+/** How long handlers may run on when an agent closes, and the least time for queued messages after that. */
+export const drainMsDefault = 10_000
+export const closingGraceMs = 2_000
 
 /** Time for one attempt to reach a peer over all its addresses. */
 export const connectAttemptMs = 30_000
@@ -120,6 +125,8 @@ export const deliveryWindowMax = 4096
 /** How long a message is tried by default, and at most. */
 export const deliveryTtlMs = 300_000
 export const deliveryTtlMsMax = 3_600_000
+/** How often unacknowledged messages are looked at. */
+export const deliveryCheckMs = 2_000
 /** How long the numbers of a sender are remembered after its last message. */
 export const deliveryMemoryMs = 7_200_000
 /** Peers with an outbox, and senders whose numbers are remembered. */

@@ -22,7 +22,6 @@ import type { Link } from './connections/links.ts'
 import type { Targets } from './connections/targets.ts'
 import type { DeliverySender } from './delivery/delivery-sender.ts'
 import { checkOptions, FabricError } from './errors.ts'
-import { requestTimeoutMs } from './limits.ts'
 import type { CircuitPath } from './messages/circuit-path.ts'
 import { offerEarly } from './messages/early.ts'
 import type {
@@ -134,11 +133,11 @@ export class Messenger {
     payload: unknown,
     given: MessageOptions & PathOptions & RequestOptions = {},
   ): Promise<Received<never>> {
-    const { types, connections, requestTimeoutMs: timeoutMs = requestTimeoutMs } = this.#parts
+    const { types, connections, requestTimeoutMs: timeoutMs } = this.#parts
     // There is no `async` here because it would cost more than everything else in this function.
     try {
       checkOptions('request', given, requestRules)
-      const isUsual = timeoutMs === requestTimeoutMs || given.timeoutMs !== undefined
+      const isUsual = timeoutMs === undefined || (given.timeoutMs ?? given.stallMs) !== undefined
       const options = isUsual ? given : { ...given, timeoutMs }
       const bytes = encodePayload(types, type, payload)
       const link = isHidden(options) ? undefined : connections.openLink(to)
@@ -238,7 +237,7 @@ export class Messenger {
     bytes: Uint8Array,
     given: MessageOptions & PathOptions & RequestOptions,
   ): Promise<Received> {
-    const { signal, path, timeoutMs } = given
+    const { signal, path, stallMs, timeoutMs = stallMs } = given
     const finding = this.#parts.targets.whenResolved(to, { signal, path, timeoutMs })
     const options = finding === undefined ? given : shortened(given, await finding)
     this.requireMemory(to, options)
@@ -295,6 +294,7 @@ function isHidden({ path }: Pick<SendOptions, 'path'>): boolean {
 
 /** Returns the options with the time that is left after the wait for a name. */
 function shortened<Options extends RequestOptions>(options: Options, waitedMs: number): Options {
-  const { timeoutMs = requestTimeoutMs } = options
+  const { timeoutMs } = options
+  if (timeoutMs === undefined) return options
   return { ...options, timeoutMs: Math.max(1, Math.ceil(timeoutMs - waitedMs)) }
 }

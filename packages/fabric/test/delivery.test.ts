@@ -36,6 +36,8 @@ function fakeLink() {
   const state = { isOpen: true, hasRoom: true, isFull: false, closes: 0 }
   const session = {
     peer: { agent: peer },
+    stats: { queuedBytes: 0 },
+    ping: async () => 1,
     get isOpen() {
       return state.isOpen
     },

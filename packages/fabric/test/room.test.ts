@@ -17,8 +17,13 @@ function fullLink(clock: VirtualClock, { answers, reads }: Peer) {
   const beganMs = clock.monotonicMs()
   const session = {
     get stats() {
-      return { bytesSent: ((clock.monotonicMs() - beganMs) / 1000) * reads }
+      return { bytesReceived: answers ? clock.monotonicMs() - beganMs : 0 }
     },
+    get deliveredBytes() {
+      return ((clock.monotonicMs() - beganMs) / 1000) * reads
+    },
+    isOpen: true,
+    outageMs: 0,
     ping: () => (answers ? Promise.resolve(1) : new Promise(() => {})),
     copyQueued() {},
   } as unknown as Session

@@ -21,6 +21,7 @@ import { withEarlierNames } from './agent/earlier-names.ts'
 import { checkFipsMode } from './agent/fips-start.ts'
 import type { NodeAgent } from './agent/node-agent.ts'
 import { startAgent } from './agent/start-agent.ts'
+import { explicitValue } from './configuration/defaults.ts'
 import type { ConfiguredLogger } from './configuration/log-setup.ts'
 import { openOwnControl } from './control/own-control.ts'
 import { Introductions } from './discovery/introductions.ts'
@@ -195,10 +196,10 @@ function fabricParts(
     sessionsMax,
     handshakesPendingMax,
     datagramBytesMax: configuration.udp.datagramBytesMax,
-    pool,
+    pool: { ...pool, roundTripMsMax: explicitValue(configuration.pool, 'roundTripMsMax') },
     circuits: { failuresMax: circuitFailuresMax, openMs: circuitOpenMs },
-    delivery: configuration.delivery,
-    requestTimeoutMs: configuration.request.timeoutMs,
+    delivery: { ...configuration.delivery, ttlMs: explicitValue(configuration.delivery, 'ttlMs') },
+    requestTimeoutMs: explicitValue(configuration.request, 'timeoutMs'),
     mail: {
       signer: home.keys,
       store: mailStore,

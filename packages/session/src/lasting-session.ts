@@ -173,6 +173,18 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#core?.liveness.isHeldBack ?? false
   }
 
+  get deliveredBytes(): number {
+    return this.#core?.deliveredBytes ?? this.stats.bytesSent
+  }
+
+  get undeliveredBytes(): number {
+    return this.#core?.lifecycle.undeliveredBytes ?? 0
+  }
+
+  get outageMs(): number {
+    return this.#awake().outageMs
+  }
+
   holdBack(): void {
     this.#core?.liveness.holdBack()
   }

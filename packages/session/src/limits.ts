@@ -27,6 +27,8 @@ export const acknowledgeMs = 1_000
 export const acknowledgeBytesMin = 256
 /** How long a session may take to move to a new connection, in ms. Messages wait meanwhile. */
 export const moveTimeoutMs = 3_000
+/** Or so many round trips, if that is longer: those of TCP, a proxy, TLS, WebSocket and the move. */
+export const moveTrips = 8
 /**
  * Largest token in the last handshake message: the secret of a join token, or an access token with
  * some blocks.
@@ -69,6 +71,26 @@ export const urgentReserveBytes = 16 * kib
  * the session.
  */
 export const streamWindowBytes = 256 * kib
+/** A path with a longer round trip leads beyond the local network. */
+export const localTripMsMax = 15
+/** Bytes that a sender has in flight before it knows the rate of a local path, or of a longer one. */
+export const sendWindowBytesNear = mib
+export const sendWindowBytesFar = 64 * kib
+export const sendWindowBytesMin = 16 * kib
+/** It is far above the usual credit, so that a fast path carries few markers. */
+export const sendWindowBytesMax = 64 * mib
+/** The delay that a session's own data may add to a round trip. A longer round trip may double. */
+export const queueDelayMs = 400
+/** The delay that a session accepts where other traffic fills the queue, and for how long. */
+export const competingDelayMsMax = 4_000
+export const competingMs = 120_000
+/** How long a long or slow path may stand still. After an outage of 10 s, TCP's backoff can add as much. */
+export const outageMs = 25_000
+/** How often a session looks at its path while something waits for the peer. */
+export const pathTickMs = 1_000
+/** The silence after a ping at which it tries another connection, and the pause between attempts. */
+export const pathSilenceMs = 3_000
+export const pathRetryMs = 5_000
 /** How long the shortest round trip is remembered at least. */
 export const roundTripSpanMs = 300_000
 /** Bytes that may arrive during a round trip that is meant to measure only the path. */
@@ -225,8 +247,10 @@ export const quietMs = 1_000
  * more of one record.
  */
 export const pingsMax = 64
-/** How long a closing session waits until its last bytes have left. */
+/** How long a closing session waits without progress. On a long or slow path, `outageMs` is added. */
 export const closeTimeoutMs = 2_000
+/** For so few bytes, such as a notice of leaving to a peer that is gone, it does not wait out an outage. */
+export const farewellBytesMax = 2 * kib
 /**
  * Connections of refused strangers, and of ended sessions, that may still be sending their last
  * bytes.

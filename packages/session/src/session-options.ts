@@ -122,7 +122,7 @@ export interface SessionEnvironment {
   readonly heartbeatMissesMax: number
   /** The heartbeat for all sessions of the agent. */
   readonly heartbeat: Heartbeat
-  /** How long a closing session may take to send its last bytes, in ms. */
+  /** How long the last bytes of a closing session may stand still, in ms. */
   readonly closeTimeoutMs: number
   /** Connections of refused strangers that still send their last bytes. */
   readonly refused: Lingering
@@ -193,6 +193,11 @@ export interface SessionHandlers {
   stream(stream: SessionStream, session: Session): void
   /** Called when there is room in the send queue again, after a `post` that has returned false. */
   drain?(session: Session): void
+  /**
+   * Called every few seconds while a ping has had no answer since `sinceMs`, in monotonic time, and
+   * the session cannot move to another connection. The path may be dead, or the peer busy.
+   */
+  silent?(session: Session, sinceMs: number): void
   /**
    * Called once at the end. The code is `SESSION_CLOSED` if either side has closed the session on
    * purpose.

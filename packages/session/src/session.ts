@@ -55,6 +55,12 @@ export interface Session extends AsyncDisposable {
   holdBack(): void
   /** Copies the payloads of queued messages. Call it if you reuse their memory without waiting for `drain`. */
   copyQueued(): void
+  /** Bytes on the wire that are known to have reached the peer. It rises while a transfer moves. */
+  readonly deliveredBytes: number
+  /** After `close`: bytes of messages and streams that may not have reached the peer. */
+  readonly undeliveredBytes: number
+  /** How long the path may stand still although the peer is there, in ms; 0 in a local network. */
+  readonly outageMs: number
   /** The peer's record, which the handshake has proved. */
   readonly peer: PeerRecord
   /** The version, cipher suite and compression that both sides have agreed on. */
@@ -103,7 +109,7 @@ export interface Session extends AsyncDisposable {
   postMany(type: string, payloads: readonly Uint8Array[], options?: SendOptions): boolean
 
   /**
-   * Sends a request and waits for its response, 60 s by default. Rejects with
+   * Sends a request and waits for its response (see `RequestOptions`). Rejects with
    * `SESSION_REQUEST_TIMEOUT`, with a `RequestFailure` if the peer reports a failure, or with the
    * error that has ended the session. With the extension `requests`, the peer learns the deadline and
    * when the request is given up. Only then can `parts` ask for a streamed answer, which an empty
@@ -134,7 +140,7 @@ export interface Session extends AsyncDisposable {
   exportSecret(label: string, context: Uint8Array, bytes?: number): Uint8Array
 
   /**
-   * Closes the session: queued data is sent within the close timeout, and then the peer is told the
+   * Closes the session: queued data is sent for as long as it moves, and then the peer is told the
    * reason. Resolves when the connection has ended. A second call waits for the first.
    */
   close(code?: 'SESSION_CLOSED' | 'SESSION_GOING_AWAY', reason?: string): Promise<void>

@@ -4,6 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { MemoryStream } from '@myelin/transport'
+import { RoundTrips } from '../src/messages/round-trips.ts'
+import { SendWindow } from '../src/messages/send-window.ts'
 import { Sender } from '../src/messages/sender.ts'
 import { RecordBuffers } from '../src/records/record-buffers.ts'
 import { RecordSealer } from '../src/records/record-cipher.ts'
@@ -20,7 +22,16 @@ test('a message behind those that wait for the transport waits too, however shor
     compressionThresholdBytes: 0,
     rekey: { messages: 1_000_000, bytes: 2 ** 30, ms: 1e9 },
   })
-  const sender = new Sender(writer, { isWaiting: false, sendOne: () => false }, () => {})
+  const roundTrips = new RoundTrips(systemClock, 1e9)
+  const window = new SendWindow({
+    writer,
+    roundTrips,
+    dataBytes: () => 0,
+    receivedBytes: () => 0,
+    marked: () => {},
+  })
+  const streams = { isWaiting: false, sendOne: () => false }
+  const sender = new Sender({ writer, streams, window }, () => {})
   sender.credit.raise(2 ** 30)
   writer.isBlocked = true
   sender.send(0, 1, 0, 0, new Uint8Array(1_000))

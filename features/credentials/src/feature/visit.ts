@@ -112,6 +112,7 @@ const requestRules: OptionRules<DeliveryOptions & RequestOptions> = {
   priority: is.oneOf(...mailPriorities),
   signal: is.signal,
   timeoutMs: is.number,
+  stallMs: is.number,
   isJoined: guarantee(is.flag),
 }
 

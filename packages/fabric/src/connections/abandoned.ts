@@ -4,7 +4,7 @@
 import type { Clock } from '@myelin/base'
 import type { Session } from '@myelin/session'
 import { abandonedMs, abandonedTrips } from '../limits.ts'
-import { isFixed } from './fixed-connections.ts'
+import { isFixed, needsRoaming } from './fixed-connections.ts'
 import type { Link } from './links.ts'
 import { placeOf } from './places.ts'
 
@@ -13,7 +13,12 @@ import { placeOf } from './places.ts'
  * session can resume, so a resumption from another host means that it has moved, or has two networks.
  */
 export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): void {
-  if (next.session.isInitiator || !next.session.isResumed) return
+  if (next.session.isInitiator) return
+  // The peer may call because it finds a session silent that only this side can move.
+  for (const { session } of links)
+    if (session.isInitiator && session.isOpen && needsRoaming(session))
+      session.ping().catch(() => {})
+  if (!next.session.isResumed) return
   const host = hostOf(next.session)
   for (const { session, health } of links) {
     if (host === undefined || session.isInitiator || (hostOf(session) ?? host) === host) continue

@@ -33,6 +33,7 @@ import { Link, Links } from './links.ts'
 import { addTraffic, infoOf, PeerEvents } from './peer-events.ts'
 import type { Traffic } from './peer-info.ts'
 import { Pool, type PoolOptions } from './pool.ts'
+import { replaceIfDead } from './silent-path.ts'
 
 /** These end a session because of a decision on the peer, which need not have broken the protocol. */
 const decisions: ReadonlySet<SessionErrorCode> = new Set([
@@ -293,7 +294,7 @@ export class Connections {
       this.#parts.changed(agent)
     }
     const closed = (error: SessionError, session: Session) => this.#ended(session, error)
-    return { promise, adopt: { ...handlers, opened, closed } }
+    return { promise, adopt: { ...handlers, opened, closed, silent: this.#silent } }
   }
 
   /**
@@ -357,6 +358,14 @@ export class Connections {
       if (!link.isUnhealthy) link.isReplaced = link.isLeftByPeer
       return error
     }
+  }
+
+  readonly #silent = (session: Session, sinceMs: number): void => {
+    const { agent } = session.peer
+    const link = this.links.of(session)
+    if (link === undefined || !this.hasAddress(agent)) return
+    const { clock } = this.#parts.environment
+    void replaceIfDead(link, sinceMs, { clock, dial: () => this.#dialer.succeed(agent) })
   }
 
   #unhealthy(link: Link, fault: HealthFault): void {

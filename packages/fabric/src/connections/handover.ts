@@ -1,6 +1,7 @@
 // The end of a session that another one replaces.
 
 import { type Clock, emptyBytes, type Timer } from '@myelin/base'
+import { setProgressTimer } from '@myelin/base/progress'
 import type { SessionError } from '@myelin/session'
 import { handoverTypeName } from '@myelin/wire'
 import { handoverUnhealthyMs, unhealthyRedialMs } from '../limits.ts'
@@ -11,12 +12,12 @@ import type { Link } from './links.ts'
  * Resolves when the peer has received everything of `old`, or when that was given up. The time
  * begins anew while rate limits hold messages back, because giving up would lose them.
  */
-export async function leave(old: Link, clock: Clock, timeoutMs: number): Promise<void> {
+export async function leave(old: Link, clock: Clock, stallMs: number): Promise<void> {
   const { session } = old
   let timer: Timer
   const patience = new AbortController()
   const wait = (): void => {
-    timer = clock.setTimer(timeoutMs, () =>
+    timer = setProgressTimer({ clock, stallMs, progress: () => old.transferredBytes }, () =>
       session.isHeldBack ? wait() : patience.abort({ code: 'SESSION_REQUEST_TIMEOUT' }),
     )
   }

@@ -2,6 +2,7 @@
 // average, or a queue that does not move. The session's heartbeat ends a session whose peer is
 // gone; this finds sessions that are open and do not work. Pure: it is called at regular intervals.
 
+import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import type { Session } from '@myelin/session'
 import {
   healthMissesMax,
@@ -18,7 +19,8 @@ export type HealthFault = 'unresponsive' | 'slow' | 'stalled'
 
 export interface HealthOptions {
   readonly missesMax?: number
-  readonly roundTripMsMax?: number
+  /** If it is set, it also counts round trips that wait behind a transfer. */
+  readonly roundTripMsMax?: number | undefined
 }
 
 /** The weight of the newest round trip in the average. */
@@ -33,34 +35,44 @@ export class Health {
   roundTripMs: number | undefined
   #samples = 0
   #isWaiting = false
-  #last = { bytesSent: 0, queuedBytes: 0 }
+  #last = { bytesSent: 0, queuedBytes: 0, bytesReceived: 0, deliveredBytes: 0 }
 
   /** Checks the session once, and sends the ping for the next check. */
   check(session: Session, options: HealthOptions = {}): HealthFault | undefined {
     // No message waits for an idle session, and its heartbeat notices when the peer has gone.
     if (session.isResting && !this.#isWaiting) return undefined
     const { missesMax = healthMissesMax, roundTripMsMax = healthRoundTripMsMax } = options
-    const { bytesSent, queuedBytes } = session.stats
+    const { bytesSent, bytesReceived, queuedBytes } = session.stats
+    const { deliveredBytes } = session
+    const isDelivering = deliveredBytes - this.#last.deliveredBytes > healthStalledBytesMax
+    const isMoving =
+      isDelivering || bytesReceived - this.#last.bytesReceived > healthStalledBytesMax
     const isStuck =
       !session.isHeldBack &&
+      !isDelivering &&
       queuedBytes > 0 &&
       this.#last.queuedBytes > 0 &&
       bytesSent - this.#last.bytesSent <= healthStalledBytesMax
     this.stalls = isStuck ? this.stalls + 1 : 0
-    this.#last = { bytesSent, queuedBytes }
-    this.misses = this.#isWaiting ? this.misses + 1 : 0
-    if (!this.#isWaiting) this.#ping(session)
+    this.#last = { bytesSent, queuedBytes, bytesReceived, deliveredBytes }
+    this.misses = this.#isWaiting && !isMoving ? this.misses + 1 : 0
+    // A peer before 0.3.0 ignores a ping while its transport is full.
+    if (!this.#isWaiting || isMoving) this.#ping(session, options)
     if (this.misses >= missesMax) return 'unresponsive'
     if (this.stalls >= missesMax) return 'stalled'
     const isKnown = this.#samples >= healthSamplesMin
     return isKnown && (this.roundTripMs ?? 0) > roundTripMsMax ? 'slow' : undefined
   }
 
-  #ping(session: Session): void {
+  #ping(session: Session, { roundTripMsMax }: HealthOptions): void {
+    const transferred = (): number => session.deliveredBytes + session.stats.bytesReceived
+    const before = transferred()
     this.#isWaiting = true
     session.ping().then(
       (ms) => {
         this.#isWaiting = false
+        const isQueued = transferred() - before >= (progressBytesPerSecondMin * ms) / 1000
+        if (isQueued && roundTripMsMax === undefined && ms > healthRoundTripMsMax) return
         this.#samples += 1
         this.roundTripMs =
           this.roundTripMs === undefined

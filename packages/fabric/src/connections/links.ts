@@ -31,10 +31,15 @@ export class Link {
   judgedRevision = -1
   /** The peer has not read for so long that publications and broadcasts skip it. */
   isStuck = false
+  /** The bytes that had arrived when its path was last found silent. */
+  silentAtBytes = -1
+  /** The types of the messages that were sent in it and wait for no answer. */
+  postedTypes: Set<string> | undefined
   /** Channels and groups of datagrams, which would end with the session. */
   datagramUses = 0
   /** Settles when the replaced session has delivered everything to the peer. */
   after: Promise<void> | undefined
+  #postedType: string | undefined
   #drain: PromiseWithResolvers<void> | undefined
 
   constructor(session: Session, gate: Gate, times: { handshakeMs: number; openedMs: number }) {
@@ -51,9 +56,21 @@ export class Link {
     return this.#drain.promise
   }
 
+  notePosted(type: string): void {
+    if (type === this.#postedType) return
+    this.#postedType = type
+    this.postedTypes ??= new Set()
+    this.postedTypes.add(type)
+  }
+
   release(): void {
     this.#drain?.resolve()
     this.#drain = undefined
+  }
+
+  /** The bytes that have arrived at either side. */
+  get transferredBytes(): number {
+    return this.session.deliveredBytes + this.session.stats.bytesReceived
   }
 
   /** Whether nothing is under way in either direction. */

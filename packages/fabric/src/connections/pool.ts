@@ -31,7 +31,7 @@ export interface PoolOptions {
   /** Checks in a row without an answer or without progress, after which a session is unhealthy. */
   readonly missesMax?: number
   /** The average round trip above which a session is unhealthy, in ms. */
-  readonly roundTripMsMax?: number
+  readonly roundTripMsMax?: number | undefined
 }
 
 /** Why the pool has ended a session. */
@@ -288,5 +288,5 @@ const defaults: Required<PoolOptions> = {
   waitMs: limits.poolWaitMs,
   checkMs: limits.poolCheckMs,
   missesMax: limits.healthMissesMax,
-  roundTripMsMax: limits.healthRoundTripMsMax,
+  roundTripMsMax: undefined,
 }

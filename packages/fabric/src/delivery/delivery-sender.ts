@@ -22,7 +22,14 @@ import {
   incarnationBytes,
   numberDelivery,
 } from './delivery-codec.ts'
-import { emptyOutbox, floorOf, followingFrom, type Outbox, type Pending } from './peer-outbox.ts'
+import {
+  checkPath,
+  emptyOutbox,
+  floorOf,
+  followingFrom,
+  type Outbox,
+  type Pending,
+} from './peer-outbox.ts'
 
 /** Limits of the outboxes for acknowledged messages. */
 export interface OutboxOptions {
@@ -30,8 +37,8 @@ export interface OutboxOptions {
   readonly outboxMessagesMax?: number
   /** The most bytes that may wait for one peer's acknowledgement; 32 MiB by default. */
   readonly outboxBytesMax?: number
-  /** How long a message is tried unless `send` says otherwise, in ms. */
-  readonly ttlMs?: number
+  /** How long a message is tried unless `send` says otherwise, in ms. The default counts only time without progress. */
+  readonly ttlMs?: number | undefined
 }
 
 export interface DeliverySenderParts {
@@ -63,7 +70,7 @@ export class DeliverySender {
     this.#options = {
       outboxMessagesMax: limits.outboxMessagesMax,
       outboxBytesMax: limits.outboxBytesMax,
-      ttlMs: limits.deliveryTtlMs,
+      ttlMs: undefined,
       ...parts.options,
     }
   }
@@ -87,10 +94,11 @@ export class DeliverySender {
     agent: AgentId,
     type: string,
     payload: Uint8Array,
-    { ttlMs = this.#options.ttlMs, signal }: AcknowledgedOptions,
+    { ttlMs: fixedMs = this.#options.ttlMs, signal }: AcknowledgedOptions,
   ): Promise<void> {
     if (this.#closed !== undefined) return Promise.reject(this.#closed)
     if (signal?.aborted === true) return Promise.reject(signal.reason)
+    const ttlMs = fixedMs ?? limits.deliveryTtlMs
     requireTtl(ttlMs)
     const outbox = this.#outboxOf(agent)
     const frame = encodeDelivery(outbox.incarnation, type, payload)
@@ -102,6 +110,7 @@ export class DeliverySender {
         type,
         frame,
         deadlineMs,
+        deadlineMsMax: deadlineMs - ttlMs + (fixedMs ?? limits.deliveryTtlMsMax),
         sequence: undefined,
         isDone: false,
         settle: (error) => {
@@ -342,18 +351,21 @@ export class DeliverySender {
     const { clock } = this.#parts
     if (outbox.timer !== undefined && outbox.timer.atMs <= deadlineMs) return
     outbox.timer?.timer.cancel()
-    const timer = clock.setTimer(deadlineMs - clock.monotonicMs(), () => {
+    const waitMs = Math.min(deadlineMs - clock.monotonicMs(), limits.deliveryCheckMs)
+    const timer = clock.setTimer(waitMs, () => {
       outbox.timer = undefined
+      const earnedMs = checkPath(outbox, waitMs)
       const nowMs = clock.monotonicMs()
       let nextMs = Number.POSITIVE_INFINITY
       for (const pending of [...outbox.flight.values(), ...outbox.queue]) {
         if (pending.settle === undefined) continue
+        pending.deadlineMs = Math.min(pending.deadlineMs + earnedMs, pending.deadlineMsMax)
         if (pending.deadlineMs <= nowMs) this.#giveUp(outbox, pending, expired(pending))
         else nextMs = Math.min(nextMs, pending.deadlineMs)
       }
       if (nextMs < Number.POSITIVE_INFINITY) this.#watchDeadline(outbox, nextMs)
     })
-    outbox.timer = { atMs: deadlineMs, timer }
+    outbox.timer = { atMs: clock.monotonicMs() + waitMs, timer }
   }
 }
 

@@ -1,6 +1,7 @@
 // What the sender of acknowledged messages keeps for one peer.
 
 import { hexEncode, type Timer } from '@myelin/base'
+import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import type { AgentId } from '@myelin/identity'
 import type { Link } from '../connections/links.ts'
 
@@ -9,7 +10,9 @@ export interface Pending {
   readonly type: string
   /** Empty once the message has been given up. */
   frame: Uint8Array
-  readonly deadlineMs: number
+  deadlineMs: number
+  /** Up to this time, a queue that moves extends the deadline. */
+  readonly deadlineMsMax: number
   /** Undefined before the message has left for the first time. */
   sequence: number | undefined
   settle: ((error?: unknown) => void) | undefined
@@ -18,6 +21,8 @@ export interface Pending {
 }
 
 export interface Outbox {
+  /** The next number, and the bytes that the session had delivered, at the last `checkPath`. */
+  checked?: { readonly next: number; readonly deliveredBytes: number }
   readonly agent: AgentId
   readonly incarnation: Uint8Array
   readonly incarnationText: string
@@ -64,4 +69,18 @@ export function floorOf({ flight, next }: Outbox): number {
 
 export function* followingFrom({ flight }: Outbox, from: number): IterableIterator<Pending> {
   for (const [sequence, pending] of flight) if (sequence >= from) yield pending
+}
+
+/**
+ * Called regularly while messages wait. It pings after new ones, so that the session notices a dead
+ * path. Returns the part of `elapsedMs` that does not count against them, because its queue moves.
+ */
+export function checkPath(outbox: Outbox, elapsedMs: number): number {
+  const { link, next, checked } = outbox
+  if (link?.session.isOpen !== true) return 0
+  const { deliveredBytes, stats } = link.session
+  outbox.checked = { next, deliveredBytes }
+  if (next !== checked?.next) link.session.ping().catch(() => {})
+  const bytes = stats.queuedBytes > 0 ? deliveredBytes - (checked?.deliveredBytes ?? 0) : 0
+  return Math.max(0, Math.min(elapsedMs, (1000 * bytes) / progressBytesPerSecondMin))
 }

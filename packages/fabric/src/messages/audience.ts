@@ -58,6 +58,7 @@ export class Audience {
     const give = (link: Link) => {
       requireAudience(link, { type })
       if (carries !== undefined) requireAudience(link, carries)
+      link.notePosted(type)
       return link.session.post(type, bytes, options) ? undefined : link
     }
     const open = connections.openLink(to)
@@ -132,6 +133,7 @@ async function postLater(
 /** The program wanted to reach this peer, so a refusal by its roles is logged. */
 function postCopy(link: Link, { subject, carrier, bytes, options }: Letter): boolean {
   const { type, about } = subject
+  link.notePosted(type)
   if (link.gate.mayBeTold(type, about)) return link.session.post(carrier, bytes, options)
   requireAllowed(link, type)
   if (about !== undefined) link.gate.hears(type, about)

@@ -60,6 +60,7 @@ export function post(
   options: DeliveryOptions,
 ): boolean {
   requireAllowed(link, type)
+  link.notePosted(type)
   return link.session.post(type, bytes, options)
 }
 
@@ -71,6 +72,7 @@ export function postMany(
   options: DeliveryOptions,
 ): Link | undefined {
   requireAllowed(link, type)
+  link.notePosted(type)
   return link.session.postMany(type, payloads, options) ? undefined : link
 }
 

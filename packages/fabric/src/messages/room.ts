@@ -1,10 +1,12 @@
 // Limits how long a publication or broadcast waits for one of its receivers. A peer that reads
-// slowly sets the pace. A peer whose process stands still is skipped until it reads again.
+// slowly sets the pace. A peer whose process stands still is skipped until it reads again. Beyond
+// the local network, silence may be an outage of the path, which is waited out.
 
-import { type Clock, sleep, withDeadline } from '@myelin/base'
+import { type Clock, withDeadline } from '@myelin/base'
+import { ProgressDeadline } from '@myelin/base/progress'
 import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
-import { pacedLookMs, peerSilenceMs, subscriberPatienceMs } from '../limits.ts'
+import { peerSilenceMs, subscriberPatienceMs } from '../limits.ts'
 
 export interface RoomOptions {
   readonly clock: Clock
@@ -35,36 +37,23 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
   void drained.then(() => {
     isDrained = true
   })
+  const { session } = link
   const timeoutMs = Math.max(peerSilenceMs, 4 * (link.health.roundTripMs ?? 0))
-  let sentBytes = link.session.stats.bytesSent
-  let movedMs = clock.monotonicMs()
+  let heardMs = clock.monotonicMs()
+  const deadline = new ProgressDeadline(Math.max(subscriberPatienceMs, session.outageMs), heardMs)
   while (!isDrained && !link.isStuck) {
-    let isThere = false
-    link.session.ping().then(
-      () => {
-        isThere = true
-      },
-      () => {},
-    )
+    const { deliveredBytes, stats } = session
+    if (session.isOpen) session.ping().catch(() => {})
     await whenDrained(link, { clock, signal, timeoutMs }, drained).catch(() =>
       signal?.throwIfAborted(),
     )
-    const { bytesSent } = link.session.stats
     const nowMs = clock.monotonicMs()
-    // Pings and flow-control credit leave as well, so small amounts do not count.
-    if (bytesSent - sentBytes > movedBytesMin) movedMs = nowMs
-    sentBytes = bytesSent
-    const isMoving = nowMs - movedMs < subscriberPatienceMs
-    if (!isDrained && !(isThere && isMoving)) passOver(link, drained)
+    if (session.stats.bytesReceived > stats.bytesReceived) heardMs = nowMs
+    deadline.advance(session.deliveredBytes - deliveredBytes, nowMs)
+    const isSilent = nowMs - heardMs > session.outageMs
+    if (!isDrained && (isSilent || nowMs >= deadline.dueMs)) passOver(link, drained)
   }
-  if (!isDrained) link.session.copyQueued()
-}
-
-/** Ends a session. Messages that the peer's rate limits hold back get time until `endMs`. */
-export async function closeWhenSent({ session }: Link, clock: Clock, endMs: number): Promise<void> {
-  while (session.isHeldBack && session.stats.queuedBytes > 0 && clock.monotonicMs() < endMs)
-    await sleep(clock, Math.min(pacedLookMs, endMs - clock.monotonicMs()))
-  await session.close('SESSION_GOING_AWAY')
+  if (!isDrained) session.copyQueued()
 }
 
 /** The reason that is reported for a skipped peer. */
@@ -72,9 +61,6 @@ export function passedOver(): FabricError {
   const message = 'the peer was skipped, because it does not read its messages'
   return new FabricError('FABRIC_UNREACHABLE', message, { kind: 'recoverable' })
 }
-
-/** Bytes that may leave between two checks although the queue does not move. */
-const movedBytesMin = 4096
 
 function passOver(link: Link, drained: Promise<void>): void {
   link.isStuck = true

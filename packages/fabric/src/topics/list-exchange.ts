@@ -4,6 +4,7 @@
 import { type Clock, kib, withDeadline } from '@myelin/base'
 import { subscriptionsTypeName } from '@myelin/wire'
 import type { Link } from '../connections/links.ts'
+import type { DeliveryOptions } from '../messages/message.ts'
 import { encodeSubscriptions, epochBytes } from './publication-codec.ts'
 
 /** A session of this age has exchanged its lists, or its peer is not waited for any longer. */
@@ -35,9 +36,22 @@ export class ListExchange {
     await withDeadline(session.ping(), { clock: this.#clock, timeoutMs, what: 'the peer' })
     const { bytesSent, bytesReceived } = session.stats
     if (bytesSent + bytesReceived <= unqueuedBytesMax) return
-    // This request changes nothing. It waits behind a long list, and so does its answer.
-    const epoch = '00'.repeat(epochBytes)
-    const frame = encodeSubscriptions({ kind: 'added', epoch, version: 0, patterns: [] })
-    await session.request(subscriptionsTypeName, frame)
+    // A long list may be queued on either side.
+    await queuedRoundTrip(session)
   }
+}
+
+/** Resolves when the peer has received the earlier messages of a priority. A ping would pass the queued ones. */
+export async function flush({ session }: Link, options: DeliveryOptions): Promise<void> {
+  const pong = session.ping()
+  // The ping has handed over the messages of a pending batch.
+  const isQueued = session.stats.queuedBytes > 0
+  await Promise.all([pong, isQueued && queuedRoundTrip(session, options)])
+}
+
+/** This request changes nothing. It waits behind queued messages, and so does its answer. */
+async function queuedRoundTrip(session: Link['session'], options?: DeliveryOptions): Promise<void> {
+  const epoch = '00'.repeat(epochBytes)
+  const frame = encodeSubscriptions({ kind: 'added', epoch, version: 0, patterns: [] })
+  await session.request(subscriptionsTypeName, frame, options)
 }

@@ -98,6 +98,7 @@ export class SubscriptionList {
           await withDeadline(answer, {
             clock: this.#parts.clock,
             timeoutMs: confirmMs,
+            progress: () => link.transferredBytes,
             what: 'the peer',
           })
         }),

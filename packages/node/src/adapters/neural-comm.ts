@@ -125,6 +125,7 @@ export class NeuralComm implements AsyncDisposable {
   ): Promise<Received> {
     checkOptions('sendMessage', options, {
       timeoutMs: is.number,
+      stallMs: is.number,
       signal: is.signal,
       isJoined: is.flag,
     })

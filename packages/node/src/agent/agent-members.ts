@@ -10,6 +10,7 @@ import type {
   AgentStats,
   AgentTopics,
   AgentUdp,
+  CloseOptions,
 } from '@myelin/fabric'
 import type { NnpEndpoint } from '@myelin/gateway'
 import type { AccessTerms, SecurityLog } from '@myelin/guard'
@@ -143,7 +144,7 @@ export interface OwnMembers extends AsyncDisposable {
   /** What works, what does not, and what to do about it. */
   health(): Promise<HealthReport>
   /** Stops listening, waits up to `drainMs` for handlers, and closes all sessions. */
-  close(options?: { readonly drainMs?: number }): Promise<void>
+  close(options?: CloseOptions): Promise<void>
   /** Aborts with `FABRIC_CLOSED` when the agent closes. */
   readonly closeSignal: AbortSignal
 

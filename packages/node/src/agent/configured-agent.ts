@@ -2,6 +2,7 @@
 
 import type { Metrics } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
+import type { CloseOptions } from '@myelin/fabric'
 import {
   type Agent,
   type AgentMail,
@@ -91,7 +92,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly #opened: AsyncDisposableStack
   #nnp: NnpEndpoint | undefined
   #closing: Promise<void> | undefined
-  #drainMs: number | undefined
+  #closeOptions: CloseOptions | undefined
 
   /** Closes what `opened` holds, and what is added to it later. */
   constructor(parts: FabricParts, state: AgentState, opened: AsyncDisposableStack) {
@@ -101,7 +102,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     this.fabric = new Fabric(parts)
     const { fabric } = this
     opened.defer(() => this.features.detach())
-    opened.defer(() => fabric.close(this.#drainMs === undefined ? {} : { drainMs: this.#drainMs }))
+    opened.defer(() => fabric.close(this.#closeOptions))
     opened.use(reviewSessions({ agent: fabric, judge: access.judge, guard: access.guard, clock }))
     const { buffers, bandwidth } = parts.environment
     this.metrics = agentMetrics(fabric, state.log, buffers)
@@ -246,9 +247,9 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     return this.#opened.use(resource)
   }
 
-  close(options: { readonly drainMs?: number } = {}): Promise<void> {
-    checkOptions('close', options, { drainMs: is.number })
-    this.#drainMs ??= options.drainMs
+  close(options: CloseOptions = {}): Promise<void> {
+    checkOptions('close', options, { drainMs: is.number, ifUndelivered: is.oneOf('warn', 'fail') })
+    this.#closeOptions = { ...options, ...this.#closeOptions }
     this.#closing ??= this.#close()
     return this.#closing
   }
@@ -265,7 +266,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   async #close(): Promise<void> {
     await using _rest = this.#opened
     this.fabric.abortHandlers()
-    await this.features.close(this.#drainMs ?? drainMsByDefault)
+    await this.features.close(this.#closeOptions?.drainMs ?? drainMsByDefault)
   }
 
   #nameSearch(): NameSearch {

@@ -11,6 +11,7 @@ import { type ConfigurationFault, FaultList, type Origin } from './config-faults
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { checkValue, checkWrittenValue, type Verdict } from './config-values.ts'
 import { type DeclaredSettings, declaredSettings } from './declared-settings.ts'
+import { isDefault, noteDefaults } from './defaults.ts'
 import { fipsDefaults } from './fips-rules.ts'
 import { suggestionsMax } from './limits.ts'
 
@@ -59,9 +60,12 @@ export type LoadedConfiguration =
 interface Draft extends DeclaredSettings {
   readonly values: Map<string, unknown>
   readonly origins: Map<string, Origin>
+  /** The settings that somebody has set. A loaded configuration that is passed on keeps its defaults. */
+  readonly explicit: Set<string>
   readonly faults: FaultList
 }
 
+const groupsWithDeadlines = ['delivery', 'pool', 'request', 'shutdown'] as const
 const defaultOrigin: Origin = { kind: 'default', name: '' }
 
 const configurationSourcesRules: OptionRules<ConfigurationSources> = {
@@ -91,6 +95,7 @@ export function mergeConfiguration(sources: ConfigurationSources): {
     ...declared,
     values: new Map(),
     origins: new Map(),
+    explicit: new Set(),
     faults: new FaultList(),
   }
   for (const [path, setting] of leaves) {
@@ -111,6 +116,10 @@ export function mergeConfiguration(sources: ConfigurationSources): {
       if (draft.origins.get(path) === defaultOrigin) draft.values.set(path, Object.freeze(value))
 
   const value = build(settings, '', draft.values) as Configuration
+  for (const name of groupsWithDeadlines) {
+    const unset = Object.keys(value[name]).filter((key) => !draft.explicit.has(`${name}.${key}`))
+    noteDefaults(value[name], unset)
+  }
   checkRelations(draft, value)
   return { value, origins: draft.origins, faults: draft.faults.finish(defaultOrigin) }
 }
@@ -146,6 +155,7 @@ function addTable(
       if (!isAbsent) addTable(draft, node, value, `${path}.`, origin)
     } else if (value !== undefined || origin.kind !== 'code') {
       addVerdict(draft, path, checkValue(node, value), origin)
+      if (isDefault(table, name)) draft.explicit.delete(path)
     }
   }
 }
@@ -198,6 +208,7 @@ function addFlags(
 function addVerdict(draft: Draft, path: string, verdict: Verdict, origin: Origin): void {
   if (verdict.ok) {
     draft.values.set(path, verdict.value)
+    draft.explicit.add(path)
     draft.origins.set(path, origin)
   } else {
     const { problem, expected } = verdict

@@ -27,6 +27,7 @@ import {
 } from '@myelin/mesh'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { explicitValue } from '../configuration/defaults.ts'
 import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
@@ -112,7 +113,7 @@ export class AgentMesh implements AsyncDisposable {
     this.#papers = papers
     this.#gossip = new MeshGossip({ ...common, papers, isSilent, options: gossipOptions })
     const subscribers = (topic: string) => this.callable(topic)
-    const { timeoutMs } = configuration.request
+    const timeoutMs = explicitValue(configuration.request, 'timeoutMs')
     this.#anycast = new Anycast({ fabric: agent.fabric, clock, random, timeoutMs, subscribers })
     this.#open.defer(() => membership.close())
     for (const part of [this.#records, papers, this.#gossip]) this.#open.use(part)

@@ -35,7 +35,7 @@ export interface AnycastParts {
   readonly clock: Clock
   readonly random: Random
   /** For calls that name no time limit. */
-  readonly timeoutMs: number
+  readonly timeoutMs: number | undefined
   /** The living subscribers that this agent may call. */
   subscribers(topic: string): readonly Member[]
 }
@@ -44,6 +44,7 @@ const checkOptions = optionCheck(misuse)
 
 const anycastRules: OptionRules<AnycastOptions> = {
   timeoutMs: is.number,
+  stallMs: is.number,
   signal: is.signal,
   priority: is.oneOf(...mailPriorities),
   balance: is.oneOf(...balances),
@@ -71,7 +72,8 @@ export class Anycast {
     options: AnycastOptions,
   ): Promise<Received> {
     const choice = this.#choice(topic, type, options)
-    const { timeoutMs = this.#parts.timeoutMs } = options
+    const { stallMs, timeoutMs = stallMs === undefined ? this.#parts.timeoutMs : undefined } =
+      options
     return await this.#failover.request(choice, payload, { ...forRequest(options), timeoutMs })
   }
 
@@ -125,8 +127,8 @@ function doubtOf({ state }: Member): number {
 
 /** Leaves out the options that choose the peer. */
 function forRequest(options: AnycastOptions): AnycastOptions {
-  const { timeoutMs, signal, priority, isRepeatable, isJoined } = options
-  return { timeoutMs, signal, priority, isRepeatable, isJoined }
+  const { timeoutMs, stallMs, signal, priority, isRepeatable, isJoined } = options
+  return { timeoutMs, stallMs, signal, priority, isRepeatable, isJoined }
 }
 
 function balanceOf({ key, balance }: AnycastOptions): Balance {

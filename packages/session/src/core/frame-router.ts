@@ -6,13 +6,14 @@ import {
   type FrameSink,
   messageCreditBytes,
   messageFlags,
+  requestNotes,
   type SettingsFrame,
   streamCreditBytes,
 } from '@myelin/wire'
 import { RoamingStream } from '#platform'
 import type { Connection } from '../connection.ts'
 import type { EarlyMessage } from '../handshake/early-data.ts'
-import { partCopiedBytesMax } from '../limits.ts'
+import { partCopiedBytesMax, pingsMax } from '../limits.ts'
 import { IncomingMessage, type MessageKind, type MessageOwner } from '../messages/incoming.ts'
 import { MessageRun } from '../messages/message-run.ts'
 import { type Priority, priorities, priorityOf } from '../messages/outbox.ts'
@@ -44,10 +45,10 @@ export interface FrameRouterParts {
   readonly connection: Pick<Connection, 'stream'>
   readonly lifecycle: Lifecycle
   readonly writer: Pick<RecordWriter, 'isBlocked'>
-  readonly sender: Pick<Sender, 'raise'>
+  readonly sender: Pick<Sender, 'raise' | 'window'>
   readonly receiver: Receiver
   readonly retention: Pick<Retention, 'mustCopy' | 'take'>
-  readonly requests: Pick<Requests, 'resolve' | 'reject' | 'takePart'>
+  readonly requests: Pick<Requests, 'resolve' | 'reject' | 'takePart' | 'expectAnswer'>
   readonly served: ServedRequests
   readonly takesNotes: boolean
   readonly types: Pick<TypeNames, 'nameOf' | 'learn'>
@@ -69,6 +70,8 @@ export class FrameRouter implements FrameSink {
   readonly #parts: FrameRouterParts
   readonly #reader: RecordReader
   readonly #liveness: Liveness
+  /** Pings since the transport last had room. */
+  #blockedPings = 0
 
   constructor(parts: FrameRouterParts, reader: RecordReader, liveness: Liveness) {
     this.#parts = parts
@@ -92,6 +95,7 @@ export class FrameRouter implements FrameSink {
     if ((flags & messageFlags.more) !== 0) {
       if (kindOf(flags) === 'request')
         this.#parts.served.beginPartial(id, this.#liveness.lastHeardMs)
+      else if (kindOf(flags) === 'response') this.#parts.requests.expectAnswer(id)
       lifecycle.check(receiver.firstPart(flags, typeId, id, timestamp, payload))
       return
     }
@@ -211,27 +215,37 @@ export class FrameRouter implements FrameSink {
   }
 
   requestNoteReceived(note: number, id: number, value: number): void {
-    const { served, lifecycle, takesNotes } = this.#parts
+    const { served, requests, lifecycle, takesNotes } = this.#parts
     if (lifecycle.isClosed) return
-    if (takesNotes) served.note(note, id, value, this.#liveness.lastHeardMs)
-    else lifecycle.fail('SESSION_PROTOCOL', 'a request note although none was agreed')
+    if (!takesNotes) lifecycle.fail('SESSION_PROTOCOL', 'a request note although none was agreed')
+    else if (note === requestNotes.credit && value === 0) requests.expectAnswer(id)
+    else served.note(note, id, value, this.#liveness.lastHeardMs)
   }
 
   keyUpdateReceived(): void {
     this.#reader.keyUpdateReceived()
   }
 
+  /** Called when the transport has room again. */
+  drained(): void {
+    this.#blockedPings = 0
+  }
+
   pingReceived(nonce: Uint8Array): void {
     const { lifecycle, writer, session } = this.#parts
-    // A peer that pings without reading gets only as many answers as fit into the open record, and
-    // one that pings endlessly gets few. A correct peer never has more pings in flight.
-    if (!this.#reader.countPing() || writer.isBlocked) return
+    // A peer that pings endlessly, or without reading, gets few answers. A correct peer never has
+    // more pings in flight.
+    if (writer.isBlocked) this.#blockedPings += 1
+    if (!this.#reader.countPing() || this.#blockedPings > pingsMax) return
     lifecycle.control(encodeFrame.pong(nonce))
     session.napOn()
   }
 
   pongReceived(nonce: Uint8Array): void {
-    if (this.#liveness.pongReceived(nonce)) this.#parts.session.napOn()
+    const { sender, session } = this.#parts
+    if (!sender.window.pongReceived(nonce) && !this.#liveness.pongReceived(nonce)) return
+    session.pump()
+    session.napOn()
   }
 
   closeReceived(number: number, reason: string): void {

@@ -16,14 +16,14 @@ import { controlBacklogBytesMax } from '../limits.ts'
 import type { Sender } from '../messages/sender.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { SessionEnvironment } from '../session-options.ts'
+import { CloseDrain, type CloseDrainParts } from './close-drain.ts'
 
-export interface LifecycleParts {
+export interface LifecycleParts extends CloseDrainParts {
   readonly environment: SessionEnvironment
   readonly connection: Connection
   readonly writer: RecordWriter
-  readonly sender: Pick<Sender, 'shared'>
+  readonly sender: Sender
   readonly session: {
-    readonly stats: { readonly queuedBytes: number }
     /** Sends what waits, and calls `finishClosing` once nothing does. */
     pump(): void
     dispose(reason: SessionError): void
@@ -34,6 +34,10 @@ export interface LifecycleParts {
 export class Lifecycle {
   /** Whether the peer has accepted the session. */
   isConfirmed = false
+  /** Set while the session closes. */
+  drain: CloseDrain | undefined
+  /** What closing has left behind. */
+  undeliveredBytes = 0
   readonly #parts: LifecycleParts
   /** Created when a caller waits for it. */
   #gone: PromiseWithResolvers<void> | undefined
@@ -116,9 +120,8 @@ export class Lifecycle {
     if (this.#state === 'open') {
       this.#state = 'closing'
       this.#error = refusal(code, { detail: reason, kind: 'recoverable' })
-      this.#parts.environment.clock.setTimer(this.#parts.environment.closeTimeoutMs, () =>
-        this.finishClosing(),
-      )
+      this.#parts.sender.shared?.end()
+      this.drain = new CloseDrain(this.#parts, () => this.finishClosing())
       this.#parts.session.pump()
     }
     this.#gone ??= Promise.withResolvers<void>()
@@ -150,6 +153,7 @@ export class Lifecycle {
 
   closeReceived(number: number, reason: string): void {
     if (this.#state === 'closed') return
+    this.drain?.peerClosed()
     const detail = reason === '' ? 'as the peer says' : `the peer says: ${reason}`
     this.#end(refusal(codeOfNumber(number), { detail, kind: 'recoverable' }))
     this.#parts.connection.stream.end()
@@ -202,7 +206,8 @@ export class Lifecycle {
   /** The session is over, no matter which side ended it. Nothing is delivered after this. */
   #end(error: SessionError): void {
     if (this.#state === 'closed') return
-    const queuedBytes = this.isClosing ? this.#parts.session.stats.queuedBytes : 0
+    const queuedBytes = this.drain?.end() ?? 0
+    this.undeliveredBytes = queuedBytes
     if (queuedBytes > 0)
       this.#parts.environment.logger.log('warn', 'messages-unsent', { queuedBytes })
     this.#state = 'closed'

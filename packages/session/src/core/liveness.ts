@@ -25,7 +25,8 @@ export interface LivenessParts {
   readonly environment: SessionEnvironment
   readonly lifecycle: Pick<Lifecycle, 'isOpen' | 'isConfirmed' | 'requireOpen' | 'control' | 'fail'>
   readonly writer: Pick<RecordWriter, 'lastWriteMs' | 'rekeyIfOld' | 'flush'>
-  readonly sender: Pick<Sender, 'shared'>
+  readonly sender: Pick<Sender, 'shared' | 'window'>
+  readonly session: { readonly path: { start(): void } }
   readonly receiver: { readonly receivedBytes: number }
   readonly requests: Pick<Requests, 'awaitsSince'>
   readonly roundTrips: RoundTrips
@@ -34,6 +35,8 @@ export interface LivenessParts {
 
 export class Liveness {
   lastHeardMs: number
+  /** Whether no record has arrived since the last ping. */
+  awaitsPong = false
   /** When this side's settings left, or an initiator's finish. */
   settingsMs: number
   readonly #parts: LivenessParts
@@ -57,6 +60,7 @@ export class Liveness {
   }
 
   heard(): void {
+    this.awaitsPong = false
     this.lastHeardMs = this.#parts.environment.clock.monotonicMs()
   }
 
@@ -123,7 +127,16 @@ export class Liveness {
 
   #ping(): Promise<number> {
     this.#parts.lifecycle.requireOpen()
-    const { nonce, answer } = this.#pings.start(this.#parts.receiver.receivedBytes)
+    const { receiver, sender, session } = this.#parts
+    const { receivedBytes } = receiver
+    const { position: sent, confirmed } = sender.window
+    const { nonce, answer } = this.#pings.start({
+      receivedBytes,
+      sent,
+      confirmedBytes: confirmed.bytes,
+    })
+    this.awaitsPong = true
+    session.path.start()
     this.#parts.lifecycle.control(encodeFrame.ping(nonce))
     return answer
   }
@@ -133,9 +146,12 @@ export class Liveness {
     const answered = this.#pings.answer(nonce)
     if (answered === undefined) return false
     const bytes = this.#parts.receiver.receivedBytes - answered.receivedBytes
-    const { window, roundTrips } = this.#parts
+    const { window, roundTrips, sender } = this.#parts
+    // A ping behind data of this side measures that queue.
+    const aheadBytes = answered.sent.bytes - answered.confirmedBytes
+    sender.window.confirm(answered.sent)
     const isShortest = answered.roundTripMs < (roundTrips.shortestMs ?? 0)
-    if (window.probed() || isShortest || bytes <= roundTripBytesMax)
+    if (window.probed() || isShortest || bytes + aheadBytes <= roundTripBytesMax)
       roundTrips.add(answered.roundTripMs)
     return true
   }

@@ -31,6 +31,7 @@ export interface OutgoingParts {
   readonly sender: Sender
   readonly types: TypeNames
   readonly requests: Requests
+  readonly session: { readonly path: { start(): void } }
   /** Whether the peer knows request notes. */
   readonly takesNotes: boolean
 }
@@ -51,7 +52,8 @@ export class Outgoing {
   constructor(parts: OutgoingParts, liveness: { expectUrgent(): void }) {
     this.#parts = parts
     this.#liveness = liveness
-    if (parts.takesNotes) parts.sender.scheduler.noteOf = (id) => parts.requests.noteOf(id)
+    parts.sender.scheduler.requests = parts.requests
+    parts.sender.scheduler.takesNotes = parts.takesNotes
   }
 
   post(type: string, payload: Uint8Array, options?: SendOptions): boolean {
@@ -132,7 +134,8 @@ export class Outgoing {
     }
     options.signal?.throwIfAborted()
     const id = this.#takeId()
-    const { isJoined, priority, timeoutMs = requestTimeoutMs } = options
+    const { isJoined, priority, stallMs = requestTimeoutMs, timeoutMs = stallMs } = options
+    this.#parts.session.path.start()
     const response = requests.wait(id, options, sink)
     // Only the queue writes a note, and the usual request needs none.
     const isUsual = isJoined !== true && sink === undefined && timeoutMs === requestTimeoutMs
@@ -153,6 +156,20 @@ export class Outgoing {
     // A request of the first packet is under way before this side has sent its settings.
     if (lifecycle.isConfirmed) send()
     else lifecycle.confirmed.then(send, () => {})
+  }
+
+  /**
+   * Tells callers that their answers wait behind other data. Credit of 0 grants nothing, so a peer
+   * that does not know its meaning ignores it.
+   */
+  announceQueuedAnswers(): void {
+    const { sender, writer } = this.#parts
+    const { unannounced } = sender.scheduler
+    for (const id of unannounced ?? []) {
+      if (writer.isBlocked) return
+      unannounced?.delete(id)
+      this.tell(requestNotes.credit, id, 0)
+    }
   }
 
   /** Counts the message of the first packet. Returns its response if it is a request. */

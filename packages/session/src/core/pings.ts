@@ -4,12 +4,20 @@
 import type { Clock } from '@myelin/base'
 import { SessionError } from '../errors.ts'
 import { pingsMax } from '../limits.ts'
+import type { SendPosition } from '../messages/send-window.ts'
 
 const nonceBytes = 8
 
+/** What had arrived and what had left when a ping began. */
+interface Counts {
+  readonly receivedBytes: number
+  readonly sent: SendPosition
+  readonly confirmedBytes: number
+}
+
 interface Waiting {
   readonly sentMs: number
-  readonly receivedBytes: number
+  readonly counts: Counts
   readonly resolve: (roundTripMs: number) => void
   readonly reject: (error: SessionError) => void
 }
@@ -29,8 +37,7 @@ export class Pings {
     return this.#waiting?.size ?? 0
   }
 
-  /** `receivedBytes` is the number of bytes that have arrived so far. */
-  start(receivedBytes: number): { nonce: Uint8Array; answer: Promise<number> } {
+  start(counts: Counts): { nonce: Uint8Array; answer: Promise<number> } {
     this.#waiting ??= new Map()
     const number = this.#next
     this.#next += 1
@@ -39,23 +46,20 @@ export class Pings {
     new DataView(nonce.buffer).setFloat64(0, number)
     const answer = new Promise<number>((resolve, reject) => {
       const sentMs = this.#clock.monotonicMs()
-      this.#waiting?.set(number, { sentMs, receivedBytes, resolve, reject })
+      this.#waiting?.set(number, { sentMs, counts, resolve, reject })
     })
     return { nonce, answer }
   }
 
-  /**
-   * Returns the round trip in ms, and the number of bytes that had arrived when it began. A pong
-   * without a ping is ignored.
-   */
-  answer(nonce: Uint8Array): { roundTripMs: number; receivedBytes: number } | undefined {
+  /** A pong without a ping is ignored. */
+  answer(nonce: Uint8Array): (Counts & { roundTripMs: number }) | undefined {
     const number = new DataView(nonce.buffer, nonce.byteOffset, nonceBytes).getFloat64(0)
     const waiting = this.#waiting?.get(number)
     if (waiting === undefined) return undefined
     this.#waiting?.delete(number)
     const roundTripMs = this.#clock.monotonicMs() - waiting.sentMs
     waiting.resolve(roundTripMs)
-    return { roundTripMs, receivedBytes: waiting.receivedBytes }
+    return { roundTripMs, ...waiting.counts }
   }
 
   /** Many later pings were sent since, so the caller does not wait any longer. */

@@ -23,6 +23,7 @@ export interface RestingNumbers
   readonly peerMessageBytesMax: number
   readonly rekeysReceived: number
   readonly windowBytes: number
+  readonly unconfirmedBytes: number
   /** Records with the present key, for each direction. */
   readonly recordsSealed: number
   readonly recordsOpened: number
@@ -37,6 +38,7 @@ const names: readonly (keyof RestingNumbers)[] = [
   'recordsSealed',
   'recordsOpened',
   'windowBytes',
+  'unconfirmedBytes',
   'tripCode',
   'lastTripCode',
   'tripSinceMs',

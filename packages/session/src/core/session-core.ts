@@ -7,12 +7,13 @@
 
 import { tunnelTarget } from '@myelin/transport'
 import { encodeFrame, type PacketFault, packetFlags, type SettingsFrame } from '@myelin/wire'
-import { Lanes } from '#platform'
+import { Lanes, RoamingStream } from '#platform'
 import type { Connection, Phase } from '../connection.ts'
 import type { SessionError } from '../errors.ts'
 import type { EarlyData } from '../handshake/early-data.ts'
 import {
   dataWindowBytesMin,
+  outageMs,
   quietMs,
   retainedWindowsMax,
   roundTripSpanMs,
@@ -23,6 +24,7 @@ import { Receiver } from '../messages/receiver.ts'
 import { Requests } from '../messages/requests.ts'
 import { type Lease, Retention } from '../messages/retention.ts'
 import { RoundTrips } from '../messages/round-trips.ts'
+import { SendWindow } from '../messages/send-window.ts'
 import { Sender } from '../messages/sender.ts'
 import { ServedRequests } from '../messages/served.ts'
 import { TypeNames } from '../messages/type-names.ts'
@@ -40,6 +42,7 @@ import { FrameRouter } from './frame-router.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { Liveness } from './liveness.ts'
 import { Outgoing } from './outgoing.ts'
+import { PathWatch } from './path-watch.ts'
 import { RecordReader } from './record-reader.ts'
 import { packNumbers, type RestingNumbers } from './resting-numbers.ts'
 
@@ -73,6 +76,7 @@ export type Waking = Pick<Resting, 'types'> & { readonly numbers: RestingNumbers
 export class SessionCore implements Phase, StreamSession, LaneSession {
   readonly lifecycle: Lifecycle
   readonly liveness: Liveness
+  readonly path: PathWatch
   readonly outgoing: Outgoing
   readonly frames: FrameRouter
   readonly streams: StreamTable
@@ -99,6 +103,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     this.streams = parts.streams
     this.#reader = new RecordReader(parts)
     this.liveness = new Liveness(parts)
+    this.path = new PathWatch(parts)
     this.outgoing = new Outgoing(parts, this.liveness)
     this.frames = new FrameRouter(parts, this.#reader, this.liveness)
     if (resting !== undefined) this.#goOn(resting.numbers)
@@ -112,6 +117,8 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     this.outgoing.peerMessageBytesMax = numbers.peerMessageBytesMax
     this.#reader.rekeysReceived = numbers.rekeysReceived
     this.#parts.writer.counts = numbers
+    const dataBytes = numbers.sentBytes - numbers.unconfirmedBytes
+    this.#parts.sender.window.confirm({ bytes: numbers.bytes, dataBytes })
     this.streams.counts = numbers
     this.#parts.roundTrips.goOn(numbers)
     this.#messagesAtWake = numbers.messagesSent + numbers.messagesReceived
@@ -140,6 +147,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
       this.#parts
     if (!this.#isQuiet) return undefined
     this.lifecycle.rest()
+    this.path.stop()
     requests.rest()
     const numbers = packNumbers({
       epochMs: epochMs,
@@ -150,6 +158,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
       recordsSealed: writer.rest(secrets.send),
       recordsOpened: opener.rest(secrets.receive),
       windowBytes: window.bytes,
+      unconfirmedBytes: sender.window.unconfirmedBytes,
       ...roundTrips.rest(),
       ...sender.counts,
       ...receiver.counts,
@@ -170,24 +179,47 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
       this.lanes === undefined &&
       !this.lifecycle.awaitsSettings &&
       this.liveness.isIdle &&
+      !this.path.isReceiving &&
       requests.pendingCount === 0 &&
       this.#parts.served.isEmpty &&
       this.streams.openCount === 0 &&
       sender.isIdle &&
+      !(sender.window.awaitsMarker && sender.window.unconfirmedBytes > 0) &&
       receiver.isIdle &&
       writer.isIdle &&
       connection.isIdle
     )
   }
 
+  get receivedBytes(): number {
+    return this.#parts.connection.receivedBytes + (this.lanes?.counts.bytesReceived ?? 0)
+  }
+
+  /** Acknowledgements for roaming also show progress inside a long record. */
+  get mainDeliveredBytes(): number {
+    const { connection, writer, sender } = this.#parts
+    const { stream } = connection
+    const keptBytes = stream instanceof RoamingStream ? stream.unacknowledgedBytes : Infinity
+    return Math.max(sender.window.confirmed.bytes, writer.bytes - keptBytes)
+  }
+
+  /** Lanes take bytes as fast as they deliver them. */
+  get deliveredBytes(): number {
+    return this.mainDeliveredBytes + (this.lanes?.counts.bytesSent ?? 0)
+  }
+
+  get outageMs(): number {
+    return this.#parts.sender.window.isWideArea ? outageMs : 0
+  }
+
   get stats(): SessionStats {
-    const { connection, writer, sender, receiver, requests, roundTrips, window } = this.#parts
+    const { writer, sender, receiver, requests, roundTrips, window } = this.#parts
     const lanes = this.lanes?.counts
     return {
       messagesSent: sender.messagesSent,
       messagesReceived: receiver.messagesReceived,
       bytesSent: writer.bytes + (lanes?.bytesSent ?? 0),
-      bytesReceived: connection.receivedBytes + (lanes?.bytesReceived ?? 0),
+      bytesReceived: this.receivedBytes,
       recordsSent: writer.records + (lanes?.recordsSent ?? 0),
       rekeysSent: writer.rekeys + (lanes?.rekeysSent ?? 0),
       rekeysReceived: this.#reader.rekeysReceived + (lanes?.rekeysReceived ?? 0),
@@ -216,7 +248,8 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     sender.pump()
     // A full main stream does not hold up lanes.
     if (this.lanes !== undefined && writer.isBlocked) while (sender.scheduler.sendStream()) {}
-    if (this.lifecycle.isClosing && sender.isEmpty && !this.streams.hasOutput) {
+    if (this.streams.openCount > 0 && sender.window.unconfirmedBytes > 0) this.path.start()
+    if (this.lifecycle.isClosing && this.lifecycle.drain?.advance()) {
       // The close frame must not overtake data on lanes.
       if (this.lanes?.isConfirmed() ?? true) this.lifecycle.finishClosing()
     }
@@ -281,6 +314,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     this.#parts.served.cancelAll(reason.code)
     this.streams.failAll(reason)
     this.liveness.end(reason)
+    this.path.stop()
   }
 
   reportEnd(reason: SessionError): void {
@@ -335,6 +369,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
 
   drained(): void {
     this.#parts.writer.isBlocked = false
+    this.frames.drained()
     this.#parts.writer.flush()
     this.pump()
   }
@@ -381,13 +416,23 @@ function assemble(
   const windowBytesMin = Math.min(dataWindowBytesMin, dataWindowBytes)
   const window = new AdaptiveWindow(roundTrips, windowBytesMin, dataWindowBytes)
   if (counts !== undefined) window.bytes = counts.windowBytes
-  const announce = (limit: number) => session.control(encodeFrame.maxData(limit))
+  const announce = (limit: number): void => {
+    session.control(encodeFrame.maxData(limit))
+    session.path.start()
+  }
   const takesNotes = owner.agreement.extensions?.includes('requests') === true
   const drained = () => {
     served.drained()
     handlers.drain?.(owner)
   }
-  const sender = new Sender(writer, streams, drained, counts, limited)
+  const sendWindow = new SendWindow({
+    writer,
+    roundTrips,
+    dataBytes: (): number => sender.sentBytes,
+    receivedBytes: (): number => connection.receivedBytes,
+    marked: (): void => session.path.start(),
+  })
+  const sender = new Sender({ writer, streams, window: sendWindow }, drained, counts, limited)
   const served: ServedRequests = new ServedRequests({ clock, isAgreed: takesNotes, sender })
   return {
     takesNotes,
@@ -404,7 +449,7 @@ function assemble(
     streams,
     roundTrips,
     window,
-    lifecycle: new Lifecycle({ environment, connection, writer, sender, session }),
+    lifecycle: new Lifecycle({ environment, connection, writer, sender, streams, owner, session }),
     sender,
     receiver: new Receiver({
       window,
@@ -414,8 +459,10 @@ function assemble(
       announce,
     }),
     retention: new Retention(retainedWindowsMax * dataWindowBytes),
-    requests: new Requests(clock, (note, id, value): void =>
-      session.outgoing.tell(note, id, value),
+    requests: new Requests(
+      clock,
+      (note, id, value): void => session.outgoing.tell(note, id, value),
+      session,
     ),
   }
 }

@@ -2,7 +2,8 @@
 // small, so that a handler does not work far ahead of a slow reader, and doubles while the reader has
 // to wait. Only the end that the handler has sent is a clean one.
 
-import { AsyncQueue, type Clock } from '@myelin/base'
+import { AsyncQueue, type Clock, type Timer } from '@myelin/base'
+import { setProgressTimer } from '@myelin/base/progress'
 import { partCreditBytes, partsCreditFirst, partsCreditMax, requestTimeoutMs } from '../limits.ts'
 import type { IncomingMessage } from './incoming.ts'
 import { type PartSink, type RequestOptions, timeoutError } from './requests.ts'
@@ -24,6 +25,7 @@ export class AnswerReader<Value> implements AsyncIterableIterator<Value> {
   #grant: ((credit: number) => void) | undefined
   #window = partsCreditFirst
   #owed = 0
+  #movedBytes = 0
   #hasWaited = false
   #isAsked = false
   #isLeft = false
@@ -37,12 +39,7 @@ export class AnswerReader<Value> implements AsyncIterableIterator<Value> {
     if (this.#isLeft) return this.return()
     const isWaiting = this.#queue.size === 0
     this.#hasWaited ||= isWaiting
-    const timer =
-      isWaiting && this.#options.timeoutMs === undefined
-        ? this.#source.clock.setTimer(requestTimeoutMs, () =>
-            this.#stop.abort(timeoutError(requestTimeoutMs)),
-          )
-        : undefined
+    const timer = isWaiting && this.#options.timeoutMs === undefined ? this.#watch() : undefined
     try {
       this.#options.signal?.throwIfAborted()
       if (!this.#isAsked) this.#ask()
@@ -69,19 +66,29 @@ export class AnswerReader<Value> implements AsyncIterableIterator<Value> {
     return this
   }
 
+  #watch(): Timer {
+    const { stallMs = requestTimeoutMs } = this.#options
+    const terms = { clock: this.#source.clock, stallMs, progress: () => this.#movedBytes }
+    return setProgressTimer(terms, () => this.#stop.abort(timeoutError(stallMs)))
+  }
+
   #ask(): void {
     const { signal, timeoutMs = Infinity } = this.#options
     const abort = () => this.#stop.abort(signal?.reason)
     this.#isAsked = true
     signal?.addEventListener('abort', abort)
+    const sink: PartSink = (part, grant) => {
+      const { payload } = part
+      // A short part may wait for long, and must not keep its whole record in memory.
+      if (2 * payload.length < payload.buffer.byteLength) part.payload = new Uint8Array(payload)
+      this.#grant = grant
+      this.#queue.push(part)
+    }
+    sink.progress = (bytes) => {
+      this.#movedBytes += bytes
+    }
     void this.#source
-      .ask({ signal: this.#stop.signal, timeoutMs }, (part, grant) => {
-        const { payload } = part
-        // A short part may wait for long, and must not keep its whole record in memory.
-        if (2 * payload.length < payload.buffer.byteLength) part.payload = new Uint8Array(payload)
-        this.#grant = grant
-        this.#queue.push(part)
-      })
+      .ask({ signal: this.#stop.signal, timeoutMs }, sink)
       .then(
         () => this.#queue.close(),
         (error: unknown) => this.#queue.close(error),

@@ -57,9 +57,9 @@ export class FrameBatch {
    * Moves as many whole frames into the open record as room, credit and key allow, and returns their
    * bytes. The caller commits them.
    */
-  moveTo(writer: RecordWriter, credit: SendCredit): number {
+  moveTo(writer: RecordWriter, credit: SendCredit, bytesMax = Infinity): number {
     const start = this.#start
-    const endMax = start + writer.roomBytes
+    const endMax = start + Math.min(writer.roomBytes, Math.max(bytesMax, this.firstFrameBytes))
     const countMax = Math.min(this.count, writer.messagesLeft)
     const { available } = credit
     let count = 0

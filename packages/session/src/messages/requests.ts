@@ -3,6 +3,7 @@
 // otherwise each cancel a timer.
 
 import type { Clock, Timer } from '@myelin/base'
+import { ProgressDeadline } from '@myelin/base/progress'
 import { encodeFrame, requestNotes } from '@myelin/wire'
 import { SessionError } from '../errors.ts'
 import {
@@ -13,14 +14,20 @@ import {
   requestTimeoutMs,
 } from '../limits.ts'
 import type { IncomingMessage } from './incoming.ts'
+import { RequestProgress, type Transfer } from './request-progress.ts'
 
 /** Options of a request. */
 export interface RequestOptions {
   /**
-   * How long to wait for the response, in ms. The default is 60 s, because the peer may be a
-   * language model. The handler learns this deadline, and its `signal` aborts when it has passed.
+   * How long to wait for the response, in ms, however slow the link is. The handler learns this
+   * deadline, and its `signal` aborts when it has passed. Without it, `stallMs` applies.
    */
   readonly timeoutMs?: number | undefined
+  /**
+   * How long to wait while neither the request nor its answer is moving, in ms. The default is 60 s,
+   * because the peer may be a language model. Below 1,000 bytes a second, a transfer counts as stalled.
+   */
+  readonly stallMs?: number | undefined
   /** Cancels the request when it aborts, also at its handler. */
   readonly signal?: AbortSignal | undefined
   /**
@@ -34,7 +41,11 @@ export interface RequestOptions {
  * Takes the parts of a streamed answer. `grant` lets the peer send more: a part has cost its payload
  * and `partCreditBytes`.
  */
-export type PartSink = (part: IncomingMessage, grant: (credit: number) => void) => void
+export interface PartSink {
+  (part: IncomingMessage, grant: (credit: number) => void): void
+  /** Learns of bytes that have moved for the request or for its next part. */
+  progress?: (bytes: number) => void
+}
 
 /** Tells the peer something about a request. `note` is one of `requestNotes`. */
 export type TellPeer = (note: number, id: number, value: number) => void
@@ -45,21 +56,33 @@ interface Pending {
   readonly resolve: (response: IncomingMessage) => void
   readonly reject: (error: unknown) => void
   readonly timeoutMs: number
-  readonly dueMs: number
+  /** Whether the caller has set `timeoutMs`, which no progress extends. */
+  readonly isFixed: boolean
+  dueMs: number
   readonly signal: AbortSignal | undefined
   readonly onAbort: (() => void) | undefined
   readonly parts: { readonly sink: PartSink; credit: number } | undefined
 }
 
+interface Transit {
+  readonly pending: Pending
+  readonly progress: RequestProgress
+  readonly deadline: ProgressDeadline
+}
+
 export class Requests {
   // Created with the first request.
   #pending: Map<number, Pending> | undefined
+  /** Those that were queued and have not arrived, and those whose answer is on its way. */
+  #transits: Map<number, Transit> | undefined
+  readonly #transfer: Transfer
   readonly #clock: Clock
   readonly #tell: TellPeer
   #timer: Timer | undefined
   #timerMs = Number.POSITIVE_INFINITY
 
-  constructor(clock: Clock, tell: TellPeer) {
+  constructor(clock: Clock, tell: TellPeer, transfer: Transfer) {
+    this.#transfer = transfer
     this.#clock = clock
     this.#tell = tell
   }
@@ -81,14 +104,15 @@ export class Requests {
 
   /** Waits for the response to the message `id`. */
   wait(id: number, options: RequestOptions, sink?: PartSink): Promise<IncomingMessage> {
-    const { signal, timeoutMs = requestTimeoutMs } = options
+    const { signal, stallMs = requestTimeoutMs, timeoutMs = stallMs } = options
+    const isFixed = options.timeoutMs !== undefined
     const dueMs = this.#clock.monotonicMs() + timeoutMs
     return new Promise((resolve, reject) => {
       const onAbort = signal === undefined ? undefined : () => this.giveUp(id, signal.reason)
       const parts = sink && { sink, credit: partsCreditFirst }
       if (onAbort !== undefined) signal?.addEventListener('abort', onAbort, { once: true })
       this.#pending ??= new Map()
-      this.#pending.set(id, { resolve, reject, timeoutMs, dueMs, signal, onAbort, parts })
+      this.#pending.set(id, { resolve, reject, timeoutMs, isFixed, dueMs, signal, onAbort, parts })
       if (dueMs < this.#timerMs) this.#wakeAt(dueMs)
     })
   }
@@ -99,11 +123,62 @@ export class Requests {
     return leftMs < noDeadline ? Math.max(0, Math.ceil(leftMs)) : noDeadline
   }
 
-  /** The note that goes in front of a request. */
-  noteOf(id: number): Uint8Array {
-    const isStreamed = this.#pending?.get(id)?.parts !== undefined
-    const note = isStreamed ? requestNotes.streamed : requestNotes.deadline
-    return encodeFrame.requestNote(note, id, this.remainingMs(id))
+  /**
+   * The note that goes in front of a frame of a request, if any. A peer can only shorten a deadline,
+   * so one that progress extends is told with the last frame.
+   */
+  noteOf(id: number, isFirst: boolean, isLast: boolean): Uint8Array | undefined {
+    const pending = this.#pending?.get(id)
+    const isOpen = pending?.isFixed === false
+    if (!isFirst && !(isLast && isOpen)) return undefined
+    const note = pending?.parts === undefined ? requestNotes.deadline : requestNotes.streamed
+    return encodeFrame.requestNote(note, id, isOpen && !isLast ? noDeadline : this.remainingMs(id))
+  }
+
+  /** Called when a request enters the outbox. */
+  queued(id: number): void {
+    this.#follow(id, Infinity)
+  }
+
+  /** Called with the position of its last byte on the wire. */
+  left(id: number, endBytes: number): void {
+    const transit = this.#transits?.get(id)
+    if (transit !== undefined) transit.progress.endBytes = endBytes
+  }
+
+  /** Called when the answer has begun to arrive, or the peer says that it waits behind other data. */
+  expectAnswer(id: number): void {
+    this.#follow(id, 0)?.expectAnswer()
+  }
+
+  #follow(id: number, endBytes: number): RequestProgress | undefined {
+    const pending = this.#pending?.get(id)
+    if (pending === undefined || (pending.isFixed && !pending.parts?.sink.progress))
+      return undefined
+    this.#transits ??= new Map()
+    const known = this.#transits.get(id)
+    if (known !== undefined) return known.progress
+    const nowMs = this.#clock.monotonicMs()
+    const progress = new RequestProgress(this.#transfer, endBytes)
+    const deadline = new ProgressDeadline(pending.timeoutMs, nowMs)
+    deadline.dueMs = pending.dueMs
+    this.#transits.set(id, { pending, progress, deadline })
+    if (nowMs + deadline.sampleMs < this.#timerMs) this.#wakeAt(nowMs + deadline.sampleMs)
+    return progress
+  }
+
+  /** Extends deadlines by the progress since the last call. Returns the time for the next one. */
+  #sample(nowMs: number): number {
+    let nextMs = Number.POSITIVE_INFINITY
+    for (const [id, { pending, progress, deadline }] of this.#transits ?? []) {
+      const bytes = progress.take()
+      pending.parts?.sink.progress?.(bytes)
+      deadline.advance(bytes, nowMs)
+      if (!pending.isFixed) pending.dueMs = deadline.dueMs
+      if (progress.isInTransit) nextMs = Math.min(nextMs, nowMs + deadline.sampleMs)
+      else this.#transits?.delete(id)
+    }
+    return nextMs
   }
 
   /** Takes a part of a streamed answer. Returns false if the peer had no credit for it. */
@@ -112,6 +187,7 @@ export class Requests {
     if (pending === undefined) return true
     const { parts } = pending
     if (parts === undefined || parts.credit <= 0) return false
+    this.#transits?.delete(id)
     parts.credit -= partCreditBytes + part.payload.length
     parts.sink(part, (credit) => {
       parts.credit += credit
@@ -166,8 +242,8 @@ export class Requests {
 
   #expire(): void {
     const nowMs = this.#clock.monotonicMs()
-    let nextMs = Number.POSITIVE_INFINITY
-    this.#timerMs = nextMs
+    let nextMs = this.#sample(nowMs)
+    this.#timerMs = Number.POSITIVE_INFINITY
     for (const [id, { dueMs, timeoutMs }] of this.#pending ?? []) {
       // Timers of Node.js may fire a little early.
       if (dueMs > nowMs + earlyMsMax) nextMs = Math.min(nextMs, dueMs)
@@ -180,6 +256,7 @@ export class Requests {
     const pending = this.#pending?.get(id)
     if (pending === undefined) return undefined
     this.#pending?.delete(id)
+    this.#transits?.delete(id)
     if (pending.onAbort !== undefined) pending.signal?.removeEventListener('abort', pending.onAbort)
     return pending
   }

@@ -3,6 +3,7 @@
 
 import { emptyBytes } from '@myelin/base'
 import {
+  encodeFrame,
   messageCreditBytes,
   messageFlags,
   messageHeaderBytes,
@@ -18,15 +19,22 @@ import {
   isUrgent,
   type Outbox,
   priorityNumbers,
+  priorityOf,
   type Queued,
   type QueuedMessage,
 } from './outbox.ts'
+import type { Requests } from './requests.ts'
+import type { SendWindow } from './send-window.ts'
+
+const requestNoteBytes = encodeFrame.requestNote(0, 0, 0).length
 
 /** The streams, which share the connection. Sends one frame, or returns false if it cannot. */
 export interface StreamSource {
   /** Whether a stream is in the queue for sending. */
   readonly isWaiting: boolean
-  sendOne(writer: RecordWriter, credit: SendCredit): boolean
+  /** Whether streams bypass the main connection, and so its window. */
+  readonly hasLanes?: boolean
+  sendOne(writer: RecordWriter, credit: SendCredit, bytesMax: number): boolean
 }
 
 /** The limited bandwidth of the agent, as one session uses it. */
@@ -36,9 +44,22 @@ export interface SenderBandwidth {
   readonly resume: Waiter
 }
 
+export interface SchedulerParts {
+  readonly outbox: Outbox
+  readonly streams: StreamSource
+  readonly writer: RecordWriter
+  readonly credit: SendCredit
+  readonly window: SendWindow
+  readonly bandwidth: SenderBandwidth | undefined
+}
+
 export class SendScheduler {
-  /** Returns the frame that goes in front of a request that was queued. */
-  noteOf: ((id: number) => Uint8Array) | undefined
+  requests: Pick<Requests, 'noteOf' | 'queued' | 'left'> | undefined
+  /** Whether the peer knows request notes. */
+  takesNotes = false
+  /** The ids of queued responses of which the peer has learnt nothing. */
+  unannounced: Set<number> | undefined
+  readonly #window: SendWindow
   readonly #outbox: Outbox
   readonly #streams: StreamSource
   readonly #writer: RecordWriter
@@ -48,13 +69,8 @@ export class SendScheduler {
   #unsent: Set<number> | undefined
   #isStreamTurn = false
 
-  constructor(
-    outbox: Outbox,
-    streams: StreamSource,
-    writer: RecordWriter,
-    credit: SendCredit,
-    bandwidth?: SenderBandwidth,
-  ) {
+  constructor({ outbox, streams, writer, credit, window, bandwidth }: SchedulerParts) {
+    this.#window = window
     this.#outbox = outbox
     this.#streams = streams
     this.#writer = writer
@@ -62,10 +78,16 @@ export class SendScheduler {
     this.#bandwidth = bandwidth
   }
 
-  /** Called for each request that enters the outbox. */
-  expect(id: number): void {
-    this.#unsent ??= new Set()
-    this.#unsent.add(id)
+  /** Called for each message that enters the outbox. */
+  expect(flags: number, id: number): void {
+    if ((flags & messageFlags.request) !== 0) {
+      this.#unsent ??= new Set()
+      this.#unsent.add(id)
+      this.requests?.queued(id)
+    } else if ((flags & messageFlags.response) !== 0) {
+      this.unannounced ??= new Set()
+      this.unannounced.add(id)
+    }
   }
 
   /** Takes a request back, so that it never leaves. Returns false if it is too late for that. */
@@ -76,11 +98,14 @@ export class SendScheduler {
   /** Sends one frame of the streams, or returns false if it cannot. */
   sendStream(): boolean {
     const bandwidth = this.#bandwidth
-    if (bandwidth === undefined) return this.#streams.sendOne(this.#writer, this.#credit)
+    const { hasLanes } = this.#streams
+    if (!hasLanes && !this.#window.admits()) return false
+    const bytesMax = hasLanes ? Infinity : this.#window.pieceBytes
+    if (bandwidth === undefined) return this.#streams.sendOne(this.#writer, this.#credit, bytesMax)
     const { normal } = priorityNumbers
     if (!this.#streams.isWaiting || !bandwidth.of.admits(normal, bandwidth.resume)) return false
     const { available } = this.#credit
-    const isSent = this.#streams.sendOne(this.#writer, this.#credit)
+    const isSent = this.#streams.sendOne(this.#writer, this.#credit, bytesMax)
     bandwidth.of.spend(normal, available - this.#credit.available)
     return isSent
   }
@@ -90,6 +115,8 @@ export class SendScheduler {
     if (this.#bandwidth !== undefined) return this.#sendOneWithin(this.#bandwidth)
     const urgent = this.#outbox.peek(true)
     if (urgent !== undefined) return this.#sendNext(urgent)
+    // A turn is not used up while nobody can send.
+    if (!this.#window.admits()) return this.sendStream()
     this.#isStreamTurn = !this.#isStreamTurn
     if (this.#isStreamTurn && this.sendStream()) return true
     const message = this.#outbox.peek(false)
@@ -130,7 +157,7 @@ export class SendScheduler {
       return true
     }
     const { count } = next
-    const bytes = next.moveTo(writer, this.#credit)
+    const bytes = next.moveTo(writer, this.#credit, this.#window.pieceBytes)
     if (bytes === 0) return false
     const sent = count - next.count
     this.#outbox.advanceBatch(next, sent, bytes - sent * messageHeaderBytes)
@@ -142,13 +169,14 @@ export class SendScheduler {
   #sendPart(message: QueuedMessage): boolean {
     const writer = this.#writer
     const isFirst = message.offset === 0
-    const isRequest = isFirst && (message.flags & messageFlags.request) !== 0
-    if (isRequest && !this.#unsent?.has(message.id)) {
+    const isRequest = (message.flags & messageFlags.request) !== 0
+    if (isFirst && isRequest && !this.#unsent?.has(message.id)) {
       this.#outbox.advance(message, message.payload.length)
       return true
     }
-    const note = (isRequest && this.noteOf?.(message.id)) || emptyBytes
-    const head = isFirst ? note.length + messageHeaderBytes : messagePartHeaderBytes
+    if (!this.#window.admits() && !(isFirst && this.#mayOvertake(message))) return false
+    const noteBytes = isRequest && this.takesNotes ? requestNoteBytes : 0
+    const head = noteBytes + (isFirst ? messageHeaderBytes : messagePartHeaderBytes)
     const creditHead = isFirst ? messageCreditBytes : messagePartHeaderBytes
     const rest = message.payload.length - message.offset
     // A small rest of a record is not worth a part of a large message.
@@ -157,15 +185,33 @@ export class SendScheduler {
     const bytes = Math.min(
       rest,
       writer.roomBytes - head,
+      // Only the first part of a message can be compressed.
+      isFirst && writer.isCompressing ? rest : this.#window.pieceBytes,
       this.#credit.availableTo(isUrgent(message.flags)) - creditHead,
     )
     if (bytes < 0 || (bytes === 0 && rest > 0)) return false
-    const more = bytes < rest ? messageFlags.more : 0
-    const target = writer.begin(head + bytes)
-    if (isRequest) {
-      this.withdraw(message.id)
-      target.set(note, writer.offset)
-    }
+    this.#writePart(message, writer.begin(head + bytes), bytes)
+    return true
+  }
+
+  /** High priority has a second window, so that a flood of it does not delay critical messages. */
+  #mayOvertake({ flags }: QueuedMessage): boolean {
+    const { bytes, confirmed } = this.#window
+    if (priorityOf(flags) === priorityNumbers.critical) return true
+    return isUrgent(flags) && this.#writer.bytes - confirmed.bytes < 2 * bytes
+  }
+
+  #writePart(message: QueuedMessage, target: Uint8Array, bytes: number): void {
+    const writer = this.#writer
+    const { id, payload, offset } = message
+    const [isFirst, isLast] = [offset === 0, offset + bytes === payload.length]
+    const isRequest = (message.flags & messageFlags.request) !== 0
+    const more = isLast ? 0 : messageFlags.more
+    const note =
+      (isRequest && this.takesNotes && this.requests?.noteOf(id, isFirst, isLast)) || emptyBytes
+    target.set(note, writer.offset)
+    if (isRequest) this.withdraw(id)
+    else if ((message.flags & messageFlags.response) !== 0) this.unannounced?.delete(id)
     const body = isFirst
       ? writeMessageHeader(
           target,
@@ -178,16 +224,15 @@ export class SendScheduler {
         )
       : writeMessagePartHeader(
           target,
-          writer.offset,
+          writer.offset + note.length,
           (message.flags & messageFlags.response) | more,
           message.id,
           bytes,
         )
-    const { payload, offset } = message
     target.set(bytes === payload.length ? payload : payload.subarray(offset, offset + bytes), body)
-    this.#credit.use(creditHead + bytes)
+    this.#credit.use((isFirst ? messageCreditBytes : messagePartHeaderBytes) + bytes)
+    if (isRequest && isLast) this.requests?.left(id, writer.bytes + body + bytes)
     this.#outbox.advance(message, bytes)
     writer.commit(body + bytes, isFirst ? 1 : 0, 1 + (message.flags >> 8))
-    return true
   }
 }

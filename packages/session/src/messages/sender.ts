@@ -3,19 +3,15 @@
 // directly into the open record. If the agent limits its bandwidth, every message goes through the
 // outbox.
 
-import {
-  messageCreditBytes,
-  messageFlags,
-  messageHeaderBytes,
-  writeMessageHeader,
-} from '@myelin/wire'
+import { messageCreditBytes, messageHeaderBytes, writeMessageHeader } from '@myelin/wire'
 import { SessionError } from '../errors.ts'
 import { batchedBytesMax, sendHighWaterBytes, urgentReserveBytes } from '../limits.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import { SendCredit } from './credit.ts'
 import { creditOfFrames, type Frames } from './frame-batch.ts'
 import { isUrgent, Outbox, priorityOf, type QueuedMessage } from './outbox.ts'
-import { type SenderBandwidth, SendScheduler, type StreamSource } from './send-scheduler.ts'
+import { type SchedulerParts, type SenderBandwidth, SendScheduler } from './send-scheduler.ts'
+import type { SendWindow } from './send-window.ts'
 
 /**
  * A local flag for messages that combine several texts. Such a message counts as several frames, so
@@ -42,6 +38,7 @@ export interface PendingBatch {
 
 export class Sender {
   readonly credit: SendCredit
+  readonly window: SendWindow
   readonly scheduler: SendScheduler
   messagesSent: number
   /** Whoever sends anything else ends it first. */
@@ -58,8 +55,7 @@ export class Sender {
 
   /** `counts` come from a session that has rested. Without `bandwidth`, it is not limited. */
   constructor(
-    writer: RecordWriter,
-    streams: StreamSource,
+    { writer, streams, window }: Pick<SchedulerParts, 'writer' | 'streams' | 'window'>,
     onDrain: () => void,
     counts: SenderCounts = { messagesSent: 0, sendLimit: 0, sentBytes: 0, reservedBytes: 0 },
     bandwidth?: SenderBandwidth,
@@ -76,19 +72,26 @@ export class Sender {
       this.credit.use(sentBytes - this.#firstByte)
     }
     this.#writer = writer
-    this.scheduler = new SendScheduler(this.#outbox, streams, writer, this.credit, bandwidth)
+    this.scheduler = new SendScheduler({
+      outbox: this.#outbox,
+      credit: this.credit,
+      streams,
+      writer,
+      window,
+      bandwidth,
+    })
+    this.window = window
     this.#onDrain = onDrain
     this.#bandwidth = bandwidth
   }
 
   /** The counters of a session that rests. */
   get counts(): SenderCounts {
-    const { reserveBytes, availableToUrgent } = this.credit
     return {
       messagesSent: this.messagesSent,
       sendLimit: this.#limit,
-      sentBytes: this.#limit - availableToUrgent,
-      reservedBytes: reserveBytes,
+      sentBytes: this.sentBytes,
+      reservedBytes: this.credit.reserveBytes,
     }
   }
 
@@ -96,6 +99,11 @@ export class Sender {
   raise(limit: number): void {
     this.#limit = Math.max(limit, this.#limit)
     this.credit.raise(limit - this.#firstByte)
+  }
+
+  /** Counted against the peer's limit. */
+  get sentBytes(): number {
+    return this.#limit - this.credit.availableToUrgent
   }
 
   get queuedBytes(): number {
@@ -127,6 +135,7 @@ export class Sender {
     if (
       this.#bandwidth === undefined &&
       this.#outbox.isEmpty &&
+      this.window.admits() &&
       !writer.isBlocked &&
       frameBytes <= writer.recordRoom &&
       creditBytes <= this.credit.availableTo(isUrgent(flags))
@@ -166,7 +175,7 @@ export class Sender {
     payload: Uint8Array,
   ): boolean {
     this.#queue({ flags, typeId, id, timestamp, payload, offset: 0 })
-    if ((flags & messageFlags.request) !== 0) this.scheduler.expect(id)
+    this.scheduler.expect(flags, id)
     this.messagesSent += 1
     this.pump()
     return this.#hasRoom()
@@ -216,7 +225,8 @@ export class Sender {
     for (const { memory, length, count } of records) {
       const frames = memory.subarray(0, length)
       const creditBytes = creditOfFrames(length, count)
-      const isFree = this.#outbox.isEmpty && creditBytes <= this.credit.available
+      const isFree =
+        this.#outbox.isEmpty && creditBytes <= this.credit.available && this.window.fits(length)
       if (isFree && writer.addRecord(frames, count)) this.credit.use(creditBytes)
       else this.#outbox.pushFrames(frames, count)
       this.messagesSent += count
@@ -236,20 +246,21 @@ export class Sender {
     start: number,
   ): number {
     const writer = this.#writer
-    if (this.#bandwidth !== undefined) return 0
+    if (this.#bandwidth !== undefined || !this.window.admits()) return 0
     const first = messageHeaderBytes + (payloads[start] as Uint8Array).length
     if (!this.#outbox.isEmpty || writer.isBlocked || first > writer.recordRoom) return 0
     const target = writer.begin(first)
     const end = Math.min(payloads.length, start + writer.messagesLeft)
     const creditBytes = this.credit.availableTo(isUrgent(flags))
     let at = writer.offset
+    const room = Math.min(writer.recordRoom, at + Math.max(first, this.window.pieceBytes))
     let used = 0
     let i = start
     for (; i < end; i += 1) {
       const payload = payloads[i] as Uint8Array
       const { length } = payload
       const cost = messageCreditBytes + length
-      if (at + messageHeaderBytes + length > writer.recordRoom || used + cost > creditBytes) break
+      if (at + messageHeaderBytes + length > room || used + cost > creditBytes) break
       const body = writeMessageHeader(
         target,
         at,

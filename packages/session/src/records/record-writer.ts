@@ -72,6 +72,7 @@ export class RecordWriter {
   #promptRecords = 0
   #endTurn: (() => void) | undefined
   #isClosed = false
+  #wasIncompressible = false
   #messagesOfKey = 0
   #bytesOfKey = 0
   #keySinceMs: number
@@ -120,6 +121,11 @@ export class RecordWriter {
     this.#messagesOfKey = counts.messagesOfKey
     this.#bytesOfKey = counts.bytesOfKey
     this.#keySinceMs = counts.keySinceMs
+  }
+
+  /** Whether compression was agreed, and the last attempt has saved anything. */
+  get isCompressing(): boolean {
+    return this.#options.compression !== 'none' && !this.#wasIncompressible
   }
 
   /** The room for one more frame in the open record, in bytes. */
@@ -278,7 +284,9 @@ export class RecordWriter {
       isJoined?.(typeIdOf(withoutRequestNote(plaintext))) === true
     )
       return undefined
-    return compress(compression, plaintext, { thresholdBytes: compressionThresholdBytes })
+    const smaller = compress(compression, plaintext, { thresholdBytes: compressionThresholdBytes })
+    this.#wasIncompressible = smaller === undefined
+    return smaller
   }
 
   #isRekeyDue(nowMs: number): boolean {

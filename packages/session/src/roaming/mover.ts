@@ -1,6 +1,7 @@
 // Moves a session to a new connection (docs/reference/session-protocol.md §3.7). The initiator dials again when its
 // connection breaks, and the responder finds the session by the id in the first packet. There is
-// one attempt. If it fails, the session ends with the error of the old connection.
+// one attempt. If it fails, the session ends with the error of the old connection. It also dials when
+// its connection is silent; that one then stays in use until the responder has answered on the new one.
 
 import {
   type Clock,
@@ -13,11 +14,11 @@ import {
 } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
 import { encodePacket, packetHeaderBytes } from '@myelin/wire'
-import { moveTimeoutMs } from '../limits.ts'
+import { moveTimeoutMs, moveTrips, outageMs } from '../limits.ts'
 import type { Session } from '../session.ts'
 import { Line } from './line.ts'
 import { MoveSecret, moveAnswerBytes } from './move-secret.ts'
-import type { RoamingOwner, RoamingStream } from './roaming-stream.ts'
+import type { Continuation, RoamingOwner, RoamingStream } from './roaming-stream.ts'
 
 /** Opens another connection to the same peer. */
 export type Redial = (signal: AbortSignal) => Promise<ByteStream>
@@ -35,10 +36,17 @@ export interface MoverParts {
 /** The accepted sessions of an agent that can move, by the id of their next move. */
 export type Movers = Map<string, Mover>
 
+interface Attempt {
+  readonly stop: AbortController
+  readonly isMoved: Promise<boolean>
+}
+
 export class Mover implements RoamingOwner {
   readonly #parts: MoverParts
   readonly #secret: MoveSecret
-  #attempt: AbortController | undefined
+  #attempt: Attempt | undefined
+  /** The connection on which a request waits for its answer. */
+  #asked: Line | undefined
 
   constructor(parts: MoverParts) {
     this.#parts = parts
@@ -50,24 +58,50 @@ export class Mover implements RoamingOwner {
     return this.#parts.session
   }
 
+  get isAsking(): boolean {
+    return this.#asked !== undefined
+  }
+
   acknowledge(bytes: number): void {
     this.#parts.session.acknowledge(bytes)
   }
 
   lost(error: Error): boolean {
-    const { redial, stream, logger, session } = this.#parts
+    const { redial, stream, clock } = this.#parts
     if (redial === undefined) return false
-    this.#attempt = new AbortController()
-    this.#move(redial, this.#attempt).catch((cause) => {
-      const reason = describeError(cause)
-      logger.log('debug', 'session-move-failed', { agent: session.peer.agent, reason })
-      stream.destroy(error)
+    // A dial that began in the old network may never end.
+    if (!this.isAsking) this.#attempt?.stop.abort()
+    const { stop, isMoved } = (this.isAsking && this.#attempt) || this.#start(redial)
+    const timer = clock.setTimer(this.#timeoutMs, () => stop.abort())
+    void isMoved.then((is) => {
+      timer.cancel()
+      if (!is) stream.destroy(error)
     })
     return true
   }
 
+  /**
+   * A request cannot be taken back, and a peer whose process is blocked answers it late. So it has a
+   * time limit only once the old connection shows that the peer runs.
+   */
+  async migrate(): Promise<boolean> {
+    const { redial, stream, clock } = this.#parts
+    if (redial === undefined) return false
+    if (this.#attempt !== undefined) return true
+    const { receivedBytes } = stream
+    const isSilent = (): boolean => stream.receivedBytes === receivedBytes
+    const { stop, isMoved } = this.#start(redial, isSilent)
+    const check = (): void => {
+      if (!this.isAsking) stop.abort()
+      else if (isSilent()) timer = clock.setTimer(this.#timeoutMs, check)
+      else timer = clock.setTimer(outageMs, () => stop.abort())
+    }
+    let timer = clock.setTimer(this.#timeoutMs, check)
+    return await isMoved.finally(() => timer.cancel())
+  }
+
   closed(): void {
-    this.#attempt?.abort()
+    this.#attempt?.stop.abort()
     this.#unregister()
     this.#secret[Symbol.dispose]()
   }
@@ -86,20 +120,34 @@ export class Mover implements RoamingOwner {
     return (line) => {
       const { stream } = this.#parts
       const answer = encodePacket(0, this.#secret.write('answer', stream.receivedBytes, binding))
-      return this.#continueOn(line, peerBytes, answer)
+      return this.#continueOn(line, peerBytes, { first: answer })
     }
   }
 
-  async #move(redial: Redial, attempt: AbortController): Promise<void> {
-    const { signal } = attempt
-    const moved = redial(signal).then((next) => this.#ask(new Line(next), signal))
-    const { clock } = this.#parts
-    try {
-      await withDeadline(moved, { clock, signal, timeoutMs: moveTimeoutMs, what: 'the move' })
-    } catch (error) {
-      attempt.abort()
-      throw error
+  get #timeoutMs(): number {
+    return Math.max(moveTimeoutMs, moveTrips * (this.#parts.session.stats.roundTripMs ?? 0))
+  }
+
+  #start(redial: Redial, isWanted = (): boolean => true): Attempt {
+    const { clock, logger, session } = this.#parts
+    const stop = new AbortController()
+    const { signal } = stop
+    const moved = redial(signal).then((next) => {
+      if (!isWanted()) stop.abort()
+      return this.#ask(new Line(next), signal)
+    })
+    const failed = (cause: unknown): boolean => {
+      const reason = describeError(cause)
+      logger.log('debug', 'session-move-failed', { agent: session.peer.agent, reason })
+      return false
     }
+    const isMoved = withDeadline(moved, { clock, signal, what: 'the move' })
+      .then(() => true, failed)
+      .finally(() => {
+        if (this.#attempt?.stop === stop) this.#attempt = undefined
+      })
+    this.#attempt = { stop, isMoved }
+    return this.#attempt
   }
 
   /** The peer's records follow its answer at once, so the line changes its owner within that call. */
@@ -107,6 +155,7 @@ export class Mover implements RoamingOwner {
     const { channelBinding } = line.stream
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const fail = (reason: string) => {
+      if (this.#asked === line) this.#asked = undefined
       line.cut()
       reject(new Error(reason))
     }
@@ -118,7 +167,10 @@ export class Mover implements RoamingOwner {
       if (heard.length < answerEnd) return
       const answer = heard.subarray(packetHeaderBytes, answerEnd)
       const peerBytes = this.#secret.read('answer', answer, channelBinding)
-      if (peerBytes === undefined || !this.#continueOn(line, peerBytes))
+      if (
+        peerBytes === undefined ||
+        !this.#continueOn(line, peerBytes, { toldBytes: receivedBytes })
+      )
         return fail('the answer does not continue the session')
       signal.removeEventListener('abort', onAbort)
       resolve()
@@ -129,21 +181,24 @@ export class Mover implements RoamingOwner {
     const { receivedBytes } = this.#parts.stream
     signal.addEventListener('abort', onAbort, { once: true })
     if (signal.aborted) onAbort()
-    else
+    else {
+      this.#asked = line
       line.stream.write(
         encodePacket(0, this.#secret.write('request', receivedBytes, channelBinding)),
       )
+    }
     return promise
   }
 
-  #continueOn(line: Line, peerBytes: number, first?: Uint8Array): boolean {
+  #continueOn(line: Line, peerBytes: number, continuation: Continuation): boolean {
     const { stream, session, logger } = this.#parts
     if (!stream.canContinue(peerBytes)) return false
+    this.#asked = undefined
     this.#secret.advance()
     this.#register()
     const { remoteAddress } = line.stream
     logger.log('info', 'session-moved', { agent: session.peer.agent, remoteAddress })
-    stream.continueOn(line, peerBytes, first)
+    stream.continueOn(line, peerBytes, continuation)
     return true
   }
 

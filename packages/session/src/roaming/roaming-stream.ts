@@ -18,8 +18,19 @@ export interface RoamingOwner {
   acknowledge(bytes: number): void
   /** The connection has broken. Returns whether `continueOn` or `destroy` will follow. */
   lost(error: Error): boolean
+  /** The connection is silent. Resolves to false if the session has no other. */
+  migrate(): Promise<boolean>
+  /** Whether the peer has been asked to move, and may cut this connection at any moment. */
+  readonly isAsking: boolean
   /** The stream has ended for good. */
   closed(): void
+}
+
+export interface Continuation {
+  /** Precedes everything else. */
+  readonly first?: Uint8Array
+  /** The count of received bytes from which the peer continues, if more may have arrived since. */
+  readonly toldBytes?: number
 }
 
 export class RoamingStream implements ByteStream {
@@ -40,6 +51,9 @@ export class RoamingStream implements ByteStream {
   #later: Uint8Array[] = []
   #laterBytes = 0
   #acknowledgedBytes = 0
+  #peerBytes = 0
+  /** Bytes that the new connection repeats, because the old one brought them during the move. */
+  #repeatedBytes = 0
   #timer: Timer | undefined
   #isEnding = false
   #isClosed = false
@@ -54,7 +68,7 @@ export class RoamingStream implements ByteStream {
       },
       data: (chunk) => this.#receive(chunk),
       drain: () => this.#catchUp(),
-      end: () => this.#handlers?.end(),
+      end: () => this.#ended(),
       closed: (error) => this.#lost(error),
     }
   }
@@ -140,8 +154,19 @@ export class RoamingStream implements ByteStream {
     else this.#owner = owner
   }
 
+  /** Tries another connection while this one stays in use. Resolves to false if there is none. */
+  async migrate(): Promise<boolean> {
+    return !this.#isEnding && (await this.#owner?.migrate()) === true
+  }
+
+  /** Infinity if the peer acknowledges nothing. */
+  get unacknowledgedBytes(): number {
+    return (this.#sent?.end ?? Infinity) - this.#peerBytes
+  }
+
   /** The peer has received this many bytes. */
   acknowledged(bytes: number): void {
+    this.#peerBytes = Math.max(this.#peerBytes, Math.min(bytes, this.#sent?.end ?? 0))
     // The peer may lie, so only the transport can say that the memory is not in use.
     const isUnused = this.#again === undefined && this.#line.stream.isHandedOver === true
     this.#sent?.forget(bytes, isUnused)
@@ -152,8 +177,9 @@ export class RoamingStream implements ByteStream {
     return this.#sent?.has(peerBytes) === true
   }
 
-  /** Goes on over another connection, if it `canContinue`. `first` precedes everything else. */
-  continueOn(line: Line, peerBytes: number, first?: Uint8Array): void {
+  /** Goes on over another connection, if it `canContinue`. */
+  continueOn(line: Line, peerBytes: number, { first, toldBytes }: Continuation = {}): void {
+    this.#repeatedBytes = this.receivedBytes - (toldBytes ?? this.receivedBytes)
     const again = (this.#sent as SentBytes).from(peerBytes)
     this.#line.cut()
     this.#line = line
@@ -181,7 +207,18 @@ export class RoamingStream implements ByteStream {
     this.#handlers?.drain()
   }
 
+  #ended(): void {
+    if (this.#isEnding || this.#owner?.isAsking !== true) this.#handlers?.end()
+    else this.#line.stream.destroy(new Error('the peer hung up'))
+  }
+
   #receive(chunk: Uint8Array): void {
+    if (this.#repeatedBytes > 0) {
+      const rest = new Uint8Array(chunk.subarray(this.#repeatedBytes))
+      this.#repeatedBytes -= chunk.length - rest.length
+      if (rest.length > 0) this.#receive(rest)
+      return
+    }
     this.receivedBytes += chunk.length
     this.#handlers?.data(chunk)
     if (this.#owner === undefined) return
@@ -195,6 +232,8 @@ export class RoamingStream implements ByteStream {
   #acknowledge(): void {
     this.#timer?.cancel()
     this.#timer = undefined
+    // The peer has to keep everything from the count in the request.
+    if (this.#owner?.isAsking) return
     this.#acknowledgedBytes = this.receivedBytes
     this.#owner?.acknowledge(this.receivedBytes)
   }

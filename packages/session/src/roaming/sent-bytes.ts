@@ -16,6 +16,11 @@ export class SentBytes {
   /** The memory that the chunks keep in use. */
   #costBytes = 0
 
+  /** The position behind the newest byte. */
+  get end(): number {
+    return this.#end
+  }
+
   /** Nobody else may change or release the chunk. */
   add(chunk: Uint8Array): void {
     this.#chunks.push(chunk)

@@ -107,9 +107,22 @@ export class StreamTable implements StreamHost {
     return false
   }
 
+  /** Whether a stream that was finished has not left whole. */
+  get isFinishing(): boolean {
+    return [...this.#streams.values()].some((stream) => stream.isFinishing)
+  }
+
+  get queuedBytes(): number {
+    return [...this.#streams.values()].reduce((sum, stream) => sum + stream.queuedBytes, 0)
+  }
+
   /** Whether any stream is in the queue for sending. */
   get isWaiting(): boolean {
     return this.#ready.length > 0 || this.#held.length > 0
+  }
+
+  get hasLanes(): boolean {
+    return this.#session.lanes !== undefined
   }
 
   /** Sets the limits that the peer has sent in its settings. */
@@ -204,7 +217,7 @@ export class StreamTable implements StreamHost {
    * send is asked once and not again until that has changed. Otherwise each write would take as
    * long as there are streams.
    */
-  sendOne(writer: RecordWriter, credit: SendCredit): boolean {
+  sendOne(writer: RecordWriter, credit: SendCredit, bytesMax = Infinity): boolean {
     // No byte can be sent. An end that costs only this much waits as well.
     if (credit.available <= streamCreditBytes) return false
     if (this.#held.length > 0 && !writer.isBlocked) this.#ready.unshift(...this.#held.splice(0))
@@ -212,7 +225,7 @@ export class StreamTable implements StreamHost {
       const stream = this.#ready.shift() as SessionStream
       stream.isInLine = false
       if (!stream.hasOutput) continue
-      const isSent = this.#sendFrame(stream, writer, credit)
+      const isSent = this.#sendFrame(stream, writer, credit, bytesMax)
       if (stream.hasOutput) this.#lineUpAgain(stream, isSent)
       if (isSent) return true
     }
@@ -291,12 +304,17 @@ export class StreamTable implements StreamHost {
     else this.#held.push(stream)
   }
 
-  #sendFrame(stream: SessionStream, main: RecordWriter, credit: SendCredit): boolean {
+  #sendFrame(
+    stream: SessionStream,
+    main: RecordWriter,
+    credit: SendCredit,
+    bytesMax: number,
+  ): boolean {
     const typeId = stream.isOpening ? this.#session.typeId(stream.type) : 0
     const writer = this.#writerOf(stream, typeId) ?? main
     if (writer.roomBytes < streamHeaderBytes + 1) writer.endRecord()
     if (writer.isBlocked) return false
-    const room = writer.roomBytes - streamHeaderBytes
+    const room = Math.min(writer.roomBytes - streamHeaderBytes, bytesMax)
     const bytes = Math.max(
       0,
       Math.min(stream.sendableBytes, room, credit.available - streamCreditBytes),

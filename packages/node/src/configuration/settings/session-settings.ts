@@ -217,7 +217,7 @@ export const poolSettings = group('The sessions that this agent opens.', {
 
 export const deliverySettings = group('Messages with at-least-once delivery.', {
   ttlMs: integer(
-    'How long the agent tries to deliver a message.',
+    'How long the agent tries to deliver a message. The default counts only time without progress, for up to an hour.',
     milliseconds(300 * second, 1, hour),
   ),
   outboxMessagesMax: integer('Maximum number of unacknowledged messages to one peer.', {
@@ -248,5 +248,8 @@ export const compressionSettings = group('Compression of records before they are
 })
 
 export const requestSettings = group('Requests, which expect an answer.', {
-  timeoutMs: integer('Time limit for an answer.', milliseconds(60 * second, 1, 24 * hour)),
+  timeoutMs: integer(
+    'Time limit for an answer. The default counts only time without progress.',
+    milliseconds(60 * second, 1, 24 * hour),
+  ),
 })

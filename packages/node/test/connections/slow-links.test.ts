@@ -1,0 +1,191 @@
+// Slow is not dead: the limits of sessions count the time without progress. All times are virtual.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { sleep } from '@myelin/base'
+import { loadConfiguration } from '@myelin/node'
+import { distantAgents, narrow, noise, poor, pour } from './distant-agents.ts'
+
+const timeout = { code: 'SESSION_REQUEST_TIMEOUT' }
+const never = () => new Promise<never>(() => {})
+
+test('a request and its answer may each take minutes, and the handler gets its whole time', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, narrow)
+  bob.handle('data', async ({ payload, signal, deadlineMs }) => {
+    assert.ok(Math.abs(deadlineMs - clock.wallMs() - 60_000) < 2000)
+    await sleep(clock, 55_000, signal)
+    return payload
+  })
+  const payload = noise(2_200_000)
+  const answer = await network.run(alice.request(bob.id, 'data', payload))
+  assert.deepEqual(answer.payload, payload)
+  assert.ok(network.bytes < 2.1 * payload.length)
+})
+
+test('a short request waits behind a long message, and so does its answer', async (t) => {
+  const { network, alice, bob, timed } = await distantAgents(t, narrow)
+  for (const agent of [alice, bob]) agent.handle('data', () => {})
+  for (const [from, to] of [
+    [alice, bob],
+    [bob, alice],
+  ] as const) {
+    await network.run(from.send(to.id, 'data', noise(600_000)))
+    assert.ok((await timed(alice.request(bob.id, 'json', 1, { stallMs: 5000 }))) > 15_000)
+  }
+})
+
+test('each value of a streamed answer may take longer than the limit', async (t) => {
+  const { network, alice, bob } = await distantAgents(t, narrow)
+  bob.handle('data', async function* () {
+    yield* [noise(400_000), noise(400_000)]
+    await never()
+  })
+  const values = alice.requestStream(bob.id, 'data', noise(400_000), { stallMs: 5000 })
+  for (let i = 0; i < 2; i += 1) assert.equal((await network.run(values.next())).done, false)
+  await assert.rejects(network.run(values.next(), 7000), timeout)
+})
+
+test('a handler that hangs times out although transfers run beside it', async (t) => {
+  const { alice, bob, timed } = await distantAgents(t, narrow)
+  bob.handle('data', never)
+  await Promise.all([pour(alice, bob), pour(bob, alice)])
+  const ms = await timed(assert.rejects(alice.request(bob.id, 'data', noise(10)), timeout))
+  assert.ok(ms >= 60_000 && ms < 66_000, `${ms}`)
+})
+
+test('a limit that the user has set is fixed, also if it equals the default', async (t) => {
+  const limit = { timeoutMs: 60_000 }
+  for (const [settings, options] of [
+    [{ request: limit }, {}],
+    [{}, limit],
+  ]) {
+    const { alice, bob, timed } = await distantAgents(t, narrow, settings as never)
+    const answer = alice.request(bob.id, 'data', noise(3_000_000), options as never)
+    assert.equal(Math.round(await timed(assert.rejects(answer, timeout))), 60_000)
+  }
+})
+
+test('a loaded configuration that is passed on keeps its defaults', async (t) => {
+  const loaded = loadConfiguration()
+  assert.ok(loaded.ok)
+  const { alice, bob, timed } = await distantAgents(t, narrow, { request: loaded.value.request })
+  bob.handle('data', () => noise(1))
+  assert.ok((await timed(alice.request(bob.id, 'data', noise(2_200_000)))) > 65_000)
+})
+
+test('a transfer below the minimum rate ends, and one above it does not', async (t) => {
+  for (const kbit of [4, 16]) {
+    const { network, alice, bob } = await distantAgents(t, narrow)
+    bob.handle('data', () => noise(1))
+    network.shape = { ...narrow, kbit }
+    const answer = network.run(alice.request(bob.id, 'data', noise(100_000), { stallMs: 10_000 }))
+    await (kbit < 8 ? assert.rejects(answer, timeout) : answer)
+  }
+})
+
+test('beside a stream that fills the link, a critical request takes at most three round trips', async (t) => {
+  const { clock, alice, bob, timed } = await distantAgents(t, poor)
+  const flow = await pour(alice, bob)
+  await clock.advance(20_000)
+  assert.ok(flow.bytes > 0.9 * 20 * 125_000, `${flow.bytes}`)
+  for (const [from, to] of [
+    [alice, bob],
+    [bob, alice],
+  ] as const) {
+    const ms = await timed(from.request(to.id, 'json', 1, { priority: 'critical' }))
+    assert.ok(ms <= 900, `${ms}`)
+  }
+})
+
+test('the window follows a link down and up, and streams in both directions outlive the health check', async (t) => {
+  const { network, clock, alice, bob, timed } = await distantAgents(t, { ...poor, kbit: 10_000 })
+  const flows = [await pour(alice, bob), await pour(bob, alice)]
+  await clock.advance(5000)
+  for (const [kbit, settleMs] of [
+    [256, 120_000],
+    [4000, 10_000],
+  ] as const) {
+    network.shape = { ...poor, kbit }
+    await clock.advance(settleMs)
+    for (const flow of flows) flow.bytes = 0
+    await clock.advance(8000)
+    for (const { bytes } of flows) assert.ok(bytes > 0.7 * kbit * 1000, `${bytes} at ${kbit}`)
+    const ms = await timed(alice.sessions.ping(bob.id))
+    assert.ok(ms < 1500, `${ms} at ${kbit}`)
+  }
+  assert.equal(network.connections, 1)
+})
+
+test('a session does not starve where other traffic adds a long delay', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, poor)
+  const flow = await pour(alice, bob)
+  network.shape = { ...poor, tripMs: 1500 }
+  await clock.advance(160_000)
+  assert.ok(flow.bytes > 0.7 * 160 * 125_000, `${flow.bytes}`)
+})
+
+test('a subscriber gets everything across an outage', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, poor)
+  let count = 0
+  await network.run(bob.topics.subscribe('news', () => void count++).ready)
+  clock.setTimer(2000, () => network.stall(10_000))
+  const publish = async () => {
+    for (let i = 0; i < 500; i += 1) await alice.topics.publish('news', noise(4096))
+    await alice.close({ ifUndelivered: 'fail' })
+  }
+  await network.run(publish())
+  assert.equal(count, 500)
+})
+
+test('an acknowledged message may take longer than its default lifetime', async (t) => {
+  const { alice, bob, timed } = await distantAgents(t, { ...narrow, kbit: 64 })
+  bob.handle('data', () => {})
+  const sent = alice.send(bob.id, 'data', noise(2_500_000), { delivery: 'at-least-once' })
+  assert.ok((await timed(sent)) > 300_000)
+})
+
+test('an old session hands over although its queue takes minutes', async (t) => {
+  const { network, alice, bob } = await distantAgents(t, narrow, { pool: { lifetimeMs: 10_000 } })
+  const lengths: number[] = []
+  bob.handle('data', ({ payload }) => void lengths.push(payload.length))
+  for (const bytes of [3_000_000, 5]) await network.run(alice.send(bob.id, 'data', noise(bytes)))
+  await network.run(alice.request(bob.id, 'json', 1))
+  assert.deepEqual(lengths, [3_000_000, 5])
+  assert.ok(network.connections > 1)
+})
+
+test('close delivers accepted messages across an outage, and a stream without end does not hold it', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, narrow)
+  let count = 0
+  bob.handle('data', () => void count++)
+  await pour(alice, bob)
+  for (let i = 0; i < 100; i += 1) await alice.send(bob.id, 'data', noise(4096))
+  clock.setTimer(3000, () => network.stall(10_000))
+  await network.run(alice.close({ ifUndelivered: 'fail' }), 90_000)
+  assert.equal(count, 100)
+})
+
+test('close keeps to a given drainMs, and reports what it leaves behind', async (t) => {
+  const { alice, bob, timed } = await distantAgents(t, narrow)
+  await alice.send(bob.id, 'data', noise(900_000))
+  const closed = alice.close({ drainMs: 5000, ifUndelivered: 'fail' })
+  assert.ok((await timed(assert.rejects(closed, { code: 'FABRIC_UNDELIVERED' }))) <= 7000)
+})
+
+test('close warns of one short message that went into a dead link some time ago', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, poor)
+  const warn = t.mock.method(process, 'emitWarning', () => {})
+  await clock.advance(5000)
+  network.stall(600_000)
+  await alice.send(bob.id, 'json', 1)
+  await clock.advance(6000)
+  await network.run(alice.close(), 10_000)
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), new RegExp(`bytes for ${bob.id}`))
+})
+
+test('agents that close at the same time report no loss', async (t) => {
+  const { network, alice, bob } = await distantAgents(t, poor)
+  await alice.send(bob.id, 'json', 1)
+  await network.run(alice.request(bob.id, 'json', 1))
+  await network.run(Promise.all([alice, bob].map((one) => one.close({ ifUndelivered: 'fail' }))))
+})
