@@ -12,7 +12,7 @@ import { outlineOf } from './api/outline.ts'
 import { StabilityTags } from './api/tags.ts'
 import { bundlePackage, isContained } from './bundle.ts'
 import { layManual, withInstalledPaths } from './docs/packed-manual.ts'
-import { libraryFolders, packagePath } from './layers/workspaces.ts'
+import { builtEntries, libraryFolders, packagePath } from './layers/workspaces.ts'
 import { layBundled } from './release/bundled.ts'
 
 interface Manifest {
@@ -91,7 +91,7 @@ function placesOf(folder: string): (readonly [name: string, place: string])[] {
   const { name, exports, imports = {} } = readManifest(folder)
   const place = (path: string) => posix.join(basename(folder), path.replace('./dist/', ''))
   return [
-    ...Object.entries(exports).map(
+    ...builtEntries(exports).map(
       ([key, one]) => [name + key.slice(1), place(one.default)] as const,
     ),
     ...Object.entries(imports).map(([key, one]) => [name + key, place(one.default)] as const),

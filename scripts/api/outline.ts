@@ -4,6 +4,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { addAnchor } from '../docs/headings.ts'
+import { builtEntries } from '../layers/workspaces.ts'
 import { type Declaration, Modules } from './declarations.ts'
 import { type EntryPoint, entryPoints, mainModuleOf } from './entry-points.ts'
 import { isDeprecated } from './members.ts'
@@ -79,7 +80,7 @@ function workspaceEntries(root: string): Map<string, string> {
   const entries = new Map<string, string>()
   for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const { name, exports = {} } = JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest
-    for (const [key, { types }] of Object.entries(exports))
+    for (const [key, { types }] of builtEntries(exports))
       entries.set(posix.join(name, key), join(root, dirname(path), types))
   }
   return entries

@@ -5,6 +5,7 @@ import { basename, dirname, join, posix } from 'node:path'
 import { type Block, root } from '@myelin/fixtures/samples/pages'
 import { isRun, type Sample, scriptOf } from '@myelin/fixtures/samples/sample'
 import { mainModuleOf } from '../../../../scripts/api/entry-points.ts'
+import { builtEntries } from '../../../../scripts/layers/workspaces.ts'
 import { isKnownNeed } from './needs.ts'
 
 interface Manifest {
@@ -93,7 +94,7 @@ function readEntries(): Map<string, Entry> {
   for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const { name, exports } = readManifest(path)
     const folder = basename(dirname(path))
-    for (const [key, places] of Object.entries(exports))
+    for (const [key, places] of builtEntries(exports))
       found.set(posix.join(name, key), {
         isShipped: published.includes(posix.join(name, key)),
         types: places.types.replace('./dist', folder),
