@@ -40,8 +40,9 @@ enum { GROUP_FLAG = 1, STREAMED_FLAG = 4 };
 #define CHUNK_BYTES 65536
 /* Callbacks can wait, and run further ones meanwhile; deeper than this, messages have to wait instead. */
 #define DEPTH_MAX 8
-/* How long an agent may take to say goodbye to its peers. */
-#define EXIT_MS_MAX 10000
+/* An agent ends by itself once its last messages have arrived or stand still. A full queue takes this
+   long at the minimum rate. */
+#define EXIT_MS_MAX 1200000
 
 typedef struct frame {
   struct frame *next;

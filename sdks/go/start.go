@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// exitMax is how long an agent may take to say goodbye to its peers.
-const exitMax = 10 * time.Second
+// exitMax is how long a full queue takes at the minimum rate. An agent ends by itself once its last
+// messages have arrived or stand still.
+const exitMax = 20 * time.Minute
 
 // Limits are message types and peers to which a program is limited. A type that ends in * stands for
 // all that begin like it. Nil means no limit.

@@ -519,9 +519,11 @@ export class Fabric implements Agent {
   }
 
   /** Resolves when the peer has received the messages of this priority that were sent before. */
-  async flush(agent: AgentId, options: DeliveryOptions = {}): Promise<void> {
+  async flush(to: PeerTarget, options: DeliveryOptions = {}): Promise<void> {
+    checkOptions('sessions.flush', options, deliveryRules)
+    const agent = this.targets.other(to)
     const link = this.#parts.connections.links.any(agent)
-    if (link !== undefined) return await flush(link, options)
+    if (link !== undefined) return await flush(link, this.#parts.clock, options)
     const message = `the session with ${agent} has ended, so its last messages may be lost`
     throw new FabricError('FABRIC_UNREACHABLE', message, { kind: 'recoverable' })
   }

@@ -70,6 +70,8 @@ export interface AgentSessions {
   readonly keep: Agent['keep']
   /** Measures the round trip to a peer, in milliseconds. */
   readonly ping: Agent['ping']
+  /** Resolves when the peer has received the earlier messages of a priority. A ping passes queued ones. */
+  readonly flush: Fabric['flush']
   /** Calls a listener when a session opens, ends or changes. */
   readonly watch: Agent['watchPeers']
   /** Tells the agent where a peer is, without connecting. */
@@ -125,6 +127,7 @@ export function sessionsOf(fabric: Fabric): AgentSessions {
   return {
     keep: (to, options) => fabric.keep(to, options),
     ping: (to) => fabric.ping(to),
+    flush: (to, options) => fabric.flush(to, options),
     watch: (listener) => fabric.watchPeers(listener),
     learn: (peer) => fabric.learn(peer),
     known: (agent) => fabric.known(agent),

@@ -33,8 +33,9 @@ use std::sync::atomic::Ordering;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How long an agent may take to say goodbye to its peers.
-const EXIT_MAX: Duration = Duration::from_secs(10);
+/// An agent ends by itself once its last messages have arrived or stand still.
+/// A full queue takes this long at the minimum rate.
+const EXIT_MAX: Duration = Duration::from_secs(1200);
 
 /// A connection with an agent. Dropping it ends an agent that this program has started.
 pub struct Agent {

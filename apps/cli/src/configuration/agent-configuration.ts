@@ -45,7 +45,7 @@ ${describe('log.file')}
 
 [shutdown]
 ${describe('shutdown.drainMs')}
-drainMs = ${rows.get('shutdown.drainMs')?.default}
+# drainMs = ${rows.get('shutdown.drainMs')?.default}
 `
 }
 

@@ -27,13 +27,16 @@ export async function serveDoorHere(request: DoorRequest): Promise<void> {
   // A program that has gone reads nothing, and the agent still has work to finish.
   for (const stream of [process.stdout, process.stderr])
     stream.removeAllListeners('error').on('error', () => {})
-  const onStay = request.options.stay ? sayThatItStays : undefined
-  await servePrivately(stdioStream(), { ...settings, logger: log.logger, only, signal, onStay })
+  const notices = {
+    onStay: request.options.stay ? () => say('door-stays') : undefined,
+    onSending: () => say('door-sending'),
+  }
+  await servePrivately(stdioStream(), { ...settings, logger: log.logger, only, signal, ...notices })
 }
 
-/** The program waits for this line or for the end of the process, so no setting of the log applies. */
-function sayThatItStays(): void {
-  process.stderr.write(`${JSON.stringify({ level: 'info', event: 'door-stays' })}\n`)
+/** The program waits for these lines or for the end of the process, so no setting of the log applies. */
+function say(event: string): void {
+  process.stderr.write(`${JSON.stringify({ level: 'info', event })}\n`)
 }
 
 /** Serves programs at a socket. They share the agent that is running. */

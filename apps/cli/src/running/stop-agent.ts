@@ -3,6 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { MyelinError } from '@myelin/base'
+import { ProgressDeadline } from '@myelin/base/progress'
 import { isProcessRunning } from '@myelin/base/system'
 import { CliError } from '@myelin/command'
 import type { Control } from '@myelin/node'
@@ -49,10 +50,11 @@ export async function stopAgent(home: string, signal: AbortSignal): Promise<Stop
   }
   if (drainMs === undefined) process.kill(pid, 'SIGTERM')
   const waitMs = (drainMs ?? usualDrainMs) + closingMs
-  const endMs = performance.now() + waitMs
+  const deadline = new ProgressDeadline(waitMs, performance.now())
+  using _watch = watchSending(control, deadline)
   // The socket of an agent closes after all of its stores.
   while (isProved ? isProcessRunning(pid) : control.isOpen) {
-    if (performance.now() > endMs) {
+    if (performance.now() > deadline.dueMs) {
       const mend = isProved ? `end it at once with: kill -KILL ${pid}` : search
       const problem = `the agent in ${home} is still running after ${Math.round(waitMs / 1000)} s`
       throw new CliError('CLI_RUNNING', `${problem}; ${mend}`)
@@ -61,6 +63,17 @@ export async function stopAgent(home: string, signal: AbortSignal): Promise<Stop
     signal.throwIfAborted()
   }
   return { home, wasRunning: true, name, pid }
+}
+
+/** An agent that still sends its last messages gets more time. */
+function watchSending(control: Control, deadline: ProgressDeadline): Disposable {
+  let lastBytes: number | undefined
+  const sample = async (): Promise<void> => {
+    const { bytesSent } = (await control.call('status', {})).traffic
+    deadline.advance(bytesSent - (lastBytes ?? bytesSent), performance.now())
+    lastBytes = bytesSent
+  }
+  return setInterval(() => sample().catch(() => {}), deadline.sampleMs)
 }
 
 /** Returns the time that it has for open work, or undefined if it does not know the method. */

@@ -56,7 +56,7 @@ export async function connectCoordinator(
       const question = { action: 'request-task', body: emptyBytes }
       // The coordinator holds the request until there is a task, so this timeout has to be longer
       // than its own.
-      const options = { signal: taskSignal ?? signal, timeoutMs: 3 * taskWaitMs }
+      const options = { signal: taskSignal ?? signal, stallMs: 3 * taskWaitMs }
       const answer = await agent.request(coordinator, 'coordination', question, options)
       if (answer.type === 'coordination') return undefined
       if (answer.type !== 'task-assignment') throw unexpected(answer.type)

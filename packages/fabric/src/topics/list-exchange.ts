@@ -42,8 +42,12 @@ export class ListExchange {
 }
 
 /** Resolves when the peer has received the earlier messages of a priority. A ping would pass the queued ones. */
-export async function flush({ session }: Link, options: DeliveryOptions): Promise<void> {
-  const pong = session.ping()
+export async function flush(
+  { session }: Link,
+  clock: Clock,
+  options: DeliveryOptions,
+): Promise<void> {
+  const pong = withDeadline(session.ping(), { clock, signal: options.signal, what: 'the peer' })
   // The ping has handed over the messages of a pending batch.
   const isQueued = session.stats.queuedBytes > 0
   await Promise.all([pong, isQueued && queuedRoundTrip(session, options)])

@@ -47,6 +47,8 @@ export interface CallBasics {
   readonly values: CallValues
   /** False for a program at the door that only shares the agent. */
   readonly isOwner: boolean
+  /** Whether the user has set `request.timeoutMs`. Its default counts only time without progress. */
+  readonly isTimeoutSet?: boolean
   /** The setting `request.timeoutMs`. */
   readonly timeoutMs: number
   /** Calls another control method of the agent, for the same caller. */

@@ -79,7 +79,7 @@ export async function topologyOf(agent: NodeAgent): Promise<Topology> {
   const asked = agents.filter(({ state }) => state === 'alive').slice(0, askedMax)
   await Promise.allSettled(
     asked.map(async ({ agent: id }) => {
-      const answer = await agent.request(id, typeName, { agents: [] }, { timeoutMs: answerMs })
+      const answer = await agent.request(id, typeName, { agents: [] }, { stallMs: answerMs })
       for (const text of (answer.payload as Links).agents) {
         const other = parseAgentId(text)
         if (other.ok) add(id, other.value)

@@ -13,7 +13,7 @@ import { runnerOf } from '../features/agent-features.ts'
 import { certifiedKeyFault } from '../health/post-quantum-lines.ts'
 import { forgetMailFor } from '../mailbox/removed-mail.ts'
 import { anycastCalls } from './control-anycast.ts'
-import { within } from './control-deadline.ts'
+import { queueProgress, within } from './control-deadline.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import { mailCalls } from './control-mail.ts'
 import type { CallParts } from './control-parts.ts'
@@ -332,19 +332,33 @@ async function publish(
   const { agent } = parts
   const { type, timeoutMs } = message
   const { value } = payloadOf(agent, message)
-  return await within(parts, { timeoutMs, what: 'the publication' }, async (signal) => {
-    const reach = async (peer: AgentId) => {
-      await agent.connect(peer, { signal })
-      // A new session begins with the topics of its peer, which have arrived when the pong comes.
-      await agent.sessions.ping(peer)
-    }
-    const { clock } = parts
-    const bounds = { clock, signal, timeoutMs: subscriberWaitMs, what: 'the peer' }
-    // A peer that does not answer delays no other.
-    const reached = agent.trust.list().map((entry) => withDeadline(reach(entry.agent), bounds))
-    await Promise.allSettled(reached)
-    return await agent.topics.publish(topic, value, { type, signal })
-  })
+  return await within(
+    parts,
+    { timeoutMs, progress: queueProgress(agent), what: 'the publication' },
+    async (signal) => {
+      const reach = async (peer: AgentId) => {
+        await agent.connect(peer, { signal })
+        // A new session begins with the topics of its peer, which have arrived when the pong comes.
+        await agent.sessions.ping(peer)
+      }
+      const { clock } = parts
+      const bounds = { clock, signal, timeoutMs: subscriberWaitMs, what: 'the peer' }
+      // A peer that does not answer delays no other.
+      const reached = agent.trust.list().map((entry) => withDeadline(reach(entry.agent), bounds))
+      await Promise.allSettled(reached)
+      const before = new Map(agent.peers().map((one) => [one.agent, one.stats.queuedBytes]))
+      const outcome = await agent.topics.publish(topic, value, { type, signal })
+      // The caller reports that it was received, which a queued one is not.
+      const isSkipped = (id: AgentId): boolean => outcome.failed.some((one) => one.agent === id)
+      const queued = agent
+        .peers()
+        .filter(
+          (one) => one.stats.queuedBytes > (before.get(one.agent) ?? 0) && !isSkipped(one.agent),
+        )
+      await Promise.all(queued.map((one) => agent.sessions.flush(one.agent, { signal })))
+      return outcome
+    },
+  )
 }
 
 function describePeer(info: PeerInfo): ControlPeer {

@@ -2,7 +2,7 @@
 
 import { base64urlEncode, emptyBytes } from '@myelin/base'
 import { FabricError, type Received } from '@myelin/fabric'
-import { within } from './control-deadline.ts'
+import { isFixedLimit, within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethods } from './control-protocol.ts'
 import { connectBy, payloadOf } from './control-send.ts'
@@ -50,5 +50,6 @@ async function prepare(message: Params, parts: CallParts) {
     connectBy(agent, target, { path, signal }),
   )
   const leftMs = Math.max(1, Math.ceil(timeoutMs - (clock.monotonicMs() - startMs)))
-  return [target, type, value, { timeoutMs: leftMs, path, signal }] as const
+  const limit = isFixedLimit(agent, message.timeoutMs) ? { timeoutMs: leftMs } : {}
+  return [target, type, value, { ...limit, path, signal }] as const
 }

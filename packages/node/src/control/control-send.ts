@@ -8,7 +8,7 @@ import { parameterFault, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { within } from './control-deadline.ts'
+import { queueProgress, within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMessage, ControlMethods } from './control-protocol.ts'
 import { describeReceipt } from './control-receipt.ts'
@@ -30,6 +30,7 @@ export async function send(
   const payload = payloadOf(agent, message)
   const wait = { signal: parts.signal, timeoutMs, path, isDurable: wanted !== undefined }
   const target = await awaitTarget(agent, message.to, wait)
+  const progress = queueProgress(agent, target)
   // Mixes carry only mail.
   const receipt = wanted ?? (path === 'mix' ? 'stored' : undefined)
   if (receipt !== undefined) {
@@ -37,7 +38,7 @@ export async function send(
     const options = { receipt, priority, path, ttlMs, idempotencyKey }
     const name = knownName(agent, target)
     const sent = { agent: target, name, bytes: payload.bytes.length }
-    const limit = { timeoutMs: timeoutMs ?? ttlMs, what: `the receipt of ${target}` }
+    const limit = { timeoutMs: timeoutMs ?? ttlMs, progress, what: `the receipt of ${target}` }
     // A caller that stops waiting has still sent the mail.
     const answer = await within(parts, limit, () =>
       agent.send(target, type, payload.value, options),
@@ -49,7 +50,8 @@ export async function send(
     throw parameterFault(
       `${isMailPath ? `the path ${path}` : 'idempotencyKey'} is for mail; add a receipt`,
     )
-  return await within(parts, { timeoutMs, what: `the connection to ${target}` }, async (signal) => {
+  const limit = { timeoutMs, progress, what: `the connection to ${target}` }
+  return await within(parts, limit, async (signal) => {
     const { name } = await connectBy(agent, target, { path, signal })
     const sent = { agent: target, name, bytes: payload.bytes.length }
     if (delivery === undefined) {
@@ -61,8 +63,8 @@ export async function send(
     const terms =
       delivery === 'at-least-once' ? { ttlMs: message.ttlMs } : { priority: message.priority }
     await agent.send(target, type, payload.value, { ...terms, signal, delivery })
-    // Records arrive in order, so the pong proves that the peer has the message.
-    if (delivery === 'at-most-once') await agent.sessions.ping(target)
+    if (delivery === 'at-most-once')
+      await agent.sessions.flush(target, { priority: message.priority })
     return sent
   })
 }
@@ -89,7 +91,7 @@ async function hand(
   const failed = new AbortController()
   const options = { delivery: 'at-least-once', signal: failed.signal } as const
   const handled = agent.send(target, type, value, options)
-  const arrived = agent.sessions.ping(target).then(() => sleep(clock, handlerPatienceMs, signal))
+  const arrived = agent.sessions.flush(target).then(() => sleep(clock, handlerPatienceMs, signal))
   try {
     await Promise.race([handled, arrived])
     return true

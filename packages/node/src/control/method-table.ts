@@ -8,6 +8,7 @@ import {
   parameterFault,
 } from '@myelin/feature'
 import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
+import { isDefault } from '../configuration/defaults.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'
 import { builtInFeatures, refuseIfOffInFipsMode } from '../features/feature-list.ts'
@@ -120,6 +121,7 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
     takeOver,
     upgrade: parts.upgrade,
     timeoutMs: agent.configuration.request.timeoutMs,
+    isTimeoutSet: !isDefault(agent.configuration.request, 'timeoutMs'),
     callMethod: (name, its) =>
       callControlMethod(name as ControlMethod, its, {
         ...parts,

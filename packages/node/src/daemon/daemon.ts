@@ -13,6 +13,7 @@ import type { CreateAgentOptions } from '../agent/create-options.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { loadConfiguration } from '../configuration/configuration.ts'
+import { explicitValue } from '../configuration/defaults.ts'
 import { connectControl } from '../control/control-client.ts'
 import { ControlListeners, type NamedMessage } from '../control/control-listeners.ts'
 import type { ReloadOutcome } from '../control/control-protocol.ts'
@@ -220,7 +221,7 @@ async function shutDown(parts: RunningParts): Promise<void> {
   keeper.close()
   door.closing()
   await parts.services?.[Symbol.asyncDispose]()
-  await agent.close({ drainMs })
+  await agent.close({ drainMs: explicitValue(agent.configuration.shutdown, 'drainMs') })
   await door[Symbol.asyncDispose]()
   await control.close()
   await metrics?.close()

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from '@myelin/base'
+import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { systemClock } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import { lockBeside } from '@myelin/storage'
@@ -36,6 +37,8 @@ export interface PrivateAgentOptions {
   readonly signal: AbortSignal
   /** With it, the agent stays for other programs that share it, and calls this when it begins to. */
   readonly onStay?: (() => void) | undefined
+  /** Called every five seconds while the closing agent still sends, so that its program can wait for it. */
+  readonly onSending?: (() => void) | undefined
 }
 
 /**
@@ -44,11 +47,21 @@ export interface PrivateAgentOptions {
  */
 export async function servePrivately(
   program: ByteStream,
-  { configuration, home, passphrase, logger, only = {}, signal, onStay }: PrivateAgentOptions,
+  {
+    configuration,
+    home,
+    passphrase,
+    logger,
+    only = {},
+    signal,
+    onStay,
+    onSending,
+  }: PrivateAgentOptions,
 ): Promise<void> {
   let release = (): void => {}
   const hold = (made: NodeAgent): void => {
     release = (made as NodeAgent & Pick<ConfiguredAgent, 'fabric'>).fabric.earlyArrivals.hold()
+    if (onSending) made.closeSignal.addEventListener('abort', () => reportSending(made, onSending))
   }
   if (home === undefined) {
     const prepare = (made: NodeAgent): void => {
@@ -75,6 +88,17 @@ export async function servePrivately(
   await untilAborted(vacated ?? Promise.resolve(), signal)
   // A program that comes from now on starts the agent again, instead of joining one that ends.
   await daemon.door[Symbol.asyncDispose]()
+}
+
+const sendingMs = 5000
+
+function reportSending(agent: NodeAgent, report: () => void): void {
+  const before = agent.stats().traffic.bytesSent
+  systemClock.setTimer(sendingMs, () => {
+    const { traffic, sessions } = agent.stats()
+    if (traffic.bytesSent - before >= (progressBytesPerSecondMin * sendingMs) / 1000) report()
+    if (sessions.open > 0) reportSending(agent, report)
+  })
 }
 
 /** Of several processes that find no agent in a home, one starts it, and the others wait for its door. */

@@ -41,7 +41,7 @@ export async function askForCertificate(
 ): Promise<Credentials | undefined> {
   registerQuestion(agent, type)
   try {
-    const answer = await agent.request(peer, type, publicKeyOf(about), { timeoutMs: answerMs })
+    const answer = await agent.request(peer, type, publicKeyOf(about), { stallMs: answerMs })
     const credentials = decodeCredentials(answer.payload as Uint8Array)
     return credentials.ok ? credentials.value : undefined
   } catch {

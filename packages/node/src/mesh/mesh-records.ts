@@ -84,7 +84,7 @@ export class MeshRecords implements Disposable {
     try {
       const question = publicKeyOf(id)
       const answer = await this.#agent.fabric.request(peer, typeName, question, {
-        timeoutMs: answerMs,
+        stallMs: answerMs,
       })
       const record = decodePeerRecord(answer.payload as Uint8Array)
       return record.ok && record.value.agent === id ? record.value : undefined

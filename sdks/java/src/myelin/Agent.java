@@ -20,8 +20,11 @@ import java.util.concurrent.TimeUnit;
  * request or call cancels that operation.
  */
 public final class Agent implements AutoCloseable {
-    /** How long an agent may take to say goodbye to its peers. */
-    private static final int EXIT_SECONDS_MAX = 10;
+    /**
+     * An agent ends by itself once its last messages have arrived or stand still.
+     * A full queue takes this long at the minimum rate.
+     */
+    private static final int EXIT_SECONDS_MAX = 1200;
 
     private static final byte[] EMPTY = new byte[0];
 

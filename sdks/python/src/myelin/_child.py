@@ -20,6 +20,8 @@ log = logging.getLogger("myelin.agent")
 # Time to finish open work, for which an agent takes up to 10 s by default, and to obey a signal.
 _END_SECONDS = 15
 _SIGNAL_SECONDS = 5
+# An agent that still sends its last messages says so, and waits out an outage of up to 27 s.
+_SENDING_SECONDS = 40
 _POLL_SECONDS = 0.005
 
 _REASON_CHARACTERS = 60
@@ -35,6 +37,7 @@ class Child:
     def __init__(self, process: subprocess.Popen[bytes], errors: BinaryIO) -> None:
         self.process = process
         self._stays = False
+        self._sending_until = 0.0
         self._last_lines: deque[str] = deque(maxlen=5)
         self._reading = threading.Thread(target=self._read, args=(errors,), name="myelin-log", daemon=True)
         self._reading.start()
@@ -47,6 +50,9 @@ class Child:
                 for line in lines:
                     level, text = _read_line(line.decode(errors="replace").rstrip())
                     self._stays |= text == "door-stays"
+                    if text == "door-sending":
+                        self._sending_until = time.monotonic() + _SENDING_SECONDS
+                        continue
                     self._last_lines.append(text)
                     log.log(level, "%s", text)
         self.process.wait()
@@ -54,8 +60,11 @@ class Child:
     async def end(self, *, is_frozen: bool = False) -> None:
         """Waits until the agent has finished its work, or stays for other programs. Its input has been
         closed."""
-        if not is_frozen and await until(self._is_done, _END_SECONDS):
-            return
+        seconds: float = 0 if is_frozen else _END_SECONDS
+        while seconds > 0:
+            if await until(self._is_done, seconds):
+                return
+            seconds = self._sending_until - time.monotonic()
         log.warning("the agent does not end, and is stopped; messages that it had taken may be lost")
         for stop in [self.process.kill] if is_frozen else [self.process.terminate, self.process.kill]:
             stop()

@@ -79,5 +79,8 @@ export const tracesSettings = group(
 )
 
 export const shutdownSettings = group('The end of the process.', {
-  drainMs: integer('Time to finish open work.', milliseconds(10 * second, 0, hour)),
+  drainMs: integer(
+    'Time to finish open work. Unless it is set, queued messages are sent for as long as they move.',
+    milliseconds(10 * second, 0, hour),
+  ),
 })
