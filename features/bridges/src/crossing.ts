@@ -151,7 +151,7 @@ export class Crossing {
     signal?: AbortSignal,
   ): Promise<Uint8Array> {
     const { agent } = this.#options
-    const options = { timeoutMs: answerMs, signal }
+    const options = { stallMs: answerMs, signal }
     this.#keepNumbers()
     const answer = await this.#counted(() =>
       agent.request(this.#target(to), type, this.#decode(type, payload), options),

@@ -5,7 +5,7 @@ import { systemClock } from '@myelin/base/system'
 import type { AgentCredentials, Visit } from '@myelin/credentials/feature'
 import type { Agent, PeerTarget } from '@myelin/fabric'
 import { registerBytes } from '@myelin/feature'
-import { bytesOf, type InferenceCaller, unavailable } from './caller.ts'
+import { bytesOf, type InferenceCaller, requestLimits, unavailable } from './caller.ts'
 import { inferenceType } from './protocol.ts'
 
 /** An agent of `createAgent` has this. */
@@ -31,7 +31,7 @@ export function anonymousCallerOf(
     const visiting = current.then((visit) => (visit?.isOpen ? visit : begin()))
     current = visiting.catch(() => undefined)
     const visit = await withDeadline(visiting, { ...options, clock: systemClock, what: 'a visit' })
-    return bytesOf(await visit.request(inferenceType, request, options))
+    return bytesOf(await visit.request(inferenceType, request, requestLimits(options)))
   }
   const close = async () => {
     closing.abort()

@@ -4,13 +4,18 @@ import { type Clock, MyelinError, sleep } from '@myelin/base'
 import type { Agent, PeerTarget } from '@myelin/fabric'
 import { registerBytes } from '@myelin/feature'
 import { InferenceError } from './errors.ts'
-import { retryMs } from './limits.ts'
+import { patienceMs, retryMs } from './limits.ts'
 import { decodeAnswer, encodeRequest, inferenceType, type Request } from './protocol.ts'
 
 /** Sends one request of the type `encrypted-inference` to the server, and resolves with the payload of its answer. */
 export type InferenceCaller = (
   payload: Uint8Array,
-  options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
+  options: {
+    readonly timeoutMs: number
+    /** Set if the program has given no limit. It then replaces `timeoutMs`, where the caller can count progress. */
+    readonly stallMs?: number | undefined
+    readonly signal?: AbortSignal | undefined
+  },
 ) => Promise<Uint8Array>
 
 /** Calls a peer as this agent. */
@@ -20,7 +25,15 @@ export function callerOf(
 ): InferenceCaller {
   registerBytes(agent, inferenceType)
   return async (request, options) =>
-    bytesOf(await agent.request(peer, inferenceType, request, options))
+    bytesOf(await agent.request(peer, inferenceType, request, requestLimits(options)))
+}
+
+export function requestLimits({
+  timeoutMs,
+  stallMs,
+  signal,
+}: Parameters<InferenceCaller>[1]): Partial<Parameters<InferenceCaller>[1]> {
+  return stallMs === undefined ? { timeoutMs, signal } : { stallMs, signal }
 }
 
 /** Throws if the answer has a type whose payload is no bytes. */
@@ -32,7 +45,7 @@ export function bytesOf({ payload }: { readonly payload: unknown }): Uint8Array 
 export interface Calling {
   readonly caller: InferenceCaller
   readonly clock: Clock
-  readonly timeoutMs: number
+  readonly timeoutMs: number | undefined
   readonly signal: AbortSignal | undefined
 }
 
@@ -41,14 +54,18 @@ export interface Calling {
  * and for one that is away if it has answered before.
  */
 export async function call(calling: Calling, request: Request): Promise<Uint8Array | undefined> {
-  const { caller, clock, timeoutMs, signal } = calling
+  const { caller, clock, timeoutMs = patienceMs, signal } = calling
   const payload = encodeRequest(request)
   const endMs = clock.monotonicMs() + timeoutMs
   for (let waitMs = retryMs; ; waitMs = Math.min(2 * waitMs, 8 * retryMs)) {
     let trouble: unknown
     try {
       const leftMs = Math.max(1, Math.ceil(endMs - clock.monotonicMs()))
-      const { status, body } = decodeAnswer(await caller(payload, { timeoutMs: leftMs, signal }))
+      const limits = {
+        timeoutMs: leftMs,
+        ...(calling.timeoutMs === undefined && { stallMs: leftMs }),
+      }
+      const { status, body } = decodeAnswer(await caller(payload, { ...limits, signal }))
       if (status === 'ok') return body
       if (status === 'forgotten') return undefined
       if (status === 'other model') throw unavailable('the peer has changed its model; ask again')

@@ -26,7 +26,7 @@ import { rowsOf } from './ckks/layout.ts'
 import { frameAnswer } from './ckks/seal-form.ts'
 import { InferenceError } from './errors.ts'
 import { uploadKeys } from './key-upload.ts'
-import { farewellMs, patienceMs, uploadsMax } from './limits.ts'
+import { farewellMs, uploadsMax } from './limits.ts'
 import {
   type ClientRequest,
   clientIdBytes,
@@ -104,7 +104,7 @@ export async function openEncrypted(
   options: EncryptedOptions = {},
 ): Promise<EncryptedModel> {
   checkOptions('openEncrypted', options, { timeoutMs: is.number, signal: is.signal })
-  const { timeoutMs = patienceMs, signal } = options
+  const { timeoutMs, signal } = options
   return await ModelClient.open({ caller, clock: systemClock, timeoutMs, signal })
 }
 

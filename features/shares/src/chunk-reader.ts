@@ -5,6 +5,7 @@ import { ShareError } from './errors.ts'
 const newline = 0x0a
 
 export class ChunkReader {
+  receivedBytes = 0
   readonly #chunks: AsyncIterator<Uint8Array>
   #rest: Buffer | undefined
 
@@ -18,6 +19,7 @@ export class ChunkReader {
     if (chunk === undefined) {
       const { done, value } = await this.#chunks.next()
       if (done) return undefined
+      this.receivedBytes += value.length
       chunk = Buffer.from(value.buffer, value.byteOffset, value.length)
     }
     return this.#take(chunk, bytesMax)

@@ -38,7 +38,10 @@ export interface CredentialMethods {
   'request-anonymously': { params: AnonymousRequest; result: AsyncIterable<Answer> }
 }
 
-type Call = Pick<FeatureCall<OpenCredentials>, 'peers' | 'signal' | 'timeoutMs' | 'within'> & {
+type Call = Pick<
+  FeatureCall<OpenCredentials>,
+  'peers' | 'signal' | 'timeoutMs' | 'isTimeoutSet' | 'within'
+> & {
   readonly slot: { open(): Promise<OpenCredentials> }
 }
 
@@ -79,8 +82,9 @@ async function* requestAnonymously(message: AnonymousRequest, call: Call): Async
   await using visit = await call.within({ timeoutMs, what: `the visit at ${to}` }, (signal) =>
     running.visit(to, { show, signal }),
   )
+  const isFixed = message.timeoutMs !== undefined || call.isTimeoutSet === true
   const leftMs = Math.max(1, Math.ceil(endMs - clock.monotonicMs()))
-  const options = { timeoutMs: leftMs, signal: call.signal }
+  const options = { [isFixed ? 'timeoutMs' : 'stallMs']: leftMs, signal: call.signal }
   for await (const answer of visit.requestStream(type, decoded.value, options)) {
     const payload = fabric.types.get(answer.type)?.encode(answer.payload) ?? emptyBytes
     yield { from: answer.from, type: answer.type, payload: base64urlEncode(payload) }

@@ -69,7 +69,7 @@ export class RecordNews implements Disposable {
     if (isDarkPeer(fabric, peer)) return true
     try {
       const { encoded } = await core.renewRecord()
-      await fabric.request(peer, recordType, encoded, { timeoutMs: answerMs })
+      await fabric.request(peer, recordType, encoded, { stallMs: answerMs })
       return true
     } catch (error) {
       logger.log('info', 'htx-peer-not-told', { peer, reason: describeError(error) })

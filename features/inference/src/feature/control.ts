@@ -25,7 +25,12 @@ export type InferenceMethods = {
   /** Serves the model until the call ends. Its one value comes when peers can ask. */
   readonly 'inference-serve': { params: { readonly file: string }; result: AsyncIterable<Served> }
   readonly 'inference-call': {
-    params: { readonly to: string; readonly payload: string; readonly timeoutMs: number }
+    params: {
+      readonly to: string
+      readonly payload: string
+      readonly timeoutMs: number
+      readonly stallMs?: number | undefined
+    }
     result: { readonly payload: string }
   }
   /** The calls of one connection to one peer share a visit, which ends with the connection. */
@@ -36,6 +41,7 @@ const callChecks = {
   to: checks.text(controlTextBytesMax),
   payload: payloadCheck,
   timeoutMs: millisecondsCheck(controlTimeoutMsMax),
+  stallMs: checks.optional(millisecondsCheck(controlTimeoutMsMax)),
 }
 
 const visitsOf = perConnection(
@@ -58,20 +64,20 @@ export const inferenceControl: FeatureControl<InferenceMethods, FeatureCall<Serv
       yield { model, normMax }
       if (!signal.aborted) await once(signal, 'abort')
     },
-    'inference-call': async ({ to, payload, timeoutMs }, { host, peers, signal }) => {
+    'inference-call': async ({ to, payload, timeoutMs, stallMs }, { host, peers, signal }) => {
       const { callerOf } = await import('../caller.ts')
       const caller = callerOf(host.fabric, to.startsWith('/') ? to : peers.target(to))
-      const answer = await caller(Buffer.from(payload, 'base64url'), { timeoutMs, signal })
+      const answer = await caller(Buffer.from(payload, 'base64url'), { timeoutMs, stallMs, signal })
       return { payload: Buffer.from(answer).toString('base64url') }
     },
-    'inference-call-anonymously': async ({ to, payload, timeoutMs }, call) => {
+    'inference-call-anonymously': async ({ to, payload, timeoutMs, stallMs }, call) => {
       const { anonymousCallerOf } = await import('../anonymous-caller.ts')
       const { host, peers, signal } = call
       const agent = { types: host.fabric.types, network: host.use(credentials).attached.network }
       const callers = visitsOf(call)
       const caller = callers.get(to) ?? anonymousCallerOf(agent, peers.target(to))
       callers.set(to, caller)
-      const answer = await caller(Buffer.from(payload, 'base64url'), { timeoutMs, signal })
+      const answer = await caller(Buffer.from(payload, 'base64url'), { timeoutMs, stallMs, signal })
       return { payload: Buffer.from(answer).toString('base64url') }
     },
   },

@@ -126,7 +126,7 @@ export class Channel implements Disposable {
     const payload = encodeMessage({ ...message, sessionId, id })
     if (agent.peers().some((peer) => peer.agent === to)) {
       try {
-        await agent.request(to, 'coordination', payload, { timeoutMs: requestMs })
+        await agent.request(to, 'coordination', payload, { stallMs: requestMs })
         return
       } catch (error) {
         if (error instanceof MyelinError && error.code === 'FABRIC_HANDLER_REFUSED') throw error

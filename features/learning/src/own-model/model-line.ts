@@ -8,19 +8,19 @@ import { demand } from '../errors.ts'
 import { modelMessageBytesMax, modelPieceBytes } from '../limits.ts'
 
 /** How long a message with weights may take on a slow line. */
-const timeoutMs = 600_000
+const stallMs = 600_000
 const fileBytesMax = 2 ** 31
 
 export class ModelLine {
   readonly #agent: WorkerAgent
   readonly #coordinator: AgentId
   /** The options of a request with weights. */
-  readonly how: { readonly timeoutMs: number; readonly signal: AbortSignal }
+  readonly how: { readonly stallMs: number; readonly signal: AbortSignal }
 
   constructor(agent: WorkerAgent, coordinator: AgentId, signal: AbortSignal) {
     this.#agent = agent
     this.#coordinator = coordinator
-    this.how = { timeoutMs, signal }
+    this.how = { stallMs, signal }
   }
 
   /** Resolves to undefined if the round has gone on without this worker. */

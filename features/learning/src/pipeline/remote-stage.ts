@@ -44,7 +44,7 @@ interface Sent {
   readonly answer: PromiseWithResolvers<StageMessage>
 }
 
-const timeoutMsDefault = 10_000
+const stallMs = 10_000
 const none = new Float32Array(0)
 /** Without these rights, other servers would refuse the message too. */
 const finalCodes = new Set(['FABRIC_FORBIDDEN', 'FABRIC_INCAPABLE'])
@@ -124,14 +124,14 @@ export class RemoteStage implements Stage {
   }
 
   async #ask(type: string, payload: StageMessage): Promise<StageMessage> {
-    const { agent, servers, signal, timeoutMs = timeoutMsDefault } = this.#options
+    const { agent, servers, signal, timeoutMs } = this.#options
     const server = servers[this.#turn] as PeerTarget
     if (holders.get(agent)?.get(this.#place()) !== this.#mark) {
       const message =
         'another stage of this agent has taken the layer; give it another number or server'
       throw new LearningError('LEARNING_SWARM_FAILED', message)
     }
-    const answer = await agent.request(server, type, payload, { signal, timeoutMs })
+    const answer = await agent.request(server, type, payload, { signal, timeoutMs, stallMs })
     if (answer.type === type && this.#fits(payload, answer.payload as StageMessage))
       return answer.payload as StageMessage
     throw new LearningError('LEARNING_SWARM_FAILED', `the answer to ${type} does not fit the layer`)

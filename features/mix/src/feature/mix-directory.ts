@@ -126,7 +126,7 @@ export class MixDirectory implements Disposable {
     const peer = present.includes(authority) ? authority : present[chance % present.length]
     if (peer === undefined) throw new Error('no member is there')
     const answer = await agent.fabric.request(peer, listType, publicKeyOf(authority), {
-      timeoutMs: answerMs,
+      stallMs: answerMs,
     })
     return answer.payload as Uint8Array
   }

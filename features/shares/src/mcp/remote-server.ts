@@ -102,7 +102,8 @@ export class RemoteServer {
       this.#answered()
     })
     const what = 'waiting for the last answers'
-    await withDeadline(answered, { clock, signal, timeoutMs: limits.answerMs, what })
+    const progress = (): number => this.#attempt?.link?.reader.receivedBytes ?? 0
+    await withDeadline(answered, { clock, signal, timeoutMs: limits.answerMs, progress, what })
   }
 
   #fromClient(message: Message, line: Buffer): void {

@@ -24,7 +24,8 @@ export async function openMembership(host: FeatureHost): Promise<Membership & Al
     random,
     logger,
     request: async (to, call, timeoutMs) => {
-      const options = { timeoutMs, signal: timeoutSignal(timeoutMs) }
+      // The calls are short, and must not wait behind a transfer.
+      const options = { timeoutMs, signal: timeoutSignal(timeoutMs), priority: 'high' } as const
       return (await fabric.request(to as AgentId, callType, call, options)).payload
     },
     isTrusted: (peer) => home.trust.get(peer as AgentId) !== undefined,

@@ -69,7 +69,8 @@ export class LeaseKeeper {
     this.survey = new LeaseSurvey({
       ...parts,
       request: async (host, call, timeoutMs) =>
-        (await parts.agent.request(host, leaseTypeName, call, { timeoutMs })).payload,
+        (await parts.agent.request(host, leaseTypeName, call, { timeoutMs, priority: 'high' }))
+          .payload,
       keptBy: (machines, project) => this.keptBy(machines, project),
       grantedHere: (project, except) => this.#grantedHere(project, except),
     })
@@ -214,7 +215,8 @@ export class LeaseKeeper {
   async #request(keeper: KnownMachine, call: LeaseCall): Promise<LeaseAnswer> {
     const { agent, clock, directory } = this.#parts
     const { host, label } = keeper
-    const request = () => agent.request(host, leaseTypeName, call, { timeoutMs: answerMs })
+    const request = () =>
+      agent.request(host, leaseTypeName, call, { stallMs: answerMs, priority: 'high' })
     const { payload } = await request()
       .catch(async (error: unknown) => {
         // The keeper may not have heard of an assistant that has just joined.

@@ -129,7 +129,7 @@ export class TeamExchange {
       if (clock.monotonicMs() < (this.#failures.get(host)?.againMs ?? 0)) return
       const news = await this.newsFor(side)
       if (this.#told.get(host) === hashOf(news)) return
-      const answer = await agent.request(host, teamNewsType.name, news, { timeoutMs: answerMs })
+      const answer = await agent.request(host, teamNewsType.name, news, { stallMs: answerMs })
       await this.take(host, requireNews(answer))
       this.#told.set(host, hashOf(news))
       this.#failures.delete(host)

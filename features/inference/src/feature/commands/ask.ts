@@ -63,8 +63,8 @@ function callerThrough(
   method: 'inference-call' | 'inference-call-anonymously',
   to: string,
 ): InferenceCaller {
-  return async (request, { timeoutMs, signal }) => {
-    const params = { to, timeoutMs, payload: Buffer.from(request).toString('base64url') }
+  return async (request, { signal, ...limits }) => {
+    const params = { to, ...limits, payload: Buffer.from(request).toString('base64url') }
     const { payload } = await control.call(method, params, signal)
     return Buffer.from(payload, 'base64url')
   }

@@ -148,7 +148,7 @@ export class SiteRoster implements Disposable {
     const message = { action: actions.end, body: ending }
     const told = await Promise.allSettled(
       sites.map(({ agent }) =>
-        this.#parts.agent.request(agent, 'coordination', message, { timeoutMs: 5_000 }),
+        this.#parts.agent.request(agent, 'coordination', message, { stallMs: 5_000 }),
       ),
     )
     return sites.filter((_, at) => told[at]?.status === 'rejected')

@@ -206,7 +206,7 @@ class TableWorker implements Disposable {
   #tell(presence: Presence): Promise<unknown> {
     const { agent, coordinator, signal } = this.#options
     const message = { action: actions.here, body: encodeJson(presence) }
-    return agent.request(coordinator, 'coordination', message, { timeoutMs: 10 * beatMs, signal })
+    return agent.request(coordinator, 'coordination', message, { stallMs: 10 * beatMs, signal })
   }
 
   async #take({ from, payload: { action, body } }: Received<Coordination>): Promise<Coordination> {
