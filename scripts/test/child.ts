@@ -34,8 +34,12 @@ export class Child {
     // Some tests run programs as other users.
     chmodSync(this.#folder, 0o1777)
     const temporary = { TMPDIR: this.#folder, TMP: this.#folder, TEMP: this.#folder }
+    // Tests never use a proxy of this machine.
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !/^(?:https?|all|no)_proxy$|^MYELIN_PROXY_/i.test(name),
+    )
     this.#process = spawn(program, words, {
-      env: { ...process.env, ...temporary, ...options.environment },
+      env: { ...Object.fromEntries(inherited), ...temporary, ...options.environment },
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       detached: !isWindows,
     })
