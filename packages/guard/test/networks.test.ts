@@ -132,3 +132,10 @@ test('peers of one network share its rate; those of another do not', () => {
   assert.equal(networkOf(at('2001:db8:1:2ff::1')), networkOf(at('2001:db8:1:200::2')))
   assert.notEqual(networkOf(at('2001:db8:1:2ff::1')), networkOf(at('2001:db8:1:300::2')))
 })
+
+test('a name that a proxy has resolved does not get around the lists', () => {
+  const address = '/dns4/hub.test/tcp/443/tls/ws/http-path/agents'
+  assert.equal(new NetworkList({ allow: [], deny: [] }).admits(address), true)
+  assert.equal(new NetworkList({ allow: ['10.0.0.0/8'], deny: [] }).admits(address), false)
+  assert.equal(new NetworkList({ allow: [], deny: ['10.0.0.0/8'] }).admits(address), false)
+})

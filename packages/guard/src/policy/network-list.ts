@@ -82,11 +82,12 @@ export class NetworkList {
   /**
    * Whether connections from an address such as `/ip4/192.0.2.1/tcp/4001` are allowed. Addresses on
    * the same machine have no network and are allowed. If there are lists, connections through other
-   * agents are refused, because they could be used to get around the lists.
+   * agents are refused, because they could be used to get around the lists. So are those to a name
+   * that a proxy has resolved.
    */
   admits(multiaddr: string): boolean {
     const hasLists = this.#allow.length > 0 || this.#deny.length > 0
-    if (hasLists && isByOthers(multiaddr)) return false
+    if (hasLists && (isByOthers(multiaddr) || proxiedName.test(multiaddr))) return false
     const address = ipOf(multiaddr)
     if (address === undefined) return true
     const holds = ({ address: network, bits }: Network) => sharePrefix(address, network, bits)
@@ -107,6 +108,9 @@ export function networkOf(multiaddr: string): string | undefined {
     ? `${address.subarray(0, 3).join('.')}.0/24`
     : `${hexEncode(address.subarray(0, 7))}/56`
 }
+
+/** A direct connection reports an IP address, and one of libp2p ends in its peer. */
+const proxiedName = /^\/dns[46]?\/[^/]+\/tcp\/\d+(?:\/tls)?(?:\/ws(?:\/http-path\/[^/]+)?)?$/
 
 const byOthers = 'by way of others'
 
