@@ -3,6 +3,7 @@
 import type { Component } from '@multiformats/multiaddr'
 import { err, ok, type Result } from '@myelin/base'
 import { hostCharsMax, hostLabelCharsMax, memoryNameCharsMax } from './limits.ts'
+import { isUrlPath } from './url-path.ts'
 
 /** A host and port for TCP. */
 export interface TcpEndpoint {
@@ -21,6 +22,8 @@ export interface TlsEndpoint extends TcpEndpoint {
 /** A TCP endpoint with WebSocket. */
 export interface WebSocketEndpoint extends TlsEndpoint {
   readonly isTls: boolean
+  /** The path of the URL, if the address has /http-path. */
+  readonly path?: string
 }
 
 /**
@@ -52,7 +55,12 @@ export type Place =
   | { readonly kind: 'libp2p'; readonly target: Libp2pTarget }
   | { readonly kind: 'tunnel'; readonly target: string }
 
-type PlaceFault = 'address_host' | 'address_name' | 'address_path' | 'address_unsupported'
+type PlaceFault =
+  | 'address_host'
+  | 'address_malformed'
+  | 'address_name'
+  | 'address_path'
+  | 'address_unsupported'
 
 const families: Readonly<Record<string, 0 | 4 | 6>> = { ip4: 4, ip6: 6, dns: 0, dns4: 4, dns6: 6 }
 
@@ -105,6 +113,12 @@ function parseSuffix(
       return ok({ kind: 'websocket', endpoint: { ...endpoint, isTls: false } })
     case 'tls/ws':
       return ok({ kind: 'websocket', endpoint: { ...named, isTls: true } })
+    case 'ws/http-path':
+    case 'tls/ws/http-path': {
+      const [isTls, path = ''] = [protocols.length === 3, protocols.at(-1)?.value]
+      if (!isUrlPath(path)) return err('address_malformed')
+      return ok({ kind: 'websocket', endpoint: { ...named, isTls, path } })
+    }
     default:
       return err('address_unsupported')
   }

@@ -4,6 +4,7 @@
 //   /ip4/192.0.2.1/tcp/4001   /ip6/2001:db8::1/tcp/4001   /dns/example.org/tcp/4001, also dns4 and dns6
 //   /…/tcp/443/tls            /…/tcp/443/tls/sni/example.org      TLS; sni where the name is not the host's
 //   /…/tcp/80/ws              /…/tcp/443/tls/ws, read also from /wss, and with sni: WebSocket
+//   /…/ws/http-path/agents    WebSocket at the path /agents; further slashes are percent-encoded
 //   /ip4/192.0.2.1/udp/4001   /ip6/2001:db8::1/udp/4001          datagrams; a group to join where multicast
 //   /ip4/192.0.2.1/udp/4001/quic-v1, also ip6                   QUIC
 //   /unix/%2Frun%2Fagent.sock (one component: slashes are percent-encoded)      /memory/alice
@@ -271,8 +272,11 @@ function ipAddress(host: string): string {
 
 /** /wss is the older spelling of /tls/ws. */
 function spellOut(components: readonly Component[]): readonly Component[] {
-  if (components.at(-1)?.name !== 'wss') return components
-  return [...components.slice(0, -1), { code: codeTls, name: 'tls' }, { code: codeWs, name: 'ws' }]
+  const spelled = [
+    { code: codeTls, name: 'tls' },
+    { code: codeWs, name: 'ws' },
+  ]
+  return components.flatMap((component) => (component.name === 'wss' ? spelled : component))
 }
 
 function hasBadPort(text: string): boolean {

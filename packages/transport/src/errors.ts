@@ -16,6 +16,7 @@ export type TransportErrorCode =
   | 'TRANSPORT_IN_USE'
   | 'TRANSPORT_OPTION'
   | 'TRANSPORT_PROTOCOL'
+  | 'TRANSPORT_PROXY'
   | 'TRANSPORT_REFUSED'
   | 'TRANSPORT_RESET'
   | 'TRANSPORT_TIMEOUT'
@@ -85,6 +86,8 @@ const tlsFailed: SystemFault = {
   reason:
     'the TLS handshake failed; check that the peer uses TLS, and compare versions, suites and groups',
 }
+const noCommonSuite =
+  'the TLS handshake failed; enable TLS 1.3 on the server, because TLS 1.2 works only with an RSA certificate, and compare versions, suites and groups'
 const certificateAsked: SystemFault = {
   code: 'TRANSPORT_UNTRUSTED',
   kind: 'usage',
@@ -167,6 +170,7 @@ const faultFamilies: readonly (readonly [RegExp, SystemFault])[] = [
   [/^ERR_TLS_CERT_ALTNAME_/, { ...untrusted, reason: namesAnotherHost }],
   [/^(?:CERT|CRL)_|^UNABLE_TO_|SELF_SIGNED|^INVALID_(?:CA|PURPOSE)$|^PATH_LENGTH_/, untrusted],
   [/^HOSTNAME_MISMATCH$|^ERROR_IN_CERT_/, untrusted],
+  [/^ERR_SSL_.*_ALERT_HANDSHAKE_FAILURE$/, { ...tlsFailed, reason: noCommonSuite }],
   [/^ERR_SSL_|^ERR_TLS_|^EPROTO$/, tlsFailed],
   [/^WS_ERR_/, broken],
 ]
@@ -200,6 +204,12 @@ export function abortedError(what: string, reason: unknown): TransportError {
   return transportError('TRANSPORT_ABORTED', `${what}: the caller's signal aborted it`, {
     cause: reason,
     kind: 'recoverable',
+  })
+}
+
+export function timeoutError(what: string): TransportError {
+  return transportError(timeout.code, `${what}: ${timeout.reason} (ETIMEDOUT)`, {
+    kind: timeout.kind,
   })
 }
 

@@ -125,6 +125,13 @@ export const keepAliveDelayMs = 30_000
 export const dialTimeoutMsMax = 3_600_000
 
 /**
+ * How long a direct attempt has before the proxy of the environment is asked too, in ms: to connect,
+ * and then for TLS and WebSocket.
+ */
+export const directConnectMs = 500
+export const directHandshakeMs = 1_500
+
+/**
  * Bytes for one direction of a shared-memory stream, as powers of two. Memory is allocated when it
  * is first used.
  */

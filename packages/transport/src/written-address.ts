@@ -1,11 +1,12 @@
 // Reads addresses as people write them: `localhost:4001`, `192.0.2.1:4001`, `[::1]:4001`,
-// `tcp://host:4001`, `wss://host`, `unix:/run/agent.sock`, each also with /p2p/<peer id> at its
+// `tcp://host:4001`, `wss://host/path`, `unix:/run/agent.sock`, each also with /p2p/<peer id> at its
 // end. If the meaning is clear, it returns the multiaddr. Otherwise there may be a proposal for the
 // user, which is never used automatically. Pure.
 
 import { type AddressFault, addressFaults, ipcAddress, parseAddress } from './address.ts'
 import { TransportError } from './errors.ts'
 import { addressCharsMax } from './limits.ts'
+import { pathSuffix } from './url-path.ts'
 
 const suffixOf: Readonly<Record<string, string>> = {
   tcp: '',
@@ -30,9 +31,16 @@ export function readAddress(written: string): string | undefined {
     ? ipcAddress(place.slice('unix:'.length))
     : /^unix:\/\/\//.test(place)
       ? ipcAddress(place.slice('unix://'.length))
-      : readHostAndPort(place)
+      : readUrl(place, text.endsWith('/') && peer === '' ? '/' : '')
   const address = found && found + peer
   return address !== undefined && parseAddress(address).ok ? address : undefined
+}
+
+/** A web server tells /agents from /agents/, so the `slash` at the end stays in a path. */
+function readUrl(place: string, slash: string): string | undefined {
+  const [, origin = place, path] = /^(wss?:\/\/[^/]+)(\/[!-~]+)$/.exec(place) ?? []
+  const address = readHostAndPort(origin)
+  return address && path ? address + pathSuffix(path + slash) : address
 }
 
 function readHostAndPort(place: string): string | undefined {

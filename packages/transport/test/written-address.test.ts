@@ -25,7 +25,13 @@ test('addresses are read as people write them', () => {
 test('an address that could be several, or none, is not read', () => {
   const unclear = [
     ...['', 'localhost', ':4001', '4001', '::1:4001', '127.1:4001', '2130706433:4001'],
-    ...['192.0.2.256:4001', 'host:99999', 'http://host:80', 'wss://host/path', 'user@host:4001'],
+    ...[
+      '192.0.2.256:4001',
+      'host:99999',
+      'http://host:80',
+      'wss://host/path?query',
+      'user@host:4001',
+    ],
     ...['constructor://host:1', 'a b:4001', '[::1', '[::1]', 'unix:relative.sock'],
   ]
   for (const text of unclear) assert.equal(readAddress(text), undefined, text)

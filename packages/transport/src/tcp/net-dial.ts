@@ -4,13 +4,7 @@
 
 import type { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
-import {
-  abortedError,
-  resetError,
-  systemCode,
-  TransportError,
-  transportErrorOf,
-} from '../errors.ts'
+import { abortedError, resetError, TransportError, transportErrorOf } from '../errors.ts'
 
 export interface Attempt<Source extends EventEmitter, Outcome> {
   /** The attempt, for error messages: `cannot dial /ip4/…`. */
@@ -24,8 +18,8 @@ export interface Attempt<Source extends EventEmitter, Outcome> {
   stop(source: Source): void
   /** Takes the result over, in the turn of the success event. */
   wrap(source: Source): Outcome | Promise<Outcome>
-  /** Explains an error that has no known system code. */
-  explain?(cause: Error): Error
+  /** Explains an error. Without a result, its system code does. */
+  explain?(cause: Error): Error | undefined
 }
 
 export type NetDial<Outcome> = Pick<Attempt<Socket, Outcome>, 'what' | 'signal' | 'open' | 'wrap'>
@@ -90,6 +84,6 @@ function explained(
   { what, explain }: Pick<Attempt<EventEmitter, unknown>, 'what' | 'explain'>,
   cause: Error,
 ): Error {
-  const isNamed = cause instanceof TransportError || systemCode(cause) !== undefined
-  return isNamed || explain === undefined ? transportErrorOf(cause, what) : explain(cause)
+  if (cause instanceof TransportError) return cause
+  return explain?.(cause) ?? transportErrorOf(cause, what)
 }

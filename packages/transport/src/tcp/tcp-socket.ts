@@ -1,8 +1,6 @@
-// The common parts of TCP, TLS and WebSocket: connected sockets, servers that accept them, and
-// their addresses. If a name resolves to several addresses, they are tried in turn (Happy Eyeballs,
-// RFC 8305).
+// The common parts of TCP, TLS and WebSocket: servers that accept sockets, and their addresses.
 
-import { type AddressInfo, connect, type LookupFunction, type Socket } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type { Logger, Result } from '@myelin/base'
 import { type AddressFault, addressError, tcpAddress, unnamedAddress } from '../address.ts'
@@ -11,8 +9,6 @@ import { TransportError } from '../errors.ts'
 import { addressesHoldMs } from '../limits.ts'
 import type { Listener } from '../ports.ts'
 import { SparseLog } from '../sparse-log.ts'
-import { endIfMoved } from './moved-sockets.ts'
-import { dialNet } from './net-dial.ts'
 import {
   type ListenerBounds,
   openServer,
@@ -20,31 +16,6 @@ import {
   tcpSocketOptions,
 } from './net-listener.ts'
 import { callerOf, takeProxied } from './proxied-callers.ts'
-
-export interface TcpDial<Outcome> {
-  readonly address: string
-  readonly endpoint: TcpEndpoint
-  readonly signal: AbortSignal | undefined
-  readonly lookup: LookupFunction | undefined
-  wrap(socket: Socket): Outcome | Promise<Outcome>
-}
-
-export async function dialTcp<Outcome>(dial: TcpDial<Outcome>): Promise<Outcome> {
-  const { address, endpoint, signal, lookup, wrap } = dial
-  const { host, port, family } = endpoint
-  if (port === 0) throw refuseAddress(address, 'names port 0, which only a listener can use')
-  const resolver = lookup === undefined ? {} : { lookup }
-  return dialNet({
-    what: `cannot dial ${address}`,
-    signal,
-    open: () =>
-      connect({ ...tcpSocketOptions, ...resolver, host, port, family, autoSelectFamily: true }),
-    wrap: (socket) => {
-      endIfMoved(socket)
-      return wrap(socket)
-    },
-  })
-}
 
 export interface TcpListen {
   readonly address: string
@@ -139,12 +110,15 @@ export function reachableAddresses(
   return addresses.length > 0 ? [...new Set(addresses)] : [tcpAddress(loopback, port)]
 }
 
-/** Returns both ends of a connection. Behind a balancer, the remote one is that of the client. */
-export function endsOf(socket: Socket, suffix = '') {
+/**
+ * Returns both ends of a connection. Behind a balancer, the remote one is that of the client, and
+ * through a proxy it is the `target`.
+ */
+export function endsOf(socket: Socket, suffix = '', target?: string) {
   const { host = socket.remoteAddress, port = socket.remotePort } = callerOf(socket) ?? {}
   return {
     localAddress: nameOf(socket.localAddress, socket.localPort, suffix),
-    remoteAddress: nameOf(host, port, suffix),
+    remoteAddress: target === undefined ? nameOf(host, port, suffix) : target + suffix,
   }
 }
 

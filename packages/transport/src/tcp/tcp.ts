@@ -1,6 +1,6 @@
 // TCP with node:net. It does not encrypt; the session does.
 
-import type { LookupFunction, Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { silentLogger } from '@myelin/base'
 import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
 import { tcpEndpoint } from '../address.ts'
@@ -8,12 +8,11 @@ import { optionError } from '../errors.ts'
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
 import { type ListenerOptions, listenerBounds } from './net-listener.ts'
 import { NetStream } from './net-stream.ts'
-import { dialTcp, endpointOf, endsOf, listenTcp, type TcpListen } from './tcp-socket.ts'
+import { type Route, type TcpDialOptions, tcpDialler } from './tcp-dial.ts'
+import { endpointOf, endsOf, listenTcp, type TcpListen } from './tcp-socket.ts'
 
 /** Options of the transport `tcp`. */
-export interface TcpOptions extends ListenerOptions {
-  /** Resolves names instead of the system's resolver (`dns.lookup` of Node.js). */
-  readonly lookup?: LookupFunction
+export interface TcpOptions extends ListenerOptions, TcpDialOptions {
   /**
    * Lets listeners in several threads or processes share one port. The system distributes the
    * connections (SO_REUSEPORT).
@@ -26,6 +25,8 @@ const checkOptions = optionCheck(optionError)
 const tcpRules: OptionRules<TcpOptions> = {
   backlog: is.number,
   lookup: is.callback,
+  proxy: is.object,
+  dialTimeoutMs: is.number,
   reusePort: is.flag,
   connectionsMax: is.number,
   logger: is.object,
@@ -38,20 +39,22 @@ const tcpRules: OptionRules<TcpOptions> = {
  * /dns|dns4|dns6/…/tcp/….
  */
 export function tcp(options: TcpOptions = {}): StreamTransport {
+  // This comes first, because its errors never quote the URL of a proxy.
+  const dialTcp = tcpDialler(options ?? {})
   checkOptions('tcp', options, tcpRules)
   const bounds = listenerBounds(options)
-  const { logger = silentLogger, lookup, reusePort = false } = options
+  const { logger = silentLogger, reusePort = false } = options
   return {
     kind: 'stream',
     name: 'tcp',
     handles: (address) => tcpEndpoint(address).ok,
     dial: async (address, { signal }: DialOptions = {}) => {
       const endpoint = endpointOf(address, tcpEndpoint)
-      return dialTcp({ address, endpoint, signal, lookup, wrap: tcpStream })
+      return dialTcp({ address, endpoint, signal, wrap: tcpStream })
     },
     listen: async (address, onStream): Promise<Listener> => {
       const endpoint = endpointOf(address, tcpEndpoint)
-      const onSocket = (socket: Socket) => onStream(tcpStream(socket))
+      const onSocket = (socket: Socket) => onStream(tcpStream(socket, { raw: socket }))
       return listenTcp({ address, endpoint, bounds, logger, reusePort, onSocket })
     },
   }
@@ -66,6 +69,11 @@ export function tcpListener(options: ListenerOptions): (listen: SocketListen) =>
   return (listen) => listenTcp({ ...listen, bounds: listenerBounds(options), logger })
 }
 
-function tcpStream(socket: Socket): ByteStream {
-  return new NetStream(socket, { transport: 'tcp', canReset: true, ...endsOf(socket) })
+function tcpStream(socket: Socket, { raw, target }: Route): ByteStream {
+  return new NetStream(socket, {
+    transport: 'tcp',
+    canReset: true,
+    beneath: raw,
+    ...endsOf(socket, '', target),
+  })
 }

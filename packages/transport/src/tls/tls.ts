@@ -8,7 +8,7 @@
 // distinguish a close_notify from a bare FIN, so a connection that was cut looks as if it had
 // ended. As with TCP, the session has its own close message.
 
-import type { LookupFunction, Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { silentLogger } from '@myelin/base'
 import { tlsEndpoint } from '../address.ts'
@@ -18,7 +18,8 @@ import { type Guest, HandshakeGate, handshakeBounds } from '../handshake-gate.ts
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
 import { type ListenerOptions, listenerBounds } from '../tcp/net-listener.ts'
 import { NetStream } from '../tcp/net-stream.ts'
-import { dialTcp, endpointOf, endsOf, listenTcp, refuseAddress } from '../tcp/tcp-socket.ts'
+import { type Route, type TcpDialOptions, tcpDialler } from '../tcp/tcp-dial.ts'
+import { endpointOf, endsOf, listenTcp, refuseAddress } from '../tcp/tcp-socket.ts'
 import { tlsAcceptor } from './tls-accept.ts'
 import { secure, type TlsDialler } from './tls-dial.ts'
 import { type TlsOptions, type TlsSettings, tlsSettings } from './tls-options.ts'
@@ -26,10 +27,7 @@ import { chainOf } from './tls-peer.ts'
 import { TicketCache } from './tls-tickets.ts'
 
 /** Options of the transport `tls`. */
-export interface TlsTransportOptions extends TlsOptions, ListenerOptions {
-  /** Resolves names instead of the system's resolver (`dns.lookup` of Node.js). */
-  readonly lookup?: LookupFunction
-}
+export interface TlsTransportOptions extends TlsOptions, ListenerOptions, TcpDialOptions {}
 
 /** RFC 9266 §2: the label, 32 bytes, and a context that is present and empty. */
 const exporterLabel = 'EXPORTER-Channel-Binding'
@@ -39,7 +37,8 @@ const exporterContext = Buffer.alloc(0)
 /** Makes a transport for TLS: /…/tcp/…/tls. It needs `key` and `cert` to listen. */
 export function tls(options: TlsTransportOptions = {}): StreamTransport {
   const settings = tlsSettings(options)
-  const { logger = silentLogger, lookup } = options
+  const { logger = silentLogger } = options
+  const dialTcp = tcpDialler(options)
   const listen = tlsListener(options, settings)
   const dialler: TlsDialler = { settings, tickets: new TicketCache(options.ticketsMax), logger }
   return {
@@ -48,20 +47,20 @@ export function tls(options: TlsTransportOptions = {}): StreamTransport {
     handles: (address) => tlsEndpoint(address).ok,
     dial: async (address, { signal }: DialOptions = {}) => {
       const endpoint = endpointOf(address, tlsEndpoint)
-      const wrap = (raw: Socket) =>
-        secure(raw, dialler, {
+      const wrap = (plain: Socket, route: Route, signal: AbortSignal) =>
+        secure(plain, dialler, {
           address,
           endpoint,
           signal,
-          wrap: (socket) => tlsStream(socket, raw, settings),
+          wrap: (socket) => tlsStream(socket, route, settings),
         })
-      return dialTcp({ address, endpoint, signal, lookup, wrap })
+      return dialTcp({ address, endpoint, signal, wrap })
     },
     listen: async (address, onStream): Promise<Listener> => {
       const endpoint = endpointOf(address, tlsEndpoint)
       requireServerOptions(address, endpoint.serverName, settings)
       const onSocket = (socket: TLSSocket, raw: Socket) =>
-        onStream(tlsStream(socket, raw, settings))
+        onStream(tlsStream(socket, { raw }, settings))
       return listen({ address, endpoint, suffix: '/tls', onSocket })
     },
   }
@@ -124,13 +123,17 @@ export function requireServerOptions(
     throw optionError(`cannot listen on ${address}: TLS needs key and cert; set both`)
 }
 
-function tlsStream(socket: TLSSocket, raw: Socket, { options }: TlsSettings): ByteStream {
+function tlsStream(
+  socket: TLSSocket,
+  { raw, target }: Route,
+  { options }: TlsSettings,
+): ByteStream {
   return new NetStream(socket, {
     transport: 'tls',
     canReset: true,
     beneath: raw,
     channelBinding: socket.exportKeyingMaterial(exporterBytes, exporterLabel, exporterContext),
     ...(options.verifyPeer === undefined ? {} : { peerCertificates: chainOf(socket) }),
-    ...endsOf(socket, '/tls'),
+    ...endsOf(socket, '/tls', target),
   })
 }

@@ -19,7 +19,7 @@ import type { ByteStream, DialOptions, StreamTransport } from '../ports.ts'
 import { type MessageEvents, type MessageSocket, MessageStream } from './message-stream.ts'
 
 export interface WebSocketClientOptions {
-  /** The path of the URL. The default is `/`. */
+  /** The path of the URL for addresses without /http-path. The default is `/`. */
   readonly path?: string
   /** Creates the socket, instead of the platform's WebSocket. */
   readonly connect?: (url: string) => PlatformWebSocket
@@ -54,7 +54,7 @@ export function websocketClient(options: WebSocketClientOptions = {}): StreamTra
       if (endpoint.serverName !== undefined)
         throw refusal(address, 'has a /sni/ name, which a browser cannot set; dial that name')
       if (endpoint.port === 0) throw refusal(address, 'names port 0, which cannot be dialled')
-      return open(address, () => connect(urlOf(endpoint, path)), dialOptions)
+      return open(address, () => connect(urlOf(endpoint, endpoint.path ?? path)), dialOptions)
     },
     listen: async (address) => {
       read(address)

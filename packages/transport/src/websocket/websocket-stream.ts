@@ -24,10 +24,15 @@ export const webSocketOptions = {
 
 /**
  * Takes over an open WebSocket, in the same turn in which it has opened. `socket` is the connection
- * below it.
+ * below it, and `target` the peer's address if that leads to a proxy.
  */
-export function webSocketStream(webSocket: WebSocket, socket: Socket, suffix: string): ByteStream {
-  const ends = endsOf(socket, suffix)
+export function webSocketStream(
+  webSocket: WebSocket,
+  socket: Socket,
+  suffix: string,
+  target?: string,
+): ByteStream {
+  const ends = endsOf(socket, suffix, target)
   return new MessageStream({ transport: 'websocket', ...ends }, (events) =>
     messageSocket(webSocket, events, ends.remoteAddress),
   )

@@ -5,29 +5,31 @@
 // proxies terminate TLS, so often only one side would have a binding. The session inside is still
 // authenticated end to end.
 
-import type { LookupFunction, Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { silentLogger } from '@myelin/base'
 import type { WebSocket } from 'ws'
 import { websocketEndpoint } from '../address.ts'
 import type { WebSocketEndpoint } from '../address-place.ts'
-import { handshakeError, optionError } from '../errors.ts'
+import { handshakeError, optionError, systemCode } from '../errors.ts'
 import { HandshakeGate, type HandshakeOptions, handshakeBounds } from '../handshake-gate.ts'
 import { originsMax } from '../limits.ts'
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
 import { attempt } from '../tcp/net-dial.ts'
 import { type ListenerOptions, listenerBounds } from '../tcp/net-listener.ts'
-import { dialTcp, endpointOf, listenTcp } from '../tcp/tcp-socket.ts'
+import { type Route, type TcpDialOptions, tcpDialler } from '../tcp/tcp-dial.ts'
+import { endpointOf, listenTcp } from '../tcp/tcp-socket.ts'
 import { requireServerOptions } from '../tls/tls.ts'
 import { tlsAcceptor } from '../tls/tls-accept.ts'
 import { secure, type TlsDialler } from '../tls/tls-dial.ts'
 import { type TlsOptions, tlsSettings } from '../tls/tls-options.ts'
 import { TicketCache } from '../tls/tls-tickets.ts'
+import { isUrlPath, pathSuffix } from '../url-path.ts'
 import { webSocketAcceptor } from './websocket-accept.ts'
 import { webSocketOptions, webSocketStream } from './websocket-stream.ts'
 
 /** Options of the transport `websocket`. */
-export interface WebSocketOptions extends ListenerOptions, HandshakeOptions {
-  /** The path of the URL for dialling and listening. The default is `/`. */
+export interface WebSocketOptions extends ListenerOptions, HandshakeOptions, TcpDialOptions {
+  /** The path of the URL for addresses without /http-path. The default is `/`. */
   readonly path?: string
   /**
    * Origins of web pages that may connect, such as `https://example.org`. The default is none,
@@ -37,8 +39,6 @@ export interface WebSocketOptions extends ListenerOptions, HandshakeOptions {
   readonly origins?: readonly string[] | 'any'
   /** For addresses with /tls. `key` and `cert` are needed to listen. */
   readonly tls?: TlsOptions
-  /** Resolves names instead of the system's resolver (`dns.lookup` of Node.js). */
-  readonly lookup?: LookupFunction
 }
 
 /**
@@ -50,7 +50,8 @@ export function websocket(options: WebSocketOptions = {}): StreamTransport {
   const path = readPath(options.path)
   const allows = readOrigins(options.origins)
   const settings = tlsSettings(options.tls ?? {})
-  const { logger = silentLogger, lookup } = options
+  const { logger = silentLogger } = options
+  const dialTcp = tcpDialler(options)
   const tickets = new TicketCache(options.tls?.ticketsMax)
   const dialler: TlsDialler = { settings, tickets, logger }
   return {
@@ -61,13 +62,14 @@ export function websocket(options: WebSocketOptions = {}): StreamTransport {
       const endpoint = endpointOf(address, websocketEndpoint)
       // This is loaded with the first WebSocket, because most agents need none.
       const { WebSocket } = await import('ws')
-      const opening = { address, endpoint, path, signal, WebSocket }
-      const upgrade = (socket: Socket) => open(socket, opening)
-      const wrap = (raw: Socket) =>
-        endpoint.isTls
-          ? secure(raw, dialler, { address, endpoint, signal, wrap: upgrade })
-          : upgrade(raw)
-      return dialTcp({ address, endpoint, signal, lookup, wrap })
+      const opening = { address, endpoint, path: endpoint.path ?? path, WebSocket }
+      const wrap = (plain: Socket, { target }: Route, signal: AbortSignal) => {
+        const upgrade = (socket: Socket) => open(socket, { ...opening, target, signal })
+        return endpoint.isTls
+          ? secure(plain, dialler, { address, endpoint, signal, wrap: upgrade })
+          : upgrade(plain)
+      }
+      return dialTcp({ address, endpoint, signal, wrap })
     },
     listen: async (address, onStream): Promise<Listener> => {
       const endpoint = endpointOf(address, websocketEndpoint)
@@ -77,7 +79,7 @@ export function websocket(options: WebSocketOptions = {}): StreamTransport {
       const gate = new HandshakeGate(handshakes, logger, `a WebSocket handshake on ${address}`)
       const upgrade = webSocketAcceptor({
         WebSocketServer,
-        path,
+        path: endpoint.path ?? path,
         allows,
         onOpen: (webSocket, socket) => onStream(webSocketStream(webSocket, socket, suffix)),
       })
@@ -106,6 +108,7 @@ interface Opening {
   readonly address: string
   readonly endpoint: WebSocketEndpoint
   readonly path: string
+  readonly target: string | undefined
   readonly signal: AbortSignal | undefined
   readonly WebSocket: typeof WebSocket
 }
@@ -114,7 +117,7 @@ interface Opening {
  * Makes the HTTP handshake over a connected socket, which is a TLS one if the address requires it.
  */
 function open(socket: Socket, opening: Opening): Promise<ByteStream> {
-  const { address, endpoint, path, signal, WebSocket } = opening
+  const { address, endpoint, path, target, signal, WebSocket } = opening
   const { host, port, serverName = host } = endpoint
   const what = `cannot dial ${address}`
   return attempt<WebSocket, ByteStream>({
@@ -127,9 +130,13 @@ function open(socket: Socket, opening: Opening): Promise<ByteStream> {
         createConnection: () => socket,
       }),
     stop: (webSocket) => webSocket.terminate(),
-    wrap: (webSocket) => webSocketStream(webSocket, socket, suffixOf(endpoint)),
+    wrap: (webSocket) => webSocketStream(webSocket, socket, suffixOf(endpoint), target),
     explain: (cause) => {
-      const reason = `no WebSocket could be opened (${cause.message}); check the address and the path`
+      if (systemCode(cause) !== undefined) return undefined
+      const mend = /: 50[234]$/.test(cause.message)
+        ? 'check that the agent behind the web server runs'
+        : 'check the address and the path'
+      const reason = `no WebSocket could be opened at ${path} (${cause.message}); ${mend}`
       return handshakeError(what, reason, cause)
     },
   })
@@ -140,12 +147,12 @@ function hostOf(host: string): string {
   return host.includes(':') ? `[${host}]` : host
 }
 
-function suffixOf({ isTls }: WebSocketEndpoint): string {
-  return isTls ? '/tls/ws' : '/ws'
+function suffixOf({ isTls, path }: WebSocketEndpoint): string {
+  return (isTls ? '/tls/ws' : '/ws') + (path === undefined ? '' : pathSuffix(path))
 }
 
 function readPath(path = '/'): string {
-  if (/^\/[\w.~!$&'()*+,;=:@%/-]{0,200}$/.test(path)) return path
+  if (isUrlPath(path)) return path
   throw optionError(`path is ${JSON.stringify(path)}; use the path of a URL, such as /agents`)
 }
 
