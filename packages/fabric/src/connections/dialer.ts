@@ -11,12 +11,14 @@ import {
   type SessionError,
   type SessionHandlers,
 } from '@myelin/session'
-import { type StreamTransport, tunnelTarget } from '@myelin/transport'
+import { parseAddress, type StreamTransport, tunnelTarget } from '@myelin/transport'
 import { FabricError } from '../errors.ts'
 import { busyBackoff, busyRetryMs } from '../limits.ts'
 import type { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { Circuits } from './circuits.ts'
+import { holeTransportName, isIndirect } from './detours.ts'
+import { dialError, type Failure } from './dial-error.ts'
 import { type Answer, type CallOptions, firstAnswer } from './first-answer.ts'
 import { needsRoaming } from './fixed-connections.ts'
 import type { Link } from './links.ts'
@@ -156,13 +158,11 @@ export class Dialer {
     }
     const signal = this.#signalOf(options)
     const left = new Set(directFirst(this.#withoutOwn(agent, known)))
-    let last: unknown
-    /** A refusal says more than an address that does not answer. */
-    let refusal: unknown
+    const failures: Failure[] = []
+    let refusal: Failure | undefined
     const failed = (address: string, error: unknown) => {
       left.delete(address)
-      // That no tunnel leads to a peer says less than the failure of its own address.
-      if (last === undefined || !address.startsWith('/tunnel/')) last = error
+      failures.push({ address, error })
       const code = error instanceof MyelinError ? error.code : 'INTERNAL'
       tell({ kind: 'dial-failed', agent, address, code, reason: describeError(error) })
     }
@@ -175,17 +175,11 @@ export class Dialer {
         return await this.#enter(agent, answer, { ...options, signal })
       } catch (error) {
         if (signal.aborted) throw signal.reason
-        refusal ??= error
+        refusal ??= { address: answer.address, error }
         failed(answer.address, error)
       }
     }
-    if (refusal instanceof MyelinError) throw refusal
-    if (last instanceof MyelinError && known.length === 1) throw last
-    throw new FabricError(
-      'FABRIC_UNREACHABLE',
-      `none of the ${known.length} known addresses of ${agent} answers: ${describeError(last)}`,
-      { cause: last, kind: 'recoverable' },
-    )
+    throw dialError(agent, known, failures, refusal)
   }
 
   /**
@@ -196,7 +190,9 @@ export class Dialer {
     const { environment, ownAddresses } = this.#parts
     if (agent === environment.keys.agent) return addresses
     const own = new Set(ownAddresses().filter((address) => ownPort.test(address)))
-    const others = addresses.filter((address) => !own.has(address))
+    const others = addresses.filter(
+      (address) => !own.has(address) && !own.has(address.replace(/\/http-path\/.*/, '')),
+    )
     // With no other address, the handshake tells the caller which agent is there.
     return others.length > 0 ? others : addresses
   }
@@ -241,15 +237,46 @@ export class Dialer {
       token,
       signal,
       early,
-      redial: needsRoaming(stream) ? redialOf(this.#parts, address) : undefined,
+      redial:
+        needsRoaming(stream) && !isIndirect(stream)
+          ? this.#redialOf(agent, address, stream.transport)
+          : undefined,
     })
     return await promise
   }
+
+  /**
+   * A session over TCP moves to any such address of its peer, and one through a hole back to a tunnel
+   * or relay. The result lives as long as the session, so it is made where it keeps nothing else in memory.
+   */
+  #redialOf(agent: AgentId, first: string, transportName: string): Redial {
+    return async (signal) => {
+      const { book, transport, environment } = this.#parts
+      const known = book.get(agent)?.addresses ?? []
+      const addresses =
+        transportName === holeTransportName
+          ? known.filter((one) => tunnelTarget(one).ok || one.includes('/p2p-circuit'))
+          : this.#withoutOwn(agent, [...new Set([first, ...known.filter(isFarTcp)])])
+      const failures: Failure[] = []
+      const answer = await firstAnswer(addresses, {
+        clock: environment.clock,
+        signal,
+        dial: (address, use) => transport.dial(address, use),
+        failed: (address, error) => failures.push({ address, error }),
+      })
+      if (answer === undefined) throw dialError(agent, addresses, failures)
+      return answer.stream
+    }
+  }
 }
 
-/** It lives as long as the session, so it is made where it keeps nothing else in memory. */
-function redialOf({ transport }: DialerParts, address: string): Redial {
-  return (signal) => transport.dial(address, { signal })
+function isFarTcp(address: string): boolean {
+  const parsed = parseAddress(address)
+  return (
+    parsed.ok &&
+    needsRoaming({ transport: parsed.value.kind, remoteAddress: address }) &&
+    /^\/(?:ip|dns)/.test(address)
+  )
 }
 
 /** Addresses that lead through other agents come last. */
