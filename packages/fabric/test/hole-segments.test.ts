@@ -45,7 +45,7 @@ for (const [lateMs, segments] of [
   )
 
 test(
-  'in silence, the pause before a repetition doubles up to 2 s (RFC 6298 §5.5)',
+  'in silence, the pause before a repetition doubles up to 1 s (RFC 6298 §5.5)',
   slow,
   async () => {
     const { clock, sender, sent } = halves([1])
@@ -54,7 +54,7 @@ test(
     await clock.advance(300)
     assert.deepEqual(
       sent.map(({ atMs }) => atMs),
-      [0, 300, 900, 2100, 4100, 6100, 7000, 7300],
+      [0, 300, 900, 1_900, 2_900, 3_900, 4_900, 5_900, 6_900, 7000, 7300],
     )
     sender[Symbol.dispose]()
     assert.equal(clock.timersPending, 0)

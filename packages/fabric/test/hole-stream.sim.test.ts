@@ -155,3 +155,49 @@ test('a quiet stream stays open, and one whose peer has gone ends', async () => 
   await simulation.advance(2 * silenceMsMax)
   assert.equal(client.closed, 'TRANSPORT_TIMEOUT')
 })
+
+test('a hole opens only if both directions carry full packets, unless the peer cannot tell', async () => {
+  for (const [there, back, hasFullProbes, isOpen] of [
+    [1_200, 1_200, true, true],
+    [1_199, 1_200, true, false],
+    [1_200, 1_199, true, false],
+    [1_199, 1_199, false, true],
+  ] as const) {
+    const world = new HoleWorld(1)
+    const [east, west] = [world.machine('198.51.100.1'), world.machine('198.51.100.2')]
+    east.mtu = there
+    west.mtu = back
+    const [near] = [await east.hole(true, hasFullProbes), await west.hole(false)]
+    near.probe(`/ip4/${west.host}/udp/${(await west.ports.main(4)).number}`)
+    await world.simulation.advance(3_000)
+    assert.equal(near.path !== undefined, isOpen)
+  }
+})
+
+test('the initiator learns within 13 s that a path has shrunk or died, whichever side sends', async () => {
+  for (const mtu of [0, 1_100])
+    for (const sender of ['client', 'server'] as const) {
+      const pair = await connected(1, { delayMs: 20 })
+      await pair.transfer(10 * kib)
+      pair.east.mtu = pair.west.mtu = mtu
+      pair[sender].stream.write(new Uint8Array(20_000))
+      assert.ok(await pair.simulation.until(() => pair.client.closed !== undefined, 13_000))
+    }
+})
+
+test('a stream at 256 kbit/s survives stalls of 10 s, busy or idle', async () => {
+  const { simulation, east, west, client, server, transfer } = await connected(1, {
+    delayMs: 150,
+    bandwidth: 32,
+    loss: 0.01,
+  })
+  client.stream.write(new Uint8Array(mib))
+  for (let round = 0; round < 30; round += 1) {
+    await simulation.advance(5_000 + 137 * round)
+    east.mtu = west.mtu = 0
+    await simulation.advance(10_000)
+    east.mtu = west.mtu = 1_200
+  }
+  assert.equal(server.bytes, mib)
+  await transfer(kib)
+})

@@ -61,6 +61,8 @@ export class Machine {
   readonly guesses = new TokenBucket(guessRate, 0)
   /** Addresses that its access rules deny. */
   denied = /^$/
+  /** Larger packets that it sends are lost. */
+  mtu = 1_200
   readonly #world: HoleWorld
   #nextPort = 40_000
   #freeAtMs = 0
@@ -72,11 +74,11 @@ export class Machine {
     this.ports = new HolePorts(this.#transport(), () => [])
   }
 
-  async hole(isInitiator: boolean): Promise<Hole> {
+  async hole(isInitiator: boolean, hasFullProbes = true): Promise<Hole> {
     const { clock, random } = this.system
     const [secret, port] = [new Uint8Array(32).fill(7), await this.ports.main(4)]
     const admits = (address: string) => !this.denied.test(address)
-    return new Hole({ secret, isInitiator, port, clock, random, admits })
+    return new Hole({ secret, isInitiator, hasFullProbes, port, clock, random, admits })
   }
 
   #transport(): DatagramTransport {
@@ -101,6 +103,7 @@ export class Machine {
     const { network, nowMs } = world.simulation
     const to = placeOf(packet.to)?.host ?? ''
     world.sent.push(packet)
+    if (packet.bytes.length > this.mtu) return true
     if (this.#freeAtMs > nowMs + queueMs) {
       world.overflowed += 1
       return true

@@ -21,6 +21,7 @@ import { withEarlierNames } from './agent/earlier-names.ts'
 import { checkFipsMode } from './agent/fips-start.ts'
 import type { NodeAgent } from './agent/node-agent.ts'
 import { startAgent } from './agent/start-agent.ts'
+import { avoidingHoles } from './agent/tunnel-route.ts'
 import { explicitValue } from './configuration/defaults.ts'
 import type { ConfiguredLogger } from './configuration/log-setup.ts'
 import { openOwnControl } from './control/own-control.ts'
@@ -108,10 +109,13 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
       clock,
       logger,
       agent: () => agent.fabric,
-      route: (...tunnel) => {
-        const next = agent.features.route(...tunnel) ?? agent.mesh?.topology.next(...tunnel)
-        return next === 'none' ? undefined : next
-      },
+      route: avoidingHoles(
+        () => agent.fabric,
+        (...tunnel) => {
+          const next = agent.features.route(...tunnel) ?? agent.mesh?.topology.next(...tunnel)
+          return next === 'none' ? undefined : next
+        },
+      ),
     }),
   ]
   const ways = isolation === undefined ? openTransports() : []

@@ -10,6 +10,8 @@
 //   8 look          wantsKnock(1)   is answered with `seen`
 //   9 seen          the address from which the look came, as text
 //  10 knock                         comes from a port to which the receiver has sent nothing
+//  11 full probe    nonce(16) · padding      fills a packet, and is answered with a full echo
+//  12 full echo     nonce(16) · padding
 
 import {
   ByteReader,
@@ -23,6 +25,8 @@ import {
 import { segmentBytesMax, windowSegments } from './limits.ts'
 
 export const nonceBytes = 16
+/** With a nonce, it is as long as the fields of the largest data frame. */
+const paddingBytes = segmentBytesMax
 
 export interface DataFrame {
   readonly kind: 'data'
@@ -50,6 +54,7 @@ export type StreamFrame = DataFrame | AckFrame | { readonly kind: 'ping' | 'rese
 export type HoleFrame =
   | StreamFrame
   | { readonly kind: 'probe' | 'counterprobe' | 'echo'; readonly nonce: Uint8Array }
+  | { readonly kind: 'full-probe' | 'full-echo'; readonly nonce: Uint8Array }
   | { readonly kind: 'look'; readonly wantsKnock: boolean }
   | { readonly kind: 'seen'; readonly address: string }
   | { readonly kind: 'knock' }
@@ -58,6 +63,7 @@ const kinds = [
   ...['probe', 'counterprobe', 'echo'],
   ...['data', 'ack', 'ping', 'reset'],
   ...['look', 'seen', 'knock'],
+  ...['full-probe', 'full-echo'],
 ] as readonly HoleFrame['kind'][]
 
 export function encodeHoleFrame(frame: HoleFrame): Uint8Array {
@@ -69,6 +75,8 @@ export function encodeHoleFrame(frame: HoleFrame): Uint8Array {
   else if (frame.kind === 'look') writer.u8(frame.wantsKnock ? 1 : 0)
   else if (frame.kind === 'seen') writer.put(latin1Encode(frame.address))
   else if ('nonce' in frame) writer.put(frame.nonce)
+  if (frame.kind === 'full-probe' || frame.kind === 'full-echo')
+    writer.put(new Uint8Array(paddingBytes))
   return writer.view()
 }
 
@@ -93,6 +101,9 @@ function readFrame(reader: ByteReader): HoleFrame | undefined {
     case 'counterprobe':
     case 'echo':
       return { kind, nonce: reader.take(nonceBytes) }
+    case 'full-probe':
+    case 'full-echo':
+      return { kind, nonce: reader.take(nonceBytes + paddingBytes).subarray(0, nonceBytes) }
     case 'look': {
       const flag = reader.u8()
       return flag > 1 ? undefined : { kind, wantsKnock: flag === 1 }

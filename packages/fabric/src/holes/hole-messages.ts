@@ -50,6 +50,12 @@ export interface Offer {
   readonly guesses: boolean
 }
 
+/**
+ * Stands in `local` of an agent that answers full probes. Earlier releases refuse an offer with an
+ * unknown field, but skip an address that they cannot probe.
+ */
+export const fullProbesMark = '/full-probes'
+
 export const offerType: MessageType<Offer> = schemaType<Offer>({
   name: 'mesh-punch',
   schema: {

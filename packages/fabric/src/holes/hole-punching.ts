@@ -12,7 +12,13 @@ import { Refusal } from '../errors.ts'
 import type { Fabric } from '../fabric.ts'
 import type { Received } from '../messages/message.ts'
 import { Hole } from './hole.ts'
-import { type Observe, type Offer, observeType, offerType } from './hole-messages.ts'
+import {
+  fullProbesMark,
+  type Observe,
+  type Offer,
+  observeType,
+  offerType,
+} from './hole-messages.ts'
 import type { HolePort } from './hole-ports.ts'
 import { holeStream } from './hole-stream.ts'
 import type { HoleTransport } from './hole-transport.ts'
@@ -50,6 +56,7 @@ export interface AgentNat {
 
 /** If both sides make an offer at once, the one with the higher id gives way. */
 const hasPrecedence = 'it makes an attempt itself'
+const smallMtu = `only small probes came through; the MTU of the path may be too small for ${limits.packetBytesMax} bytes`
 
 interface PeerState {
   readonly rate: TokenBucket
@@ -139,12 +146,9 @@ export class HolePunching implements AgentNat, Disposable {
   }
 
   async #attempt(peer: AgentId, families: readonly Family[]): Promise<void> {
-    const { clock, random } = this.#parts
-    const state = this.#stateOf(peer)
     for (const family of this.#answering.has(peer) ? [] : families) {
       try {
         await this.#initiate(peer, family)
-        state.failures = 0
         return
       } catch (error) {
         // The peer's own attempt may have succeeded meanwhile.
@@ -155,6 +159,13 @@ export class HolePunching implements AgentNat, Disposable {
         this.#note(peer, { isOpen: false, reason })
       }
     }
+    this.#retryLater(peer)
+  }
+
+  #retryLater(peer: AgentId): void {
+    const { clock, random } = this.#parts
+    const state = this.#stateOf(peer)
+    if (state.retry !== undefined) return
     const [chance = 0] = random.fill(new Uint8Array(1))
     const pauseMs = Math.min(limits.retryMsMin * 4 ** state.failures, limits.retryMsMax)
     state.failures += 1
@@ -173,7 +184,14 @@ export class HolePunching implements AgentNat, Disposable {
     const theirs = (await agent.request(peer, offerType.name, own, options)).payload as Offer
     this.#check(theirs, family)
     const hole = await this.#meet({ peer, port, own, theirs, isInitiator: true, startedMs })
-    const stream = holeStream(hole, clock)
+    const failed = (reason: string) => {
+      if (this.#closing.signal.aborted || this.#sessionWith(peer) === undefined) return
+      // Only a hole that has lasted ends the backoff, since each failure delays messages.
+      if (clock.monotonicMs() - startedMs > limits.lastingMs) this.#stateOf(peer).failures = 0
+      this.#note(peer, { isOpen: false, reason })
+      this.#retryLater(peer)
+    }
+    const stream = holeStream(hole, clock, { failed })
     using _offered = transport.offer(stream)
     await agent.move(peer, [stream.remoteAddress])
   }
@@ -199,10 +217,11 @@ export class HolePunching implements AgentNat, Disposable {
       const startedMs = clock.monotonicMs()
       this.#check(theirs, family)
       const { offer: own, port } = await this.#natProfile.offer(family)
-      const answer = { ...own, secret: own.secret.slice() }
+      const local = [...own.local.slice(0, limits.localAddressesMax - 1), fullProbesMark]
+      const answer = { ...own, local, secret: own.secret.slice() }
       this.#meet({ peer, port, own, theirs, isInitiator: false, startedMs }).then((hole) => {
         this.#answering.delete(peer)
-        transport.accept(holeStream(hole, clock))
+        transport.accept(holeStream(hole, clock, { graceMs: limits.moveGraceMs }))
       }, fail)
       return answer
     } catch (error) {
@@ -217,11 +236,12 @@ export class HolePunching implements AgentNat, Disposable {
     const [first, second] = isInitiator ? [own, theirs] : [theirs, own]
     const secret = hkdfExtract('sha256', second.secret, first.secret)
     wipe(own.secret)
-    const hole = new Hole({ secret, isInitiator, port, clock, random, admits })
+    const hasFullProbes = theirs.local.includes(fullProbesMark)
+    const hole = new Hole({ secret, isInitiator, hasFullProbes, port, clock, random, admits })
     try {
       const shared = { guesses: this.#guesses, signal: this.#closing.signal }
       const way = await punch({ ...this.#parts, ...shared, hole, own, peer: theirs, isInitiator })
-      if (way === undefined) throw new Error(failureOf(own, theirs))
+      if (way === undefined) throw new Error(hole.hasEchoed ? smallMtu : failureOf(own, theirs))
       this.#note(peer, { isOpen: true, way, tookMs: clock.monotonicMs() - startedMs })
       return hole
     } catch (error) {

@@ -13,21 +13,28 @@ import {
 import { holeTransportName } from '../connections/detours.ts'
 import type { Hole } from './hole.ts'
 import type { StreamFrame } from './hole-frames.ts'
-import { keepAliveMs, lingerMs, resendMsMin, silenceMsMax } from './limits.ts'
+import { keepAliveMs, lingerMs, resendMsMin, silenceMsMax, stallProbeMs } from './limits.ts'
 import { SegmentReceiver } from './segment-receiver.ts'
 import { SegmentSender } from './segment-sender.ts'
 
 const inOrder = 1_000
 const broken = 1_006
 
+export interface HoleStreamOptions {
+  /** How long the failure of the path is kept from the owner, whose session may move meanwhile. */
+  readonly graceMs?: number
+  /** Called at once when the stream fails, or when its owner breaks it off. */
+  readonly failed?: (reason: string) => void
+}
+
 /** Takes over a hole that is open. */
-export function holeStream(hole: Hole, clock: Clock): ByteStream {
+export function holeStream(hole: Hole, clock: Clock, options: HoleStreamOptions = {}): ByteStream {
   const names = {
     transport: holeTransportName,
     localAddress: hole.path?.port.socket.localAddress ?? '',
     remoteAddress: hole.path?.address ?? '',
   }
-  return new MessageStream(names, (events) => new HoleSocket(hole, clock, events))
+  return new MessageStream(names, (events) => new HoleSocket({ ...options, hole, clock }, events))
 }
 
 class HoleSocket implements MessageSocket {
@@ -36,14 +43,22 @@ class HoleSocket implements MessageSocket {
   readonly #events: MessageEvents
   readonly #sender: SegmentSender
   readonly #receiver = new SegmentReceiver()
+  readonly #options: HoleStreamOptions
   #timer: Timer
+  #grace: Timer | undefined
+  /** When this process last ran again after it was blocked. */
+  #wokenMs = Number.NEGATIVE_INFINITY
   #heardMs: number
   #isPaused = true
   #isTurnDue = false
   #isOver = false
   #isReset = false
 
-  constructor(hole: Hole, clock: Clock, events: MessageEvents) {
+  constructor(
+    { hole, clock, ...options }: HoleStreamOptions & { hole: Hole; clock: Clock },
+    events: MessageEvents,
+  ) {
+    this.#options = options
     this.#hole = hole
     this.#clock = clock
     this.#events = events
@@ -53,7 +68,7 @@ class HoleSocket implements MessageSocket {
       () => events.sent(),
     )
     this.#heardMs = clock.monotonicMs()
-    this.#timer = clock.setTimer(keepAliveMs, () => this.#keepAlive())
+    this.#timer = this.#checkAfter(keepAliveMs)
     // The stream gets its events once it is constructed.
     queueMicrotask(() => {
       hole.attach({ frame: (frame) => this.#take(frame), moved: () => this.#sender.moved() })
@@ -87,11 +102,13 @@ class HoleSocket implements MessageSocket {
     // The stream ends by itself when both ends are acknowledged.
   }
 
-  terminate(): void {
+  terminate(reason = 'the session has left the hole'): void {
+    this.#grace?.cancel()
     if (this.#isOver) return
     this.#end()
     this.#isReset = true
     this.#repeatReset(resendMsMin)
+    this.#options.failed?.(reason)
   }
 
   defer(callback: () => void): void {
@@ -136,11 +153,26 @@ class HoleSocket implements MessageSocket {
     else this.#timer = this.#clock.setTimer(waitMs, () => this.#repeatReset(2 * waitMs))
   }
 
-  #keepAlive(): void {
-    this.#timer = this.#clock.setTimer(keepAliveMs, () => this.#keepAlive())
-    if (this.#clock.monotonicMs() - this.#heardMs < silenceMsMax)
-      this.#hole.send(this.#receiver.ack())
-    else this.#fail('TRANSPORT_TIMEOUT', 'the peer has stopped answering; dial again')
+  #checkAfter(waitMs: number): Timer {
+    const dueMs = this.#clock.monotonicMs() + waitMs
+    return this.#clock.setTimer(Math.ceil(waitMs), () => this.#check(dueMs))
+  }
+
+  /** A path that drops only large packets still carries pings, so progress counts too. */
+  #check(dueMs: number): void {
+    const nowMs = this.#clock.monotonicMs()
+    // A process that was blocked has neither read nor sent, which says nothing about the path.
+    if (nowMs > dueMs + keepAliveMs) this.#wokenMs = nowMs
+    const silentMs = nowMs - this.#heardMs
+    const waitedMs = Math.max(silentMs, this.#sender.stalledMs)
+    if (Math.min(waitedMs, nowMs - this.#wokenMs) >= silenceMsMax + 2 * this.#sender.tripMs) {
+      const fault =
+        silentMs > 2 * keepAliveMs ? 'the peer has stopped answering' : 'the path drops its data'
+      this.#fail('TRANSPORT_TIMEOUT', `${fault}; dial again`)
+      return
+    }
+    if (silentMs >= keepAliveMs) this.#hole.send({ kind: 'ping' })
+    this.#timer = this.#checkAfter(Math.max(stallProbeMs, keepAliveMs - waitedMs))
   }
 
   #closeIfDone(): void {
@@ -155,8 +187,12 @@ class HoleSocket implements MessageSocket {
     if (this.#isOver) return
     const message = `the stream to ${this.#hole.path?.address} broke: ${reason}`
     const kind = code === 'TRANSPORT_PROTOCOL' ? 'protocol' : 'recoverable'
-    this.terminate()
-    this.#events.closed(broken, new TransportError(code, message, { kind }))
+    this.terminate(message)
+    const error = new TransportError(code, message, { kind })
+    const { graceMs } = this.#options
+    const report = () => this.#events.closed(broken, error)
+    if (graceMs === undefined || kind === 'protocol') report()
+    else this.#grace = this.#clock.setTimer(graceMs, report)
   }
 
   #end(): void {

@@ -2,20 +2,22 @@
 // address of the peer changes. Nothing but probes and echoes goes to an address before the peer has
 // returned a nonce from there, so a peer cannot direct a stream at somebody else.
 //
-// The initiator takes the first path that echoes. The responder takes the one on which the stream
-// arrives.
+// The initiator takes the first path that echoes a packet of the full size. The responder takes the
+// one on which the stream arrives.
 
-import { type Clock, type Random, utf8Encode } from '@myelin/base'
+import { type Clock, type Random, type Timer, utf8Encode } from '@myelin/base'
 import { equalConstantTime, hmac } from '@myelin/crypto'
 import { HoleCipher, type Path, secretBytes } from './hole-cipher.ts'
 import { type HoleFrame, nonceBytes, type StreamFrame } from './hole-frames.ts'
 import type { HolePort } from './hole-ports.ts'
-import { moveProbeMs, pathsMax } from './limits.ts'
+import { fullProbeMs, moveProbeMs, pathsMax } from './limits.ts'
 
 export interface HoleParts {
   /** Is wiped. */
   readonly secret: Uint8Array
   readonly isInitiator: boolean
+  /** Whether the peer answers full probes. Otherwise a small echo has to do. */
+  readonly hasFullProbes?: boolean
   readonly port: HolePort
   readonly clock: Clock
   readonly random: Random
@@ -47,6 +49,7 @@ export class Hole implements Disposable {
   #handlers: HoleHandlers | undefined
   /** Frames that have come before there were handlers. */
   #early: StreamFrame[] = []
+  #fullProbes: Timer | undefined
   #isClosed = false
 
   constructor(parts: HoleParts) {
@@ -61,6 +64,11 @@ export class Hole implements Disposable {
 
   get path(): Path | undefined {
     return this.#path
+  }
+
+  /** Whether small probes have found a path that is not in use. */
+  get hasEchoed(): boolean {
+    return this.#proven.length > 0
   }
 
   /** Takes over a further port, on which the peer may be met. */
@@ -88,6 +96,7 @@ export class Hole implements Disposable {
 
   [Symbol.dispose](): void {
     this.#isClosed = true
+    this.#fullProbes?.cancel()
     this.#cipher[Symbol.dispose]()
     this.#closeSpares()
   }
@@ -104,6 +113,13 @@ export class Hole implements Disposable {
       case 'echo':
         if (equalConstantTime(frame.nonce, this.#nonceOf(from))) this.#echoed(from)
         return
+      case 'full-probe':
+        this.#cipher.send({ kind: 'full-echo', nonce: frame.nonce }, from)
+        return
+      case 'full-echo':
+        if (this.#path === undefined && equalConstantTime(frame.nonce, this.#nonceOf(from)))
+          this.#use(from)
+        return
       case 'look':
       case 'seen':
       case 'knock':
@@ -117,8 +133,19 @@ export class Hole implements Disposable {
 
   #echoed(from: Path): void {
     const isFirst = this.#path === undefined
-    if (isSame(from, this.#wanted) || (isFirst && this.#parts.isInitiator)) this.#use(from)
-    else if (isFirst && this.#proven.length < pathsMax) this.#proven.push(from)
+    const { isInitiator, hasFullProbes } = this.#parts
+    const isNew = !this.#proven.some((path) => isSame(path, from))
+    if (isSame(from, this.#wanted) || (isFirst && isInitiator && !hasFullProbes)) this.#use(from)
+    else if (isFirst && isNew && this.#proven.length < pathsMax) {
+      this.#proven.push(from)
+      if (isInitiator) this.#probeFully([from])
+    }
+  }
+
+  #probeFully(paths: readonly Path[]): void {
+    this.#fullProbes?.cancel()
+    this.#fullProbes = this.#parts.clock.setTimer(fullProbeMs, () => this.#probeFully(this.#proven))
+    for (const path of paths) this.#ask('full-probe', path)
   }
 
   #follow(from: Path): void {
@@ -138,6 +165,7 @@ export class Hole implements Disposable {
     this.#path = path
     this.#wanted = undefined
     this.#proven = []
+    this.#fullProbes?.cancel()
     // Echoes for earlier paths are worthless from here on.
     this.#parts.random.fill(this.#nonceKey)
     this.#closeSpares(path.port)
@@ -145,7 +173,7 @@ export class Hole implements Disposable {
     this.#handlers?.moved()
   }
 
-  #ask(kind: 'probe' | 'counterprobe', path: Path): void {
+  #ask(kind: 'probe' | 'counterprobe' | 'full-probe', path: Path): void {
     this.#cipher.send({ kind, nonce: this.#nonceOf(path) }, path)
   }
 

@@ -55,8 +55,12 @@ export const offersMax = 4
 /** The pause after a failed attempt grows fourfold from the first to the last. */
 export const retryMsMin = 5_000
 export const retryMsMax = 3_600_000
+/** After a hole that was open for this long, the pause is the first one again. */
+export const lastingMs = 60_000
 /** Paths that have answered before one of them is chosen. */
 export const pathsMax = 16
+/** How often these are probed with a packet of the full size. */
+export const fullProbeMs = 200
 
 // ── Streams ────────────────────────────────────────────────────────────────────────────────────────
 
@@ -65,18 +69,26 @@ export const packetBytesMax = 1_200
 export const segmentBytesMax = packetBytesMax - 35 - 17
 /** Segments that may be under way or unread: 2.3 MB. */
 export const windowSegments = 2_048
-/** Routers forget a silent mapping, many of them after 30 s. */
-export const keepAliveMs = 5_000
-export const silenceMsMax = 20_000
+/** The silence after which the peer is pinged. This also keeps the mappings of routers. */
+export const keepAliveMs = 1_500
+/** How often a stream that is silent or stalled asks again. */
+export const stallProbeMs = 250
+/** A stream fails after this time and two round trips without a packet, or without progress. */
+export const silenceMsMax = 12_000
+/** How long the responder keeps a failed stream, so that the initiator can move its session. */
+export const moveGraceMs = 8_000
 /** How long a stream that has ended repeats its last acknowledgement or its reset. */
 export const lingerMs = 3_000
 /** How often a new address of the peer is probed at most. */
 export const moveProbeMs = 100
 /** Bounds of the time after which a segment is sent again without any sign of its loss. */
 export const resendMsMin = 25
-export const resendMsMax = 2_000
+export const resendMsMax = 1_000
 
 assert(windowSegments / 8 < segmentBytesMax - 8, 'an acknowledgement must fit into a packet')
-assert(silenceMsMax >= 3 * keepAliveMs, 'a stream must survive two lost signs of life')
+assert(
+  silenceMsMax > 10_000 + Math.max(keepAliveMs + stallProbeMs, resendMsMax),
+  'a stream must survive a stall of 10 s',
+)
 assert(looksMax * (sparePorts + 2) <= observationAnswersMax, 'an observer must answer every look')
 assert(2 * looksMax * lookMs < observationMs, 'an observer must outlast the looks')

@@ -37,6 +37,8 @@ export class SegmentSender implements Disposable {
   /** When something was last acknowledged or sent again, and how often in a row the latter. */
   #progressMs = 0
   #resends = 0
+  /** Since when the peer has lacked the same segment. */
+  #missingSinceMs = 0
   #timer: { readonly atMs: number; readonly timer: Timer } | undefined
   #isClosed = false
 
@@ -50,6 +52,15 @@ export class SegmentSender implements Disposable {
   /** Whether the peer has everything, including the end. */
   get isDone(): boolean {
     return this.#hasEnded && this.#ack.next === this.#nextSegment
+  }
+
+  get tripMs(): number {
+    return this.#pace.tripMs
+  }
+
+  /** How long the stream has not advanced although data is under way. */
+  get stalledMs(): number {
+    return this.#ack.next < this.#nextSegment ? this.#clock.monotonicMs() - this.#missingSinceMs : 0
   }
 
   /** No bytes end the stream. */
@@ -70,6 +81,7 @@ export class SegmentSender implements Disposable {
       this.#progressMs = nowMs
       this.#resends = 0
     }
+    if (ack.next > this.#ack.next) this.#missingSinceMs = nowMs
     this.#ack = { ...ack, limit }
     const latest = this.#flying.get(ack.order)
     for (const [order, { segment }] of this.#flying) {
@@ -199,6 +211,7 @@ export class SegmentSender implements Disposable {
       this.#hasEnded = true
     }
     this.waitingBytes -= bytes.length
+    if (this.#ack.next === this.#nextSegment) this.#missingSinceMs = this.#clock.monotonicMs()
     this.#nextSegment += 1
     return { number: this.#nextSegment - 1, bytes }
   }
