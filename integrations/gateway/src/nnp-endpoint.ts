@@ -21,7 +21,10 @@ export const nnpPorts = [8443, 8444] as const
 export interface NnpEndpointOptions extends Omit<NnpParts, 'logger'> {
   readonly logger?: Logger
   /** The key and certificate chain, either fixed or requested in each handshake. */
-  readonly tls: Pick<TlsTransportOptions, 'key' | 'cert' | 'identity' | 'versionMin' | 'balancers'>
+  readonly tls: Pick<
+    TlsTransportOptions,
+    'key' | 'cert' | 'identity' | 'versionMin' | 'balancers' | 'proxy' | 'dialTimeoutMs'
+  >
 }
 
 /** A gateway for peers that speak the neural network protocol. */

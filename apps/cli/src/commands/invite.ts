@@ -98,7 +98,7 @@ async function fixedAddresses({ configuration }: AgentSettings): Promise<string[
   // The address of an agent behind a web site gets its code when it listens.
   const isFixed = (address: string) =>
     !/\/tcp\/0$|^\/ip4\/0\.0\.0\.0\/|^\/ip6\/::\//.test(address) && !lacksSiteCode(address)
-  const addresses = configuration.listen.filter(isFixed)
+  const addresses = [...configuration.announce, ...configuration.listen].filter(isFixed)
   if (addresses.length > 0) return addresses
   const mend = 'start it with "myelin up", or give its address with --address'
   throw new CliError(

@@ -16,6 +16,7 @@ import {
 import type { AgentAccess } from '../admission/agent-access.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { dialOptions } from '../configuration/dial-options.ts'
 
 export interface AgentNnpParts {
   readonly agent: Pick<Fabric, 'name' | 'receive'>
@@ -50,6 +51,7 @@ export function agentNnp(parts: AgentNnpParts): NnpEndpoint {
       identity: () => certificates.identity ?? identity,
       versionMin: configuration.tls.versionMin,
       balancers: configuration.access.balancers,
+      ...dialOptions(configuration),
     },
   })
   const help = 'Peers connected by the neural network protocol.'

@@ -23,6 +23,7 @@ import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { stapleVerifier } from '../certificates/must-staple.ts'
 import { openTlsFiles } from '../certificates/tls-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { dialOptions } from '../configuration/dial-options.ts'
 
 /** Key and certificates as PEM, for programs that do not keep them in files. */
 export type TlsMaterial = Pick<TlsOptions, 'key' | 'cert' | 'ca'>
@@ -76,19 +77,20 @@ export function agentTransports(parts: TransportParts): AgentTransports {
     admits,
   })
   const overUdp = configuration.crypto?.isFips ? refusing(anyQuic) : anyQuic
+  const overTcp = { ...doors, ...dialOptions(configuration) }
   const transports = [
     memory(),
-    session.sharedMemory ? withSharedMemory(tcp(doors), { logger }) : tcp(doors),
+    session.sharedMemory ? withSharedMemory(tcp(overTcp), { logger }) : tcp(overTcp),
     ipc({ logger }),
     shm({ logger }),
-    tls({ ...options, ...handshakes, ...doors }),
+    tls({ ...options, ...handshakes, ...overTcp }),
     overUdp,
     websocket({
       path: web.path,
       origins: web.origins,
       tls: options,
       ...handshakes,
-      ...doors,
+      ...overTcp,
     }),
   ]
   const underlay = {

@@ -11,6 +11,7 @@ import {
   prepareP256Companion,
   type SigningKey,
 } from '@myelin/identity'
+import { withUrlPath } from '@myelin/transport/url-path'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import { type AgentAccess, openAgentAccess } from '../admission/agent-access.ts'
 import { type MeshTrust, openMeshTrust } from '../admission/mesh-trust.ts'
@@ -169,8 +170,10 @@ function recordOf(
     addresses: () => [
       ...limitInRecord(configuration),
       ...relaysInRecord(configuration),
-      ...configuration.announce,
-      ...agent().addresses,
+      ...withUrlPath(
+        [...configuration.announce, ...agent().addresses],
+        configuration.websocket.path,
+      ),
     ],
     mailKeys: configuration.crypto?.isFips ? undefined : mailKeys,
     pass: meshTrust && ((expiresMs) => meshTrust.pass(expiresMs)),

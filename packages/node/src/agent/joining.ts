@@ -13,7 +13,9 @@ import {
   type TrustEntry,
 } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
+import { withUrlPath } from '@myelin/transport/url-path'
 import type { AgentAccess } from '../admission/agent-access.ts'
+import { noteJoin } from '../home/failed-join.ts'
 import type { Home } from '../home/home.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
 
@@ -40,7 +42,10 @@ export interface JoinOptions {
 export interface JoiningParts {
   readonly fabric: Fabric
   readonly home: Home
-  readonly configuration: { readonly announce: readonly string[] }
+  readonly configuration: {
+    readonly announce: readonly string[]
+    readonly websocket: { readonly path: string }
+  }
   readonly memory: Pick<PeerMemory, 'remember'>
   readonly access: Pick<AgentAccess, 'guard' | 'refresh' | 'trustByToken'>
   readonly clock: Clock
@@ -73,7 +78,9 @@ export async function issueJoinToken(
   return await home.tokens.issue({
     issuer: fabric.id,
     staticKey: home.keys.staticKey.publicKey,
-    addresses: addresses.map((address) => splitPeer(address).address),
+    addresses: withUrlPath(addresses, configuration.websocket.path).map(
+      (address) => splitPeer(address).address,
+    ),
     roles,
     nowMs: clock.wallMs(),
     random,
@@ -121,8 +128,10 @@ export async function join(
     requireNotRemoved(parts, issuer)
   } catch (error) {
     if (entry !== before) await restore(parts, entry, before)
+    await noteJoin(home.store, clock.wallMs(), error)
     throw error
   }
+  await noteJoin(home.store, clock.wallMs())
   await memory.remember(fabric.known(issuer) ?? { agent: issuer, addresses }, { isJoined: true })
   await fabric.whenReady(issuer, signal)
   return issuer

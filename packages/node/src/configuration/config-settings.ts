@@ -37,6 +37,7 @@ import {
 } from './settings/setting-forms.ts'
 import {
   nnpSettings,
+  proxySettings,
   quicSettings,
   tlsSettings,
   udpSettings,
@@ -84,6 +85,7 @@ export const ownSettings = {
   certificates: certificatesSettings,
   nnp: nnpSettings,
   websocket: websocketSettings,
+  proxy: proxySettings,
   quic: quicSettings,
   udp: udpSettings,
   mesh: meshSettings,

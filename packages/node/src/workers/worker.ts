@@ -9,6 +9,7 @@ import type { AgentId, TrustEntry } from '@myelin/identity'
 import { tcp } from '@myelin/transport'
 import { type PostQuantumPin, PostQuantumPins } from '../admission/post-quantum-pins.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import { dialOptions } from '../configuration/dial-options.ts'
 import { createAgent } from '../create-agent.ts'
 import type { AgentWorkerModule } from './agent-workers.ts'
 import type { FromWorker, ToWorker, TrustChange, WorkerStart } from './worker-messages.ts'
@@ -49,7 +50,7 @@ async function open(parts: WorkerStart): Promise<NodeAgent> {
     policy,
     passphrase,
     store,
-    transports: [tcp({ reusePort: count > 1 })],
+    transports: [tcp({ reusePort: count > 1, ...dialOptions(configuration) })],
     prepare: (agent) => setup(agent, { index, count }),
   })
 }

@@ -98,6 +98,14 @@ export const engineUserForm: TextForm = {
   isPrivate: true,
 }
 
+export const proxyForm: TextForm = {
+  pattern: /^(?:https?:\/\/)?(?:[\w.-]+|\[[\dA-Fa-f:.]+\])(?::\d{1,5})?\/?$/,
+  says: 'an http or https URL such as http://proxy.example.org:3128, whose login is in proxy.user and proxy.passwordFile',
+  isPrivate: true,
+}
+
+export const proxyUserForm: TextForm = { ...engineUserForm, pattern: /^[^:]{1,256}$/ }
+
 export const originForm: TextForm = {
   pattern: /^https?:\/\/[a-z0-9.[\]:-]+$/,
   says: 'an origin such as https://example.org',

@@ -9,6 +9,7 @@ import {
   milliseconds,
   pathForm,
   second,
+  secretPathForm,
   selection,
   text,
   texts,
@@ -19,6 +20,8 @@ import {
   neuronsForm,
   originForm,
   pinForm,
+  proxyForm,
+  proxyUserForm,
   tlsAddressForm,
   urlPathForm,
 } from './setting-forms.ts'
@@ -75,8 +78,31 @@ export const nnpSettings = group(
 )
 
 export const websocketSettings = group('WebSocket, on addresses with /ws.', {
-  path: text('Path of the URL, for listening and connecting.', { default: '/', form: urlPathForm }),
+  path: text('Path of the URL, for addresses without /http-path. Invitations carry it.', {
+    default: '/',
+    form: urlPathForm,
+  }),
   origins: texts('Origins of web pages that may connect.', { default: [], form: originForm }),
+})
+
+export const proxySettings = group('The HTTP proxy for outgoing TCP, TLS and WebSocket.', {
+  url: text('The proxy for all these connections, instead of direct ones.', {
+    default: undefined,
+    form: proxyForm,
+  }),
+  user: text('User name for the proxy.', { default: undefined, form: proxyUserForm }),
+  passwordFile: text('File with the password for the proxy.', {
+    default: undefined,
+    form: secretPathForm,
+  }),
+  bypass: texts('Hosts that are dialled directly, in addition to those in NO_PROXY.', {
+    default: [],
+    form: { pattern: /^[\w.:/*[\]-]{1,255}$/, says: 'a domain, an IP address or a network' },
+  }),
+  useEnvironment: flag(
+    'Read NO_PROXY, and use the proxy in HTTPS_PROXY or ALL_PROXY where no direct connection opens.',
+    { default: true },
+  ),
 })
 
 export const quicSettings = group(
