@@ -14,6 +14,8 @@ export interface ServicePlan {
   readonly outputFile: string
   /** A file that the operator may create for secrets. Only systemd has it. */
   readonly secretsFile: string
+  /** The file with the login for a proxy, if there is one. */
+  readonly proxyFile?: string | undefined
   readonly stopSeconds: number
   /** Set for a worker, with the name of its agent's service if there is one. */
   readonly worker?: { readonly after: string | undefined }
@@ -45,7 +47,9 @@ export function systemdUnit(plan: ServicePlan): string {
       ([name, value]) => `Environment=${quoted(`${name}=${value}`)}`,
     ),
     // It is read as a pattern of glob(7).
-    `EnvironmentFile=-${plain(secretsFile).replace(/[*?[\\]/g, '\\$&')}`,
+    ...[plan.proxyFile ?? [], secretsFile]
+      .flat()
+      .map((file) => `EnvironmentFile=-${plain(file).replace(/[*?[\\]/g, '\\$&')}`),
     'Restart=on-failure',
     'RestartSec=5',
     `TimeoutStopSec=${stopSeconds}`,

@@ -38,6 +38,8 @@ export interface Service {
   readonly name: string
   readonly file: string
   readonly secretsFile: string
+  /** For proxy variables with a login. Only systemd can read such a file. */
+  readonly proxyFile?: string
   /** Makes the manager read its files again. */
   readonly reload: readonly Words[]
   /** Makes it start with the machine or the login. */
@@ -77,6 +79,7 @@ export function serviceOf(
       manager,
       name,
       secretsFile,
+      proxyFile: join(settings, 'myelin', `${name}.proxy.env`),
       file: join(settings, 'systemd', isSystem ? 'system' : 'user', unit),
       reload: [systemctl('daemon-reload')],
       enable: [systemctl('enable', unit)],

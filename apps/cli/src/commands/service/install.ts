@@ -27,6 +27,7 @@ import {
   serviceOf,
   tell,
 } from '../../running/service-manager.ts'
+import { proxyEnvironment, writeProxyFile } from '../../running/service-proxy.ts'
 import { withWorker, workerOptions } from './worker-plan.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -40,6 +41,7 @@ export const serviceInstall = defineCommand({
   details: [
     'The service runs "myelin up" in this folder, with this Node.js, this copy of Myelin and the configuration files of this call. It is restarted if it fails, and logs to log.file or to agent.log in the home. It names Node.js and Myelin by links that outlast an upgrade, as those of Homebrew and fnm do. Without such a link, install it again when either moves.',
     'With --work, it runs "myelin work" with the PATH of this call. Each queue gets a service of its own. If the agent is to have a service too, install that first.',
+    'It gets HTTPS_PROXY, ALL_PROXY and NO_PROXY. With systemd, those with a login go into a file that only you can read. With launchd, use the settings proxy for a login.',
     'No passphrase and no MYELIN_ variable is copied into it. With systemd, put those into the file that the unit names as EnvironmentFile.',
   ],
   options: {
@@ -90,6 +92,12 @@ export const serviceInstall = defineCommand({
       throw new CliError('CLI_SERVICE', `${problem}; start this agent with "myelin up"`)
     }
     await enable(service, text, environment)
+    const { secret } = proxyEnvironment(environment)
+    if (service.proxyFile !== undefined) await writeProxyFile(service.proxyFile, secret)
+    else if (Object.keys(secret).length > 0)
+      output.note(
+        'the service does not get the proxy, because of its login; set proxy.url, proxy.user and proxy.passwordFile',
+      )
     const first = [
       ...(hasPassphrase && !existsSync(secretsFile)
         ? [`write MYELIN_PASSPHRASE=… to ${secretsFile}, with mode 600`]
@@ -163,6 +171,7 @@ async function planOf(
   ]
   const folder = ofMachine !== undefined && files.length === 0 ? home : process.cwd()
   const { XDG_DATA_HOME } = environment
+  const { open, secret } = proxyEnvironment(environment)
   return {
     name: service.name,
     secretsFile: service.secretsFile,
@@ -170,7 +179,8 @@ async function planOf(
     words,
     folder,
     outputFile,
-    environment: XDG_DATA_HOME ? { XDG_DATA_HOME } : {},
+    environment: { ...(XDG_DATA_HOME && { XDG_DATA_HOME }), ...open },
+    proxyFile: Object.keys(secret).length > 0 ? service.proxyFile : undefined,
     stopSeconds: Math.ceil(shutdown.drainMs / 1000) + closingSeconds,
     uid: wishes.system ? statSync(home).uid : undefined,
   }

@@ -37,6 +37,7 @@ export const serviceUninstall = defineCommand({
     if (await isLoaded(service, environment))
       await tell(service.disable, environment, `${file} is still installed`)
     await rm(file)
+    if (service.proxyFile !== undefined) await rm(service.proxyFile, { force: true })
     for (const words of service.reload) await tell(words, environment, `${file} is removed`)
     output.result({ name, file, wasInstalled: true }, () => [
       `removed ${file}`,
