@@ -3,7 +3,7 @@
 import { statfs } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { MyelinError, shellWord } from '@myelin/base'
-import { agentOptions, type DefineCommand, defineCommand } from '@myelin/command'
+import { agentOptions, copiedText, type DefineCommand, defineCommand } from '@myelin/command'
 import { builtInFeatures } from '@myelin/node/features'
 import { type AgentRequest, type AgentSettings, loadAgentSettings } from '../agent/agent-home.ts'
 import type { Finding } from '../doctor/finding.ts'
@@ -21,19 +21,35 @@ import { isInstalled, quicPackage } from '../install/installed-packages.ts'
 
 const define: DefineCommand<CliHost> = defineCommand
 
+const targetBytesMax = 32_768
+
 export const doctor = define({
   name: 'doctor',
   summary: 'Find out why an agent does not work, and how to fix it.',
   details: [
-    'Shows the health report of "myelin status" in full, and checks Node.js, the home of the agent, its ports, who can reach it, its NAT, the clock, the firewall, the disk, QUIC, optional packages, multicast, and the entries and commit guards of coding agents. It changes nothing. Only a running agent contacts other machines: it asks its peers how it looks from outside.',
+    'Shows the health report of "myelin status" in full, and checks Node.js, the home of the agent, its ports, who can reach it, its NAT, its proxy, the clock, the firewall, the disk, QUIC, optional packages, multicast, and the entries and commit guards of coding agents. It changes nothing. A running agent asks its peers how it looks from outside. For a stopped one, the addresses in the setting peers are dialled.',
     'The exit code is 1 if it finds a fault, and otherwise 0. Warnings are not faults.',
   ],
-  options: agentOptions,
-  examples: ['myelin doctor', 'myelin doctor --home ./alice --json'],
+  options: {
+    dial: {
+      kind: 'text',
+      value: 'TARGET',
+      describes:
+        'Try an address, or those of a join token without using it up; - reads the standard input.',
+    },
+    ...agentOptions,
+  },
+  examples: [
+    'myelin doctor',
+    'myelin doctor --home ./alice --json',
+    'myelin doctor --dial - < token',
+  ],
   run: async ({ host, options, environment, output }) => {
     const { judgePackages } = await import('../doctor/packages.ts')
     const { examineQuic } = await import('../doctor/quic.ts')
-    const { settings, finding } = await settingsOf({ options, environment })
+    const { examineOutgoing } = await import('../doctor/outgoing.ts')
+    const target = options.dial && (await copiedText(options.dial, targetBytesMax)).trim()
+    const { settings, finding } = await settingsOf({ options, environment }, target !== undefined)
     const home = settings && (await examineHome(settings))
     const quic = examineQuic(settings?.configuration, isInstalled(quicPackage))
     const findings = [
@@ -42,6 +58,9 @@ export const doctor = define({
       ...(settings === undefined ? [] : await examineFips(settings.configuration.crypto.isFips)),
       ...(home?.findings ?? []),
       ...(settings === undefined ? [] : await examineNetwork(settings, home)),
+      ...(settings === undefined
+        ? []
+        : await examineOutgoing(settings, { target, isRunning: home?.status !== undefined })),
       await examineMulticast(),
       judgeClock({
         nowMs: Date.now(),
@@ -68,9 +87,10 @@ export const doctor = define({
   },
 })
 
-/** A folder without an agent is a fault only if you named it. */
+/** A folder without an agent is a fault only if you named it, or if a check that you asked for needs one. */
 async function settingsOf(
   request: AgentRequest,
+  isNeeded: boolean,
 ): Promise<{ readonly settings?: AgentSettings; readonly finding?: Finding }> {
   try {
     return { settings: await loadAgentSettings(request) }
@@ -83,7 +103,7 @@ async function settingsOf(
     if (error.code !== 'CLI_HOME') throw error
     const [says = ''] = error.message.split('; ')
     const { home } = request.options
-    const state = home === undefined ? 'warning' : 'fault'
+    const state = home === undefined && !isNeeded ? 'warning' : 'fault'
     const mend = home === undefined ? 'myelin init' : `myelin init --home ${shellWord(home)}`
     return { finding: { about: 'home', state, says, mend } }
   }
