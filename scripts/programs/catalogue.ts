@@ -30,6 +30,7 @@ export const fromDebian: readonly Server[] = [
   { package: 'miniupnpd', program: 'miniupnpd', for: 'routers that open ports on request' },
   { package: 'haproxy', program: 'haproxy', for: 'the example of a deployment' },
   { package: 'nginx-light', program: 'nginx', for: 'agents behind web sites' },
+  { package: 'squid', program: 'squid', for: 'agents behind a proxy' },
   { package: 'android-boringssl', program: 'bssl-tool', for: 'TLS with BoringSSL' },
   { package: 'pebble', program: 'pebble', for: 'certificates by ACME' },
   { package: 'docker-compose', program: 'docker-compose', for: 'the example of a deployment' },
