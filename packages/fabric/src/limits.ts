@@ -7,6 +7,8 @@ import { assert, mib, packetPayloadBytesMax } from '@myelin/base'
  * ms.
  */
 export const dialHeadStartMs = 250
+/** Head start of direct addresses over a tunnel, when a session moves. It covers one lost SYN. */
+export const directHeadStartMs = 1_500
 /** Sessions of one agent, in both directions together. */
 export const sessionsMax = 1000
 /** Incoming handshakes that have begun and not finished. */

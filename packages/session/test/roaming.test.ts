@@ -188,3 +188,25 @@ test('what is acknowledged is forgotten, and so is the oldest if nothing is', ()
   sent.add(new Uint8Array(unacknowledgedBytesMax - 128))
   assert.deepEqual([sent.has(5), sent.has(6)], [false, true])
 })
+
+test('a silent connection that revives during a move loses and repeats nothing', async () => {
+  const { clock, alice, near, far, state, paths, path } = await travellers()
+  const old = path().near
+  old.pause()
+  const sent = [10, 70_000, 300].map((length) => new Uint8Array(randomBytes(length)))
+  for (const payload of sent) far.post('data', payload.slice())
+  // The answer to the request is as late as that of a blocked process.
+  state.prepare = (next) => next.near.pause()
+  const pong = near.ping()
+  await clock.advance(40_000)
+  assert.equal(paths.length, 2)
+  old.resume()
+  await until(() => alice.messages.length === sent.length)
+  await clock.advance(2000)
+  path().near.resume()
+  await Promise.all([pong, near.ping()])
+  assert.deepEqual(
+    alice.messages.map(({ payload }) => payload),
+    sent,
+  )
+})

@@ -11,7 +11,7 @@ import {
   type SessionError,
   type SessionHandlers,
 } from '@myelin/session'
-import { parseAddress, type StreamTransport, tunnelTarget } from '@myelin/transport'
+import { type StreamTransport, tunnelTarget } from '@myelin/transport'
 import { FabricError } from '../errors.ts'
 import { busyBackoff, busyRetryMs } from '../limits.ts'
 import type { AddressBook } from './address-book.ts'
@@ -24,6 +24,7 @@ import { needsRoaming } from './fixed-connections.ts'
 import type { Link } from './links.ts'
 import type { PeerEvent } from './peer-info.ts'
 import type { Pool } from './pool.ts'
+import { redial } from './redial.ts'
 
 /** Options of `connect`. */
 export interface ConnectOptions {
@@ -239,44 +240,20 @@ export class Dialer {
       early,
       redial:
         needsRoaming(stream) && !isIndirect(stream)
-          ? this.#redialOf(agent, address, stream.transport)
+          ? this.#redialOf(agent, stream.transport === holeTransportName ? undefined : address)
           : undefined,
     })
     return await promise
   }
 
-  /**
-   * A session over TCP moves to any such address of its peer, and one through a hole back to a tunnel
-   * or relay. The result lives as long as the session, so it is made where it keeps nothing else in memory.
-   */
-  #redialOf(agent: AgentId, first: string, transportName: string): Redial {
-    return async (signal) => {
+  /** The result lives as long as the session, so it is made where it keeps nothing else in memory. */
+  #redialOf(agent: AgentId, first: string | undefined): Redial {
+    return (signal) => {
       const { book, transport, environment } = this.#parts
-      const known = book.get(agent)?.addresses ?? []
-      const addresses =
-        transportName === holeTransportName
-          ? known.filter((one) => tunnelTarget(one).ok || one.includes('/p2p-circuit'))
-          : this.#withoutOwn(agent, [...new Set([first, ...known.filter(isFarTcp)])])
-      const failures: Failure[] = []
-      const answer = await firstAnswer(addresses, {
-        clock: environment.clock,
-        signal,
-        dial: (address, use) => transport.dial(address, use),
-        failed: (address, error) => failures.push({ address, error }),
-      })
-      if (answer === undefined) throw dialError(agent, addresses, failures)
-      return answer.stream
+      const known = this.#withoutOwn(agent, book.get(agent)?.addresses ?? [])
+      return redial({ agent, first, known }, { clock: environment.clock, transport, signal })
     }
   }
-}
-
-function isFarTcp(address: string): boolean {
-  const parsed = parseAddress(address)
-  return (
-    parsed.ok &&
-    needsRoaming({ transport: parsed.value.kind, remoteAddress: address }) &&
-    /^\/(?:ip|dns)/.test(address)
-  )
 }
 
 /** Addresses that lead through other agents come last. */

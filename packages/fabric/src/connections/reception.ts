@@ -96,7 +96,8 @@ export class Reception {
           caller.admit()
           endOpening = this.#beginOpening(peer)
         },
-        isRoaming: needsRoaming(stream),
+        // Behind a web server, callers from other machines arrive over loopback.
+        isRoaming: needsRoaming(stream) || stream.transport === 'websocket',
       })
     } catch (error) {
       const reason = (error as SessionError).code

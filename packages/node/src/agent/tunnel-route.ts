@@ -1,4 +1,4 @@
-// Keeps the tunnel that replaces a failed hole out of that hole, whose session still looks open.
+// Keeps the tunnel that replaces a failed path out of that path, whose session still looks open.
 
 import { type Fabric, holeTransportName, isIndirect, type TunnelParts } from '@myelin/fabric'
 
@@ -16,9 +16,8 @@ export function avoidingHoles(
       .flatMap((peer) =>
         peer.transport === holeTransportName || isIndirect(peer) ? peer.agent : [],
       )
-    if (!unsure.includes(to)) return route(to, from, refusers)
     const without = (avoided: typeof unsure) =>
       route(to, from, new Set([...(refusers ?? []), ...avoided]))
-    return without(unsure) ?? without([to])
+    return without([...unsure, to]) ?? without([to])
   }
 }

@@ -39,3 +39,18 @@ nft('flush chain ip test in')
 await eventually(() => sessionWith('bob')?.transport === 'punched')
 await ask('bob')
 console.log('punched')
+
+await using cy = await createAgent({
+  name: 'cy',
+  ...options,
+  peers,
+  listen: [`/ip4/${server}/tcp/4003`],
+  nat: { punchHoles: false },
+})
+cy.handle('data', ({ payload }) => payload)
+await ask('cy')
+await eventually(() => sessionWith('cy')?.transport === 'tcp')
+await ask('cy')
+nft('add rule ip test in tcp dport 4003 drop; add rule ip test in tcp sport 4003 drop')
+await ask('cy')
+console.log(sessionWith('cy')?.transport)
