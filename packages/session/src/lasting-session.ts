@@ -11,12 +11,8 @@ import { type CapabilityMask, decodePeerRecord, type PeerRecord } from '@myelin/
 import type { PacketFault } from '@myelin/wire'
 import type { Connection, Phase } from './connection.ts'
 import { restingStats, unpackNumbers } from './core/resting-numbers.ts'
-import {
-  type RecordSecrets,
-  SessionCore,
-  type SessionOwner,
-  type Waking,
-} from './core/session-core.ts'
+import { SessionCore } from './core/session-core.ts'
+import type { RecordSecrets, SessionOwner, Waking } from './core/session-parts.ts'
 import type { SessionError, SessionErrorCode } from './errors.ts'
 import type { Credentials } from './handshake/credentials.ts'
 import type { EarlyData, EarlyMessage } from './handshake/early-data.ts'

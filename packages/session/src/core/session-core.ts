@@ -5,73 +5,34 @@
 // `RecordReader`, `FrameRouter` and `Receiver`. On this path only the message itself is allocated,
 // and a record takes one AEAD call.
 
-import { tunnelTarget } from '@myelin/transport'
 import { encodeFrame, type PacketFault, packetFlags, type SettingsFrame } from '@myelin/wire'
 import { Lanes, RoamingStream } from '#platform'
-import type { Connection, Phase } from '../connection.ts'
+import type { Phase } from '../connection.ts'
 import type { SessionError } from '../errors.ts'
 import type { EarlyData } from '../handshake/early-data.ts'
-import {
-  dataWindowBytesMin,
-  outageMs,
-  quietMs,
-  retainedWindowsMax,
-  roundTripSpanMs,
-  streamWindowBytes,
-} from '../limits.ts'
-import type { MessageOwner } from '../messages/incoming.ts'
-import { Receiver } from '../messages/receiver.ts'
-import { Requests } from '../messages/requests.ts'
-import { type Lease, Retention } from '../messages/retention.ts'
-import { RoundTrips } from '../messages/round-trips.ts'
-import { SendWindow } from '../messages/send-window.ts'
-import { Sender } from '../messages/sender.ts'
-import { ServedRequests } from '../messages/served.ts'
-import { TypeNames } from '../messages/type-names.ts'
+import { outageMs, quietMs, streamWindowBytes } from '../limits.ts'
+import type { Lease } from '../messages/retention.ts'
 import { AdaptiveWindow } from '../messages/window.ts'
-import { RecordOpener, RecordSealer } from '../records/record-cipher.ts'
-import { RecordWriter } from '../records/record-writer.ts'
-import type { TrafficSecrets } from '../records/traffic-secrets.ts'
-import type { Session, SessionStats } from '../session.ts'
-import type { SessionEnvironment, SessionHandlers } from '../session-options.ts'
+import type { SessionStats } from '../session.ts'
 import { firstSettings } from '../session-settings.ts'
 import type { LaneSession } from '../streams/lanes.ts'
 import type { SessionStream } from '../streams/session-stream.ts'
-import { type StreamSession, StreamTable } from '../streams/stream-table.ts'
+import type { StreamSession, StreamTable } from '../streams/stream-table.ts'
 import { FrameRouter } from './frame-router.ts'
-import { Lifecycle } from './lifecycle.ts'
+import type { Lifecycle } from './lifecycle.ts'
 import { Liveness } from './liveness.ts'
 import { Outgoing } from './outgoing.ts'
 import { PathWatch } from './path-watch.ts'
 import { RecordReader } from './record-reader.ts'
 import { packNumbers, type RestingNumbers } from './resting-numbers.ts'
 
-/** The object that the application has. Handlers get it, and messages are answered through it. */
-export interface SessionOwner extends Session, MessageOwner {
-  /** Packs the working parts away if nothing is under way. */
-  rest(): void
-  /** Called when the session has ended. */
-  over(): void
-}
-
-/** What remains of the working parts while they are packed away. */
-export interface Resting {
-  /** The encoded `RestingNumbers`. */
-  readonly numbers: string
-  /** Set if either side has defined message types. */
-  readonly types: TypeNames | undefined
-}
-
-export interface SessionParts {
-  readonly environment: SessionEnvironment
-  readonly connection: Connection
-  readonly handlers: SessionHandlers
-  readonly owner: SessionOwner
-  readonly epochMs: number
-}
-
-export type RecordSecrets = Pick<TrafficSecrets, 'send' | 'receive'>
-export type Waking = Pick<Resting, 'types'> & { readonly numbers: RestingNumbers }
+import {
+  assemble,
+  type RecordSecrets,
+  type Resting,
+  type SessionParts,
+  type Waking,
+} from './session-parts.ts'
 
 export class SessionCore implements Phase, StreamSession, LaneSession {
   readonly lifecycle: Lifecycle
@@ -82,7 +43,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
   readonly streams: StreamTable
   readonly lanes: Lanes | undefined
   readonly #reader: RecordReader
-  readonly #parts: ReturnType<typeof assemble>
+  readonly #parts: ReturnType<typeof assemble<SessionCore>>
   /** Messages in both directions when the session woke up. A new session has not slept. */
   #messagesAtWake = -1
 
@@ -380,89 +341,5 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
 
   closed(error?: Error): void {
     this.lifecycle.closed(error)
-  }
-}
-
-/** Creates what the reader, the router and the others share. Each of them names what it uses. */
-function assemble(
-  session: SessionCore,
-  given: SessionParts,
-  secrets: RecordSecrets,
-  resting?: Waking,
-) {
-  const { environment, connection, handlers, owner, epochMs } = given
-  const { clock, dataWindowBytes, messageBytesMax, bandwidth } = environment
-  const { scheme, compression } = owner.agreement
-  const suite = scheme ?? owner.agreement.suite
-  const counts = resting?.numbers
-  const opener = new RecordOpener(suite, secrets.receive, counts?.recordsOpened)
-  const types = resting?.types ?? new TypeNames(environment.builtInTypes)
-  const writer = new RecordWriter({
-    stream: connection.stream,
-    sealer: new RecordSealer(suite, secrets.send, counts?.recordsSealed),
-    buffers: environment.buffers,
-    clock,
-    compression,
-    compressionThresholdBytes: environment.compressionThresholdBytes,
-    rekey: environment.rekey,
-    recordBytes: environment.recordBytes,
-    isJoined: (typeId) => types.isJoined(typeId),
-  })
-  const streams = new StreamTable(session, owner.isInitiator)
-  // A tunnel leads through other sessions, which count its bytes.
-  const isLimited = bandwidth !== undefined && !tunnelTarget(connection.stream.remoteAddress).ok
-  const limited = isLimited ? { of: bandwidth, resume: () => session.pump() } : undefined
-  const roundTrips = new RoundTrips(clock, roundTripSpanMs)
-  const windowBytesMin = Math.min(dataWindowBytesMin, dataWindowBytes)
-  const window = new AdaptiveWindow(roundTrips, windowBytesMin, dataWindowBytes)
-  if (counts !== undefined) window.bytes = counts.windowBytes
-  const announce = (limit: number): void => {
-    session.control(encodeFrame.maxData(limit))
-    session.path.start()
-  }
-  const takesNotes = owner.agreement.extensions?.includes('requests') === true
-  const drained = () => {
-    served.drained()
-    handlers.drain?.(owner)
-  }
-  const sendWindow = new SendWindow({
-    writer,
-    roundTrips,
-    dataBytes: (): number => sender.sentBytes,
-    receivedBytes: (): number => connection.receivedBytes,
-    marked: (): void => session.path.start(),
-  })
-  const sender = new Sender({ writer, streams, window: sendWindow }, drained, counts, limited)
-  const served: ServedRequests = new ServedRequests({ clock, isAgreed: takesNotes, sender })
-  return {
-    takesNotes,
-    served,
-    session,
-    environment,
-    connection,
-    handlers,
-    owner,
-    epochMs,
-    opener,
-    writer,
-    types,
-    streams,
-    roundTrips,
-    window,
-    lifecycle: new Lifecycle({ environment, connection, writer, sender, streams, owner, session }),
-    sender,
-    receiver: new Receiver({
-      window,
-      heldBytesMax: dataWindowBytes,
-      messageBytesMax,
-      counts,
-      announce,
-    }),
-    retention: new Retention(retainedWindowsMax * dataWindowBytes),
-    requests: new Requests(
-      clock,
-      (note, id, value): void => session.outgoing.tell(note, id, value),
-      session,
-    ),
   }
 }
