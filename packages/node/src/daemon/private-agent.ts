@@ -5,11 +5,11 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from '@myelin/base'
-import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { systemClock } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import { lockBeside } from '@myelin/storage'
 import { type ByteStream, TransportError } from '@myelin/transport'
+import { reportSending } from '../agent/closing-progress.ts'
 import type { ConfiguredAgent } from '../agent/configured-agent.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
@@ -88,17 +88,6 @@ export async function servePrivately(
   await untilAborted(vacated ?? Promise.resolve(), signal)
   // A program that comes from now on starts the agent again, instead of joining one that ends.
   await daemon.door[Symbol.asyncDispose]()
-}
-
-const sendingMs = 5000
-
-function reportSending(agent: NodeAgent, report: () => void): void {
-  const before = agent.stats().traffic.bytesSent
-  systemClock.setTimer(sendingMs, () => {
-    const { traffic, sessions } = agent.stats()
-    if (traffic.bytesSent - before >= (progressBytesPerSecondMin * sendingMs) / 1000) report()
-    if (sessions.open > 0) reportSending(agent, report)
-  })
 }
 
 /** Of several processes that find no agent in a home, one starts it, and the others wait for its door. */

@@ -11,6 +11,7 @@ import type { AgentId, SharedDocument, TrustStore } from '@myelin/identity'
 import { homeLookMs } from '../admission/home-watch.ts'
 import type { PostQuantumPins } from '../admission/post-quantum-pins.ts'
 import { removalReason } from '../admission/revoked-agents.ts'
+import { afterSendingMs } from '../agent/closing-progress.ts'
 import type { Home } from '../home/home.ts'
 import type {
   FromWorker,
@@ -103,7 +104,7 @@ export class WorkerGroup implements AgentWorkers {
     worker.on('message', (message: FromWorker) => {
       if (message.kind === 'ready') resolve(message.addresses)
       else if (message.kind === 'failed') reject(failureOf(message.code, message.message))
-      else this.#hear(message)
+      else if (message.kind !== 'sending') this.#hear(message)
     })
     worker.on('error', (error) => died('died of an error', error))
     const gone = Promise.withResolvers<void>()
@@ -134,7 +135,7 @@ export class WorkerGroup implements AgentWorkers {
 
   close(options: { readonly drainMs?: number } = {}): Promise<void> {
     checkOptions('workers.close', options, { drainMs: is.number })
-    this.#closed ??= this.#end(options.drainMs ?? 10_000)
+    this.#closed ??= this.#end(options.drainMs)
     return this.#closed
   }
 
@@ -142,11 +143,18 @@ export class WorkerGroup implements AgentWorkers {
     return this.close()
   }
 
-  async #end(drainMs: number): Promise<void> {
+  async #end(drainMs: number | undefined): Promise<void> {
     this.#tellAll({ kind: 'close', drainMs })
-    const late = systemClock.setTimer(drainMs + graceMs, () => {
+    const terminate = (): void => {
       for (const worker of this.#workers) void worker.terminate()
-    })
+    }
+    let late = systemClock.setTimer((drainMs ?? 10_000) + graceMs, terminate)
+    const extend = ({ kind }: FromWorker): void => {
+      if (kind !== 'sending') return
+      late.cancel()
+      late = systemClock.setTimer(afterSendingMs, terminate)
+    }
+    for (const worker of this.#workers) worker.on('message', extend)
     await Promise.all(this.#gone)
     late.cancel()
     this.#looking?.cancel()
@@ -169,7 +177,7 @@ export class WorkerGroup implements AgentWorkers {
     })
   }
 
-  #hear(message: Exclude<FromWorker, { kind: 'ready' | 'failed' }>): void {
+  #hear(message: Exclude<FromWorker, { kind: 'ready' | 'failed' | 'sending' }>): void {
     if (message.kind === 'status') {
       this.#asked.get(message.number)?.resolve(message.status)
       this.#asked.delete(message.number)

@@ -37,7 +37,7 @@ export type ToWorker =
   | PinChange
   | TrustChange
   | { readonly kind: 'status'; readonly number: number }
-  | { readonly kind: 'close'; readonly drainMs: number }
+  | { readonly kind: 'close'; readonly drainMs: number | undefined }
 
 export interface WorkerStatus {
   readonly traffic: Traffic
@@ -45,6 +45,7 @@ export interface WorkerStatus {
 }
 
 export type FromWorker =
+  | { readonly kind: 'sending' }
   | PinChange
   | TrustChange
   | { readonly kind: 'ready'; readonly addresses: readonly string[] }

@@ -8,6 +8,7 @@ import { memoryStore } from '@myelin/base/system'
 import type { AgentId, TrustEntry } from '@myelin/identity'
 import { tcp } from '@myelin/transport'
 import { type PostQuantumPin, PostQuantumPins } from '../admission/post-quantum-pins.ts'
+import { reportSending } from '../agent/closing-progress.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { dialOptions } from '../configuration/dial-options.ts'
 import { createAgent } from '../create-agent.ts'
@@ -68,6 +69,7 @@ async function obey(agent: NodeAgent, message: ToWorker): Promise<void> {
     const status = { traffic: agent.stats().traffic, peers: agent.peers() }
     tell({ kind: 'status', number: message.number, status })
   } else {
+    if (message.drainMs === undefined) reportSending(agent, () => tell({ kind: 'sending' }))
     await agent.close({ drainMs: message.drainMs })
     port.close()
   }
