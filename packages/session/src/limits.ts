@@ -189,7 +189,7 @@ export const noDeadline = 2 ** 32 - 1
 export const partCreditBytes = kib
 /** The credit with which a streamed answer begins, and to which a fast reader lets it grow. */
 export const partsCreditFirst = 16 * kib
-export const partsCreditMax = mib
+export const partsCreditMax = dataWindowBytes
 /** How long a session counts as held back after a side has said so. */
 export const heldBackMs = 10_000
 /** Custom message types that one side may define. */
