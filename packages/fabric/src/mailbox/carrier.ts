@@ -6,8 +6,10 @@ import { backoffMs, type Clock, describeError, type Logger, type Random } from '
 import { type AgentId, sealedMailBytesMax } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { FabricError } from '../errors.ts'
+import { type Flight, roomOf, withoutFlying } from './flights.ts'
 import * as limits from './limits.ts'
 import { batchHeadBytes, mailBytesOf } from './mail-codec.ts'
+import { expectReceipts } from './overdue-mail.ts'
 import type { PathChoice } from './path-choice.ts'
 import {
   isUrgentPriority,
@@ -60,6 +62,7 @@ export class MailCarrier {
   pathsChanged(recipient: Recipient, hasLost?: boolean): void {
     recipient.pause?.cancel()
     recipient.pause = undefined
+    if (hasLost) for (const flight of recipient.flights) flight.mayBeLost = true
     if (hasLost) this.attempt(() => this.#rewind(recipient))
     this.attempt(() => this.#changesPath(recipient))
     this.pump(recipient)
@@ -80,23 +83,26 @@ export class MailCarrier {
   #pump(recipient: Recipient): void {
     const { logger } = this.#parts
     const { agent } = recipient
-    const { mailBatchesFlyingMax, mailBatchesUrgentMax } = limits
-    while (recipient.flying < mailBatchesFlyingMax + mailBatchesUrgentMax) {
+    for (let room = roomOf(recipient); room !== 'none'; room = roomOf(recipient)) {
       if (this.#parts.closing.aborted || recipient.pause !== undefined) break
-      const next = this.#nextMails(recipient, recipient.flying >= mailBatchesFlyingMax)
+      const next = this.#nextMails(recipient, room === 'urgent')
       if (next === undefined) break
       if (next === 'no path') {
         this.#pause(recipient, 'no path reaches the agent')
         break
       }
-      const { lane, mails, path, isWished } = next
+      const { lane, path, isWished } = next
       // A requested path does not tell which one is best. If it counted, two alternating paths
       // would repeat all mail forever.
       if (!isWished && this.#changesPath(recipient)) continue
-      lane.cursor = (mails.at(-1) as Mail).sequence + 1
+      const { mails, cursor } = withoutFlying(recipient.flights, next)
+      lane.cursor = cursor
+      if (mails.length === 0) continue
       lane.left = Math.max(lane.left, lane.cursor - 1)
-      recipient.flying += 1
-      this.#carry(recipient, lane, mails, path).catch((error) => {
+      const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
+      const flight = { path, mails, bytes, isPipelined: room === 'pipelined' }
+      recipient.flights.push(flight)
+      this.#carry(recipient, lane, flight).catch((error) => {
         // The store has failed and has reported it to all callers.
         logger.log('warn', 'mail-not-carried', { to: agent, reason: describeError(error) })
       })
@@ -242,12 +248,8 @@ export class MailCarrier {
     return length === mails.length ? mails : mails.slice(0, length)
   }
 
-  async #carry(
-    recipient: Recipient,
-    lane: Lane,
-    mails: readonly Mail[],
-    path: MailPath,
-  ): Promise<void> {
+  async #carry(recipient: Recipient, lane: Lane, flight: Flight): Promise<void> {
+    const { mails, path } = flight
     const { agent: to, lanes } = recipient
     const { signer, store } = this.#parts
     const first = mails[0] as Mail
@@ -267,13 +269,13 @@ export class MailCarrier {
       else this.#pause(recipient, 'the recipient has no room')
       if (!isSession(path)) {
         this.#forgetReceipts(recipient, lane, mails)
-        this.#expectReceipts(recipient, path.receiptMs?.() ?? limits.mailAgainMs)
+        this.#expectReceipts(recipient, flight)
       }
     } catch (error) {
       lane.cursor = Math.min(lane.cursor, first.sequence)
       this.#pause(recipient, describeError(error))
     } finally {
-      recipient.flying -= 1
+      recipient.flights.splice(recipient.flights.indexOf(flight), 1)
     }
     this.pump(recipient)
   }
@@ -314,14 +316,13 @@ export class MailCarrier {
     }
   }
 
-  /** An intermediary may lose mail, so it is sent again unless the recipient's receipts arrive. */
-  #expectReceipts(recipient: Recipient, withinMs: number): void {
+  #expectReceipts(recipient: Recipient, flight: Flight): void {
     recipient.failures = 0
-    recipient.again ??= this.#parts.clock.setTimer(withinMs, () => {
-      recipient.again = undefined
-      this.attempt(() => this.#rewind(recipient))
+    const resend = (rewind: () => void): void => {
+      this.attempt(rewind)
       this.pump(recipient)
-    })
+    }
+    expectReceipts(recipient, flight, { ...this.#parts, resend })
   }
 
   #pause(recipient: Recipient, reason: string): void {

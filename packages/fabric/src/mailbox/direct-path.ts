@@ -3,9 +3,10 @@
 
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { Session } from '@myelin/session'
 import { mailTypeName } from '@myelin/wire'
 import type { Link } from '../connections/links.ts'
-import { mailDirectWaitMs } from './limits.ts'
+import { mailBatchBytesMax, mailDirectWaitMs } from './limits.ts'
 import { encodeMailBatch } from './mail-codec.ts'
 import type { MailBatch, MailPath, PathState } from './ports.ts'
 
@@ -61,9 +62,10 @@ export function directPath(parts: DirectPathParts): MailPath {
 /** How mail travels in the session that `linkOf` returns. */
 export function sessionCarriage(
   linkOf: DirectPathParts['link'],
-): Pick<MailPath, 'batchBytesMax' | 'carry'> {
+): Pick<MailPath, 'batchBytesMax' | 'hasRoom' | 'carry'> {
   return {
     batchBytesMax: (agent) => linkOf(agent)?.session.peerMessageBytesMax || undefined,
+    hasRoom: (agent) => isUnderused(linkOf(agent)?.session),
     async carry(batch: MailBatch, signal: AbortSignal) {
       const link = linkOf(batch.to)
       if (link === undefined) throw new Error('the session has ended')
@@ -77,4 +79,10 @@ export function sessionCarriage(
       return receipts
     },
   }
+}
+
+/** Whether a session leaves the local network, and has little left to send. */
+export function isUnderused(session: Session | undefined): boolean {
+  if (session === undefined || session.outageMs === 0) return false
+  return session.stats.queuedBytes < 2 * mailBatchBytesMax
 }

@@ -20,6 +20,11 @@ export const mailPackBytesMax = 80 * kib
 export const mailPayloadBytesMax = packetPayloadBytesMax - 64 * kib
 /** Batches that are sent to one agent at the same time. */
 export const mailBatchesFlyingMax = 4
+/** The same while a far path has room, and at least so many bytes or a full batch wait. */
+export const mailBatchesPipelinedMax = 64
+export const mailBacklogBytesMin = 64 * kib
+/** With so many bytes in flight, only urgent mail leaves. The queue of a session holds no more. */
+export const mailFlyingBytesMax = 12 * mib
 /** Further batches of critical and high priority. */
 export const mailBatchesUrgentMax = 2
 
@@ -36,6 +41,10 @@ export const mailLingerMs = 50
  * missing.
  */
 export const mailAgainMs = 600_000
+/** The sender cannot see the last hop, so that gets a minute more for each whole MiB, up to an hour. */
+export function mailHandoverMs(bytes: number): number {
+  return 60_000 * Math.min(60, Math.floor(bytes / mib))
+}
 
 /** Agents to which one agent has unconfirmed mail, and how much of it one of them may cause. */
 export const mailRecipientsMax = 100_000

@@ -124,6 +124,8 @@ export interface MailPath {
    * again.
    */
   carry(batch: MailBatch, signal: AbortSignal): Promise<Uint8Array | undefined>
+  /** Whether the path is far, and would be idle without further batches in flight. */
+  hasRoom?(agent: AgentId): boolean
   /** How long the recipient's receipts take at most, if that is less than `mailAgainMs`. */
   receiptMs?(): number
   /**

@@ -57,7 +57,7 @@ export class RecipientTable {
     for (const recipient of this.#recipients.values()) {
       const isIdle =
         recipient.messages <= 0 &&
-        recipient.flying === 0 &&
+        recipient.flights.length === 0 &&
         recipient.durable === undefined &&
         recipient.lanes.every(
           (lane) => lane.waiters.size === 0 && this.#store.outboxFloor(lane) === lane.next,

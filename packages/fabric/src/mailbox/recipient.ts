@@ -3,6 +3,7 @@
 
 import { equalBytes, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { Flight } from './flights.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import {
   type LaneName,
@@ -35,6 +36,8 @@ export interface Mark {
   readonly isKeyed: boolean
   /** The recipient has the mail, and a higher level was requested. */
   isConfirmed: boolean
+  /** If an intermediary has the mail, the monotonic time at which the receipt is overdue. */
+  dueMs?: number
 }
 
 export interface Lane extends LaneName {
@@ -61,7 +64,7 @@ export interface Recipient {
   messages: number
   bytes: number
   /** Batches on their way. */
-  flying: number
+  readonly flights: Flight[]
   /** Size of the largest message that the recipient accepts, from its record or last session. */
   batchBytesMax: number | undefined
   /** The path that took the last mail. */
@@ -69,7 +72,7 @@ export interface Recipient {
   failures: number
   /** Nothing is sent until this timer ends. */
   pause: Timer | undefined
-  /** When this timer ends, all unconfirmed mail is sent again. */
+  /** When this timer ends, mail with overdue receipts is sent again. */
   again: Timer | undefined
   /** Mail is sent when this resolves. */
   durable: Promise<void> | undefined
@@ -102,7 +105,7 @@ export function recipientOf(agent: AgentId, store: MailStore): Recipient {
     lanes,
     messages: 0,
     bytes: 0,
-    flying: 0,
+    flights: [],
     batchBytesMax: undefined,
     path: undefined,
     failures: 0,

@@ -7,10 +7,12 @@
 
 import { type Clock, describeError, ok } from '@myelin/base'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
+import type { Session } from '@myelin/session'
 import type { Agent } from '../agent.ts'
 import type { KnownPeer } from '../connections/address-book.ts'
 import { parseRelayAddress, type RelayAddress } from '../connections/relay-address.ts'
 import { FabricError, isTooLarge, Refusal } from '../errors.ts'
+import { isUnderused } from '../mailbox/direct-path.ts'
 import { relayAnswerMs } from './limits.ts'
 import type { MailRelay } from './mail-relay.ts'
 import { decodeParcel, encodeParcel, type MailKeeper, type MailKeepers } from './parcel.ts'
@@ -24,7 +26,12 @@ const recordTypeName = 'relay-record'
 export type RelayAgent = Pick<
   Agent,
   'id' | 'types' | 'handle' | 'request' | 'peers' | 'watchPeers' | 'keep'
-> & { learn(peer: KnownPeer): void; isConnected(agent: AgentId): boolean }
+> & {
+  learn(peer: KnownPeer): void
+  isConnected(agent: AgentId): boolean
+  transferredBytes?(agent: AgentId): number
+  sessionsWith?(agent: AgentId): readonly Session[]
+}
 
 /** Registers the message types of relays. */
 export function registerRelayTypes({ types }: Pick<Agent, 'types'>): void {
@@ -67,7 +74,7 @@ export function serveAsRelay(
 export function handOverBy(agent: Pick<Agent, 'request'>) {
   return async (to: AgentId, sealed: Uint8Array): Promise<void> => {
     try {
-      await agent.request(to, mailTypeName, sealed, { timeoutMs: relayAnswerMs })
+      await agent.request(to, mailTypeName, sealed, { stallMs: relayAnswerMs })
     } catch (error) {
       const isRefused = error instanceof FabricError && error.code === 'FABRIC_HANDLER_REFUSED'
       if (isRefused && !error.message.includes('mail_no_room')) throw new Refusal(error.message)
@@ -117,6 +124,11 @@ export function relayKeepers({ agent, book, relays, clock }: RelayKeepersParts):
   }
   const keeperOf = (relay: AgentId): MailKeeper => ({
     name: `relay ${relay}`,
+    link: {
+      transferredBytes: () => agent.transferredBytes?.(relay) ?? 0,
+      outageMs: () => agent.sessionsWith?.(relay)[0]?.outageMs ?? 0,
+      hasRoom: () => isUnderused(agent.sessionsWith?.(relay)[0]),
+    },
     async keep(_to, parcel, signal) {
       const { payload } = await agent.request(relay, keepTypeName, encodeParcel(parcel), { signal })
       return (payload as Uint8Array).slice()

@@ -1,6 +1,6 @@
 // The limits of mail that relays and brokers keep.
 
-import { assert, mib } from '@myelin/base'
+import { assert, kib, mib } from '@myelin/base'
 
 /** What one relay keeps for other agents by default. */
 export const relayParcelsMax = 100_000
@@ -12,12 +12,14 @@ export const relayRecipientBytesMax = 256 * mib
  * Parcels that are handed over to one recipient at once, and their bytes. A single one may be
  * larger.
  */
-export const relayHandoverParcelsMax = 16
+export const relayHandoverParcelsMax = 64
 export const relayHandoverBytesMax = 4 * mib
 /** How long a relay waits after a connected recipient has refused to take anything. */
 export const relayRetryMs = 5_000
-/** How long a recipient may take to accept a parcel. */
+/** How long a recipient may take to accept a parcel, apart from its transfer. */
 export const relayAnswerMs = 30_000
+/** Mail up to this size goes to a second keeper as soon as the first one is late. */
+export const hedgedBytesMax = 4 * kib
 
 /**
  * For how many mails, and for how long, it is remembered which keeper has them. Then a keeper gets

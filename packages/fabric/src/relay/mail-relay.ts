@@ -59,6 +59,11 @@ interface Place {
   readonly bytes: number
 }
 
+interface Handover {
+  readonly mail: Mail
+  readonly done: Promise<void>
+}
+
 /** Keeps encrypted mail for other agents. */
 export class MailRelay {
   readonly counts: RelayCounts = {
@@ -197,22 +202,39 @@ export class MailRelay {
       })
   }
 
+  /** A sliding window: each answer makes room for further parcels. */
   async #handOverAll(to: AgentId): Promise<void> {
-    for (;;) {
-      const mails = this.#mostUrgent(to)
-      if (mails.length === 0 || this.#isClosed) return
-      const outcomes = await Promise.allSettled(mails.map((mail) => this.#handOver(to, mail)))
-      const failed = outcomes.find((outcome) => outcome.status === 'rejected')
-      if (failed !== undefined) throw failed.reason
+    const flights: Handover[] = []
+    try {
+      while (!this.#isClosed) {
+        for (const mail of this.#mostUrgent(to, flights)) {
+          const done = this.#handOver(to, mail)
+          // It is awaited in its turn.
+          done.catch(() => {})
+          flights.push({ mail, done })
+        }
+        if (flights.length === 0) return
+        await flights.shift()?.done
+      }
+    } finally {
+      await Promise.allSettled(flights.map(({ done }) => done))
     }
   }
 
-  #mostUrgent(to: AgentId): readonly Mail[] {
+  /** The next parcels that fit into the window beside those in flight. */
+  #mostUrgent(to: AgentId, flights: readonly Handover[] = []): readonly Mail[] {
     const { store } = this.#parts
-    const bounds = { messagesMax: relayHandoverParcelsMax, bytesMax: relayHandoverBytesMax }
+    const messagesMax = relayHandoverParcelsMax - flights.length
+    const bytesMax = flights.reduce(
+      (left, { mail }) => left - mail.payload.length,
+      relayHandoverBytesMax,
+    )
+    if (messagesMax <= 0 || bytesMax <= 0) return []
     for (const priority of mailPriorities) {
       const lane = { to, priority }
-      const mails = store.outgoing(lane, store.outboxFloor(lane), bounds)
+      const last = flights.findLast(({ mail }) => mail.priority === priority)?.mail
+      const from = last === undefined ? store.outboxFloor(lane) : last.sequence + 1
+      const mails = store.outgoing(lane, from, { messagesMax, bytesMax })
       if (mails.length > 0) return mails
     }
     return []

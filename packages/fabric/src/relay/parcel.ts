@@ -32,6 +32,14 @@ export interface MailKeeper {
    * them. A parcel that comes twice is kept once.
    */
   keep(to: AgentId, parcel: Parcel, signal: AbortSignal): Promise<Uint8Array | undefined>
+  /** The connection to the keeper, if its progress can be seen. */
+  readonly link?: {
+    transferredBytes(): number
+    /** How long it may stand still although the keeper works, in ms. */
+    outageMs(): number
+    /** Whether it is far, and would be idle without further parcels in flight. */
+    hasRoom(): boolean
+  }
 }
 
 /** Finds the keepers of each agent's mail. */

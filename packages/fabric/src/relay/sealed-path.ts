@@ -3,7 +3,7 @@
 // mail costs only time: after a while the next keeper gets the mail, and the recipient recognises
 // what it already has.
 
-import { type Clock, type Random, withDeadline } from '@myelin/base'
+import { type Clock, type DeadlineOptions, type Random, withDeadline } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import {
   type AgentId,
@@ -20,7 +20,7 @@ import { encodeMailBatch, mailIdBytes } from '../mailbox/mail-codec.ts'
 import type { Mail, MailBatch, MailPath, MailPathName } from '../mailbox/ports.ts'
 import { entryOf, type ReceiptSigner, signReceipts } from '../mailbox/receipts.ts'
 import { GivenMails } from './given-mails.ts'
-import { givenMs } from './limits.ts'
+import { givenMs, hedgedBytesMax } from './limits.ts'
 import { closed, type MailKeeper, type MailKeepers, type Parcel } from './parcel.ts'
 
 /** The parts of a path through keepers. */
@@ -63,6 +63,7 @@ export function sealedPath(parts: SealedPathParts): MailPath {
       const record = recordOf(agent)
       return record && messageLimitOf(record)
     },
+    hasRoom: (agent) => slow.last(keepers.of(agent).open)[0]?.link?.hasRoom() === true,
     async carry(batch, signal) {
       keepers.seekRecord?.(batch.to)
       const { open, reason } = keepers.of(batch.to)
@@ -82,7 +83,7 @@ export function sealedPath(parts: SealedPathParts): MailPath {
         })
         attempts.push(attempt)
         try {
-          return await withDeadline(attempt, { clock, timeoutMs: keeperPatienceMs, what: name })
+          return await withDeadline(attempt, { clock, ...patienceWith(keeper, mails), what: name })
         } catch {
           // It may still answer, but as long as there are others, mail does not wait for it.
           slow.add(keeper)
@@ -104,6 +105,16 @@ export function sealedPath(parts: SealedPathParts): MailPath {
         }) as Disposable,
     }),
   }
+}
+
+/** When the next keeper gets the mails too. Only mail that is costly to repeat waits out an outage. */
+function patienceWith(
+  { link }: MailKeeper,
+  mails: readonly Mail[],
+): Pick<DeadlineOptions, 'timeoutMs' | 'progress'> {
+  const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
+  const outageMs = link !== undefined && bytes > hedgedBytesMax ? link.outageMs() : 0
+  return { timeoutMs: keeperPatienceMs + outageMs, progress: link?.transferredBytes }
 }
 
 async function give(
