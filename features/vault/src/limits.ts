@@ -40,6 +40,18 @@ export const comparisonRoundsMax = 256
 export const mergesAtOnceMax = 4
 /** Batches that travel in one message. */
 export const parcelBytesMax: number = 4 * mib
+/** More bytes of batches than this travel in an upload, which sends none of them twice. */
+export const uploadBytesMin: number = 16 * kib
+/** The batches in one parcel of an upload, and in all that wait for their answers. */
+export const uploadParcelBytes: number = 256 * kib
+export const uploadWindowBytes: number = 4 * mib
+/** News that a member has not confirmed. Further changes wait for the upload. */
+export const unconfirmedNewsBytesMax: number = 16 * mib
+/** After so many uploads in a row have failed, comparisons carry the batches for so long. */
+export const uploadFailuresMax = 2
+export const uploadPauseMs = 60_000
+/** For so long after an upload, what a member says of its copy may be older than the last parcel. */
+export const staleHeadsMs = 5000
 /** Agents whose faults are remembered. */
 export const suspectsMax = 1024
 /** After so many things that no sound copy sends, an agent is not heard for so long. */
@@ -75,6 +87,8 @@ export const piecesMax = 255
 /** The batches of a letter, unless one alone is larger, and what the smallest letter counts as. */
 export const letterBytes: number = 32 * kib
 export const letterBytesMin: number = 8 * kib
+/** Batches that are posted at once although no path can take them. A session would bring them twice. */
+export const pathlessBytesMax: number = 16 * kib
 /** Data keys in a letter, and batches whose values it asks for. */
 export const letterKeysMax = 1024
 export const wantedMax = 1024

@@ -16,7 +16,7 @@ export const importedChangesMax = 4000
 /** With this much unconfirmed mail of any kind for a member, vaults add none. */
 export const waitingMailsMax = 4096
 export const waitingBytesMax: number = 24 * mib
-/** How long an agent that closes waits for a path to take the last mail. */
+/** How long an agent that closes waits for a path to take the next of its last mails. */
 export const handoverMs = 3000
 /** How long `join` waits for the next content that comes by mail. */
 export const contentWaitMs = 10_000

@@ -47,6 +47,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
   readonly #network: AgentNetwork
   /** Calls that wait for the first content. */
   readonly #waiting = new Set<() => void>()
+  #hasHeard = false
   #isClosed = false
 
   constructor(parts: VaultCopyParts, file: VaultFile, store: VaultStore, restoreMark?: string) {
@@ -65,7 +66,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const watcherFailed = (error: unknown) =>
       logger.log('error', 'vault-watcher-failed', { vault: vault.id, ...exceptionFields(error) })
     const vault: Vault = new SharedVault({ ...shared, id, founder, signer, watcherFailed })
-    const network = new AgentNetwork(agent, parts.peers)
+    const network = new AgentNetwork(agent, parts.peers, () => this.exchange.mailLeft())
     this.#network = network
     const own = { ...shared, self: agent.id, logger }
     const members = () => this.exchange.members()
@@ -103,6 +104,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
 
   /** Takes what a peer has told or posted. Resolves when it is on the disk. */
   async hear(from: AgentId, bytes: Uint8Array): Promise<void> {
+    this.#hasHeard = true
     await this.exchange.hear(from, bytes)
     await this.store.settled()
     for (const wake of this.#waiting) wake()
@@ -122,7 +124,8 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     while (!isOver() && !this.#isClosed && signal?.aborted !== true) {
       const { promise, resolve } = Promise.withResolvers<boolean>()
       const wake = () => resolve(true)
-      const timer = this.#parts.clock.setTimer(contentWaitMs, () => resolve(false))
+      const waitMs = contentWaitMs + (this.#hasHeard ? this.#network.outageMs : 0)
+      const timer = this.#parts.clock.setTimer(waitMs, () => resolve(false))
       this.#waiting.add(wake)
       signal?.addEventListener('abort', wake)
       const isWoken = await promise

@@ -12,7 +12,8 @@ import type { VaultPeers } from './vault-peers.ts'
 /** A member that is away for longer says what it lacks when it returns. */
 const mailTtlMs = 30 * 86_400_000
 
-export interface VaultCarrier extends Pick<Fabric, 'send' | 'request' | 'peers' | 'mailbox'> {
+export interface VaultCarrier
+  extends Pick<Fabric, 'send' | 'request' | 'peers' | 'mailbox' | 'sessionsWith'> {
   readonly audience: Pick<Audience, 'includes'>
 }
 
@@ -21,8 +22,12 @@ export class AgentNetwork implements VaultNetwork {
   readonly #peers: Pick<VaultPeers, 'mayOffer'>
   /** Mail that no path has taken yet, with its recipient. */
   readonly #leaving = new Map<Promise<unknown>, AgentId>()
+  readonly #left: () => void
+  #leftBytes = 0
 
-  constructor(agent: VaultCarrier, peers: Pick<VaultPeers, 'mayOffer'>) {
+  /** `left` is called when a path has taken a mail. */
+  constructor(agent: VaultCarrier, peers: Pick<VaultPeers, 'mayOffer'>, left = (): void => {}) {
+    this.#left = left
     this.#agent = agent
     this.#peers = peers
   }
@@ -50,18 +55,38 @@ export class AgentNetwork implements VaultNetwork {
   async mail(to: AgentId, type: string, bytes: Uint8Array, priority: 'low' | 'normal') {
     const leaving = this.#agent
       .send(to, type, bytes, { receipt: 'sent', ttlMs: mailTtlMs, priority })
+      .then(() => {
+        this.#leftBytes += bytes.length
+        this.#left()
+      })
       .finally(() => this.#leaving.delete(leaving))
     this.#leaving.set(leaving, to)
     await Promise.race([leaving, nextTurn()])
   }
 
-  /** Gives mail a moment to reach a relay or a bundle node. The rest leaves at the next start. */
+  /** Waits while mail moves to a relay or a bundle node. The rest leaves at the next start. */
   async handOver(clock: Clock): Promise<void> {
     const open = new Set([...new Set(this.#leaving.values())].filter((to) => this.hasMailPath(to)))
     const leaving = [...this.#leaving].flatMap(([mail, to]) => (open.has(to) ? [mail] : []))
     if (leaving.length === 0) return
-    const deadline = { clock, timeoutMs: handoverMs, what: 'the mail of a vault' }
+    const timeoutMs = handoverMs + this.outageMs
+    const deadline = {
+      clock,
+      timeoutMs,
+      progress: () => this.#leftBytes,
+      what: 'the mail of a vault',
+    }
     await withDeadline(Promise.allSettled(leaving), deadline).catch(() => {})
+  }
+
+  /** How long the path of mail may stand still, in ms. Any peer may be the one that carries it. */
+  get outageMs(): number {
+    const sessions = this.#agent.peers().flatMap(({ agent }) => this.#agent.sessionsWith(agent))
+    return Math.max(0, ...sessions.map(({ outageMs }) => outageMs))
+  }
+
+  needsSession(agent: AgentId): boolean {
+    return this.#agent.mailbox.usualPath(agent) === undefined && !this.hasMailPath(agent)
   }
 
   hasMailPath(agent: AgentId): boolean {

@@ -13,6 +13,8 @@ export interface LackedOptions {
   readonly bytesMax?: number
   /** Leaves out the batches up to this place. They count towards `limit`. */
   readonly afterPlace?: number
+  /** The same for the batches at these places. */
+  readonly except?: ReadonlySet<number> | undefined
   readonly forkDepth?: number
   readonly wallMs?: number | undefined
 }
@@ -40,7 +42,7 @@ export class Comparison {
    */
   lackedBy(
     heads: readonly SeenBatch[],
-    { limit, forkDepth = 64, wallMs, bytesMax = Infinity, afterPlace = 0 }: LackedOptions,
+    { limit, forkDepth = 64, wallMs, bytesMax = Infinity, afterPlace = 0, except }: LackedOptions,
   ): readonly StoredBatch[] {
     const { store, logs, gaps } = this.#parts
     const isAhead = this.#isAheadAt(wallMs)
@@ -61,7 +63,7 @@ export class Comparison {
     let bytes = 0
     for (const place of places.slice(0, limit)) {
       if (bytes > bytesMax) break
-      if (place <= afterPlace) continue
+      if (place <= afterPlace || except?.has(place)) continue
       const batch = store.batch(place) as StoredBatch
       const head = decodeHead(batch.head)
       // Nobody takes what is gone, or dated in the future.

@@ -22,6 +22,7 @@ import type { Parcel } from './parcel.ts'
 import { Post } from './post.ts'
 import { Repairs } from './repairs.ts'
 import type { VaultSuspect } from './suspects.ts'
+import { Upload } from './upload.ts'
 
 export interface ExchangeParts extends IntakeParts, PackingParts {
   readonly network: VaultNetwork
@@ -41,6 +42,9 @@ export class Exchange implements AsyncDisposable {
   readonly #comparing = new Map<AgentId, Promise<void>>()
   /** Members with which another comparison follows the present one. */
   readonly #due = new Set<AgentId>()
+  readonly #uploads = new Map<AgentId, Upload>()
+  /** Members whose failure is in the log, and that have not been compared since. */
+  readonly #failing = new Set<AgentId>()
   readonly #packing: Packing
   readonly #intake: Intake
   readonly #repairs: Repairs
@@ -62,7 +66,11 @@ export class Exchange implements AsyncDisposable {
     this.#intake = new Intake(parts)
     const isComparing = () => [...this.#comparing.keys()].some(network.isConnected)
     this.#post = new Post({ ...parts, isComparing })
-    this.#news = new News({ ...parts, hasMet: (agent) => this.#post.hasMet(agent) })
+    this.#news = new News({
+      ...parts,
+      hasMet: (agent) => this.#post.hasMet(agent),
+      uploadTo: (member) => this.#uploadTo(member),
+    })
     this.#repairs = new Repairs({
       ...parts,
       intake: this.#intake,
@@ -81,7 +89,11 @@ export class Exchange implements AsyncDisposable {
   async receive(from: AgentId, bytes: Uint8Array): Promise<Uint8Array> {
     const parcel = await this.#hearParcel(from, bytes, 'session')
     if (parcel === undefined) return new Uint8Array(0)
-    const answer = this.#packing.parcelFor(from, parcel, { forkDepth: parcel.forkDepth })
+    const { forkDepth, wallMs } = parcel
+    const isUploading = parcel.step === 'compare' && this.#leavesToUpload(from, parcel)
+    const theirs = isUploading || parcel.step === 'upload' ? undefined : parcel
+    const step = isUploading ? 'upload' : parcel.step && 'answer'
+    const answer = this.#packing.parcelFor(from, theirs, { forkDepth, wallMs, step })
     await this.#parts.vault.settled()
     return answer
   }
@@ -103,10 +115,10 @@ export class Exchange implements AsyncDisposable {
     const running = this.#comparing.get(peer)
     if (running !== undefined) return running
     const comparing = this.#compare(peer)
-      .catch((error) => {
-        const fields = { peer, vault: this.#parts.vault.id, reason: describeError(error) }
-        this.#parts.logger.log('debug', 'vault-comparison-failed', fields)
-      })
+      .then(
+        () => void this.#failing.delete(peer),
+        (error) => this.#failed(peer, error),
+      )
       .finally(() => {
         this.#comparing.delete(peer)
         this.#post.lookSoon()
@@ -128,6 +140,11 @@ export class Exchange implements AsyncDisposable {
   askByMail(): void {
     const { network } = this.#parts
     for (const member of this.members()) if (!network.isConnected(member)) this.#post.ask(member)
+  }
+
+  /** Call this when a path has taken mail, since larger letters may have waited for one. */
+  mailLeft(): void {
+    this.#post.lookSoon()
   }
 
   /** Whether some member writes by mail, and has answered everything. Equal copies send no mail. */
@@ -191,15 +208,21 @@ export class Exchange implements AsyncDisposable {
     let forkDepth = forkDepthFirst
     for (let round = 0; round < comparisonRoundsMax; round += 1) {
       if (forkDepth > forkDepthMax || this.#isClosed) return
-      const parcel = packing.parcelFor(peer, theirs, { forkDepth, wallMs: this.#news.timeAt(peer) })
+      const hasKeys = theirs !== undefined
+      const wallMs = this.#news.timeAt(peer)
+      const parcel = packing.parcelFor(peer, theirs, { forkDepth, wallMs, step: 'compare' })
       const answer = this.#intake.decode(peer, await network.request(peer, parcel))
       if (answer === undefined) return
       const { taken } = await this.#take(peer, answer, 'session')
-      theirs = answer
+      // The next request and its answer wait behind the parcels of an upload, so this does not spin.
+      const knowsUploads = answer.step === 'answer' || answer.step === 'upload'
+      theirs = knowsUploads && this.#leavesToUpload(peer, answer) ? undefined : answer
+      if (theirs === undefined) continue
+      if (answer.step === 'upload' && answer.heads.some((head) => vault.replica.lacks(head)))
+        continue
       const lacked = packing.withholdsFrom(peer) ? [] : packing.lackedBy(theirs, forkDepth)
       const isForked = vault.replica.isForked(theirs.heads, theirs.wallMs)
-      // The first parcel has no keys.
-      if (round === 0 && packing.keysFor(peer, theirs.epoch).length > 0) continue
+      if (!hasKeys && packing.keysFor(peer, theirs.epoch).length > 0) continue
       if (taken === 0 && lacked.length === 0 && !isForked)
         return await this.#repairs.askForValues(peer)
       // Full parcels have the same length, so only their places show progress.
@@ -212,6 +235,35 @@ export class Exchange implements AsyncDisposable {
       // A log was forked longer ago.
       forkDepth *= 16
     }
+  }
+
+  #leavesToUpload(peer: AgentId, theirs: PeerCopy): boolean {
+    return this.#packing.mayHave(peer) && this.#uploadTo(peer).takesOver(theirs)
+  }
+
+  #uploadTo(member: AgentId): Upload {
+    const known = this.#uploads.get(member)
+    if (known !== undefined) return known
+    const ask = async (parcel: Uint8Array): Promise<Parcel | undefined> => {
+      const answer = await this.#parts.network.request(member, parcel)
+      return this.#isClosed ? undefined : await this.#hearParcel(member, answer, 'session')
+    }
+    const failed = (error: unknown): void => this.#failed(member, error)
+    const parts = { ...this.#parts, packing: this.#packing, isClosed: () => this.#isClosed }
+    const compare = (): void => this.#compareAfresh(member)
+    const upload = new Upload({ ...parts, ask, failed, compare }, member)
+    this.#uploads.set(member, upload)
+    return upload
+  }
+
+  /** A member that is away is no fault, and one that keeps failing must not fill the log. */
+  #failed(peer: AgentId, error: unknown): void {
+    const { vault, network, logger } = this.#parts
+    const isNews = !this.#isClosed && !this.#failing.has(peer) && this.#packing.mayHave(peer)
+    const level = !isNews ? 'debug' : network.isConnected(peer) ? 'warn' : 'info'
+    if (level === 'warn') this.#failing.add(peer)
+    const fields = { peer, vault: vault.id, reason: describeError(error) }
+    logger.log(level, 'vault-comparison-failed', fields)
   }
 
   async #hearParcel(from: AgentId, bytes: Uint8Array, way: Way): Promise<Parcel | undefined> {

@@ -37,6 +37,8 @@ export interface ParcelOutcome {
 export class Intake {
   readonly suspects: Suspects
   readonly #parts: IntakeParts
+  /** The last parcel of each sender that is being taken. */
+  readonly #taking = new Map<AgentId, Promise<unknown>>()
 
   constructor(parts: IntakeParts) {
     this.#parts = parts
@@ -66,7 +68,20 @@ export class Intake {
     return letter
   }
 
-  async take(from: AgentId, parcel: Parcel): Promise<ParcelOutcome> {
+  /** The parcels of one sender are verified side by side, and taken in their order. */
+  take(from: AgentId, parcel: Parcel): Promise<ParcelOutcome> {
+    const taking = this.#take(from, parcel, this.#taking.get(from))
+    const end = (): boolean => this.#taking.get(from) === ended && this.#taking.delete(from)
+    const ended = taking.then(end, end)
+    this.#taking.set(from, ended)
+    return taking
+  }
+
+  async #take(
+    from: AgentId,
+    parcel: Parcel,
+    earlier: Promise<unknown> | undefined,
+  ): Promise<ParcelOutcome> {
     const { vault, logger, clock } = this.#parts
     const { heads, keys, batches, gaps, isInOrder } = parcel
     if (gaps !== undefined && !vault.replica.takeGaps(gaps))
@@ -78,6 +93,7 @@ export class Intake {
       this.suspects.note(from, 'batch_early')
     const news = batches.filter((batch) => !vault.replica.isFutile(batch))
     const areGenuine = await this.areGenuine(news)
+    if (earlier !== undefined) await earlier
     // The permit that names a key may have come in another parcel meanwhile.
     this.#takeKeysOf(from, keys)
     if (batches.length > 0) vault.lacks.expect(heads)

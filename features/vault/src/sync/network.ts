@@ -12,6 +12,8 @@ export interface VaultNetwork {
   isConnected(agent: AgentId): boolean
   /** Whether mail can leave for an agent now, without a session. */
   hasMailPath?(agent: AgentId): boolean
+  /** Whether mail for an agent would only wait in the outbox for a session. */
+  needsSession?(agent: AgentId): boolean
   /** Whether this agent knows another one apart from the vault. */
   trusts?(agent: AgentId): boolean
   /** Connected agents that may learn of a vault although they are not known to be its members. */
@@ -40,6 +42,7 @@ export function sendingWhenSettled(
     },
     isConnected: (agent) => network.isConnected(agent),
     hasMailPath: (agent) => network.hasMailPath?.(agent) === true,
+    needsSession: (agent) => network.needsSession?.(agent) === true,
     trusts: (agent) => network.trusts?.(agent) === true,
     connected: () => network.connected(),
   }

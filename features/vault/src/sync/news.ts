@@ -5,13 +5,15 @@ import type { StoredBatch, VaultStore } from '../ports.ts'
 import type { Taken } from '../replica/replica.ts'
 import type { VaultNetwork } from './network.ts'
 import { forkDepthFirst, type Packing, type PackingParts } from './packing.ts'
-import type { Parcel } from './parcel.ts'
+import { fitting, type Parcel } from './parcel.ts'
+import type { Upload } from './upload.ts'
 
 export interface NewsParts extends PackingParts {
   readonly store: VaultStore
   readonly network: VaultNetwork
   readonly packing: Packing
   hasMet(agent: AgentId): boolean
+  uploadTo(member: AgentId): Pick<Upload, 'tell' | 'missed'>
   /** Runs what no caller waits for. */
   attempt(work: () => void): void
 }
@@ -28,7 +30,7 @@ export class News {
   readonly #parts: NewsParts
   /** What others were last known to have. */
   readonly #known = new Map<AgentId, KnownPeer>()
-  #batches: StoredBatch[] = []
+  readonly #batches: StoredBatch[] = []
 
   constructor(parts: NewsParts) {
     this.#parts = parts
@@ -52,7 +54,7 @@ export class News {
   spread({ place, permits }: Taken): void {
     const { store, packing, attempt } = this.#parts
     const batch = store.batch(place) as StoredBatch
-    if (this.#batches.length === 0) queueMicrotask(() => attempt(() => this.#tell()))
+    if (this.#batches.length === 0) queueMicrotask(() => attempt(() => this.#tellAll()))
     this.#batches.push(batch)
     for (const { agent } of permits) if (!packing.mayHave(agent)) this.#dismiss(agent, batch)
   }
@@ -85,10 +87,13 @@ export class News {
     this.#known.delete(agent)
   }
 
-  #tell(): void {
-    const { vault, network, packing } = this.#parts
-    const batches = this.#batches
-    this.#batches = []
+  #tellAll(): void {
+    const left = this.#batches.splice(0)
+    while (left.length > 0) this.#tell(left.splice(0, fitting(left).length))
+  }
+
+  #tell(batches: readonly StoredBatch[]): void {
+    const { vault, network, packing, uploadTo } = this.#parts
     const heads = vault.replica.logs.heads()
     const news = {
       forkDepth: forkDepthFirst,
@@ -97,15 +102,17 @@ export class News {
       batches,
     }
     let keyless: Uint8Array | undefined
-    for (const member of this.#listeners()) {
-      if (this.#has(member, batches)) continue
+    for (const member of packing.members()) {
+      const isListening = this.#listens(member)
+      if (!isListening) uploadTo(member).missed()
+      if (!isListening || this.#has(member, batches)) continue
       // A reader never has a batch before its key.
       const keys = packing.keysFor(member, this.#known.get(member)?.epoch ?? 1)
-      if (keys.length > 0) network.tell(member, packing.encode({ ...news, keys }))
-      else {
+      uploadTo(member).tell(batches, () => {
+        if (keys.length > 0) return network.tell(member, packing.encode({ ...news, keys }))
         keyless ??= packing.encode(news)
         network.tell(member, keyless)
-      }
+      })
     }
   }
 
@@ -120,9 +127,11 @@ export class News {
   }
 
   #listeners(): readonly AgentId[] {
+    return this.#parts.packing.members().filter((member) => this.#listens(member))
+  }
+
+  #listens(member: AgentId): boolean {
     const { packing, network } = this.#parts
-    return packing
-      .members()
-      .filter((one) => network.isConnected(one) && !packing.withholdsFrom(one))
+    return network.isConnected(member) && !packing.withholdsFrom(member)
   }
 }

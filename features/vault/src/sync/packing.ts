@@ -6,6 +6,7 @@ import type { SeenBatch } from '../batches/batch.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import { parcelBytesMax } from '../limits.ts'
 import type { StoredBatch } from '../ports.ts'
+import type { LackedOptions } from '../replica/comparison.ts'
 import type { Vault } from '../vault.ts'
 import { encodeParcel, type Parcel } from './parcel.ts'
 
@@ -28,9 +29,16 @@ export interface PackingParts {
 /** What a member has said of its copy. */
 export type PeerCopy = Pick<Parcel, 'heads' | 'epoch' | 'gapsNumber' | 'wallMs'>
 
+interface ParcelTerms extends Pick<Parcel, 'forkDepth' | 'step'> {
+  readonly wallMs?: number | undefined
+  /** In place of the first that the peer lacks. */
+  readonly batches?: readonly StoredBatch[]
+  readonly isInOrder?: boolean
+}
+
 export const forkDepthFirst = 64
 export const forkDepthMax: number = 2 ** 20
-const batchesMax = 10_000
+export const batchesMax = 10_000
 
 export class Packing {
   readonly #parts: PackingParts
@@ -71,17 +79,17 @@ export class Packing {
   parcelFor(
     peer: AgentId,
     told: PeerCopy | undefined,
-    { forkDepth, wallMs }: { readonly forkDepth: number; readonly wallMs?: number | undefined },
+    { forkDepth, wallMs, step, isInOrder = true, batches: chosen }: ParcelTerms,
   ): Uint8Array {
     const { replica } = this.#parts.vault
     const mayHave = this.mayHave(peer)
     const heads = mayHave ? replica.headsAt(told?.wallMs ?? wallMs) : []
     const theirs = this.withholdsFrom(peer) ? undefined : told
-    const batches = mayHave && theirs ? this.lackedBy(theirs, forkDepth) : []
+    const batches = mayHave && theirs ? (chosen ?? this.lackedBy(theirs, forkDepth)) : []
     const keys = theirs ? this.keysFor(peer, theirs.epoch) : []
     const gapsNumber = replica.gaps.number
     const gaps = mayHave && theirs ? replica.gaps.listFor(theirs.gapsNumber) : undefined
-    return this.encode({ isInOrder: true, forkDepth, gapsNumber, gaps, heads, keys, batches })
+    return this.encode({ step, isInOrder, forkDepth, gapsNumber, gaps, heads, keys, batches })
   }
 
   /** A key may be here before the revocation that it follows, which is the permit that names it. */
@@ -96,8 +104,9 @@ export class Packing {
   lackedBy(
     { heads, wallMs }: { readonly heads: readonly SeenBatch[]; readonly wallMs: number },
     forkDepth: number,
+    bounds: Pick<LackedOptions, 'bytesMax' | 'except'> = {},
   ): readonly StoredBatch[] {
-    const options = { limit: batchesMax, bytesMax: parcelBytesMax, forkDepth, wallMs }
+    const options = { limit: batchesMax, bytesMax: parcelBytesMax, forkDepth, wallMs, ...bounds }
     return this.#parts.vault.replica.lackedBy(heads, options)
   }
 }

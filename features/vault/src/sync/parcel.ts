@@ -4,6 +4,9 @@
 // parcel = version(1) · vault(16) · time(u53) · epoch(u32) · fork depth(u32) · gaps number(u53) ·
 //   gaps(bytes32) · in order(u8) · heads(u32 × [writer(32) · instance(8) · seq(u53) · id(16)]) ·
 //   keys(u16 × [epoch(u32) · key(32)]) · batches(u32 × batch)
+//
+// The fork depth is a multiple of four, and its two low bits hold the `Step`. Versions before 0.3 take
+// them for part of the depth, which does no harm, and repeat them in their answers.
 
 import { ByteReader, ByteWriter, err, ok, type Result } from '@myelin/base'
 import {
@@ -24,7 +27,15 @@ const version = 1
 
 export type DataKey = readonly [epoch: number, key: Uint8Array]
 
+/**
+ * What a parcel is to copies that know uploads. A request is `compare` or `upload`, and its answer is
+ * `answer`, or `upload` if it answers `compare` and the batches follow in an upload.
+ */
+const steps = [undefined, 'compare', 'answer', 'upload'] as const
+export type Step = (typeof steps)[number]
+
 export interface Parcel {
+  readonly step?: Step
   readonly vault: Uint8Array
   /** The time of the sender, who takes nothing that is dated later. */
   readonly wallMs: number
@@ -50,7 +61,7 @@ export function encodeParcel(
 ): Uint8Array {
   const writer = new ByteWriter(1024, parcelBytesMax * 2)
   writer.u8(version).put(parcel.vault).u53(parcel.wallMs)
-  writer.u32(parcel.epoch).u32(parcel.forkDepth)
+  writer.u32(parcel.epoch).u32(parcel.forkDepth + steps.indexOf(parcel.step))
   writer.u53(parcel.gapsNumber).bytes32(parcel.gaps ?? new Uint8Array(0))
   writer.u8(parcel.isInOrder ? 1 : 0)
   writer.u32(parcel.heads.length)
@@ -69,7 +80,8 @@ export function decodeParcel(bytes: Uint8Array): Result<Parcel, ParcelFault> {
   if (reader.u8() !== version) return err('parcel_version')
   const vault = reader.take(vaultIdBytes)
   const wallMs = reader.u53()
-  const [epoch, forkDepth] = [reader.u32(), reader.u32()]
+  const [epoch, depth] = [reader.u32(), reader.u32()]
+  const [step, forkDepth] = [steps[depth % steps.length], depth - (depth % steps.length)]
   const [gapsNumber, gapsBytes] = [reader.u53(), reader.bytes32(gapsBytesMax)]
   const gaps = gapsBytes.length === 0 ? undefined : gapsBytes
   const isInOrder = reader.u8() === 1
@@ -85,7 +97,8 @@ export function decodeParcel(bytes: Uint8Array): Result<Parcel, ParcelFault> {
   }
   if (heads === undefined || keys === undefined || !reader.isComplete)
     return err('parcel_malformed')
-  return ok({ vault, wallMs, epoch, forkDepth, gapsNumber, gaps, isInOrder, heads, keys, batches })
+  const parcel = { vault, wallMs, epoch, forkDepth, gapsNumber, gaps, isInOrder }
+  return ok({ ...parcel, heads, keys, batches, ...(step && { step }) })
 }
 
 function readMany<Item>(
@@ -98,7 +111,12 @@ function readMany<Item>(
   return Array.from({ length: count }, read)
 }
 
-function fitting(batches: readonly StoredBatch[]): readonly StoredBatch[] {
+export function bytesOf(batches: readonly StoredBatch[]): number {
+  return batches.reduce((sum, { head, content }) => sum + head.length + content.length, 0)
+}
+
+/** The first batches, as many as one parcel takes. */
+export function fitting(batches: readonly StoredBatch[]): readonly StoredBatch[] {
   let bytes = 0
   const end = batches.findIndex(({ head, content }) => {
     bytes += head.length + content.length

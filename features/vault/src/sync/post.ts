@@ -35,6 +35,8 @@ interface Contact {
   /** What this copy lacked when it last asked the member. */
   askedFor: string
   leaving: Promise<void> | undefined
+  /** Whether the mailbox has refused the last letters. */
+  isFailing?: boolean
 }
 
 const never = Number.POSITIVE_INFINITY
@@ -162,13 +164,16 @@ export class Post implements Disposable {
 
   /** Posts what is due. Returns in how many ms more will be. */
   #serve(member: AgentId, contact: Contact, isLast: boolean): number {
-    const { packing, self } = this.#parts
+    const { packing, network, self } = this.#parts
     const { known } = contact
     const pauseMs = this.#leftOf(known.postedMs, limits.postPauseMs(known.postings))
     if (pauseMs > 0 && !isLast) return pauseMs
     const before = { ...known }
     const posting = new Posting(this.#parts, member, known)
-    const mayGive = known.isMet && packing.mayHave(self) && !packing.withholdsFrom(member)
+    const isEntitled = known.isMet && packing.mayHave(self) && !packing.withholdsFrom(member)
+    // A session compares the copies anyway. A question is enough to make the mailbox seek one.
+    const isDeferred = isEntitled && network.needsSession?.(member) === true && posting.hasBacklog
+    const mayGive = isEntitled && !isDeferred
     const isLost = mayGive && posting.isLost
     const isRepeat = isLost || (mayGive && contact.wanted.length > 0)
     const repeatMs = isRepeat ? this.#repeat(known) : never
@@ -177,7 +182,10 @@ export class Post implements Disposable {
     if (repeatMs === 0) contact.wanted = []
     const load = mayGive && (!isLost || repeatMs === 0) ? posting.load(wanted) : undefined
     const need = this.#needFrom(contact)
-    const askMs = this.#askMs(member, contact, need.name)
+    const askMs =
+      isDeferred && known.echoCount === known.sentCount
+        ? 0
+        : this.#askMs(member, contact, need.name)
     const wantsAnswer = load !== undefined || askMs === 0
     if (!wantsAnswer && !known.wantsAnswer) return Math.min(askMs, repeatMs || never)
     if (load === undefined && wantsAnswer && known.echoCount < known.sentCount) known.reminders += 1
@@ -203,6 +211,7 @@ export class Post implements Disposable {
     try {
       await Promise.all(mails.map((mail) => network.post(member, mail)))
       contact.askedFor = need
+      contact.isFailing = false
       if (!this.#isClosed) this.#keep(member, contact)
     } catch (error) {
       const { sentPlace, sentEpoch, sentGaps, wasWrittenTo, reminders } = before
@@ -211,7 +220,12 @@ export class Post implements Disposable {
       known.wantsAnswer ||= before.wantsAnswer
       Object.assign(known, { postedMs: this.#nowMs, postings: before.postings + 1 })
       const fields = { member, vault: vault.id, reason: describeError(error) }
-      logger.log('debug', 'vault-mail-failed', fields)
+      logger.log(
+        contact.isFailing || this.#isClosed ? 'debug' : 'warn',
+        'vault-mail-failed',
+        fields,
+      )
+      contact.isFailing = true
     }
   }
 

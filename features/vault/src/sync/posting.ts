@@ -11,7 +11,7 @@ import type { StoredBatch, VaultStore } from '../ports.ts'
 import type { Correspondent } from './correspondent.ts'
 import { encodeLetter, type Letter } from './letter.ts'
 import { forkDepthFirst, forkDepthMax, type Packing, type PackingParts } from './packing.ts'
-import type { Parcel } from './parcel.ts'
+import { bytesOf, type Parcel } from './parcel.ts'
 
 export interface PostingParts extends PackingParts {
   readonly store: VaultStore
@@ -54,6 +54,14 @@ export class Posting {
     const lacksKey = epoch < sentEpoch && packing.keysFor(this.#member, epoch).length > 0
     if (lacksKey || gapsNumber < sentGaps) return true
     return vault.replica.isForked(heads) && firstPlace(this.#forkDepth) <= echoPlace
+  }
+
+  /** Whether more than a few batches have not been sent. */
+  get hasBacklog(): boolean {
+    const { heads, sentPlace: afterPlace } = this.#known
+    const { pathlessBytesMax: bytesMax, unreadBatchesMax: limit } = limits
+    const window = { afterPlace, bytesMax, limit, forkDepth: 0 }
+    return bytesOf(this.#parts.vault.replica.lackedBy(heads, window)) > bytesMax
   }
 
   /** Takes everything that the member has not confirmed as never sent. */
