@@ -1,4 +1,5 @@
-// Tells the backend of a job what one attempt has done, one report after the other.
+// Tells the backend of a job what one attempt has done, one report after the other. On a far link, full
+// batches of parts are pipelined behind the report that is under way.
 //
 // An attempt yields its parts from the last checkpoint on. As long as they equal those that earlier
 // attempts have stored, they are left out, so readers see them once. The first that differs replaces the rest.
@@ -7,9 +8,24 @@ import { type Clock, equalBytes } from '@myelin/base'
 import type { Checkpoint, Lease, NewEntry, Report } from './backend.ts'
 import { jobError } from './errors.ts'
 import { isPassing } from './holds.ts'
-import { batchLength } from './job-rules.ts'
-import { reportedEntriesMax, unsentBytesMax, unsentPartsMax } from './limits.ts'
+import { batchLength, bytesOf } from './job-rules.ts'
+import {
+  batchBytes,
+  batchPartsMax,
+  reportedEntriesMax,
+  unsentBytesMax,
+  unsentPartsMax,
+} from './limits.ts'
 import { pause } from './retrier.ts'
+
+const onlyParts = {
+  outcome: 'running',
+  checkpoint: undefined,
+  error: undefined,
+  stack: undefined,
+  result: undefined,
+  proof: undefined,
+} as const
 
 export type Ending = { readonly outcome: Exclude<Report['outcome'], 'running'> } & Partial<
   Pick<Report, 'error' | 'stack' | 'result' | 'proof' | 'sleep'>
@@ -24,12 +40,22 @@ export interface ReportsParts {
   refused(error: unknown): void
 }
 
+interface Pipelined {
+  readonly report: Report
+  readonly isStored: Promise<boolean>
+}
+
 export class AttemptReports {
   /** The index of the last checkpoint. */
   checkpointAt: number
   readonly #parts: ReportsParts
   readonly #unsent: Uint8Array[] = []
   #unsentBytes = 0
+  readonly #pipelined: Pipelined[] = []
+  /** The first unsent parts, which are in reports under way. */
+  readonly #flying = { parts: 0, bytes: 0 }
+  /** Set when a pipelined report was refused. So are all that follow it. */
+  #isPipelineBroken = false
   readonly #entries: NewEntry[] = []
   #storedEntries = 0
   /** The index of the first unsent part. */
@@ -55,6 +81,7 @@ export class AttemptReports {
   }
 
   get isFull(): boolean {
+    if (this.#pipelined.length > 0) return this.#hasWaiting(unsentBytesMax, unsentPartsMax)
     return this.#unsentBytes >= unsentBytesMax || this.#unsent.length >= unsentPartsMax
   }
 
@@ -64,9 +91,11 @@ export class AttemptReports {
   }
 
   add(part: Uint8Array): void {
+    const hadBatch = this.#hasWaiting(batchBytes, batchPartsMax)
     this.#unsent.push(part)
     this.#unsentBytes += part.length
     this.#start()
+    if (!hadBatch) this.#pipeline()
   }
 
   async room(): Promise<void> {
@@ -148,7 +177,8 @@ export class AttemptReports {
 
   async #sendAll(): Promise<void> {
     for (let isOver = false; !isOver && this.#failure === undefined; this.#advance()) {
-      if (this.#unsent.length > 0 && this.#index < this.#storedEnd) await this.#skipStored()
+      if (this.#pipelined.length > 0) await this.#confirmPipelined()
+      else if (this.#unsent.length > 0 && this.#index < this.#storedEnd) await this.#skipStored()
       else if (
         this.#unsent.length > 0 ||
         this.#entries.length > 0 ||
@@ -204,12 +234,61 @@ export class AttemptReports {
     }
     const sending = this.insist(() => this.#parts.lease.report(report))
     if (ending !== undefined) this.#parts.ending()
+    this.#isPipelineBroken = false
+    this.#fly(parts, 1)
+    this.#pipeline()
     await sending
     this.#isConfirming = false
+    this.#fly(parts, -1)
     this.#drop(parts.length)
     if (entries) this.#storedEntries += this.#entries.splice(0, entries.length).length
     if (checkpoint === this.#checkpoint) this.#checkpoint = undefined
     return ending !== undefined
+  }
+
+  /** Parts must not overtake a checkpoint or an entry, which wait for the pipeline to empty. */
+  #pipeline(): void {
+    const isBlocked = this.#checkpoint !== undefined || this.#entries.length > 0
+    if (this.#flying.parts === 0 || isBlocked || this.#isPipelineBroken || this.#failure) return
+    while (this.#hasWaiting(batchBytes, batchPartsMax)) {
+      const waiting = this.#unsent.slice(this.#flying.parts)
+      const parts = waiting.slice(0, batchLength(waiting))
+      const report = {
+        ...onlyParts,
+        serial: this.#serial + 1,
+        index: this.#index + this.#flying.parts,
+        parts,
+      }
+      const isStored = this.#parts.lease.pipeline?.(report)
+      if (isStored === undefined) return
+      this.#serial += 1
+      this.#fly(parts, 1)
+      this.#pipelined.push({ report, isStored })
+    }
+  }
+
+  async #confirmPipelined(): Promise<void> {
+    const { report, isStored } = this.#pipelined[0] as Pipelined
+    this.#pipeline()
+    this.#advance()
+    if (!(await isStored) && this.#failure === undefined) {
+      this.#isPipelineBroken = true
+      await this.insist(() => this.#parts.lease.report(report))
+    }
+    this.#pipelined.shift()
+    this.#fly(report.parts, -1)
+    this.#drop(report.parts.length)
+  }
+
+  /** Whether so many bytes or parts are in no report yet. */
+  #hasWaiting(bytes: number, parts: number): boolean {
+    const flying = this.#flying
+    return this.#unsentBytes - flying.bytes >= bytes || this.#unsent.length - flying.parts >= parts
+  }
+
+  #fly(parts: readonly Uint8Array[], sign: 1 | -1): void {
+    this.#flying.parts += sign * parts.length
+    this.#flying.bytes += sign * bytesOf(parts)
   }
 
   #nextEntries(): readonly NewEntry[] | undefined {

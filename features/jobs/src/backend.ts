@@ -248,7 +248,7 @@ export const outcomes = [
 ] as const
 export type Outcome = (typeof outcomes)[number]
 
-/** What an attempt has done since its last report. It has one under way at a time. */
+/** What an attempt has done since its last report. Only a pipeline has several under way. */
 export interface Report {
   /** Counts the reports of an attempt from 1. One that comes again is confirmed, and changes nothing. */
   readonly serial: number
@@ -287,6 +287,11 @@ export interface Lease extends Assignment {
   readonly checkChild?: ((child: ChildResult) => Promise<void>) | undefined
   /** Rejects with `JOB_LOST` or `JOB_CANCELLED` if the job is no longer this attempt's. */
   report(report: Report): Promise<void>
+  /**
+   * Sends a report while earlier ones are under way, or returns undefined if it cannot now. Unless it
+   * resolves with true, the report has to be repeated in its turn.
+   */
+  pipeline?(report: Report): Promise<boolean> | undefined
 }
 
 /** An attempt, as its source sees it. */
@@ -310,6 +315,17 @@ export interface Consumer {
   hasMore(source: JobSource, hasMore: boolean): void
 }
 
+/** The traffic between a worker and its backend. The counts start over with each connection. */
+export interface Transit {
+  readonly sentBytes: number
+  readonly receivedBytes: number
+  /** How long the path may stand still although the other end works, in ms. It is 0 in a local network. */
+  readonly outageMs: number
+}
+
+/** Reads the pages of one job in their order. */
+export type PageReader = Pick<QueueBackend, 'read'> & Disposable
+
 /** The jobs that one backend has for one worker. It keeps leases alive, and connects again by itself. */
 export interface JobSource {
   /** Asks for this many further jobs, in place of what was asked for before. */
@@ -318,6 +334,9 @@ export interface JobSource {
   drain(): void
   /** Why no jobs can come at the moment. */
   readonly trouble: string | undefined
+  readonly transit?: Transit | undefined
+  /** The bytes that have come of a job that has not arrived whole. */
+  readonly arrivingBytes?: number
   close(): void
 }
 
@@ -344,6 +363,10 @@ export interface QueueBackend {
   /** The starts under an earlier limit still count. */
   setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void>
   serve(consumer: Consumer): JobSource
+  /** For a backend that can fetch pages before they are asked for. */
+  openReader?(): PageReader
+  /** Returns a count of bytes that rises while the calls that are open now, or their answers, move. */
+  meter?(): (() => number) | undefined
   /** Calls that wait reject with `JOB_CLOSED`. */
   close(): Promise<void>
 }

@@ -22,6 +22,7 @@ export interface HoldCalls {
   readonly checkChild?: Lease['checkChild']
   readonly admits?: Lease['admits']
   report(hold: Hold, report: Report): Promise<void>
+  pipeline?(hold: Hold, report: Report): Promise<boolean> | undefined
 }
 
 interface Held extends Hold {
@@ -74,6 +75,7 @@ export class Holds {
       checkChild: calls.checkChild,
       admits: calls.admits,
       report,
+      pipeline: (given) => calls.pipeline?.(held, given),
     })
   }
 

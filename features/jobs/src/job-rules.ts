@@ -84,3 +84,11 @@ export function batchLength(parts: readonly Uint8Array[]): number {
   }
   return count
 }
+
+export function isFullBatch(parts: readonly Uint8Array[]): boolean {
+  return parts.length >= batchPartsMax || bytesOf(parts) >= batchBytes
+}
+
+export function bytesOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0)
+}

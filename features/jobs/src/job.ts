@@ -2,7 +2,7 @@
 
 import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
-import type { JobEnd, JobStatus, Page, Position, QueueBackend } from './backend.ts'
+import type { JobEnd, JobStatus, Page, PageReader, Position, QueueBackend } from './backend.ts'
 import { cancelledJob, hasCode, JobError, jobError, unknownJob } from './errors.ts'
 import { check, checkOptions, stepName, text, type WaitOptions, waitRules } from './options.ts'
 import { checkResult } from './result-proof.ts'
@@ -212,9 +212,12 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     const { id, backend, retrier, signer } = this.#parts
     if (this.#isDeleted) throw unknownJob(id)
     const content = { type, value: encodeValue('message', value) }
-    const task = this.#parts.task ?? (await retrier.call(() => backend.task(id), options))
+    const task = this.#parts.task ?? (await retrier.call(backend, () => backend.task(id), options))
     const message = await signMessage({ id, task }, content, signer)
-    await retrier.call(() => backend.send(message), options, '; the message may have been stored')
+    await retrier.call(backend, () => backend.send(message), {
+      ...options,
+      doubt: '; the message may have been stored',
+    })
   }
 
   /**
@@ -264,7 +267,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     const { id, backend, retrier } = this.#parts
     let { state } = await this.#call('status', options)
     while (state !== 'running') {
-      if ((await retrier.call(() => backend.delete([{ id, state }]), options)) > 0) return
+      if ((await retrier.call(backend, () => backend.delete([{ id, state }]), options)) > 0) return
       // The job has changed its state meanwhile, or the answer to its deletion was lost.
       const now = await this.#call('status', options).catch((error: unknown) => {
         if (!hasCode(error, 'JOB_UNKNOWN')) throw error
@@ -282,8 +285,9 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     start: Position,
     signal: AbortSignal | undefined,
   ): AsyncGenerator<{ page: Page; read: number }, void> {
+    using reader = this.#parts.backend.openReader?.()
     for (let from = start; ; ) {
-      const page = await this.#read(from, { signal })
+      const page = await this.#read(from, { signal }, reader)
       if (page.from.index > from.index)
         throw jobError('JOB_PROTOCOL', `the keeper has left out parts of the job ${this.id}`)
       yield { page, read: from.index }
@@ -294,18 +298,22 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     }
   }
 
-  async #read(from: Position | undefined, options: WaitOptions): Promise<Page> {
+  async #read(
+    from: Position | undefined,
+    options: WaitOptions,
+    reader?: PageReader,
+  ): Promise<Page> {
     const { id, backend, retrier } = this.#parts
     if (this.#isDeleted) throw unknownJob(id)
     using _ = this.#parts.waiting?.()
-    return await retrier.wait((signal) => backend.read({ id, from }, signal), options)
+    return await retrier.wait((signal) => (reader ?? backend).read({ id, from }, signal), options)
   }
 
   async #call(method: 'status' | 'cancel' | 'retry', options: WaitOptions): Promise<JobStatus> {
     checkOptions(`job.${method}`, options, waitRules)
     const { id, backend, retrier } = this.#parts
     if (this.#isDeleted) throw unknownJob(id)
-    return await retrier.call(() => backend[method](id), options)
+    return await retrier.call(backend, () => backend[method](id), options)
   }
 
   #check(end: JobEnd): { result: Uint8Array; worker: AgentId; proof: Uint8Array } {

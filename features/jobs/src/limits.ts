@@ -115,6 +115,10 @@ export const farewellMs = 2 * second
 export const programLeaseMsMin = 200
 /** How long a call waits for a keeper that does not answer, in ms. */
 export const callMsDefault = 30 * second
+/** The tries of one call whose transfer does not count towards that time. */
+export const meteredTriesMax = 4
+/** Between these amounts, the traffic of a far worker makes its keeper wait beyond a time limit. */
+export const transitBytes = { min: 16 * kib, max: 64 * mib } as const
 /** How long a keeper that has said that it has jobs may hold a worker's free slots, in ms. */
 export const reservationMs = second
 /** How long a handler may yield parts, or a stream take calls, without a turn of the event loop, in ms. */
@@ -123,7 +127,13 @@ export const turnMs = 10
 /** A report or page ends with the part that reaches one of these. */
 export const batchBytes = 256 * kib
 export const batchPartsMax = 8192
-/** A handler waits while so many bytes or parts are not stored. */
+/** The further reports of one worker, and the pages for one reader, that are in flight on a far link. */
+export const pipelinedBatchesMax = 16
+/** None of them is added while so many bytes wait in the stream, since other calls wait behind them. */
+export const pipelineQueueBytesMax = 3 * batchBytes
+/** The readers of one stream whose positions a keeper remembers. */
+export const pageChainsMax = 256
+/** A handler waits while so many bytes or parts are neither stored nor pipelined. */
 export const unsentBytesMax = mib
 export const unsentPartsMax = 2 * batchPartsMax
 /** Parts in one call of a program at the door. */

@@ -1,11 +1,15 @@
 // Repeats calls while their backend is away, and keeps the process alive while something waits.
 
 import { backoffBoundMs, type Clock, sleep, type Timer } from '@myelin/base'
+import { setProgressTimer } from '@myelin/base/progress'
+import type { QueueBackend } from './backend.ts'
 import { hasCode, type JobError, jobError } from './errors.ts'
-import { callMsDefault } from './limits.ts'
+import { callMsDefault, meteredTriesMax } from './limits.ts'
 import type { WaitOptions } from './options.ts'
 
 const pauses = { firstMs: 20, maxMs: 1000 }
+
+type Metered = Pick<QueueBackend, 'meter'>
 
 export class Retrier {
   readonly clock: Clock
@@ -32,10 +36,19 @@ export class Retrier {
     }
   }
 
-  /** A call that the backend answers at once. `doubt` says what a missing answer leaves open. */
-  async call<Value>(call: () => Promise<Value>, options: WaitOptions, doubt = ''): Promise<Value> {
-    const { signal, timeoutMs = callMsDefault } = options
-    return await this.#repeat(call, { signal, timeoutMs }, (last) => {
+  /**
+   * A call that the backend answers at once. `doubt` says what a missing answer leaves open. The default
+   * limit counts only the time without progress.
+   */
+  async call<Value>(
+    backend: Metered,
+    call: () => Promise<Value>,
+    options: WaitOptions & { readonly doubt?: string },
+  ): Promise<Value> {
+    const { signal, timeoutMs = callMsDefault, doubt = '' } = options
+    const progress =
+      options.timeoutMs === undefined && backend.meter ? new CallProgress(backend) : undefined
+    return await this.#repeat(call, { signal, timeoutMs, progress }, (last) => {
       const why = last?.message ?? `the keeper of the queue has not answered in ${timeoutMs} ms`
       return jobError('JOB_UNREACHABLE', why + doubt, last)
     })
@@ -58,7 +71,7 @@ export class Retrier {
 
   #repeat<Value>(
     call: () => Promise<Value>,
-    { signal, timeoutMs }: WaitOptions,
+    { signal, timeoutMs, progress }: WaitOptions & { readonly progress?: CallProgress | undefined },
     late: (last: JobError | undefined) => JobError,
   ): Promise<Value> {
     signal?.throwIfAborted()
@@ -74,23 +87,67 @@ export class Retrier {
       settle(given)
     }
     const aborted = () => end(reject, signal?.reason)
+    const { clock } = this
+    const expire = (): void => end(reject, late(last))
     const timer =
       timeoutMs === undefined
         ? undefined
-        : this.clock.setTimer(timeoutMs, () => end(reject, late(last)))
+        : progress
+          ? setProgressTimer(
+              { clock, stallMs: timeoutMs, progress: () => progress.sample() },
+              expire,
+            )
+          : clock.setTimer(timeoutMs, expire)
     signal?.addEventListener('abort', aborted)
     const run = async () => {
       for (let round = 1; !isOver; round += 1)
         try {
+          progress?.begin()
           return end(resolve, await call())
         } catch (error) {
           if (!hasCode(error, 'JOB_UNREACHABLE')) return end(reject, error)
           last = error
+          progress?.end()
           if (!isOver) await pause(this.clock, round)
         }
     }
     void run()
     return promise
+  }
+}
+
+/** The bytes that the tries of one call have moved. A call that keeps failing earns no time for ever. */
+class CallProgress {
+  readonly #backend: Metered
+  #try:
+    | { meter?: (() => number) | undefined; lastBytes?: number | undefined; hasMoved?: boolean }
+    | undefined
+  #tries = 0
+  #bytes = 0
+
+  constructor(backend: Metered) {
+    this.#backend = backend
+  }
+
+  begin(): void {
+    if (this.#tries < meteredTriesMax) this.#try = {}
+  }
+
+  end(): void {
+    if (this.#try?.hasMoved) this.#tries += 1
+    this.#try = undefined
+  }
+
+  sample(): number {
+    const open = this.#try
+    if (open === undefined) return this.#bytes
+    open.meter ??= this.#backend.meter?.()
+    const bytes = open.meter?.()
+    const movedBytes = Math.max(0, (bytes ?? 0) - (open.lastBytes ?? Infinity))
+    open.lastBytes = bytes
+    open.hasMoved ||= movedBytes > 0
+    this.#bytes += movedBytes
+    return this.#bytes
   }
 }
 

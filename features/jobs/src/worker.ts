@@ -4,6 +4,7 @@
 // trip. What then arrives in excess goes back. Otherwise the sources with waiting jobs take turns.
 
 import { type Timer, withDeadline } from '@myelin/base'
+import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { Attempt, type AttemptOutcome, type AttemptParts } from './attempt.ts'
 import { AttemptReports } from './attempt-reports.ts'
 import type { Consumer, JobSource, Lease, LeasedAttempt } from './backend.ts'
@@ -22,10 +23,13 @@ interface Share {
   /** Whether it has held slots for a whole period without giving a job, and for how many it then sits out. */
   isIdle: boolean
   restPeriods: number
+  /** Its `arrivingBytes` at the end of the last period. */
+  arrivedBytes?: number
 }
 
 /** A source that holds slots in vain loses its turn for this many periods. */
 const restPeriods = 10
+const arrivingBytesMin = (progressBytesPerSecondMin * reservationMs) / 1000
 
 export class QueueWorker implements Consumer {
   readonly queue: string
@@ -37,6 +41,9 @@ export class QueueWorker implements Consumer {
   readonly #attempts = new Set<Attempt>()
   readonly #returns = new Set<Promise<unknown>>()
   readonly #streak = new FailureStreak()
+  readonly #farewell = new AbortController()
+  /** Whether only the last reports are awaited. */
+  #isLeaving = false
   #running = 0
   #isAllotting = false
   #watch: Timer | undefined
@@ -119,9 +126,16 @@ export class QueueWorker implements Consumer {
     this.#allot()
   }
 
-  /** Takes no more jobs, and gives back those that still run after `drainMs`. A later call may shorten the wait. */
-  close(drainMs: number): Promise<void> {
-    const timer = this.#parts.clock.setTimer(drainMs, () => this.#drained?.())
+  /**
+   * Takes no more jobs, and gives back those that still run after `drainMs`. The last reports are awaited
+   * while they move, unless the user has set the limit. A later call may shorten the wait.
+   */
+  close(drainMs: number, { isFixed = false } = {}): Promise<void> {
+    const { clock } = this.#parts
+    let timer = clock.setTimer(drainMs, () => {
+      if (isFixed) timer = clock.setTimer(farewellMs, () => this.#farewell.abort())
+      if (isFixed || !this.#isLeaving) this.#drained?.()
+    })
     this.#closing ??= this.#close()
     return this.#closing.finally(() => timer.cancel())
   }
@@ -134,7 +148,6 @@ export class QueueWorker implements Consumer {
   }
 
   async #close(): Promise<void> {
-    const { clock } = this.#parts
     const drain = () =>
       new Promise<void>((resolve) => {
         this.#drained = resolve
@@ -147,13 +160,31 @@ export class QueueWorker implements Consumer {
     await drain()
     const reason = jobError('JOB_CLOSED', 'its worker has stopped')
     for (const attempt of this.#attempts) attempt.interrupt('handover', reason)
-    const reported = Promise.all([drain(), ...this.#returns])
-    await withDeadline(reported, { clock, timeoutMs: farewellMs, what: 'the keeper' }).catch(
-      () => {},
-    )
+    await this.#awaitReports(Promise.all([drain(), ...this.#returns]))
     for (const source of [...this.#shares.keys()]) source.close()
     for (const attempt of this.#attempts) attempt.lose(closed('worker'))
     this.#parts.waits.watchers.delete(this.#letChildRun)
+  }
+
+  /** Waits beyond `farewellMs` only while a far backend is connected. */
+  async #awaitReports(reported: Promise<unknown>): Promise<void> {
+    const { clock } = this.#parts
+    const transits = () => [...this.sources].flatMap(({ transit }) => transit ?? [])
+    const outageMs = (): number => Math.max(0, ...transits().map((one) => one.outageMs))
+    const progress = (): number => transits().reduce((sum, { sentBytes }) => sum + sentBytes, 0)
+    const terms = { clock, signal: this.#farewell.signal, what: 'the keeper' }
+    const isLate = (work: Promise<unknown>): Promise<boolean> =>
+      withDeadline(work, { ...terms, timeoutMs: farewellMs }).then(
+        () => false,
+        () => outageMs() > 0 && !terms.signal.aborted,
+      )
+    this.#isLeaving = true
+    if (!(await isLate(reported))) return
+    const moving = withDeadline(reported, { ...terms, timeoutMs: outageMs(), progress }).catch(
+      () => {},
+    )
+    while (await isLate(moving));
+    this.#farewell.abort()
   }
 
   /** A job that runs alone would keep the job that it waits for from starting. */
@@ -220,8 +251,11 @@ export class QueueWorker implements Consumer {
   #watchShares(): void {
     this.#watch ??= this.#parts.clock.setTimer(reservationMs, () => {
       this.#watch = undefined
-      for (const share of this.#shares.values()) {
-        const holdsSlots = share.hasMore && share.wanted > 0
+      for (const [{ arrivingBytes = 0 }, share] of this.#shares) {
+        // A job that finds its slot taken goes back, and its input would travel again.
+        const isArriving = arrivingBytes - (share.arrivedBytes ?? 0) >= arrivingBytesMin
+        share.arrivedBytes = arrivingBytes
+        const holdsSlots = share.hasMore && share.wanted > 0 && !isArriving
         if (share.restPeriods > 0) share.restPeriods -= 1
         else if (holdsSlots && share.isIdle) share.restPeriods = restPeriods
         share.isIdle = holdsSlots

@@ -55,7 +55,7 @@ async function supplied(t: TestContext) {
     clock,
     random: new SeededRandom(1),
     logger: silentLogger,
-    fabric: { isConnected: () => true, stream },
+    fabric: { transferredBytes: () => 0, sessionsWith: () => [], isConnected: () => true, stream },
     judge: { gateOf: () => ({ hears: () => 'allowed' }) },
   } as unknown as JobsHost
   const take = (_: unknown, lease: Lease) => {

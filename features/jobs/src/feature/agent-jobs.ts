@@ -132,7 +132,7 @@ export class Jobs {
     const traced = { ...order, trace: span.trace }
     try {
       const doubt = `; the job ${id} may have been stored, so repeat it only with an idempotencyKey`
-      await this.#retrier.call(() => backend.submit(traced), options, doubt)
+      await this.#retrier.call(backend, () => backend.submit(traced), { ...options, doubt })
     } catch (error) {
       span.end(error)
       throw error
@@ -160,7 +160,7 @@ export class Jobs {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
     const backend = await this.#backends.of(options.at, options)
-    const { queue } = await this.#retrier.call(() => backend.status(id), options)
+    const { queue } = await this.#retrier.call(backend, () => backend.status(id), options)
     return new Job(this.#partsAt(backend, { id, queue }))
   }
 
@@ -199,7 +199,11 @@ export class Jobs {
     checkOptions('jobs.list', options, listRules)
     const { queue, state, before, limit = limits.listedDefault } = options
     const backend = await this.#backends.of(options.at, options)
-    return await this.#retrier.call(() => backend.list({ queue, state, before, limit }), options)
+    return await this.#retrier.call(
+      backend,
+      () => backend.list({ queue, state, before, limit }),
+      options,
+    )
   }
 
   /**
@@ -214,7 +218,7 @@ export class Jobs {
   async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
     checkOptions('jobs.queues', options, callRules)
     const backend = await this.#backends.of(options.at, options)
-    return await this.#retrier.call(() => backend.queues(), options)
+    return await this.#retrier.call(backend, () => backend.queues(), options)
   }
 
   /**
@@ -283,7 +287,7 @@ export class Jobs {
     if (limit !== null) checkRateLimit(limit)
     const copy = limit === null ? undefined : { starts: limit.starts, periodMs: limit.periodMs }
     const backend = await this.#backends.of(options.at, options)
-    await this.#retrier.call(() => backend.setRateLimit(queue, copy), options)
+    await this.#retrier.call(backend, () => backend.setRateLimit(queue, copy), options)
   }
 
   /** The arguments have been checked. */
@@ -371,7 +375,7 @@ export class Jobs {
     checkQueue(queue)
     checkOptions(`jobs.${step}`, options, callRules)
     const backend = await this.#backends.of(options.at, options)
-    await this.#retrier.call(() => backend.setPaused(queue, step === 'pause'), options)
+    await this.#retrier.call(backend, () => backend.setPaused(queue, step === 'pause'), options)
   }
 
   #orderOf(queue: string, input: unknown, options: SubmitOptions): JobOrder {

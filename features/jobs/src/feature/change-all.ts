@@ -31,10 +31,12 @@ async function changeState(jobs: Jobs, step: Step, filter: ListOptions): Promise
     try {
       // Its parent has gone on without it, or starts it again in a retry of its own.
       if (step === 'retry' && parent !== undefined) {
-        const { schedule } = await retrier.call(() => backend.status(parent), { timeoutMs })
+        const { schedule } = await retrier.call(backend, () => backend.status(parent), {
+          timeoutMs,
+        })
         if (schedule === undefined) return false
       }
-      const { state } = await retrier.call(() => backend[step](id), { timeoutMs })
+      const { state } = await retrier.call(backend, () => backend[step](id), { timeoutMs })
       return step === 'retry' || state === 'cancelled'
     } catch (error) {
       if (hasCode(error, 'JOB_UNKNOWN')) return false

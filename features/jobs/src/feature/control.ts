@@ -5,7 +5,7 @@ import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/featur
 import type { JobStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job, type JobParts } from '../job.ts'
-import { drainMsDefault, programLeaseMsMin, spanMsMax } from '../limits.ts'
+import { programLeaseMsMin, spanMsMax } from '../limits.ts'
 import {
   callRules,
   checkId,
@@ -128,7 +128,7 @@ const calls: MethodCalls<JobMethods, Call> = {
     workerOf(worker, call).beat()
     return {}
   },
-  'job-drain': async ({ worker, drainMs = drainMsDefault }, call) => {
+  'job-drain': async ({ worker, drainMs }, call) => {
     checkOptions('worker.close', { drainMs }, { drainMs: span })
     await workerOf(worker, call).drain(drainMs)
     return {}
@@ -179,7 +179,7 @@ async function ask(
 ): Promise<JobStatus> {
   const { id, backend, retrier } = await partsOf(asked, call)
   const options = { timeoutMs: asked.timeoutMs, signal: call.signal }
-  return await retrier.call(() => backend[method](id), options)
+  return await retrier.call(backend, () => backend[method](id), options)
 }
 
 function runOf(number: number, call: Call): ProgramRun {

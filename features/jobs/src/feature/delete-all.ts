@@ -25,14 +25,14 @@ export async function deleteAll(
   const deleteFound = async () => {
     while (found.length > 0) {
       const batch = found.splice(-batchLength)
-      deleted += await retrier.call(() => backend.delete(batch), options)
+      deleted += await retrier.call(backend, () => backend.delete(batch), options)
     }
   }
   for (const state of options.state === undefined ? jobStates.filter(isEnd) : [options.state])
     for (let before: string | undefined; ; ) {
       const filter = { queue, state, before, limit: listedMax }
       const page: readonly JobStatus[] | undefined = await retrier
-        .call(() => backend.list(filter), options)
+        .call(backend, () => backend.list(filter), options)
         .catch((error: unknown) => {
           // The last job of the page before has gone, so the listing begins again.
           if (filter.before === undefined || !hasCode(error, 'JOB_UNKNOWN')) throw error

@@ -35,7 +35,7 @@ export function startWorker(
   const close: JobWorker['close'] = async (terms = {}) => {
     checkOptions('worker.close', terms, { drainMs: span })
     const started = await starting.catch(() => undefined)
-    await started?.close(terms.drainMs ?? drainMsDefault)
+    await started?.close(terms.drainMs ?? drainMsDefault, { isFixed: terms.drainMs !== undefined })
   }
   return { ready: starting.then(() => {}), close, [Symbol.asyncDispose]: () => close() }
 }

@@ -3,6 +3,7 @@
 import type { AgentId } from '@myelin/identity'
 import type { Page, PageQuery } from '../backend.ts'
 import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
+import { bytesOf } from '../job-rules.ts'
 import type { Caller } from '../keeper/caller.ts'
 import type { WorkerLink } from '../keeper/dispatcher.ts'
 import type { Keeper } from '../keeper/keeper.ts'
@@ -11,9 +12,11 @@ import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
 import { reasonLengthMax, stepNameBytesMax, workersPerPeerMax } from '../limits.ts'
 import { beat, type Greeting, keeperNotices, submitterCalls, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
+import { PageChains } from '../rpc/page-chains.ts'
 import { type Answering, type ByteStream, RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { manageType, resourceOf, submitType, workType } from './names.ts'
+import { transitOf, wideAreaBytesFrom } from './peer-transit.ts'
 
 export interface KeeperServerParts {
   readonly host: JobsHost
@@ -68,6 +71,18 @@ export class KeeperServer {
     rpc.serve(submitterCalls.read, (query, answering) =>
       read(keeperOf(query.id), { rpc, caller, query, answering }),
     )
+    const chains = new PageChains()
+    rpc.serve(submitterCalls.readNext, (chained, answering) => {
+      let isAbandoned = false
+      answering.abandoned = () => {
+        isAbandoned = true
+      }
+      return chains.next(chained, async (query, sized) => {
+        while (rpc.isBusy) await rpc.drained()
+        if (isAbandoned) throw waitEnded()
+        return await read(keeperOf(query.id), { rpc, caller, query, answering, sized })
+      })
+    })
     for (const step of ['status', 'cancel', 'retry'] as const)
       rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step))
     rpc.serve(submitterCalls.task, (id) => keeperOf(id).task(caller, id))
@@ -112,6 +127,10 @@ export class KeeperServer {
       const { keeper, link } = served()
       return keeper.report(link, { id, fence }, report)
     })
+    rpc.serve(workerCalls.reportNext, (next) => {
+      const { keeper, link } = served()
+      return next && keeper.report(link, next, next.report, { isPipelined: true })
+    })
     rpc.serve(workerCalls.stored, (query, { hold }) => {
       if (rpc.isFull) throw jobError('JOB_FULL', 'the line is full')
       const { keeper, link } = served()
@@ -128,6 +147,7 @@ export class KeeperServer {
     const lose = (loss: Loss) =>
       serving?.registration.close(alive.wasFrozen() ? keeperWasAway : loss)
     const alive = keepAlive(rpc, host.clock, leaseMs, {
+      receivedBytes: () => wideAreaBytesFrom(host, agent),
       beats: () => serving?.link.mayWork(),
       silent: (): void => lose({ reason: `its worker was silent for ${leaseMs} ms`, graceMs: 0 }),
     })
@@ -145,6 +165,7 @@ export class KeeperServer {
       number,
       canIsolate: rpc.version >= 2,
       canReplay: rpc.version >= 3,
+      transit: () => transitOf(this.#parts.host, agent, rpc),
       mayWork: () => {
         if (!this.#may(agent, workType, queue)) rpc.close(notWorker(queue))
         return !rpc.isEnded
@@ -168,28 +189,35 @@ const listedBytes = 300 + 4 * reasonLengthMax
 
 async function read(
   keeper: Keeper,
-  parts: { rpc: RpcStream; caller: Caller; query: PageQuery; answering: Answering },
+  parts: {
+    rpc: RpcStream
+    caller: Caller
+    query: PageQuery
+    answering: Answering
+    sized?(page: Page): void
+  },
 ): Promise<Page> {
-  const { rpc, caller, query, answering } = parts
+  const { rpc, caller, query, answering, sized } = parts
   try {
     await new Promise<void>((resolve, reject) => {
       const leave = keeper.whenNews(caller, query, resolve)
       answering.abandoned = () => {
         leave?.()
-        reject(jobError('JOB_UNREACHABLE', 'the wait has ended'))
+        reject(waitEnded())
       }
     })
     while (rpc.isFull) await rpc.room()
-    return await keeper.page(caller, query, ({ parts, end }) =>
-      answering.hold(bytesOf(parts) + (end?.result?.length ?? 0)),
-    )
+    return await keeper.page(caller, query, (page) => {
+      answering.hold(bytesOf(page.parts) + (page.end?.result?.length ?? 0))
+      sized?.(page)
+    })
   } catch (error) {
     throw awayIfFailed(error)
   }
 }
 
-function bytesOf(parts: readonly Uint8Array[]): number {
-  return parts.reduce((sum, { length }) => sum + length, 0)
+function waitEnded(): JobError {
+  return jobError('JOB_UNREACHABLE', 'the wait has ended')
 }
 
 function notWorker(queue: string): JobError {

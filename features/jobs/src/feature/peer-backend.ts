@@ -11,6 +11,7 @@ import type {
   JobStatus,
   Page,
   PageQuery,
+  PageReader,
   QueueBackend,
   QueueStatus,
   RateLimit,
@@ -19,11 +20,13 @@ import type {
 import { closed, jobError } from '../errors.ts'
 import { rpcIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
+import { ReadAhead } from '../rpc/page-chains.ts'
 import type { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { resourceOf, submitType } from './names.ts'
 import { explained, openRpc } from './open-rpc.ts'
 import { PeerSource } from './peer-source.ts'
+import { meterOf, outageMsOf } from './peer-transit.ts'
 
 /** A keeper that has just started may not know the members of its mesh for so long, in ms. */
 const distrustMsMax = 5000
@@ -43,6 +46,7 @@ export class PeerBackend implements QueueBackend {
   /** When the keeper began to refuse each session. */
   #distrustedMs: number | undefined
   #isUsed = false
+  #lastChain = 0
 
   constructor(host: JobsHost, keeper: AgentId, owner: BackendOwner) {
     this.#owner = owner
@@ -65,6 +69,18 @@ export class PeerBackend implements QueueBackend {
       if (!isDistrust(error) || nowMs - (this.#distrustedMs ?? nowMs) < distrustMsMax) throw error
       throw jobError('JOB_FORBIDDEN', error.message, error)
     }
+  }
+
+  openReader(): PageReader {
+    return new ReadAhead({
+      read: (query, signal) => this.read(query, signal),
+      newChain: () => (outageMsOf(this.#host, this.#keeper) > 0 ? ++this.#lastChain : undefined),
+      readNext: (query, signal) => this.#call(calls.readNext, query, { signal }),
+    })
+  }
+
+  meter(): (() => number) | undefined {
+    return this.#rpc?.isEnded === false ? meterOf(this.#host, this.#keeper, this.#rpc) : undefined
   }
 
   status(id: string): Promise<JobStatus> {

@@ -3,16 +3,24 @@
 
 import { backoffMs, describeError, type Timer, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Consumer, JobSource } from '../backend.ts'
+import type { Consumer, JobSource, Report, Transit } from '../backend.ts'
 import { closed, hasCode, jobError, lostLease } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
-import { callMsDefault } from '../limits.ts'
-import { beat, type Call, keeperNotices, type LeaseTerms, workerCalls } from '../rpc/calls.ts'
+import { callMsDefault, pipelinedBatchesMax } from '../limits.ts'
+import {
+  beat,
+  type Call,
+  type Hold,
+  keeperNotices,
+  type LeaseTerms,
+  workerCalls,
+} from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import type { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { resourceOf, workType } from './names.ts'
 import { explained, openRpc } from './open-rpc.ts'
+import { outageMsOf, transitOf, wideAreaBytesFrom } from './peer-transit.ts'
 
 export interface PeerSourceParts {
   readonly host: JobsHost
@@ -32,7 +40,10 @@ export class PeerSource implements JobSource {
   readonly #calls: HoldCalls
   #rpc: RpcStream | undefined
   #isServing = false
+  /** Whether the keeper on this stream takes pipelined reports. Undefined until it is asked. */
+  #canPipeline: boolean | undefined
   #wasKeeper: boolean
+  #pipelined = 0
   #wanted = 0
   /** Jobs that this stream has brought, and the limit that it was told last. */
   #received = 0
@@ -52,8 +63,18 @@ export class PeerSource implements JobSource {
       stored: ({ id, fence }, index) => this.#call(workerCalls.stored, { id, fence, index }),
       entries: ({ id, fence }, index) => this.#call(workerCalls.entries, { id, fence, index }),
       report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
+      pipeline: (hold, report) => this.#pipeline(hold, report),
     }
     void this.#run()
+  }
+
+  get transit(): Transit | undefined {
+    const { host, keeper } = this.#parts
+    return this.#rpc?.isEnded === false ? transitOf(host, keeper, this.#rpc) : undefined
+  }
+
+  get arrivingBytes(): number {
+    return this.#rpc?.arrivingBytes ?? 0
   }
 
   want(count: number): void {
@@ -125,6 +146,7 @@ export class PeerSource implements JobSource {
       const limit = {
         clock: host.clock,
         timeoutMs: callMsDefault,
+        progress: () => host.fabric.transferredBytes(keeper),
         what: 'the answer of the keeper',
       }
       const terms = await withDeadline(rpc.call(workerCalls.serve, greeting), limit)
@@ -139,12 +161,14 @@ export class PeerSource implements JobSource {
   #listen(rpc: RpcStream): void {
     const { consumer } = this.#parts
     this.#rpc = rpc
+    this.#canPipeline = undefined
     this.#received = 0
     this.#limit = 0
     rpc.serve(keeperNotices.give, (assignment) => {
       this.#received += 1
       // A job is kept in memory until the keeper answers its report, also after it was revoked.
-      const isFlood = Math.max(this.#holds.size, rpc.openCalls) >= 8 * consumer.concurrency + 64
+      const isFlood =
+        Math.max(this.#holds.size, rpc.openCalls - this.#pipelined) >= 8 * consumer.concurrency + 64
       if (!isFlood && this.#mayGive()) this.#holds.take(assignment, this.#calls)
       else
         rpc.close(jobError('JOB_FORBIDDEN', 'the keeper may not give this job'), {
@@ -160,14 +184,14 @@ export class PeerSource implements JobSource {
   }
 
   async #work(rpc: RpcStream, { leaseMs, isDurable }: LeaseTerms): Promise<never> {
-    const { host, consumer } = this.#parts
+    const { host, keeper, consumer } = this.#parts
     this.#expiry?.cancel()
     this.#holds.renew()
     this.#wasKeeper = true
     this.#isServing = true
     if (this.#isDraining) this.drain()
     else this.want(this.#wanted)
-    keepAlive(rpc, host.clock, leaseMs)
+    keepAlive(rpc, host.clock, leaseMs, { receivedBytes: () => wideAreaBytesFrom(host, keeper) })
     const reason = await rpc.ended
     this.#isServing = false
     consumer.hasMore(this, false)
@@ -186,6 +210,28 @@ export class PeerSource implements JobSource {
   #call<Params, Result>(call: Call<Params, Result>, params: Params): Promise<Result> {
     if (this.#isServing && this.#rpc?.isEnded === false) return this.#rpc.call(call, params)
     return Promise.reject(jobError('JOB_UNREACHABLE', 'the keeper is away'))
+  }
+
+  #pipeline({ id, fence }: Hold, report: Report): Promise<boolean> | undefined {
+    const { host, keeper } = this.#parts
+    const isFull = this.#pipelined >= pipelinedBatchesMax || this.#rpc?.isBusy
+    if (!this.#isServing || isFull || outageMsOf(host, keeper) === 0) return undefined
+    const send = (next?: Hold & { report: Report }): Promise<boolean> =>
+      this.#call(workerCalls.reportNext, next).then(
+        () => true,
+        () => false,
+      )
+    if (this.#canPipeline === undefined) {
+      this.#canPipeline = false
+      void send().then((isKnown) => {
+        this.#canPipeline = isKnown
+      })
+    }
+    if (!this.#canPipeline) return undefined
+    this.#pipelined += 1
+    return send({ id, fence, report }).finally(() => {
+      this.#pipelined -= 1
+    })
   }
 
   /** A peer that the worker has not named learns of it only if it may be told what is not addressed to it. */

@@ -4,6 +4,7 @@ import type { Timer } from '@myelin/base'
 import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
+import { drainMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import type { Replay } from '../steps/replay.ts'
 import type { ValueKind } from '../values.ts'
@@ -84,9 +85,9 @@ export class ProgramWorker {
       this.#start().catch((failure: unknown) => this.#stop({ failure }))
   }
 
-  async drain(drainMs: number): Promise<void> {
+  async drain(drainMs: number | undefined): Promise<void> {
     this.#isClosing = true
-    await this.#close(drainMs)
+    await this.#close(drainMs ?? drainMsDefault, { isFixed: drainMs !== undefined })
     this.#stop({})
   }
 
@@ -168,9 +169,9 @@ export class ProgramWorker {
     })
   }
 
-  async #close(drainMs: number): Promise<void> {
+  async #close(drainMs: number, terms?: { readonly isFixed: boolean }): Promise<void> {
     const started = await this.#started?.catch(() => undefined)
-    await started?.close(drainMs)
+    await started?.close(drainMs, terms)
   }
 
   async #abandon(): Promise<void> {

@@ -39,7 +39,7 @@ export interface WorkerTerms extends WorkerHooks {
 }
 
 export interface StartedWorker {
-  close(drainMs: number): Promise<void>
+  close: QueueWorker['close']
   /** Closes at once, and reports the running attempts as lost with their worker. */
   abandon(): Promise<void>
 }
@@ -110,7 +110,7 @@ export class Workers {
       if (this.#started.delete(worker)) ended?.()
     }
     const started: StartedWorker = {
-      close: (drainMs) => stop(worker.close(drainMs)),
+      close: (drainMs, terms) => stop(worker.close(drainMs, terms)),
       abandon: () => stop(worker.abandon()),
     }
     this.#started.set(worker, { ...started, search })

@@ -2,7 +2,7 @@
 
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Assignment } from '../backend.ts'
+import type { Assignment, Transit } from '../backend.ts'
 import type { JobError } from '../errors.ts'
 import { laneWeights } from '../job-rules.ts'
 import { journalLane, retriesLookedMax, retryLane, rpcBytesMax } from '../limits.ts'
@@ -27,6 +27,7 @@ export interface WorkerLink {
   readonly canIsolate: boolean
   /** False before version 3. Such a worker gets no job with a journal. */
   readonly canReplay: boolean
+  transit?(): Transit
   /** Asked before it gets jobs. */
   mayWork(): boolean
   /** A promise resolves when there is room for more. */

@@ -250,10 +250,17 @@ export class Keeper {
     return this.#leases.serve(link, holds)
   }
 
-  async report(worker: Reporter, hold: Hold, report: Report): Promise<void> {
+  async report(
+    worker: Reporter,
+    hold: Hold,
+    report: Report,
+    { isPipelined = false } = {},
+  ): Promise<void> {
     const isNew = await this.#store.confirm((states) => {
       if (states.isRepeated(hold, worker.agent, report)) return false
       const entry = heldBy(states, worker, hold)
+      if (isPipelined && report.serial !== entry.serial + 1)
+        throw jobError('JOB_UNREACHABLE', 'an earlier report is not stored')
       // Empty parts take room too.
       const { entries = [] } = report
       const framing = entries.reduce(

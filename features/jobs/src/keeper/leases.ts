@@ -2,12 +2,20 @@
 // worker is gone or late. A worker learns of a lease and of its end only when that is durable.
 
 import type { Clock, Timer } from '@myelin/base'
+import { setProgressTimer } from '@myelin/base/progress'
 import type { AgentId } from '@myelin/identity'
 import { timeLimitText } from '../attempt.ts'
 import { type Failure, historyOf, isAtLastFailure } from '../attempt-rules.ts'
 import type { Outcome } from '../backend.ts'
 import { cancelledJob, type JobError, lostLease } from '../errors.ts'
-import { dealAgainMs, departureMs, lossGraceMs, rpcBytesMax, startGraceMs } from '../limits.ts'
+import {
+  dealAgainMs,
+  departureMs,
+  lossGraceMs,
+  rpcBytesMax,
+  startGraceMs,
+  transitBytes,
+} from '../limits.ts'
 import { allowance, renewalMs, withStarts } from '../rate-window.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { Dispatcher, RegisteredWorker, type WorkerLink } from './dispatcher.ts'
@@ -52,6 +60,8 @@ interface Run extends Hold {
   timer: Timer | undefined
   /** That of the time limit. It runs on whether or not a worker holds the job. */
   limit: Timer | undefined
+  /** The traffic of its worker when that got the job. */
+  startBytes?: number
 }
 
 export class Leases {
@@ -264,28 +274,41 @@ export class Leases {
     // The worker ends the attempt by itself. This is for one that hangs or lies.
     const graceMs = lossGraceMs + (history?.isolationMs ?? 0)
     const leftMs = startedMs + timeLimitMs + graceMs - this.#parts.clock.wallMs()
-    this.#limit(run, Math.max(leftMs, leftMsMin), timeLimitText(timeLimitMs))
+    this.#limit(run, Math.max(leftMs, leftMsMin), timeLimitMs)
     return run
   }
 
-  #limit(run: Run, delayMs: number, reason: string): void {
+  #limit(run: Run, delayMs: number, timeLimitMs: number): void {
     const { clock } = this.#parts
     const dueMs = clock.monotonicMs() + delayMs
     run.limit = clock.setTimer(delayMs, () => {
       const wasFrozen = clock.monotonicMs() - dueMs > lossGraceMs
-      if (wasFrozen) this.#limit(run, lateReportMs, reason)
-      else
-        this.#fail(run, ({ history }) =>
-          history?.lease === 'unconfirmed'
-            ? { outcome: 'returned', reason }
-            : { outcome: 'failed', reason, ...this.assess(run.id, 'failed') },
-        )
+      if (wasFrozen) this.#limit(run, lateReportMs, timeLimitMs)
+      else this.#endAfterTransit(run, timeLimitMs)
     })
+  }
+
+  /** The time limit is that of the handler. On a slow path, the input and the result take longer. */
+  #endAfterTransit(run: Run, timeLimitMs: number): void {
+    const reason = timeLimitText(timeLimitMs)
+    const end = (): void =>
+      this.#fail(run, ({ history }) =>
+        history?.lease === 'unconfirmed'
+          ? { outcome: 'returned', reason }
+          : { outcome: 'failed', reason, ...this.assess(run.id, 'failed') },
+      )
+    const { worker, startBytes = 0 } = run
+    const [outageMs, bytes] = [worker?.link.transit?.().outageMs ?? 0, trafficOf(worker)]
+    const progress = (): number => Math.min(trafficOf(worker) - bytes, transitBytes.max)
+    const terms = { clock: this.#parts.clock, stallMs: timeLimitMs + outageMs, progress }
+    if (outageMs === 0 || bytes - startBytes < transitBytes.min) end()
+    else run.limit = setProgressTimer(terms, end)
   }
 
   #hold(run: Run, worker: RegisteredWorker): void {
     this.#release(run)
     run.worker = worker
+    if (run.limit !== undefined) run.startBytes = trafficOf(worker)
     worker.jobs.add(run.id)
   }
 
@@ -327,4 +350,9 @@ export class Leases {
   #whenDurable(then: () => void): void {
     this.#parts.store().tryTo(({ rows }) => void rows.settled().then(then, () => {}))
   }
+}
+
+function trafficOf(worker: RegisteredWorker | undefined): number {
+  const { sentBytes = 0, receivedBytes = 0 } = worker?.link.transit?.() ?? {}
+  return sentBytes + receivedBytes
 }

@@ -86,6 +86,11 @@ export interface LeaseTerms {
   readonly isDurable: boolean
 }
 
+/** With `from`, it begins a chain. Without, it asks for the page after the chain's last one. */
+export interface ChainedQuery extends PageQuery {
+  readonly chain: number
+}
+
 export interface Fault {
   readonly code: JobErrorCode
   readonly message: string
@@ -234,6 +239,8 @@ const end = record<JobEnd>({
   proof,
 })
 
+const page = record<Page>({ from: position, parts: partsField, end: optional(end) })
+
 const outcome = oneOf(outcomes)
 /** Version 1 does not tell a handover from a lost worker. */
 const legacyOutcome: Field<Outcome> = {
@@ -325,11 +332,7 @@ function versioned<Params, Result>(
 /** On a stream of the type `myelin-job-submit`. */
 export const submitterCalls = {
   submit: call(1, plainOrder, nothing),
-  read: call(
-    2,
-    record<PageQuery>({ id, from: optional(position) }),
-    record<Page>({ from: position, parts: partsField, end: optional(end) }),
-  ),
+  read: call(2, record<PageQuery>({ id, from: optional(position) }), page),
   status: versioned((version) => call(3, id, status(version))),
   cancel: versioned((version) => call(4, id, status(version))),
   retry: versioned((version) => call(5, id, status(version))),
@@ -354,6 +357,7 @@ export const submitterCalls = {
   /** For an order that `submit` cannot express, so that an earlier keeper refuses it. */
   submitExtended: call(12, orderField, nothing),
   setRateLimit: call(13, record({ queue, limit: optional(rateLimitField) }), nothing),
+  readNext: call(14, record<ChainedQuery>({ id, from: optional(position), chain: count }), page),
 } as const
 
 /** On a stream of the type `myelin-job-work`, from the worker. */
@@ -372,6 +376,12 @@ export const workerCalls = {
     22,
     record<Hold & { index: number }>({ ...hold, index: count }),
     listOf(record<JournalEntry>({ ...newEntry, atMs: count }), limits.pageEntriesMax),
+  ),
+  /** A report that is refused unless the one before it is stored. Without one, it shows that the call is known. */
+  reportNext: call(
+    23,
+    optional(record<Hold & { report: Report }>({ ...hold, report: report(3) })),
+    nothing,
   ),
 } as const
 

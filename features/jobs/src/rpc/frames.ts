@@ -11,6 +11,10 @@ export class Frames {
   /** Holds `#bytes` while a frame arrives in several chunks. */
   #growing: ByteWriter | undefined
 
+  get pendingBytes(): number {
+    return this.#bytes.length
+  }
+
   /** The chunk is copied. */
   add(chunk: Uint8Array): void {
     this.#growing ??= new ByteWriter(this.#bytes.length + chunk.length).put(this.#bytes)

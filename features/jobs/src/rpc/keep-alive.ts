@@ -1,6 +1,7 @@
 // The heartbeat of a worker's stream, which renews all its leases at once.
 
 import type { Clock, Timer } from '@myelin/base'
+import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { jobError } from '../errors.ts'
 import { beat } from './calls.ts'
 import type { RpcStream } from './rpc-stream.ts'
@@ -12,6 +13,8 @@ export interface AliveHooks {
   beats?(): void
   /** Called before the stream ends for silence. */
   silent?(): void
+  /** All bytes that have come from the peer. Its beats may wait behind urgent messages. */
+  receivedBytes?(): number
 }
 
 /** Ends the stream if its peer is silent for a whole lease. `wasFrozen` tells whether this process has just been. */
@@ -26,10 +29,20 @@ export function keepAlive(
   let [tickMs, thawedMs] = [clock.wallMs(), Number.NEGATIVE_INFINITY]
   const isLate = () => clock.wallMs() - tickMs >= leaseMs
   const isSilent = () => clock.monotonicMs() - rpc.heardMs >= leaseMs
+  const sample = () => ({ bytes: hooks.receivedBytes?.() ?? 0, atMs: clock.monotonicMs() })
+  let last = sample()
+  const hearTransfer = (): void => {
+    const [before, now] = [last, sample()]
+    const seconds = Math.max(1, (now.atMs - before.atMs) / 1000)
+    if (now.bytes - before.bytes >= seconds * progressBytesPerSecondMin)
+      rpc.heardMs = Math.max(rpc.heardMs, before.atMs)
+    last = now
+  }
   // After a pause of this process, what has arrived meanwhile is read before the verdict.
   const tick = (isSecondLook: boolean) => {
     if (isLate()) thawedMs = clock.monotonicMs()
     tickMs = clock.wallMs()
+    hearTransfer()
     if (isSilent() && isSecondLook) {
       hooks.silent?.()
       return rpc.close(jobError('JOB_UNREACHABLE', `the peer was silent for ${leaseMs} ms`), {

@@ -6,7 +6,14 @@
 
 import { type ByteReader, ByteWriter, type Clock, describeError } from '@myelin/base'
 import { JobError, jobError } from '../errors.ts'
-import { reasonLengthMax, rpcBytesMax, rpcCallsMax, turnMs, unreadAnswersMax } from '../limits.ts'
+import {
+  pipelineQueueBytesMax,
+  reasonLengthMax,
+  rpcBytesMax,
+  rpcCallsMax,
+  turnMs,
+  unreadAnswersMax,
+} from '../limits.ts'
 import { type Call, type Fault, faultField, latestVersion, type Version } from './calls.ts'
 import { type Field, nothing, readField } from './fields.ts'
 import { Frames } from './frames.ts'
@@ -54,11 +61,13 @@ export class RpcStream {
   readonly ended: Promise<JobError>
   /** When the last bytes came, by the monotonic clock. */
   heardMs: number
+  receivedBytes = 0
   /** Falls when the peer turns out to speak an earlier version of the protocol. */
   version: Version = latestVersion
   readonly #stream: ByteStream
   readonly #clock: Clock
   readonly #peer: string
+  readonly #frames = new Frames()
   readonly #served = new Map<number, Served>()
   readonly #open = new Map<number, Open>()
   readonly #answering = new Map<number, Answering>()
@@ -89,16 +98,38 @@ export class RpcStream {
     return this.#open.size
   }
 
+  /** The bytes that have left, and those that wait. */
+  get sentBytes(): number {
+    return this.#sent.bytes - this.#stream.queuedBytes
+  }
+
+  get queuedBytes(): number {
+    return this.#stream.queuedBytes + (this.#output?.length ?? 0)
+  }
+
+  /** The bytes of a frame that has not arrived whole. */
+  get arrivingBytes(): number {
+    return this.#frames.pendingBytes
+  }
+
   get isFull(): boolean {
-    const bytes = this.#heldBytes + this.#stream.queuedBytes + (this.#output?.length ?? 0)
-    return bytes >= rpcBytesMax && !this.isEnded
+    return this.#heldBytes + this.queuedBytes >= rpcBytesMax && !this.isEnded
+  }
+
+  /** Whether enough waits to keep the link busy. */
+  get isBusy(): boolean {
+    return this.queuedBytes >= pipelineQueueBytesMax && !this.isEnded
+  }
+
+  async drained(): Promise<void> {
+    this.#flush()
+    await this.#stream.drained().catch((error) => this.#lost(error))
   }
 
   /** Resolves when `isFull` may have changed. */
   async room(): Promise<void> {
     this.#flush()
-    if (this.#stream.queuedBytes >= rpcBytesMax / 2)
-      await this.#stream.drained().catch((error) => this.#lost(error))
+    if (this.#stream.queuedBytes >= rpcBytesMax / 2) await this.drained()
     else if (this.isFull) {
       this.#room ??= Promise.withResolvers()
       await this.#room.promise
@@ -230,10 +261,11 @@ export class RpcStream {
 
   async #read(): Promise<void> {
     const clock = this.#clock
-    const frames = new Frames()
+    const frames = this.#frames
     let busyMs = 0
     for await (const chunk of this.#stream) {
       this.heardMs = clock.monotonicMs()
+      this.receivedBytes += chunk.length
       frames.add(chunk)
       for (let frame = frames.next(); frame && !this.isEnded; frame = frames.next()) {
         if (frame === 'malformed') return this.#broken()

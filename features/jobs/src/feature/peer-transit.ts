@@ -1,0 +1,35 @@
+// What the stream and the sessions with a peer show of the traffic between them.
+
+import type { AgentId } from '@myelin/identity'
+import type { Transit } from '../backend.ts'
+import type { RpcStream } from '../rpc/rpc-stream.ts'
+import type { JobsHost } from './host.ts'
+
+export function transitOf(host: JobsHost, peer: AgentId, rpc: RpcStream): Transit {
+  const { sentBytes, receivedBytes } = rpc
+  return { sentBytes, receivedBytes, outageMs: outageMsOf(host, peer) }
+}
+
+/** It is 0 in a local network. */
+export function outageMsOf({ fabric }: JobsHost, peer: AgentId): number {
+  return Math.max(0, ...fabric.sessionsWith(peer).map(({ outageMs }) => outageMs))
+}
+
+/** The bytes from a peer on paths where a stream can wait long behind them. */
+export function wideAreaBytesFrom({ fabric }: JobsHost, peer: AgentId): number {
+  const sessions = fabric.sessionsWith(peer).filter(({ outageMs }) => outageMs > 0)
+  return sessions.reduce((sum, { stats }) => sum + stats.bytesReceived, 0)
+}
+
+/**
+ * Counts all traffic with the peer until the calls that are open now have left, and from then on what
+ * their stream brings. Later calls do not count, so they cannot hide a keeper that hangs.
+ */
+export function meterOf({ fabric }: JobsHost, peer: AgentId, rpc: RpcStream): () => number {
+  const endBytes = rpc.sentBytes + rpc.queuedBytes
+  let sessionBytes = fabric.transferredBytes(peer)
+  return () => {
+    if (rpc.sentBytes < endBytes) sessionBytes = fabric.transferredBytes(peer)
+    return sessionBytes + rpc.receivedBytes
+  }
+}
