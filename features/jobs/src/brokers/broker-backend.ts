@@ -208,6 +208,10 @@ export class BrokerBackend implements QueueBackend {
     return this.#rates.set(queue, limit)
   }
 
+  meter(): () => number {
+    return () => this.link.transit.sentBytes
+  }
+
   serve(consumer: Consumer): JobSource {
     const shared = {
       records: this.#records,

@@ -1,6 +1,7 @@
 // A broker that has been checked on this connection, with its clock and with what is wrong with it.
 
 import type { Clock, Logger } from '@myelin/base'
+import type { Transit } from '../backend.ts'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { startGraceMs } from '../limits.ts'
 import type { Broker, Greeting } from './broker.ts'
@@ -32,6 +33,7 @@ export class BrokerLink {
   #failure: string | undefined
   #troubledMs = Number.NEGATIVE_INFINITY
   #calls = 0
+  readonly #transfer = { bytes: 0, seenMs: Number.NEGATIVE_INFINITY }
   /** When the broker has last answered, or else when the oldest open call began. */
   #heardMs = 0
   #isClosed = false
@@ -53,6 +55,18 @@ export class BrokerLink {
     const isLate = this.#calls > 0 && this.clock.monotonicMs() - this.#heardMs > limits.silenceMs
     const isSilent = isLate && !this.#isTransferring()
     return this.#failure ?? (isSilent ? `${this.broker.title} does not answer` : undefined)
+  }
+
+  /** Each look at it samples the link. */
+  get transit(): Transit {
+    const [transfer, nowMs] = [this.#transfer, this.clock.monotonicMs()]
+    if (this.#isTransferring()) {
+      transfer.bytes +=
+        limits.nominalBytesPerMs * Math.min(nowMs - transfer.seenMs, limits.silenceMs)
+      transfer.seenMs = nowMs
+    }
+    const outageMs = nowMs - transfer.seenMs < limits.transferPauseMs ? limits.transferPauseMs : 0
+    return { sentBytes: transfer.bytes, receivedBytes: 0, outageMs }
   }
 
   /** For a day after the broker was found without its data, or with older data. */

@@ -2,7 +2,7 @@
 
 import { type Random, sleep, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Consumer, JobSource, Report } from '../backend.ts'
+import type { Consumer, JobSource, Report, Transit } from '../backend.ts'
 import { closed, lostLease } from '../errors.ts'
 import { Holds, isPassing } from '../holds.ts'
 import type { Hold } from '../rpc/calls.ts'
@@ -103,6 +103,10 @@ export class BrokerSource implements JobSource, Member {
 
   get activeMs(): number {
     return this.#loop.activeMs
+  }
+
+  get transit(): Transit {
+    return this.#parts.records.link.transit
   }
 
   want(count: number): void {

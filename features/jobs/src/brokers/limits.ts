@@ -38,6 +38,10 @@ export const clockDoubtMs = 250
 /** How long opening and closing wait for the broker, and after what silence it counts as away, in ms. */
 export const courtesyMs = 1000
 export const silenceMs = 3000
+/** The clients tell whether a value moves, and not how fast. It counts as this many bytes per ms. */
+export const nominalBytesPerMs = 8
+/** For so long after a value was seen moving, a closing worker waits for more, in ms. */
+export const transferPauseMs = 15_000
 /** How long health and errors tell that the broker has lost its data, in ms. */
 export const lossMs = 86_400_000
 /** How often an agent compares its certificate and lists with the broker's, apart from notifications, in ms. */

@@ -26,14 +26,12 @@ export async function openBroker(url: string, parts: OpenBrokerParts): Promise<B
   const redis = address.scheme.startsWith('redis') ? new RedisLink(address, shared) : undefined
   const space = redis?.name ?? address.name
   const key = await QueueKey.read(parts.keyFile, space)
-  const broker: Broker = redis
-    ? new RedisBroker(redis, space)
-    : new NatsBroker(await NatsLink.load(address, shared).catch(asJobError), {
-        space,
-        clock,
-        nowMs,
-      })
-  const isTransferring = (): boolean => redis?.isTransferring ?? false
+  const client = redis ?? (await NatsLink.load(address, shared).catch(asJobError))
+  const broker: Broker =
+    client instanceof RedisLink
+      ? new RedisBroker(client, space)
+      : new NatsBroker(client, { space, clock, nowMs })
+  const isTransferring = (): boolean => client.isTransferring
   const link: BrokerLink = new BrokerLink(broker, key, { clock, logger, isTransferring })
   const greeting = link.use(async () => {})
   try {

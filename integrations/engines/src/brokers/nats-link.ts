@@ -86,6 +86,11 @@ export class NatsLink implements AsyncDisposable {
     return this.#server.replicatesSafely
   }
 
+  /** Whether a large value is under way, so that a long call is no sign of a silent server. */
+  get isTransferring(): boolean {
+    return this.#server.traffic?.isTransferring() ?? false
+  }
+
   /** The limit for the body and the headers of a message together. */
   get payloadBytesMax(): number {
     return this.#server.info?.max_payload ?? defaultPayloadBytesMax

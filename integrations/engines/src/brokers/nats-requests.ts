@@ -182,11 +182,17 @@ export class NatsRequests {
   #tick(): void {
     const isClustered = Boolean(this.#session.connection.info?.cluster)
     const limitMs = isClustered ? clusterAnswerMs : answerMs
-    let isOverdue = false
+    const { traffic } = this.#session
+    // In a local cluster, another server is a better bet than a slow link.
+    const isTransferring = (traffic.trips.isFar || !isClustered) && traffic.isTransferring()
+    const isLate = this.#open.values().some(({ silentMs }) => silentMs >= patienceMs / 2)
+    const isStalled = !isTransferring && isLate && traffic.isStalled()
+    let isOverdue = isStalled
     /** No answer can come while an earlier call is still being sent. */
     let isBehindUpload = false
     for (const [id, open] of this.#open) {
-      const isWaitingItsTurn = id > this.#answeredId || isBehindUpload
+      const isWaitingItsTurn =
+        id > this.#answeredId || isBehindUpload || isTransferring || isStalled
       if (!isWaitingItsTurn || (open.expire && open.silentMs < 0)) open.silentMs += tickMs
       isBehindUpload ||= !open.expire && open.silentMs < 0
       isOverdue ||= open.silentMs > patienceMs
@@ -199,7 +205,7 @@ export class NatsRequests {
     }
     this.#answeredId = Number.POSITIVE_INFINITY
     this.#timer = this.#open.size > 0 ? this.#clock.setTimer(tickMs, () => this.#tick()) : undefined
-    if (isOverdue) this.#overdue()
+    if (isOverdue && !isTransferring) this.#overdue()
   }
 
   #fail(reason: unknown, subject?: string): void {

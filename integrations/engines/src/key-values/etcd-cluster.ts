@@ -22,7 +22,7 @@ export class EtcdCluster implements Disposable {
   constructor(address: StoreAddress, clock: Clock) {
     const place = `etcd at ${address.hosts.join(', ')}`
     const servers = address.hosts.map((host) => new EtcdServer(host, { place, address, clock }))
-    this.failover = new Failover(place, servers, clock)
+    this.failover = new Failover(place, servers, clock, ({ traffic }) => traffic)
     this.#prefix = `${address.name}/`
   }
 

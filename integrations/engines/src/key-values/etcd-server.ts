@@ -8,6 +8,7 @@ import { Agent as HttpsAgent, request as requestHttps } from 'node:https'
 import type { Clock } from '@myelin/base'
 import { readHttpBody } from '@myelin/base/http'
 import { type EtcdFault, errorOfFault, needsLogin, readFault } from './etcd-faults.ts'
+import { EtcdTraffic } from './etcd-traffic.ts'
 import { busyPatienceMs } from './limits.ts'
 import type { StoreAddress } from './store-address.ts'
 import { Trouble, tooLarge, troubleOfSocket } from './trouble.ts'
@@ -63,6 +64,7 @@ interface Login {
 
 /** All methods throw `Trouble` for what another server may do better. */
 export class EtcdServer implements Disposable {
+  readonly traffic: EtcdTraffic
   readonly #host: string
   readonly #parts: EtcdServerParts
   readonly #agent: HttpAgent
@@ -72,6 +74,7 @@ export class EtcdServer implements Disposable {
 
   constructor(host: string, parts: EtcdServerParts) {
     const { scheme, ca, cert, key } = parts.address
+    this.traffic = new EtcdTraffic(parts.clock)
     this.#host = host
     this.#parts = parts
     const tls = { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) }
@@ -202,7 +205,9 @@ export class EtcdServer implements Disposable {
         request.on('error', reject).once('response', () => {
           this.#hasAnswered = true
         })
-        request.end(JSON.stringify(body))
+        const text = JSON.stringify(body)
+        this.traffic.follow(request, text.length)
+        request.end(text)
       })
     } catch (error) {
       const trouble = troubleOfSocket(error)

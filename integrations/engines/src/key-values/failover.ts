@@ -5,6 +5,7 @@
 import type { Clock, Timer } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import * as limits from './limits.ts'
+import { type LinkState, pausedByTransfers } from './link-state.ts'
 import { refused, Trouble, unanswered } from './trouble.ts'
 
 const awaited = { keepsAlive: true }
@@ -31,16 +32,24 @@ export interface AskOptions {
 
 export class Failover<Server> {
   readonly place: string
+  /** It stands still while a large value travels to or from a far server. */
   readonly clock: Clock
   /** Servers may be added. */
   readonly servers: Server[]
   readonly #heardMs = new Map<Server, number>()
   readonly #closing = new AbortController()
+  readonly #links: () => readonly LinkState[]
   #current: Server
 
-  constructor(place: string, servers: readonly Server[], clock: Clock) {
+  constructor(
+    place: string,
+    servers: readonly Server[],
+    clock: Clock,
+    linkOf?: (server: Server) => LinkState | undefined,
+  ) {
     this.place = place
-    this.clock = clock
+    this.#links = () => this.servers.flatMap((server) => linkOf?.(server) ?? [])
+    this.clock = linkOf === undefined ? clock : pausedByTransfers(clock, this.#links)
     this.servers = [...servers]
     this.#current = servers[0] as Server
   }
@@ -55,7 +64,12 @@ export class Failover<Server> {
 
   /** When a call that begins now has to end. */
   get endMs(): number {
-    return this.clock.monotonicMs() + limits.answerMs
+    return this.clock.monotonicMs() + this.answerMs
+  }
+
+  get answerMs(): number {
+    const outages = this.#links().map(({ trips }) => trips.outageMs)
+    return Math.max(limits.answerMs, ...outages)
   }
 
   /** Notes that a server has given a useful answer. */
@@ -202,7 +216,7 @@ class Question<Server, Answer> implements Disposable {
     const troubles = [...this.#troubles.values()]
     const reasons = new Set(troubles.map(({ message }) => message))
     const isSilent = [...this.#running.values()].some((server) => !this.#troubles.has(server))
-    if (isSilent) reasons.add(`there was no answer for ${limits.answerMs / 1000} s`)
+    if (isSilent) reasons.add(`there was no answer for ${this.#failover.answerMs / 1000} s`)
     const kinds = new Set(troubles.map(({ kind }) => kind))
     const isRefused = kinds.has('refused') && !kinds.has('unsure') && !isSilent
     const error = isRefused ? refused : unanswered

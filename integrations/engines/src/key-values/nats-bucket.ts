@@ -86,7 +86,12 @@ export class NatsBucket implements AsyncDisposable {
     this.#address = address
     this.limit = new LimitNotice(clock)
     this.#setup = new StreamSetup(address, clock)
-    this.failover = new Failover(dialer.place, address.hosts.map(serverAt), clock)
+    this.failover = new Failover(
+      dialer.place,
+      address.hosts.map(serverAt),
+      clock,
+      ({ traffic }) => traffic,
+    )
     this.keys = new NatsKeys(address.name)
     this.stream = `KV_${address.name}`
   }

@@ -23,6 +23,8 @@ const noGreeting = 'the connection was closed before a server greeted'
 /** A full server says so without TLS and closes at once, so the client reports one of these instead. */
 const hangUps = ['EPIPE', 'ECONNRESET', 'ERR_SSL_WRONG_VERSION_NUMBER']
 
+const socketsOf = new WeakMap<NatsConnection, readonly Socket[]>()
+
 export interface NatsDialerParts {
   readonly client: NatsClient
   readonly address: StoreAddress
@@ -106,7 +108,8 @@ export class NatsDialer {
         reconnect: false,
         timeout: connectMs,
         pingInterval: pingMs,
-        maxPingOut: 2,
+        // `NatsServer` counts the open pings, since they may only wait behind a transfer.
+        maxPingOut: Number.MAX_SAFE_INTEGER,
       })
     if (user === undefined) return await open({})
     if (password !== undefined) return await open({ user, pass: password })
@@ -146,6 +149,11 @@ export function certifiedNameOf(
   return names.find((name) => isIP(name) === 0) ?? (names[0] as string)
 }
 
+/** The client counts only whole messages. */
+export function receivedBytesOf(connection: NatsConnection): number {
+  return Math.max(0, ...(socketsOf.get(connection) ?? []).map(({ bytesRead }) => bytesRead))
+}
+
 function authenticatorsOf(
   client: NatsClient,
   { token, creds, nkey }: StoreAddress,
@@ -166,7 +174,9 @@ async function connect(client: NatsClient, options: ConnectionOptions): Promise<
     void scope.getStore()?.push((event as { socket: Socket }).socket)
   subscribe('net.client.socket', note)
   try {
-    return await scope.run(sockets, () => client.connect(options))
+    const connection = await scope.run(sockets, () => client.connect(options))
+    socketsOf.set(connection, sockets)
+    return connection
   } catch (error) {
     for (const socket of sockets) socket.destroy()
     const { code = '' } = (error ?? {}) as NodeJS.ErrnoException

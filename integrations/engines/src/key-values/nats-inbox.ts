@@ -5,6 +5,7 @@ import type { Msg, NatsConnection } from '@nats-io/transport-node'
 import { answerMs } from './limits.ts'
 import type { NatsClient } from './nats-dialer.ts'
 import { errorOfClient, isSubscriptionLimit } from './nats-faults.ts'
+import type { NatsTraffic } from './nats-traffic.ts'
 import { Trouble } from './trouble.ts'
 
 export interface Outgoing {
@@ -25,6 +26,7 @@ export interface NatsSession {
   readonly client: NatsClient
   readonly place: string
   readonly connection: NatsConnection
+  readonly traffic: NatsTraffic
   /** Told why no answer will come: to all requests, or to those for one subject. */
   readonly waiting: Set<(reason: unknown, subject?: string) => void>
 }
@@ -123,7 +125,7 @@ function subscribeShared(session: NatsSession): SharedInbox {
 }
 
 export function sendRequest(
-  { client, connection, place }: NatsSession,
+  { client, connection, place, traffic }: NatsSession,
   { subject, body, headers: fields }: Outgoing,
   reply: string,
 ): void {
@@ -132,6 +134,7 @@ export function sendRequest(
   const bytes = body instanceof Uint8Array ? body : utf8Encode(JSON.stringify(body))
   try {
     connection.publish(subject, bytes, headers ? { reply, headers } : { reply })
+    traffic.sent(bytes.length)
   } catch (error) {
     throw errorOfClient(place, error)
   }

@@ -6,10 +6,14 @@ import type { Clock } from '@myelin/base'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
 import { within } from './failover.ts'
 import { answerMs, patienceMs, quietMs } from './limits.ts'
-import type { NatsDialer } from './nats-dialer.ts'
+import { type NatsDialer, receivedBytesOf } from './nats-dialer.ts'
 import { errorOfClient, isSubscriptionLimit, readAnswer } from './nats-faults.ts'
 import { type Inbox, type NatsSession, type Outgoing, openInbox } from './nats-inbox.ts'
+import { NatsTraffic } from './nats-traffic.ts'
 import { Trouble } from './trouble.ts'
+
+/** With more pings open than this, a server counts as lost. */
+const openPingsMax = 2
 
 export interface NatsServerParts {
   readonly dialer: NatsDialer
@@ -38,6 +42,10 @@ export class NatsServer implements AsyncDisposable {
   /** What the server has said of itself, while there is a connection. */
   get info(): NatsConnection['info'] {
     return this.#session?.connection.info
+  }
+
+  get traffic(): NatsTraffic | undefined {
+    return this.#session?.traffic
   }
 
   /** In 2.9, replicas can give one message different revisions after a restart. */
@@ -126,7 +134,12 @@ export class NatsServer implements AsyncDisposable {
   #adopt(connection: NatsConnection): NatsSession {
     const { client, place } = this.#parts.dialer
     if (connection.isClosed()) throw new Trouble('down', 'the connection was lost')
-    const session: NatsSession = { client, place, connection, waiting: new Set() }
+    const traffic = new NatsTraffic({
+      clock: this.#parts.clock,
+      ping: () => connection.flush(),
+      receivedBytes: () => receivedBytesOf(connection),
+    })
+    const session: NatsSession = { client, place, connection, traffic, waiting: new Set() }
     this.#session = session
     void this.#follow(session)
     this.#parts.changed?.(session)
@@ -134,7 +147,7 @@ export class NatsServer implements AsyncDisposable {
   }
 
   async #follow(session: NatsSession): Promise<void> {
-    const { connection, place, waiting } = session
+    const { connection, place, traffic, waiting } = session
     let complaint: Error | undefined
     const lose = (cause: unknown = complaint): void =>
       this.#end(
@@ -144,6 +157,10 @@ export class NatsServer implements AsyncDisposable {
     void connection.closed().then(lose)
     for await (const status of connection.status()) {
       if (status.type === 'staleConnection') lose()
+      if (status.type === 'ping' && status.pendingPings > 1) {
+        const isExcused = traffic.isTransferring() || traffic.isStalled()
+        if (status.pendingPings > openPingsMax && !isExcused) lose()
+      }
       if (status.type !== 'error') continue
       const { error } = status
       // A subject for which the user has no permission.

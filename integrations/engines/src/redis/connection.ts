@@ -4,6 +4,8 @@ import { isIP } from 'node:net'
 import { type Clock, withDeadline } from '@myelin/base'
 import type { RedisClientType } from '@redis/client'
 import { loadClient } from '../errors.ts'
+import { tripsMin } from '../key-values/limits.ts'
+import { RoundTrips } from '../key-values/link-state.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { engineAnswerMs } from '../limits.ts'
 
@@ -35,6 +37,7 @@ interface Channel {
 }
 
 export class RedisConnection implements Disposable {
+  readonly trips: RoundTrips = new RoundTrips()
   readonly #client: RedisClientType
   /** The client does not count a listener whose subscription is under way, and would unsubscribe its channel. */
   readonly #channels = new Map<string, Channel>()
@@ -145,8 +148,12 @@ export class RedisConnection implements Disposable {
 
   async #awaited<Answer>(answer: Promise<Answer>): Promise<Answer> {
     this.#pending += 1
+    const { clock } = this.#options
+    const sentMs = this.trips.count < tripsMin || this.trips.isFar ? clock.monotonicMs() : undefined
     try {
-      return await answer
+      const value = await answer
+      if (sentMs !== undefined) this.trips.note(clock.monotonicMs() - sentMs)
+      return value
     } catch (error) {
       throw this.#failure ?? error
     } finally {

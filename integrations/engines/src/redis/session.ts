@@ -124,7 +124,10 @@ export class RedisSession {
       this.#others.delete(purpose)
       if (purpose.silenceMs === undefined) life.abort(reason)
     }
-    const terms = { ...purpose, address, clock, ended, signal, host: this.#host }
+    const silence = purpose.silenceMs && {
+      silenceMs: purpose.silenceMs + this.commands.trips.outageMs,
+    }
+    const terms = { ...silence, address, clock, ended, signal, host: this.#host }
     const connection = await RedisConnection.open(terms)
     try {
       const info = await connection.inTime(connection.ask<Buffer>(['INFO', 'server']))
@@ -144,7 +147,8 @@ export class RedisSession {
     this.#ticks += 1
     const silentTicks = Math.max(this.commands.tick(), this.#subscriber?.tick() ?? 0)
     this.#isSilent = silentTicks >= limits.doubtTicks
-    if (silentTicks >= limits.silenceTicks) this.#end(noAnswer)
+    const outageTicks = this.commands.trips.outageMs / limits.tickMs
+    if (silentTicks >= limits.silenceTicks + outageTicks) this.#end(noAnswer)
     else if (this.#isSilent || this.#isSearchDue()) this.search().catch(() => {})
     if (this.#ticks % limits.pingTicks === 0) this.#subscriber?.send(['PING']).catch(() => {})
     if (this.isWriting || this.#ticks % limits.infoTicks === 0) this.#poll().catch(() => {})
