@@ -117,6 +117,8 @@ export const programLeaseMsMin = 200
 export const callMsDefault = 30 * second
 /** The tries of one call whose transfer does not count towards that time. */
 export const meteredTriesMax = 4
+/** So many bytes from a far keeper may be urgent messages that hold up its answer. */
+export const overtakingBytesMax = 32 * mib
 /** Between these amounts, the traffic of a far worker makes its keeper wait beyond a time limit. */
 export const transitBytes = { min: 16 * kib, max: 64 * mib } as const
 /** How long a keeper that has said that it has jobs may hold a worker's free slots, in ms. */

@@ -26,6 +26,12 @@ test('a large submit outlasts the default limit, with the call behind it, and no
   await assert.rejects(network.run(submit(large, 30_000), 31_000), { code: 'JOB_UNREACHABLE' })
 })
 
+test('a call waits for an answer that urgent mail holds up', async (t) => {
+  const { network, alice, bob } = await start(t, narrow)
+  const mail = bob.mail.send(alice.id, 'data', noise(large), { priority: 'high' })
+  await network.run(Promise.all([mail, alice.jobs.submit('q', 1, { at })]))
+})
+
 test('a submit fails if the path dies under it', async (t) => {
   const { network, alice } = await start(t, narrow)
   network.clock.setTimer(5000, () => network.stall(100_000))

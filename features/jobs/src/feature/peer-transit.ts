@@ -2,6 +2,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { Transit } from '../backend.ts'
+import { overtakingBytesMax } from '../limits.ts'
 import type { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 
@@ -23,13 +24,17 @@ export function wideAreaBytesFrom({ fabric }: JobsHost, peer: AgentId): number {
 
 /**
  * Counts all traffic with the peer until the calls that are open now have left, and from then on what
- * their stream brings. Later calls do not count, so they cannot hide a keeper that hangs.
+ * the answer may wait behind. Later calls do not count, so they cannot hide a keeper that hangs.
  */
-export function meterOf({ fabric }: JobsHost, peer: AgentId, rpc: RpcStream): () => number {
+export function meterOf(host: JobsHost, peer: AgentId, rpc: RpcStream): () => number {
+  const { fabric } = host
+  const firstBytes = wideAreaBytesFrom(host, peer)
   const endBytes = rpc.sentBytes + rpc.queuedBytes
+  const streamBytes = rpc.receivedBytes
   let sessionBytes = fabric.transferredBytes(peer)
   return () => {
     if (rpc.sentBytes < endBytes) sessionBytes = fabric.transferredBytes(peer)
-    return sessionBytes + rpc.receivedBytes
+    const besideBytes = Math.min(wideAreaBytesFrom(host, peer) - firstBytes, overtakingBytesMax)
+    return sessionBytes + Math.max(rpc.receivedBytes - streamBytes, besideBytes)
   }
 }
