@@ -30,6 +30,7 @@ export async function members(
   const all = new Map<AgentId, Member>()
   const dataKeys = new DataKeys([[1, copies.key]])
   const timers: (() => void)[] = []
+  const logged: string[] = []
   const posts: AgentId[] = []
   const open = (
     keys = AgentKeys.generate(copies.random),
@@ -46,7 +47,7 @@ export async function members(
       keys: own,
       self: keys.agent,
       random: copies.random,
-      logger: silentLogger,
+      logger: { ...silentLogger, log: (level, event) => void logged.push(`${level} ${event}`) },
       keepKeys: () => {},
       clock: {
         wallMs,
@@ -123,7 +124,21 @@ export async function members(
   }
   const faultsAt = ({ exchange }: Member) =>
     exchange.suspects().find(({ agent }) => agent === liar.keys.agent)?.faults
-  return { copies, alice, bob, carol, liar, open, sealed, signed, send, faultsAt, timers, posts }
+  return {
+    copies,
+    alice,
+    bob,
+    carol,
+    liar,
+    open,
+    sealed,
+    signed,
+    send,
+    faultsAt,
+    timers,
+    posts,
+    logged,
+  }
 }
 
 export type Members = Awaited<ReturnType<typeof members>>
