@@ -83,7 +83,7 @@ export class Intake {
     earlier: Promise<unknown> | undefined,
   ): Promise<ParcelOutcome> {
     const { vault, logger, clock } = this.#parts
-    const { heads, keys, batches, gaps, isInOrder } = parcel
+    const { heads, keys, batches, gaps, follows } = parcel
     if (gaps !== undefined && !vault.replica.takeGaps(gaps))
       this.#refuse(from, 'vault-gaps-refused', 'gaps_signature')
     if (vault.noticeHeads(heads)) logger.log('warn', 'vault-was-restored', { vault: vault.id })
@@ -94,6 +94,7 @@ export class Intake {
     const news = batches.filter((batch) => !vault.replica.isFutile(batch))
     const areGenuine = await this.areGenuine(news)
     if (earlier !== undefined) await earlier
+    const isInOrder = follows?.every((head) => !vault.replica.lacks(head)) ?? parcel.isInOrder
     // The permit that names a key may have come in another parcel meanwhile.
     this.#takeKeysOf(from, keys)
     if (batches.length > 0) vault.lacks.expect(heads)

@@ -29,7 +29,7 @@ export interface PackingParts {
 /** What a member has said of its copy. */
 export type PeerCopy = Pick<Parcel, 'heads' | 'epoch' | 'gapsNumber' | 'wallMs'>
 
-interface ParcelTerms extends Pick<Parcel, 'forkDepth' | 'step'> {
+interface ParcelTerms extends Pick<Parcel, 'forkDepth' | 'step' | 'follows'> {
   readonly wallMs?: number | undefined
   /** In place of the first that the peer lacks. */
   readonly batches?: readonly StoredBatch[]
@@ -79,7 +79,7 @@ export class Packing {
   parcelFor(
     peer: AgentId,
     told: PeerCopy | undefined,
-    { forkDepth, wallMs, step, isInOrder = true, batches: chosen }: ParcelTerms,
+    { forkDepth, wallMs, step, follows, isInOrder = true, batches: chosen }: ParcelTerms,
   ): Uint8Array {
     const { replica } = this.#parts.vault
     const mayHave = this.mayHave(peer)
@@ -89,7 +89,17 @@ export class Packing {
     const keys = theirs ? this.keysFor(peer, theirs.epoch) : []
     const gapsNumber = replica.gaps.number
     const gaps = mayHave && theirs ? replica.gaps.listFor(theirs.gapsNumber) : undefined
-    return this.encode({ step, isInOrder, forkDepth, gapsNumber, gaps, heads, keys, batches })
+    return this.encode({
+      step,
+      follows,
+      isInOrder,
+      forkDepth,
+      gapsNumber,
+      gaps,
+      heads,
+      keys,
+      batches,
+    })
   }
 
   /** A key may be here before the revocation that it follows, which is the permit that names it. */

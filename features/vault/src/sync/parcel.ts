@@ -6,7 +6,8 @@
 //   keys(u16 × [epoch(u32) · key(32)]) · batches(u32 × batch)
 //
 // The fork depth is a multiple of four, and its two low bits hold the `Step`. Versions before 0.3 take
-// them for part of the depth, which does no harm, and repeat them in their answers.
+// them for part of the depth, which does no harm, and repeat them in their answers. If `in order` is 2,
+// the heads of `follows` come after it.
 
 import { ByteReader, ByteWriter, err, ok, type Result } from '@myelin/base'
 import {
@@ -48,6 +49,8 @@ export interface Parcel {
   readonly gaps: Uint8Array | undefined
   /** Whether the batches are all that follow after the heads of the other one, and not only the news. */
   readonly isInOrder: boolean
+  /** Only in an upload: they are in order for a copy that has these batches, which were in flight. */
+  readonly follows?: readonly SeenBatch[] | undefined
   readonly heads: readonly SeenBatch[]
   readonly keys: readonly DataKey[]
   readonly batches: readonly Batch[]
@@ -63,9 +66,11 @@ export function encodeParcel(
   writer.u8(version).put(parcel.vault).u53(parcel.wallMs)
   writer.u32(parcel.epoch).u32(parcel.forkDepth + steps.indexOf(parcel.step))
   writer.u53(parcel.gapsNumber).bytes32(parcel.gaps ?? new Uint8Array(0))
-  writer.u8(parcel.isInOrder ? 1 : 0)
-  writer.u32(parcel.heads.length)
-  for (const head of parcel.heads) writeSeen(writer, head)
+  writer.u8(parcel.follows ? 2 : parcel.isInOrder ? 1 : 0)
+  for (const heads of parcel.follows ? [parcel.follows, parcel.heads] : [parcel.heads]) {
+    writer.u32(heads.length)
+    for (const head of heads) writeSeen(writer, head)
+  }
   writer.u16(parcel.keys.length)
   for (const [epoch, key] of parcel.keys) writer.u32(epoch).put(key)
   const batches = fitting(parcel.batches)
@@ -84,8 +89,9 @@ export function decodeParcel(bytes: Uint8Array): Result<Parcel, ParcelFault> {
   const [step, forkDepth] = [steps[depth % steps.length], depth - (depth % steps.length)]
   const [gapsNumber, gapsBytes] = [reader.u53(), reader.bytes32(gapsBytesMax)]
   const gaps = gapsBytes.length === 0 ? undefined : gapsBytes
-  const isInOrder = reader.u8() === 1
-  const heads = readMany(reader, reader.u32(), headsMax, () => readSeen(reader))
+  const order = reader.u8()
+  const readHeads = () => readMany(reader, reader.u32(), headsMax, () => readSeen(reader))
+  const [follows, heads] = [order === 2 ? readHeads() : [], readHeads()]
   const keys = readMany(reader, reader.u16(), headsMax, (): DataKey => {
     return [reader.u32(), reader.take(dataKeyBytes)]
   })
@@ -95,10 +101,17 @@ export function decodeParcel(bytes: Uint8Array): Result<Parcel, ParcelFault> {
     if (!batch.ok) return err('parcel_batch')
     batches.push(batch.value)
   }
-  if (heads === undefined || keys === undefined || !reader.isComplete)
+  if (follows === undefined || heads === undefined || keys === undefined || !reader.isComplete)
     return err('parcel_malformed')
-  const parcel = { vault, wallMs, epoch, forkDepth, gapsNumber, gaps, isInOrder }
-  return ok({ ...parcel, heads, keys, batches, ...(step && { step }) })
+  const parcel = { vault, wallMs, epoch, forkDepth, gapsNumber, gaps, isInOrder: order === 1 }
+  return ok({
+    ...parcel,
+    heads,
+    keys,
+    batches,
+    ...(step && { step }),
+    ...(order === 2 && { follows }),
+  })
 }
 
 function readMany<Item>(

@@ -5,6 +5,7 @@
 // every batch that left before the request, also of those that were told as news.
 
 import type { AgentId } from '@myelin/identity'
+import type { SeenBatch } from '../batches/batch.ts'
 import * as limits from '../limits.ts'
 import type { StoredBatch } from '../ports.ts'
 import {
@@ -48,6 +49,8 @@ export class Upload {
   #told: Sent = { places: [], bytes: 0 }
   /** The places in both. */
   readonly #unconfirmed = new Set<number>()
+  /** The last batch of each log that has left since all were confirmed. */
+  readonly #ends = new Map<StoredBatch['log'], SeenBatch>()
   #isRunning = false
   /** Whether batches wait for room, so that news would arrive before its causes. */
   #hasBacklog = false
@@ -197,7 +200,14 @@ export class Upload {
       theirs && this.#flights.length > 0
         ? { ...theirs, gapsNumber: vault.replica.gaps.number }
         : theirs
-    const terms = { step: 'upload', forkDepth: forkDepthFirst, isInOrder, batches } as const
+    const follows = isInOrder || batches.length === 0 ? undefined : [...this.#ends.values()]
+    const terms = {
+      step: 'upload',
+      forkDepth: forkDepthFirst,
+      isInOrder,
+      follows,
+      batches,
+    } as const
     const answer = ask(packing.parcelFor(this.#member, known, terms))
     // It is awaited in its turn.
     answer.catch(() => {})
@@ -212,7 +222,9 @@ export class Upload {
 
   #note(batches: readonly StoredBatch[]): void {
     this.#told.bytes += bytesOf(batches)
-    for (const { place } of batches) {
+    if (this.#unconfirmed.size === 0) this.#ends.clear()
+    for (const { place, log, seq, id } of batches) {
+      this.#ends.set(log, { ...this.#parts.vault.replica.logs.byNumber(log), seq, id })
       this.#told.places.push(place)
       this.#unconfirmed.add(place)
     }

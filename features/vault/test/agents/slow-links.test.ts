@@ -33,6 +33,14 @@ test('a vault fills over a slow link that stalls, and is whole when join resolve
   await network.sendsOnce(45 * size, async () => assert.ok(has(await share(), 45)))
 })
 
+test('a vault from which batches are gone is sent once', async (t) => {
+  const { network, vault, share } = await start(t, narrow)
+  for (let i = 0; i < 40; i += 1) await vault.set(`k${i >> 1}`, noise(size))
+  await network.clock.advance(5000)
+  await vault.clean(0)
+  await network.sendsOnce(20 * size, async () => assert.ok(has(await share(), 20)))
+})
+
 test('a vault fills a far link', async (t) => {
   const { network, alice, bob, vault, share } = await start(t, far)
   bob.handle('data', () => noise(1))
