@@ -26,6 +26,7 @@ import { resultOf, type ScenarioResult } from '../scenario.ts'
 export const queue = 'work'
 export const leaseMs = 30_000
 const latencyMs = 5
+const nearFabric = { sessionsWith: () => [], transferredBytes: () => 0 }
 const judge = { gateOf: () => ({ hears: () => 'allowed', maySend: () => true }) }
 
 type Host = ReturnType<Simulation['host']>
@@ -82,7 +83,13 @@ export class Fleet {
       new Keeper({ ...parts, isRemoved: () => false, maySubmit: () => true, waits: () => {} })
     const backend = new LocalBackend({ self, isStored: () => true, create, opened: () => {} })
     const settings = { jobs: { leaseMs, servesPeers: true } }
-    const host = { clock, judge, settings, home: { path } } as unknown as JobsHost
+    const host = {
+      clock,
+      judge,
+      fabric: nearFabric,
+      settings,
+      home: { path },
+    } as unknown as JobsHost
     backend.open()
     this.backend = backend
     this.#server = new KeeperServer({ host, backend, declined: () => {} })
@@ -138,7 +145,7 @@ export class Fleet {
       sign: signingInTurns(keys, clock),
       ended: () => {},
     })
-    const fabric = { isConnected: () => true, stream }
+    const fabric = { ...nearFabric, isConnected: () => true, stream }
     const parts = { clock, random, judge, fabric, logger: silentLogger } as unknown as JobsHost
     worker.add(
       new PeerSource({ host: parts, keeper: this.#keeper, consumer: worker, search: undefined }),
