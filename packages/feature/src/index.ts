@@ -99,4 +99,10 @@ export {
   texts,
   type ValueOf,
 } from './settings/schema.ts'
-export { type FeatureStore, isInStore, isolationFileName, type Restoring } from './stores.ts'
+export {
+  type FeatureStore,
+  hiddenFolder,
+  isInStore,
+  isolationFileName,
+  type Restoring,
+} from './stores.ts'

@@ -2,6 +2,8 @@
 
 /** A home that has this file runs only with `isolation`. */
 export const isolationFileName = 'dark.json'
+/** In the home, with an empty file for each peer that must not see the agent's address. */
+export const hiddenFolder = 'hidden-peers'
 
 export interface FeatureStore {
   /** A file or folder in the home, with slashes. Built-in features may have one `*` in the name of a file. */

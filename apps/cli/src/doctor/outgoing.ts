@@ -1,10 +1,10 @@
 // Checks whether an agent can connect to others: its proxy, its latest join, and addresses of peers.
 
-import { existsSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileStore } from '@myelin/base/system'
 import { usageError } from '@myelin/command'
-import { isolationFileName } from '@myelin/feature'
+import { hiddenFolder, isolationFileName } from '@myelin/feature'
 import { decodeJoinToken } from '@myelin/identity'
 import { failedJoin, trialTransport } from '@myelin/node/dial-check'
 import { readAddress, type StreamTransport, splitPeer } from '@myelin/transport'
@@ -31,7 +31,8 @@ export async function examineOutgoing(
     return [{ about, state: 'fault', says: (error as Error).message }]
   }
   // A peer that is hidden behind onion routes must not see the address of this machine.
-  const peers = (isRunning ? [] : configuration.peers)
+  const hidesAny = globSync('*', { cwd: join(home, hiddenFolder) }).length > 0
+  const peers = (isRunning || hidesAny ? [] : configuration.peers)
     .map(splitPeer)
     .flatMap(({ address, peer = '' }) => (configuration.onion.hide.includes(peer) ? [] : address))
   const addresses = (asked ?? peers).filter((address) => transport.handles(address))

@@ -6,6 +6,7 @@ import { describeError, emptyBytes } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import type { PeerInfo } from '@myelin/fabric'
 import type { FeatureHome, FeatureSlot } from '@myelin/feature'
+import { hiddenFolder } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { type ByteStream, type StreamTransport, TransportError } from '@myelin/transport'
 import { onionPrefix, onionTransportName } from '@myelin/transport/hidden-address'
@@ -14,7 +15,6 @@ import type { Circuits } from './circuits.ts'
 import { HiddenPeers, type HiddenStore, onionStreamType, unreachable } from './hidden-peers.ts'
 import type { HopDraw } from './hop-draw.ts'
 import type { OnionHost, OnionRoutes, OnionState } from './onion-routes.ts'
-import { hiddenFolder } from './settings.ts'
 
 type RoutesSlot = Pick<FeatureSlot<OnionRoutes>, 'open' | 'running'>
 

@@ -1,13 +1,14 @@
 // Onion routes as a feature of an agent.
 
 import type { Feature } from '@myelin/feature'
+import { hiddenFolder } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import type { RoutePlace } from '../route-end.ts'
 import type { AgentOnion } from './agent-onion.ts'
 import type { OnionCore, OnionRoutes } from './onion-routes.ts'
 import type { OnionMethods } from './protocol.ts'
-import { hiddenFolder, onionSettings } from './settings.ts'
+import { onionSettings } from './settings.ts'
 
 export type { AgentOnion } from './agent-onion.ts'
 export { unreachable } from './hidden-peers.ts'

@@ -3,9 +3,6 @@
 import { agentIdForm, flag, group, integer, texts } from '@myelin/feature'
 import { hopDelayMsMax, onionHopsMax } from '../limits.ts'
 
-/** In the home, with an empty file for each hidden peer. */
-export const hiddenFolder = 'hidden-peers'
-
 export const onionSettings = group(
   'Onion routes, which hide with whom an agent talks; see docs/guides/onion-routing.md.',
   {
