@@ -7,11 +7,12 @@ import { checkOptions, is, nearestName, type OptionRules } from '@myelin/base/op
 import type { AnyFeature } from '@myelin/feature'
 import { type Group, quote } from '@myelin/feature'
 import { featureList } from '../features/feature-list.ts'
+import { declaresSetting } from '../features/later-names.ts'
 import { type ConfigurationFault, FaultList, type Origin } from './config-faults.ts'
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { checkValue, checkWrittenValue, type Verdict } from './config-values.ts'
 import { type DeclaredSettings, declaredSettings } from './declared-settings.ts'
-import { isDefault, noteDefaults } from './defaults.ts'
+import { isDefault, noteDefaults, withForeignProxy } from './defaults.ts'
 import { fipsDefaults } from './fips-rules.ts'
 import { suggestionsMax } from './limits.ts'
 
@@ -120,6 +121,7 @@ export function mergeConfiguration(sources: ConfigurationSources): {
     const unset = Object.keys(value[name]).filter((key) => !draft.explicit.has(`${name}.${key}`))
     noteDefaults(value[name], unset)
   }
+  if (declaresSetting(sources.features ?? [], 'proxy')) withForeignProxy.add(value)
   checkRelations(draft, value)
   return { value, origins: draft.origins, faults: draft.faults.finish(defaultOrigin) }
 }

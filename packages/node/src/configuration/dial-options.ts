@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { NodeError } from '@myelin/feature'
 import type { TcpOptions } from '@myelin/transport'
 import type { ProxyOptions } from '@myelin/transport/proxy'
+import { withForeignProxy } from './defaults.ts'
 
 /** TCP repeats its first packet after 1, 3, 7 and 15 s, so a dial outlasts a stall of 10 s. */
 const dialMsMin = 17_000
@@ -14,11 +15,11 @@ interface DialSettings {
 }
 
 /** Throws `NODE_CONFIGURATION` if the password cannot be read. */
-export function dialOptions({
-  proxy,
-  session,
-}: DialSettings): Required<Pick<TcpOptions, 'proxy' | 'dialTimeoutMs'>> {
-  const { passwordFile, ...rest } = { ...proxy }
+export function dialOptions(
+  settings: DialSettings,
+): Required<Pick<TcpOptions, 'proxy' | 'dialTimeoutMs'>> {
+  const { proxy, session } = settings
+  const { passwordFile, ...rest } = { ...(withForeignProxy.has(settings) ? undefined : proxy) }
   return {
     proxy: { ...rest, password: passwordFile && readPassword(passwordFile) },
     dialTimeoutMs: Math.max(dialMsMin, session?.handshakeTimeoutMs ?? 0),

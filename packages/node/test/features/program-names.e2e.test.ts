@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
 import { systemClock as clock, memoryStore } from '@myelin/base/system'
-import { type AnyFeature, defineFeature, flag, group } from '@myelin/feature'
+import { type AnyFeature, defineFeature, flag, group, text } from '@myelin/feature'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import {
   createAgent,
@@ -174,4 +174,11 @@ test("the door reaches a program's method only if the program offers it there", 
     features: [{ ...own, doorCalls: { 'job-pause': 'any' } }],
   })
   assert.equal(await attempt(await offered.program(), calling('job-pause')), 'ok')
+})
+
+test("the agent does not take a program's setting proxy for its own", async () => {
+  const passwordFile = text('Not a file.', { default: 'absent' })
+  const own = { name: 'mine', open, settings: { proxy: group('Mine.', { passwordFile }) } }
+  await using agent = await createAgent({ features: [own] })
+  assert.equal(agent.configuration.proxy.passwordFile, 'absent')
 })

@@ -39,9 +39,8 @@ const tcpRules: OptionRules<TcpOptions> = {
  * /dns|dns4|dns6/…/tcp/….
  */
 export function tcp(options: TcpOptions = {}): StreamTransport {
-  // This comes first, because its errors never quote the URL of a proxy.
-  const dialTcp = tcpDialler(options ?? {})
   checkOptions('tcp', options, tcpRules)
+  const dialTcp = tcpDialler(options ?? {})
   const bounds = listenerBounds(options)
   const { logger = silentLogger, reusePort = false } = options
   return {
