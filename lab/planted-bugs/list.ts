@@ -283,7 +283,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'a short message overtakes messages that were sent before it',
     edits: edit(
       `${session}/messages/sender.ts`,
-      '      this.#outbox.isEmpty &&\n      !writer.isBlocked &&\n',
+      '      this.#outbox.isEmpty &&\n      this.window.admits() &&\n      !writer.isBlocked &&\n',
       '',
     ),
     by: {

@@ -155,3 +155,19 @@ test('a batch that a full keeper refuses is not overtaken by a smaller one', asy
   await ballast.delete()
   assert.deepEqual(await network.run(Array.fromAsync(job, ({ length }) => length)), sizes)
 })
+
+test('a closing agent delivers a large result, unless it is given a limit', async (t) => {
+  for (const drainMs of [undefined, 1000]) {
+    const { network, alice, bob } = await start(t, narrow)
+    const begun = Promise.withResolvers<void>()
+    const work = () => {
+      network.clock.setTimer(2000, begun.resolve)
+      return noise(1_500_000)
+    }
+    alice.jobs.work('q', work, { at })
+    const job = await bob.jobs.submit('q', 1)
+    await network.run(begun.promise)
+    await network.run(alice.close({ drainMs }), drainMs === undefined ? 120_000 : 10_000)
+    assert.equal((await job.status()).state === 'done', drainMs === undefined)
+  }
+})

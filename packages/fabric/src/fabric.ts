@@ -61,7 +61,6 @@ import { askUnguarded, encodePayload } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
 import { withReasons } from './messages/stream-refusal.ts'
 import { Messenger } from './messenger.ts'
-import { flush } from './topics/list-exchange.ts'
 import type {
   PublicationHandler,
   PublishOptions,
@@ -69,6 +68,7 @@ import type {
   Subscription,
   TopicReader,
 } from './topics/ports.ts'
+import { flush, pingAfterShortQueue } from './topics/round-trip.ts'
 
 /** Counters of acknowledged messages in both directions. */
 export interface DeliveryStats extends DeliveryCounts {
@@ -99,6 +99,8 @@ export class Fabric implements Agent {
   /** What the agent refuses while its process is short of memory. */
   readonly shedding: Shedding
   /** The peers that may get what is not addressed to them. */
+  /** Set while the agent closes within a limit that the user has given. Features then wait for no transfer. */
+  isCloseLimited = false
   readonly audience: Audience
   /** @internal */
   readonly targets: Targets
@@ -515,10 +517,10 @@ export class Fabric implements Agent {
     const finding = this.targets.whenResolved(to, {})
     if (finding !== undefined) await finding
     const link = await this.#parts.connections.link(this.targets.other(to), {})
-    return await link.session.ping()
+    return await pingAfterShortQueue(link)
   }
 
-  /** Resolves when the peer has received the messages of this priority that were sent before. */
+  /** Resolves when the peer has received the messages of this priority that were sent in its present session. */
   async flush(to: PeerTarget, options: DeliveryOptions = {}): Promise<void> {
     checkOptions('sessions.flush', options, deliveryRules)
     const agent = this.targets.other(to)

@@ -70,7 +70,7 @@ export interface AgentSessions {
   readonly keep: Agent['keep']
   /** Measures the round trip to a peer, in milliseconds. */
   readonly ping: Agent['ping']
-  /** Resolves when the peer has received the earlier messages of a priority. A ping passes queued ones. */
+  /** Resolves when the peer has received the earlier messages of a priority in its present session. A ping passes queued ones. */
   readonly flush: Fabric['flush']
   /** Calls a listener when a session opens, ends or changes. */
   readonly watch: Agent['watchPeers']

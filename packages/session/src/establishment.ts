@@ -16,6 +16,7 @@ import type { Unproved } from './handshake/proof-parts.ts'
 import type { AwaitingConfirmation, AwaitingResumption } from './handshake/resumed-handshake.ts'
 import { LastingSession } from './lasting-session.ts'
 import { handshakeBytesMax, helloBytesMax } from './limits.ts'
+import { addressCheck, admissionAt } from './move-admission.ts'
 import type { AwaitingProof } from './post-quantum/proof.ts'
 import { moveIdOf } from './roaming/move-secret.ts'
 import type { Redial } from './roaming/mover.ts'
@@ -149,11 +150,8 @@ export class Establishment implements Phase {
       return
     }
     const { session } = mover
-    const { peer, credentials, postQuantumKey } = session
-    const { remoteAddress } = stream
-    const candidate = { peer, credentials, token: undefined, isInitiator: false, remoteAddress }
-    const decide = async () => await this.#environment.authorize({ ...candidate, postQuantumKey })
-    const admission = await decide().catch(() => undefined)
+    const deciding = admissionAt(this.#environment, session, stream.remoteAddress)
+    const admission = await deciding.catch(() => undefined)
     const isWanted = admission?.isAdmitted === true && !this.#isSettled
     if (isWanted && continueOn(stream.line)) {
       this.#settle()
@@ -375,7 +373,8 @@ export class Establishment implements Phase {
     const { stream } = this.#connection
     if (stream instanceof RoamingStream) {
       const { clock, logger, movers } = this.#environment
-      const parts = { clock, logger, movers, session, stream, redial: this.#redial }
+      const isAdmittedAt = addressCheck(this.#environment, session)
+      const parts = { clock, logger, movers, session, stream, isAdmittedAt, redial: this.#redial }
       const canMove = session.isOpen && session.agreement.extensions?.includes('roaming')
       stream.begin(canMove ? new Mover(parts) : undefined)
     }

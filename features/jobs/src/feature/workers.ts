@@ -125,7 +125,8 @@ export class Workers {
   /** Running jobs go back to their queues. */
   async close(): Promise<void> {
     this.#isClosed = true
-    await Promise.all(Array.from(this.#started.values(), ({ close }) => close(0)))
+    const isFixed = this.#parts.host.fabric.isCloseLimited
+    await Promise.all(Array.from(this.#started.values(), ({ close }) => close(0, { isFixed })))
   }
 }
 

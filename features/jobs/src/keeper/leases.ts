@@ -2,7 +2,7 @@
 // worker is gone or late. A worker learns of a lease and of its end only when that is durable.
 
 import type { Clock, Timer } from '@myelin/base'
-import { setProgressTimer } from '@myelin/base/progress'
+import { progressBytesPerSecondMin, setProgressTimer } from '@myelin/base/progress'
 import type { AgentId } from '@myelin/identity'
 import { timeLimitText } from '../attempt.ts'
 import { type Failure, historyOf, isAtLastFailure } from '../attempt-rules.ts'
@@ -300,7 +300,9 @@ export class Leases {
     const { worker, startBytes = 0 } = run
     const [outageMs, bytes] = [worker?.link.transit?.().outageMs ?? 0, trafficOf(worker)]
     const progress = (): number => Math.min(trafficOf(worker) - bytes, transitBytes.max)
-    const terms = { clock: this.#parts.clock, stallMs: timeLimitMs + outageMs, progress }
+    // The handler has begun later by the time of its input, which these bytes bound.
+    const inputMs = Math.min(timeLimitMs, (1000 * (bytes - startBytes)) / progressBytesPerSecondMin)
+    const terms = { clock: this.#parts.clock, stallMs: inputMs + outageMs, progress }
     if (outageMs === 0 || bytes - startBytes < transitBytes.min) end()
     else run.limit = setProgressTimer(terms, end)
   }

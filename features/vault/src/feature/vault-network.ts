@@ -14,6 +14,7 @@ const mailTtlMs = 30 * 86_400_000
 
 export interface VaultCarrier
   extends Pick<Fabric, 'send' | 'request' | 'peers' | 'mailbox' | 'sessionsWith'> {
+  readonly isCloseLimited?: boolean
   readonly audience: Pick<Audience, 'includes'>
 }
 
@@ -69,13 +70,10 @@ export class AgentNetwork implements VaultNetwork {
     const open = new Set([...new Set(this.#leaving.values())].filter((to) => this.hasMailPath(to)))
     const leaving = [...this.#leaving].flatMap(([mail, to]) => (open.has(to) ? [mail] : []))
     if (leaving.length === 0) return
-    const timeoutMs = handoverMs + this.outageMs
-    const deadline = {
-      clock,
-      timeoutMs,
-      progress: () => this.#leftBytes,
-      what: 'the mail of a vault',
-    }
+    const limit = this.#agent.isCloseLimited
+      ? { timeoutMs: handoverMs }
+      : { timeoutMs: handoverMs + this.outageMs, progress: (): number => this.#leftBytes }
+    const deadline = { ...limit, clock, what: 'the mail of a vault' }
     await withDeadline(Promise.allSettled(leaving), deadline).catch(() => {})
   }
 

@@ -112,6 +112,7 @@ export class Connections {
       retire: (link) => retire(link),
     })
     this.#dialer = new Dialer({
+      guard: parts.guard,
       environment,
       transport,
       book,

@@ -2,6 +2,7 @@
 // repeated failures the circuit breaker stops attempts for a while.
 
 import { backoffMs, describeError, MyelinError, sleep } from '@myelin/base'
+import type { Guard } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
   dialSession,
@@ -46,6 +47,7 @@ interface AttemptOptions extends LinkOptions {
 type Dialing = PromiseWithResolvers<Link> & Pick<AttemptOptions, 'addresses'>
 
 export interface DialerParts {
+  readonly guard: Pick<Guard, 'admitsAddress'>
   readonly environment: SessionEnvironment
   readonly transport: Pick<StreamTransport, 'dial'>
   readonly book: AddressBook
@@ -249,9 +251,9 @@ export class Dialer {
   /** The result lives as long as the session, so it is made where it keeps nothing else in memory. */
   #redialOf(agent: AgentId, first: string | undefined): Redial {
     return (signal) => {
-      const { book, transport, environment } = this.#parts
+      const { book, transport, environment, guard } = this.#parts
       const known = this.#withoutOwn(agent, book.get(agent)?.addresses ?? [])
-      return redial({ agent, first, known }, { clock: environment.clock, transport, signal })
+      return redial({ agent, first, known }, { clock: environment.clock, transport, signal, guard })
     }
   }
 }

@@ -2,6 +2,7 @@
 // tunnel if these stay silent. One through a hole goes back to a tunnel or relay.
 
 import { type Clock, sleep } from '@myelin/base'
+import type { Guard } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
   type ByteStream,
@@ -25,6 +26,7 @@ interface RedialParts {
   readonly clock: Clock
   readonly transport: Pick<StreamTransport, 'dial'>
   readonly signal: AbortSignal
+  readonly guard: Pick<Guard, 'admitsAddress'>
 }
 
 export async function redial(
@@ -52,13 +54,18 @@ export async function redial(
 async function dialAny(
   agent: AgentId,
   addresses: readonly string[],
-  { clock, transport, signal }: RedialParts,
+  { clock, transport, signal, guard }: RedialParts,
 ): Promise<ByteStream> {
   const failures: Failure[] = []
   const answer = await firstAnswer(addresses, {
     clock,
     signal,
-    dial: (address, use) => transport.dial(address, use),
+    dial: async (address, use) => {
+      const stream = await transport.dial(address, use)
+      if (guard.admitsAddress(stream.remoteAddress)) return stream
+      stream.destroy()
+      throw new Error('access.allow or access.deny excludes it')
+    },
     failed: (address, error) => failures.push({ address, error }),
   })
   if (answer === undefined) throw dialError(agent, addresses, failures)

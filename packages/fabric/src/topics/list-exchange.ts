@@ -2,10 +2,8 @@
 // sent. So only a round trip shows that both have registered the session and know each other's list.
 
 import { type Clock, kib, withDeadline } from '@myelin/base'
-import { subscriptionsTypeName } from '@myelin/wire'
 import type { Link } from '../connections/links.ts'
-import type { DeliveryOptions } from '../messages/message.ts'
-import { encodeSubscriptions, epochBytes } from './publication-codec.ts'
+import { queuedRoundTrip } from './round-trip.ts'
 
 /** A session of this age has exchanged its lists, or its peer is not waited for any longer. */
 const exchangeMs = 10_000
@@ -39,23 +37,4 @@ export class ListExchange {
     // A long list may be queued on either side.
     await queuedRoundTrip(session)
   }
-}
-
-/** Resolves when the peer has received the earlier messages of a priority. A ping would pass the queued ones. */
-export async function flush(
-  { session }: Link,
-  clock: Clock,
-  options: DeliveryOptions,
-): Promise<void> {
-  const pong = withDeadline(session.ping(), { clock, signal: options.signal, what: 'the peer' })
-  // The ping has handed over the messages of a pending batch.
-  const isQueued = session.stats.queuedBytes > 0
-  await Promise.all([pong, isQueued && queuedRoundTrip(session, options)])
-}
-
-/** This request changes nothing. It waits behind queued messages, and so does its answer. */
-async function queuedRoundTrip(session: Link['session'], options?: DeliveryOptions): Promise<void> {
-  const epoch = '00'.repeat(epochBytes)
-  const frame = encodeSubscriptions({ kind: 'added', epoch, version: 0, patterns: [] })
-  await session.request(subscriptionsTypeName, frame, options)
 }

@@ -265,6 +265,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   /** Features use everything else, so they close first. */
   async #close(): Promise<void> {
     await using _rest = this.#opened
+    this.fabric.isCloseLimited = this.#closeOptions?.drainMs !== undefined
     this.fabric.abortHandlers()
     await this.features.close(this.#closeOptions?.drainMs ?? drainMsByDefault)
   }

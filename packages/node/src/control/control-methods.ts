@@ -24,7 +24,7 @@ import type {
   OwnMethods,
 } from './control-protocol.ts'
 import { request, requestStream } from './control-request.ts'
-import { payloadOf, send } from './control-send.ts'
+import { payloadOf, publishAndFlush, send } from './control-send.ts'
 import { statusOf } from './control-status.ts'
 import {
   anyAgent,
@@ -346,17 +346,9 @@ async function publish(
       // A peer that does not answer delays no other.
       const reached = agent.trust.list().map((entry) => withDeadline(reach(entry.agent), bounds))
       await Promise.allSettled(reached)
-      const before = new Map(agent.peers().map((one) => [one.agent, one.stats.queuedBytes]))
-      const outcome = await agent.topics.publish(topic, value, { type, signal })
-      // The caller reports that it was received, which a queued one is not.
-      const isSkipped = (id: AgentId): boolean => outcome.failed.some((one) => one.agent === id)
-      const queued = agent
-        .peers()
-        .filter(
-          (one) => one.stats.queuedBytes > (before.get(one.agent) ?? 0) && !isSkipped(one.agent),
-        )
-      await Promise.all(queued.map((one) => agent.sessions.flush(one.agent, { signal })))
-      return outcome
+      return await publishAndFlush(agent, () =>
+        agent.topics.publish(topic, value, { type, signal }),
+      )
     },
   )
 }

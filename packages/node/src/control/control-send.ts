@@ -2,7 +2,7 @@
 // program handles it there, it waits in the peer's inbox. This costs programs that send at most
 // once nothing, because only calls of the control endpoint ask what happened.
 
-import { base64urlDecode, MyelinError, ok, sleep } from '@myelin/base'
+import { base64urlDecode, describeError, MyelinError, ok, sleep } from '@myelin/base'
 import type { PeerInfo } from '@myelin/fabric'
 import { parameterFault, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -122,4 +122,25 @@ export function payloadOf(
   const decoded = agent.types.get(type)?.decode(bytes) ?? ok(bytes)
   if (decoded.ok) return { bytes, value: decoded.value }
   throw parameterFault(`the payload does not fit the type "${type}": ${decoded.fault}`)
+}
+
+type Published = ControlMethods['publish']['result']
+
+/** The caller reports who has received the publication, which is nobody for whom it is still queued. */
+export async function publishAndFlush(
+  agent: NodeAgent,
+  publish: () => Promise<Published>,
+): Promise<Published> {
+  const before = new Map(agent.peers().map((one) => [one.agent, one.stats.queuedBytes]))
+  const outcome = await publish()
+  const failed = [...outcome.failed]
+  const flushes = agent.peers().map(async ({ agent: id, stats }) => {
+    if (stats.queuedBytes <= (before.get(id) ?? 0) || failed.some((one) => one.agent === id)) return
+    await agent.sessions
+      .flush(id)
+      .catch((error) => failed.push({ agent: id, reason: describeError(error) }))
+  })
+  await Promise.all(flushes)
+  const delivered = Math.max(0, outcome.delivered - (failed.length - outcome.failed.length))
+  return { ...outcome, delivered, failed }
 }

@@ -23,7 +23,7 @@ import type { MessageType } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
 import { fipsFault, isOffInFipsMode } from './feature-list.ts'
 import { FeatureMessages } from './feature-messages.ts'
-import { displaced, isLaterBuiltIn, originalOf } from './later-names.ts'
+import { displaced, isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
 import { storeEndings, typeNamesOf } from './name-conflicts.ts'
 
 /** The host without what differs from feature to feature. */
@@ -192,7 +192,15 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
     for (const type of this.#messages.types) fabric.mailbox.limitHandler(type, () => false)
     if (this.#opening === undefined && this.#ending === undefined) return
     const what = `closing the feature "${this.feature.name}"`
-    await withDeadline(this.#close(drainMs), { clock, timeoutMs: drainMs + closeMs, what })
+    // Built-in features wait for their last transfers. One of a program that hangs must not profit from other traffic.
+    const isPatient = isBuiltIn(this.feature) && !fabric.isCloseLimited
+    const progress = isPatient ? (): number => fabric.traffic().bytesSent : undefined
+    await withDeadline(this.#close(drainMs), {
+      clock,
+      timeoutMs: drainMs + closeMs,
+      progress,
+      what,
+    })
   }
 
   async #close(drainMs: number): Promise<void> {

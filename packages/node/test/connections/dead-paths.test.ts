@@ -56,3 +56,13 @@ for (const roaming of [true, false]) {
     }
   })
 }
+
+test('a session moves to another address of its peer, unless that is denied', async (t) => {
+  for (const deny of [[], ['192.0.2.3/32']]) {
+    const { network, alice, bob } = await distantAgents(t, poor, { access: { deny } })
+    for (const host of ['192.0.2.1', '192.0.2.2']) network.unreachable.add(host)
+    network.forgetConnections()
+    const answer = network.run(alice.request(bob.id, 'json', 1, { timeoutMs: 15_000 }))
+    await (deny.length > 0 ? assert.rejects(answer) : answer)
+  }
+})

@@ -189,3 +189,59 @@ test('agents that close at the same time report no loss', async (t) => {
   await network.run(alice.request(bob.id, 'json', 1))
   await network.run(Promise.all([alice, bob].map((one) => one.close({ ifUndelivered: 'fail' }))))
 })
+
+test('close does not send the rest of a request that was given up', async (t) => {
+  const { network, alice, bob } = await distantAgents(t, narrow)
+  const heard = t.mock.fn()
+  bob.handle('data', heard)
+  const answer = alice.request(bob.id, 'data', noise(8_000_000), { timeoutMs: 2000 })
+  await assert.rejects(network.run(answer), timeout)
+  void alice.send(bob.id, 'data', noise(5))
+  await network.run(alice.close({ ifUndelivered: 'fail' }), 10_000)
+  assert.equal(heard.mock.callCount(), 1)
+})
+
+test('a stream moves beside a long urgent message', async (t) => {
+  const { clock, alice, bob } = await distantAgents(t, narrow)
+  await alice.send(bob.id, 'data', noise(900_000), { priority: 'high' })
+  const flow = await pour(alice, bob)
+  await clock.advance(10_000)
+  assert.ok(flow.bytes > 0 && flow.bytes < 50_000, `${flow.bytes}`)
+})
+
+test("a message that crosses the peer's goodbye is reported", async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, narrow)
+  await clock.advance(2000)
+  void bob.close()
+  await clock.advance(50)
+  await alice.send(bob.id, 'data', noise(6000))
+  const closed = network.run(alice.close({ ifUndelivered: 'fail' }))
+  await assert.rejects(closed, { code: 'FABRIC_UNDELIVERED' })
+})
+
+test('a peer that pings and reads nothing does not hold a closing agent', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, poor)
+  bob.handleStream('file', never)
+  const stream = await alice.stream(bob.id, 'file')
+  stream.write(noise(900_000))
+  const ping = () => {
+    if (bob.peers().length === 0) return
+    bob.sessions.ping(alice.id).catch(() => {})
+    clock.setTimer(25, ping)
+  }
+  ping()
+  await assert.doesNotReject(network.run(alice.close(), 40_000))
+})
+
+test('a ping resolves after a short queue, and flush after a long one', async (t) => {
+  const { network, alice, bob } = await distantAgents(t, narrow)
+  const heard = t.mock.fn()
+  bob.handle('data', heard)
+  await alice.send(bob.id, 'data', noise(200_000))
+  await network.run(alice.sessions.ping(bob.id))
+  await alice.send(bob.id, 'data', noise(600_000))
+  await network.run(alice.sessions.ping(bob.id))
+  assert.equal(heard.mock.callCount(), 1)
+  await network.run(alice.sessions.flush(bob.id))
+  assert.equal(heard.mock.callCount(), 2)
+})

@@ -19,7 +19,6 @@ export interface CloseDrainParts {
 export class CloseDrain {
   readonly #parts: CloseDrainParts
   readonly #timer: Timer
-  readonly #wasBusy: boolean
   /** A stream that is still being written gets this much time, and this much data may leave. */
   readonly #budget: { readonly untilMs: number; readonly sentBytes: number }
   /** The data that the peer has to confirm, once all of it has left. */
@@ -33,7 +32,6 @@ export class CloseDrain {
     const tripsMs = Math.min(owner.outageMs, 4 * (owner.stats.roundTripMs ?? 0))
     const stallMs = closeTimeoutMs + (isFarewell ? tripsMs : owner.outageMs)
     this.#parts = parts
-    this.#wasBusy = queuedBytes > 0 || (sender.window.awaitsMarker && !isFarewell)
     this.#timer = setProgressTimer(
       { clock, stallMs, progress: () => owner.deliveredBytes },
       stalled,
@@ -54,11 +52,6 @@ export class CloseDrain {
       if (window.confirmed.dataBytes < this.#lastBytes) window.mark()
     }
     return window.confirmed.dataBytes >= this.#lastBytes
-  }
-
-  /** If both sides close at once, the last marker crosses the peer's goodbye. That alone is no loss. */
-  peerClosed(): void {
-    if (this.#lastBytes !== undefined && !this.#wasBusy) this.#lastBytes = 0
   }
 
   /** Returns the bytes that are still queued, or in flight and perhaps lost. */

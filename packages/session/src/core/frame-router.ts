@@ -57,6 +57,7 @@ export interface FrameRouterParts {
     /** Opens the session with the peer's first limits. */
     confirm(settings: SettingsFrame): void
     pump(): void
+    acknowledged(): void
     /** Called after a frame for which a session need not stay awake. */
     napOn(): void
   }
@@ -186,6 +187,7 @@ export class FrameRouter implements FrameSink {
     if (stream instanceof RoamingStream && owner.agreement.extensions?.includes('roaming'))
       stream.acknowledged(bytes)
     else lifecycle.fail('SESSION_PROTOCOL', 'an acknowledgement although the session cannot move')
+    session.acknowledged()
     session.napOn()
   }
 

@@ -3,6 +3,7 @@
 
 import { describeError, type Timer } from '@myelin/base'
 import { encodeFrame } from '@myelin/wire'
+import { RoamingStream } from '#platform'
 import type { Connection } from '../connection.ts'
 import {
   closeCodes,
@@ -121,6 +122,7 @@ export class Lifecycle {
       this.#state = 'closing'
       this.#error = refusal(code, { detail: reason, kind: 'recoverable' })
       this.#parts.sender.shared?.end()
+      this.#parts.sender.scheduler.isClosing = true
       this.drain = new CloseDrain(this.#parts, () => this.finishClosing())
       this.#parts.session.pump()
     }
@@ -130,7 +132,11 @@ export class Lifecycle {
   }
 
   finishClosing(): void {
-    if (this.#state === 'closing' && this.#error !== undefined) this.#sayGoodbye(this.#error)
+    if (this.#state !== 'closing' || this.#error === undefined) return
+    const { stream } = this.#parts.connection
+    // A peer that closes at the same time gets no pong any more.
+    if (stream instanceof RoamingStream) stream.acknowledgeNow()
+    if (this.isClosing) this.#sayGoodbye(this.#error)
   }
 
   /** Ends the session because the peer broke the protocol or is gone. */
@@ -153,7 +159,6 @@ export class Lifecycle {
 
   closeReceived(number: number, reason: string): void {
     if (this.#state === 'closed') return
-    this.drain?.peerClosed()
     const detail = reason === '' ? 'as the peer says' : `the peer says: ${reason}`
     this.#end(refusal(codeOfNumber(number), { detail, kind: 'recoverable' }))
     this.#parts.connection.stream.end()

@@ -23,6 +23,7 @@ export interface PathWatchParts {
   readonly handlers: Pick<SessionHandlers, 'silent'>
   readonly owner: Session
   readonly session: {
+    pump(): void
     readonly receivedBytes: number
     readonly liveness: { readonly awaitsPong: boolean }
     readonly outgoing: { announceQueuedAnswers(): void }
@@ -66,6 +67,7 @@ export class PathWatch {
     const isOwed = this.#probeSending(isAsked, newBytes > 0)
     this.#probeReceiving(newBytes)
     if (isOwed || this.isReceiving || session.liveness.awaitsPong || !sender.isEmpty) this.start()
+    if (sender.window.isUnanswered) session.pump()
     if (this.#silentMs >= Math.max(pathSilenceMs, this.#nextAttemptMs)) void this.#leave()
   }
 
@@ -74,7 +76,8 @@ export class PathWatch {
     const { lifecycle, writer, sender, requests, streams } = this.#parts
     const { window } = sender
     const isInUse = requests.pendingCount + streams.openCount > 0 || !sender.isEmpty
-    const isOwed = window.unconfirmedBytes > 0 && (isInUse || isAsked || !lifecycle.isOpen)
+    const isUnconfirmed = window.unconfirmedBytes > 0 || window.isClosed
+    const isOwed = isUnconfirmed && (isInUse || isAsked || !lifecycle.isOpen)
     // A peer before 0.3.0 ignores pings while its own transport is full, so a marker is repeated.
     if (isOwed && !writer.isBlocked && (isHeard || !window.awaitsMarker)) window.mark()
     return isOwed

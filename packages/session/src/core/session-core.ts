@@ -46,6 +46,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
   readonly #parts: ReturnType<typeof assemble<SessionCore>>
   /** Messages in both directions when the session woke up. A new session has not slept. */
   #messagesAtWake = -1
+  #deliveredBytes = 0
 
   /** Takes ownership of the secrets. `resting` is undefined for a new session. */
   constructor(given: SessionParts, secrets: RecordSecrets, resting?: Waking) {
@@ -164,9 +165,18 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     return Math.max(sender.window.confirmed.bytes, writer.bytes - keptBytes)
   }
 
-  /** Lanes take bytes as fast as they deliver them. */
+  /** Control frames are left out, because the peer can cause any number. Lanes take bytes as fast as they deliver them. */
   get deliveredBytes(): number {
-    return this.mainDeliveredBytes + (this.lanes?.counts.bytesSent ?? 0)
+    const bytes = this.mainDeliveredBytes - this.#parts.writer.controlBytes
+    this.#deliveredBytes = Math.max(this.#deliveredBytes, bytes)
+    return this.#deliveredBytes + (this.lanes?.counts.bytesSent ?? 0)
+  }
+
+  /** Called when the peer has acknowledged bytes for roaming. */
+  acknowledged(): void {
+    const { writer, sender } = this.#parts
+    if (writer.offset === 0 && this.mainDeliveredBytes >= writer.dataEndBytes)
+      sender.window.confirmData()
   }
 
   get outageMs(): number {

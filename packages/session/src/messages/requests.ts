@@ -102,6 +102,10 @@ export class Requests {
     return false
   }
 
+  isPending(id: number): boolean {
+    return this.#pending?.has(id) === true
+  }
+
   /** Waits for the response to the message `id`. */
   wait(id: number, options: RequestOptions, sink?: PartSink): Promise<IncomingMessage> {
     const { signal, stallMs = requestTimeoutMs, timeoutMs = stallMs } = options

@@ -26,6 +26,7 @@ import {
 import type { Requests } from './requests.ts'
 import type { SendWindow } from './send-window.ts'
 
+const urgentPartsMax = 16
 const requestNoteBytes = encodeFrame.requestNote(0, 0, 0).length
 
 /** The streams, which share the connection. Sends one frame, or returns false if it cannot. */
@@ -54,9 +55,11 @@ export interface SchedulerParts {
 }
 
 export class SendScheduler {
-  requests: Pick<Requests, 'noteOf' | 'queued' | 'left'> | undefined
+  requests: Pick<Requests, 'noteOf' | 'queued' | 'left' | 'isPending'> | undefined
   /** Whether the peer knows request notes. */
   takesNotes = false
+  /** A closing session need not complete a request that was given up. */
+  isClosing = false
   /** The ids of queued responses of which the peer has learnt nothing. */
   unannounced: Set<number> | undefined
   readonly #window: SendWindow
@@ -68,6 +71,7 @@ export class SendScheduler {
   /** The ids of queued requests of which nothing has left, and which are still wanted. */
   #unsent: Set<number> | undefined
   #isStreamTurn = false
+  #urgentParts = 0
 
   constructor({ outbox, streams, writer, credit, window, bandwidth }: SchedulerParts) {
     this.#window = window
@@ -114,7 +118,7 @@ export class SendScheduler {
   sendOne(): boolean {
     if (this.#bandwidth !== undefined) return this.#sendOneWithin(this.#bandwidth)
     const urgent = this.#outbox.peek(true)
-    if (urgent !== undefined) return this.#sendNext(urgent)
+    if (urgent !== undefined) return this.#sendUrgent(urgent as QueuedMessage)
     // A turn is not used up while nobody can send.
     if (!this.#window.admits()) return this.sendStream()
     this.#isStreamTurn = !this.#isStreamTurn
@@ -149,6 +153,17 @@ export class SendScheduler {
     return true
   }
 
+  /** Streams carry heartbeats and tunnels, so they get a turn now and then inside a long urgent message. */
+  #sendUrgent(message: QueuedMessage): boolean {
+    if (message.offset > 0 && this.#urgentParts >= urgentPartsMax && this.sendStream()) {
+      this.#urgentParts = 0
+      return true
+    }
+    const isSent = this.#sendPart(message)
+    if (isSent) this.#urgentParts += 1
+    return isSent
+  }
+
   #sendNext(next: Queued): boolean {
     if (!(next instanceof FrameBatch)) return this.#sendPart(next)
     const writer = this.#writer
@@ -170,8 +185,8 @@ export class SendScheduler {
     const writer = this.#writer
     const isFirst = message.offset === 0
     const isRequest = (message.flags & messageFlags.request) !== 0
-    if (isFirst && isRequest && !this.#unsent?.has(message.id)) {
-      this.#outbox.advance(message, message.payload.length)
+    if (isRequest && this.#isGivenUp(message)) {
+      this.#outbox.advance(message, message.payload.length - message.offset)
       return true
     }
     if (!this.#window.admits() && !(isFirst && this.#mayOvertake(message))) return false
@@ -192,6 +207,10 @@ export class SendScheduler {
     if (bytes < 0 || (bytes === 0 && rest > 0)) return false
     this.#writePart(message, writer.begin(head + bytes), bytes)
     return true
+  }
+
+  #isGivenUp({ id, offset }: QueuedMessage): boolean {
+    return offset === 0 ? !this.#unsent?.has(id) : this.isClosing && !this.requests?.isPending(id)
   }
 
   /** High priority has a second window, so that a flood of it does not delay critical messages. */

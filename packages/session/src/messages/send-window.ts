@@ -82,8 +82,21 @@ export class SendWindow {
     return this.#parts.dataBytes() - this.confirmed.dataBytes
   }
 
+  /** Whether data has to wait for a pong. */
+  get isClosed(): boolean {
+    return this.#parts.writer.bytes >= this.confirmed.bytes + this.bytes
+  }
+
   get awaitsMarker(): boolean {
     return this.#markers.length > 0
+  }
+
+  /** Whether no marker has returned in time. Another implementation may answer no pings, and is then limited by its credit alone. */
+  get isUnanswered(): boolean {
+    const first = this.#bytes === undefined ? this.#markers[0] : undefined
+    return (
+      first !== undefined && this.#parts.roundTrips.nowMs - first.sentMs >= limits.pathSilenceMs
+    )
   }
 
   /** Whether the path is long or slow, unlike that of a local network. */
@@ -141,12 +154,18 @@ export class SendWindow {
 
   confirm(position: SendPosition): void {
     if (position.bytes < this.confirmed.bytes) return
-    this.confirmed = position
+    const dataBytes = Math.max(position.dataBytes, this.confirmed.dataBytes)
+    this.confirmed = { bytes: position.bytes, dataBytes }
     this.#markedBytes = Math.max(this.#markedBytes, position.bytes)
     this.#checkBytes = 0
     const isConfirmed = (one: Marker | undefined): boolean =>
       one !== undefined && one.bytes <= position.bytes
     while (isConfirmed(this.#markers[0])) this.#markers.shift()
+  }
+
+  /** The peer has all data. The markers still measure the path. */
+  confirmData(): void {
+    this.confirmed = { ...this.confirmed, dataBytes: this.#parts.dataBytes() }
   }
 
   get #isFar(): boolean {
@@ -166,7 +185,7 @@ export class SendWindow {
   #check(): boolean {
     const { writer } = this.#parts
     if (writer.bytes + writer.offset >= this.#markedBytes + this.pieceBytes) this.mark()
-    const endBytes = this.confirmed.bytes + this.bytes
+    const endBytes = this.isUnanswered ? Infinity : this.confirmed.bytes + this.bytes
     this.#checkBytes = Math.min(this.#markedBytes + this.pieceBytes, endBytes)
     return writer.bytes + writer.offset < endBytes
   }

@@ -57,6 +57,9 @@ export class RecordWriter {
   records = 0
   bytes = 0
   rekeys = 0
+  /** Of `bytes`, those that this writer has spent on control frames, and the end of its last other frame. */
+  controlBytes = 0
+  dataEndBytes = 0
   lastWriteMs: number
   /** The longest frame. One byte of each record is reserved for the key-update frame. */
   readonly recordRoom: number
@@ -65,6 +68,7 @@ export class RecordWriter {
   readonly #flushLater: () => void
   #buffer: Uint8Array | undefined
   #length = 0
+  #controlLength = 0
   #frames = 0
   #messagesInRecord = 0
   #isFlushDue = false
@@ -116,6 +120,7 @@ export class RecordWriter {
   set counts(counts: WriterCounts) {
     this.records = counts.records
     this.bytes = counts.bytes
+    this.dataEndBytes = counts.bytes
     this.rekeys = counts.rekeys
     this.lastWriteMs = counts.lastWriteMs
     this.#messagesOfKey = counts.messagesOfKey
@@ -174,6 +179,7 @@ export class RecordWriter {
   /** Adds a control frame. */
   control(frame: Uint8Array): void {
     this.begin(frame.length).set(frame, this.#length)
+    this.#controlLength += frame.length
     this.commit(this.#length + frame.length, 0)
   }
 
@@ -202,6 +208,7 @@ export class RecordWriter {
     const { buffers, clock } = this.#options
     const nowMs = clock.monotonicMs()
     this.#bytesOfKey += this.#length
+    const hasData = this.#length > this.#controlLength
     const isRekeyDue = this.#isRekeyDue(nowMs)
     if (isRekeyDue) {
       buffer[this.#length] = frameKinds.keyUpdate
@@ -211,6 +218,9 @@ export class RecordWriter {
     const smaller = this.#compress(plaintext, isRekeyDue)
     const mayWait = this.#output.add(smaller ?? plaintext, smaller !== undefined)
     this.bytes += (smaller ?? plaintext).length + sealedOverheadBytes
+    if (hasData) this.dataEndBytes = this.bytes
+    this.controlBytes += this.#controlLength + (hasData ? 0 : sealedOverheadBytes)
+    this.#controlLength = 0
     if (isRekeyDue) this.#rekey(nowMs)
     buffers.give(buffer)
     this.#buffer = undefined

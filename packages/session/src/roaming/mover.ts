@@ -27,6 +27,8 @@ export interface MoverParts {
   readonly clock: Clock
   readonly logger: Logger
   readonly movers: Movers
+  /** Decides on the peer again at another address. */
+  isAdmittedAt(remoteAddress: string): Promise<boolean>
   readonly session: Session & Pick<RoamingOwner, 'acknowledge'>
   readonly stream: RoamingStream
   /** Undefined for the responder. */
@@ -132,7 +134,9 @@ export class Mover implements RoamingOwner {
     const { clock, logger, session } = this.#parts
     const stop = new AbortController()
     const { signal } = stop
-    const moved = redial(signal).then((next) => {
+    const moved = redial(signal).then(async (next) => {
+      const isAdmitted = await this.#parts.isAdmittedAt(next.remoteAddress).catch(() => false)
+      if (!isAdmitted) stop.abort(new Error(`the peer is not admitted at ${next.remoteAddress}`))
       if (!isWanted()) stop.abort()
       return this.#ask(new Line(next), signal)
     })

@@ -51,6 +51,8 @@ export class RoamingStream implements ByteStream {
   #later: Uint8Array[] = []
   #laterBytes = 0
   #acknowledgedBytes = 0
+  /** Without the chunk that is being read, whose rest a closing session would drop. */
+  #readBytes = 0
   #peerBytes = 0
   /** Bytes that the new connection repeats, because the old one brought them during the move. */
   #repeatedBytes = 0
@@ -221,21 +223,22 @@ export class RoamingStream implements ByteStream {
     }
     this.receivedBytes += chunk.length
     this.#handlers?.data(chunk)
+    this.#readBytes = this.receivedBytes
     if (this.#owner === undefined) return
     // An acknowledgement is below the minimum, so that they do not answer each other without end.
     const dueBytes = this.receivedBytes - this.#acknowledgedBytes
-    if (dueBytes >= acknowledgeBytes) this.#acknowledge()
+    if (dueBytes >= acknowledgeBytes) this.acknowledgeNow()
     else if (dueBytes >= acknowledgeBytesMin)
-      this.#timer ??= this.#clock.setTimer(acknowledgeMs, () => this.#acknowledge())
+      this.#timer ??= this.#clock.setTimer(acknowledgeMs, () => this.acknowledgeNow())
   }
 
-  #acknowledge(): void {
+  acknowledgeNow(): void {
     this.#timer?.cancel()
     this.#timer = undefined
     // The peer has to keep everything from the count in the request.
     if (this.#owner?.isAsking) return
-    this.#acknowledgedBytes = this.receivedBytes
-    this.#owner?.acknowledge(this.receivedBytes)
+    this.#acknowledgedBytes = this.#readBytes
+    this.#owner?.acknowledge(this.#readBytes)
   }
 
   #lost(error: Error | undefined): void {
