@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { distantAgents, narrow, office, poor, pour } from './distant-agents.ts'
+import { narrow } from '@myelin/fixtures/networks/virtual-hosts'
+import { distantAgents, office, poor, pour } from './distant-agents.ts'
 
 for (const shape of [office, narrow]) {
   test(`at ${shape.kbit} kbit/s, either side is answered within 15 s after a firewall has forgotten the connection`, async (t) => {

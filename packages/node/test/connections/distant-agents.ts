@@ -1,14 +1,11 @@
 // Two agents on two hosts of a virtual network. Alice has dialled Bob.
 
-import { randomBytes } from 'node:crypto'
 import type { TestContext } from 'node:test'
 import { type LinkShape, VirtualNetwork } from '@myelin/fixtures/networks/virtual-network'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 
 export const poor = { tripMs: 300, kbit: 1000 }
-export const narrow = { tripMs: 300, kbit: 256 }
 export const office = { tripMs: 40, kbit: 100_000 }
-export const noise = (bytes: number) => new Uint8Array(randomBytes(bytes))
 
 export async function distantAgents(
   t: TestContext,

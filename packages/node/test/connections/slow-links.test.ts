@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sleep } from '@myelin/base'
+import { narrow, noise } from '@myelin/fixtures/networks/virtual-hosts'
 import { loadConfiguration } from '@myelin/node'
-import { distantAgents, narrow, noise, poor, pour } from './distant-agents.ts'
+import { distantAgents, poor, pour } from './distant-agents.ts'
 
 const timeout = { code: 'SESSION_REQUEST_TIMEOUT' }
 const never = () => new Promise<never>(() => {})
