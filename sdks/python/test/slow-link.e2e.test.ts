@@ -17,6 +17,9 @@ test('what Python has sent over a slow link has arrived when its agent has close
   host.handleStream('file', async (stream) => {
     for await (const { length } of stream) got.bytes += length
   })
-  await startPython(['slow_sender.py', await host.invite(), '130'], opened).read()
+  const python = startPython(['slow_sender.py', await host.invite(), '130'], opened)
+  await python.read()
+  assert.equal(got.bytes, 500_000)
+  await python.read()
   assert.deepEqual(got, { messages: 130, bytes: 500_000 })
 })

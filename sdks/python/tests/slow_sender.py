@@ -12,6 +12,7 @@ async def main(token, count):
         await agent.join(token)
         async with await agent.stream("host", "file") as stream:
             await stream.write(os.urandom(500_000))
+        print("true", flush=True)
         for _ in range(int(count)):
             await agent.send("host", "data", os.urandom(10_000))
     print("true", flush=True)

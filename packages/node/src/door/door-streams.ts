@@ -1,6 +1,7 @@
 // Streams between a program and a peer. Both directions have a window of their own, so a slow reader
 // holds up nobody else.
 
+import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { failureNumbers } from '@myelin/fabric/lone-session'
 import type { SessionStream } from '@myelin/session'
 import { misuse } from './door-faults.ts'
@@ -8,7 +9,7 @@ import { agentNumberMin, type DoorFrame, headBytes, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
-import { doorCreditBytes, doorRefusalMs } from './limits.ts'
+import { doorCreditBytes, doorMovingMs, doorRefusalMs } from './limits.ts'
 import type { PermittedStream } from './narrowed-agent.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 
@@ -39,8 +40,8 @@ export async function confirm(
   { number, options }: DoorFrame,
   { find }: ProgramParts,
 ): Promise<{ readonly type: string } | undefined> {
-  const isConfirmed = await find(number)?.delivered?.(readOptions('confirm', options).isBestEffort)
-  return isConfirmed === false ? { type: 'unconfirmed' } : undefined
+  const type = await find(number)?.delivered?.(readOptions('confirm', options).isBestEffort)
+  return type && { type }
 }
 
 /** A stream under its number. Its failure ends it alone, never the program's connection. */
@@ -108,14 +109,20 @@ class ProgramStream implements Entry {
     this.#forgetIfDone()
   }
 
-  async delivered(isBestEffort = false): Promise<boolean> {
-    const delivered = this.#stream.delivered().then(() => true)
-    if (!isBestEffort || !this.#isUnconfirmed) return await delivered
-    do {
+  async delivered(isBestEffort = false): Promise<'unconfirmed' | 'moving' | undefined> {
+    const stream = this.#stream
+    const delivered = stream.delivered().then(() => true)
+    const [startBytes, startMs] = [stream.queuedBytes, performance.now()]
+    while (isBestEffort) {
       const pause = new Promise<void>((resolve) => setTimeout(resolve, doorRefusalMs))
-      if (await Promise.race([delivered, pause])) return true
-    } while (this.#stream.queuedBytes > 0)
-    return false
+      if (await Promise.race([delivered, pause])) return undefined
+      if (this.#isUnconfirmed && stream.queuedBytes === 0) return 'unconfirmed'
+      if (performance.now() - startMs < doorMovingMs) continue
+      if (startBytes - stream.queuedBytes >= progressBytesPerSecondMin) return 'moving'
+      if (stream.queuedBytes === 0) break
+    }
+    await delivered
+    return undefined
   }
 
   close(given?: number): void {

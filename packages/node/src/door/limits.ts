@@ -67,3 +67,5 @@ assert(doorWindowBytes > doorCreditBytes, 'a program must be able to fill a stre
 
 /** How long a stream waits for a refusal from a peer that confirms none, in ms. */
 export const doorRefusalMs = 250
+/** After this time, a program that waits for a stream learns that its bytes are still leaving. */
+export const doorMovingMs = 1000

@@ -13,7 +13,7 @@ export interface Entry {
   /** The end of the program's direction of a stream. */
   end?(): void
   /** Settles when the peer has taken what the program has written to a stream, or has not. */
-  delivered?(isBestEffort?: boolean): Promise<boolean>
+  delivered?(isBestEffort?: boolean): Promise<'unconfirmed' | 'moving' | undefined>
   /** The program gives up its request. */
   cancel?(): void
   /** The program has lost rights. Throws `NODE_DOOR_FORBIDDEN` if this has to end. */

@@ -109,19 +109,23 @@ class Stream:
         Raises if there is no handler, or if it has refused or failed."""
         await self._confirm(None)
 
-    async def _confirm(self, options: dict[str, Any] | None) -> None:
+    async def _confirm(self, options: dict[str, Any] | None) -> bool:
+        """Returns False if the bytes are still leaving."""
         self._is_watched = True
         self._report()
         if not self._is_sent:
             raise ValueError("the stream is not finished; call finish() first")
         if self._link.has_streams:
             _, (_, outcome, _) = await self._link.call(f.CONFIRM, options=options, number=self.id)
+            if outcome == "moving":
+                return False
             if outcome == "unconfirmed":
                 _warn_of_unconfirmed()
         else:
             while not (self._is_accepted or self._is_received or self._chunks or self._failure):
                 await self._changed.wait()
         self._report()
+        return True
 
     def __aiter__(self) -> Stream:
         return self
@@ -190,7 +194,8 @@ class Stream:
             self.finish()
             if not (self._is_accepted or self._is_watched):
                 try:
-                    await asyncio.wait_for(self._confirm({"isBestEffort": True}), _CONFIRM_SECONDS)
+                    while not await asyncio.wait_for(self._confirm({"isBestEffort": True}), _CONFIRM_SECONDS):
+                        pass
                 except asyncio.TimeoutError:
                     log.warning("a stream was left before its handler had confirmed it; await delivered()")
         finally:
