@@ -21,9 +21,9 @@ export class VirtualClock implements Clock {
     this.#nowMs = startMs
   }
 
-  /** The simulated time since 1970, in ms. */
+  /** The simulated time since 1970, in whole ms, like that of the system. */
   wallMs(): number {
-    return this.#nowMs + this.#skewMs
+    return Math.floor(this.#nowMs + this.#skewMs)
   }
 
   /** The simulated time since the clock was created, in ms. */
