@@ -163,6 +163,7 @@ export { memoryStorage } from './replica/memory-storage.ts'
 export type {
   CommandOrigin,
   CommandSender,
+  MemberLinks,
   ReplicaStorage,
   ReplicaTransport,
   SavedReplica,

@@ -6,7 +6,7 @@ import { ConsensusError } from '../errors.ts'
 import { quorumOf } from '../pbft/quorum.ts'
 import type { NodeId } from '../raft/membership.ts'
 import { Driver } from '../replica/driver.ts'
-import type { ReplicaStorage } from '../replica/ports.ts'
+import type { MemberLinks, ReplicaStorage } from '../replica/ports.ts'
 import { type RecordFormat, RecordJournal } from '../replica/record-journal.ts'
 import { decodeDagRecord, encodeDagMessage } from './codec.ts'
 import { DagNode, type DagParts } from './dag-node.ts'
@@ -24,6 +24,7 @@ export interface DagReplicaParts extends Omit<DagParts, 'records' | 'options' | 
   readonly random: Random
   readonly storage: ReplicaStorage
   readonly transport: DagTransport
+  readonly links?: MemberLinks | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly options?: Partial<DagOptions> & {
@@ -106,6 +107,8 @@ export class DagReplica implements AsyncDisposable {
       logger: parts.logger,
       tickMs,
       timeoutMs,
+      links: parts.links,
+      voters: () => parts.members,
       node: this.#node,
       stopsOnThrow: false,
       tick: () => this.#attempt(() => this.#node.tick()),

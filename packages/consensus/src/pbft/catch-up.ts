@@ -37,7 +37,7 @@ export class CatchUp {
   /** How far this member was when it last told the others. */
   #told = -1
   #tick = 0
-  /** How far each of the others has last said that it is, and since when. */
+  /** How far each member that lags has last said that it is, and since when. */
   readonly #others = new Map<NodeId, { readonly executed: number; readonly sinceTick: number }>()
 
   constructor(parts: CatchUpParts) {
@@ -45,7 +45,8 @@ export class CatchUp {
     this.transfer = new StateTransfer(parts.id, parts.members)
   }
 
-  tick(tick: number): void {
+  tick(tick: number, transferring: readonly NodeId[]): void {
+    this.transfer.postpone(transferring)
     this.#tick = tick
     const { statusTicks } = this.#parts.options
     if (tick % (this.#isWaiting ? statusTicks : idleFactor * statusTicks) === 0) this.report(tick)
@@ -69,7 +70,7 @@ export class CatchUp {
     out.tell(this.status)
     views.repeat()
     views.askMissing()
-    agreement.askMissing()
+    if (!pending.isPostponed) agreement.askMissing()
     for (const request of pending.takeRepeated(tick, catchUpBatchesMax))
       out.tell({ kind: 'request', request })
     const { vouched, isDiverged } = checkpoints
@@ -113,7 +114,8 @@ export class CatchUp {
     const last = Math.min(state.executed, executed + catchUpBatchesMax)
     const known = this.#others.get(to)
     const sinceTick = known?.executed === executed ? known.sinceTick : this.#tick
-    this.#others.set(to, { executed, sinceTick })
+    if (executed < state.executed) this.#others.set(to, { executed, sinceTick })
+    else this.#others.delete(to)
     const isNear = state.executed - executed <= options.openMax
     let bytes = 0
     for (let sequence = executed + 1; sequence <= last; sequence += 1) {

@@ -56,6 +56,10 @@ export const busyPatience = 8
 /** Bytes of waiting requests for which a primary gets one tick more, and the most that they add. */
 export const travelBytesPerTick = 4 * kib
 export const travelTicksMax = 300
+/** How many times as long they wait besides, while data is under way on a slow link. */
+export const postponeFactor = 4
+/** Ticks for which a state that is on its way keeps a member from asking another one. */
+export const stateWaitTicksMax = 6000
 /** A member that has spoken within so many ticks is there. An idle one speaks every 50. */
 export const heardTicks = 70
 /** Doublings of the time for members that are asked for the state in vain. */

@@ -182,17 +182,19 @@ export class PbftNode {
     return this.propose(encodeMembersCommand(members))
   }
 
-  tick(): void {
+  /** `transferring` are the members to or from which data is under way on a slow link. */
+  tick(transferring: readonly NodeId[] = []): void {
     this.#ticks += 1
     this.#counts.clear()
     if (!this.#isMember) return
     // Without the state of the epoch, this member cannot tell who is to blame.
     if (this.executed < this.#current.epoch.start) this.#pending.restart(this.#ticks)
+    this.#pending.postpone(transferring.length > 0)
     const { oldest } = this.#pending
     const isLate = oldest !== undefined && this.#ticks - oldest > this.#patienceTicks()
     if (this.#current.agreement.isActive && isLate) this.#current.views.start(this.#view + 1)
     else this.#current.views.tick()
-    this.#current.catchUp.tick(this.#ticks)
+    this.#current.catchUp.tick(this.#ticks, transferring)
   }
 
   /**

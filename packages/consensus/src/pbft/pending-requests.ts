@@ -4,7 +4,12 @@
 import { equalBytes } from '@myelin/base'
 import { largeProposalBytes } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
-import { requestsPerClientMax, travelBytesPerTick, travelTicksMax } from './limits.ts'
+import {
+  postponeFactor,
+  requestsPerClientMax,
+  travelBytesPerTick,
+  travelTicksMax,
+} from './limits.ts'
 import type { Batch, Request } from './messages.ts'
 import type { PbftOptions } from './options.ts'
 
@@ -14,6 +19,8 @@ interface Pending {
   isProposed: boolean
   /** When the others get it again. The time between doubles. */
   repeatAt: number
+  /** Ticks that have not counted, because data was under way. */
+  postponed: number
 }
 
 type Name = Pick<Request, 'client' | 'number'>
@@ -23,6 +30,8 @@ export class PendingRequests {
   /** The numbers that wait of each client. */
   readonly #numbers = new Map<NodeId, Set<number>>()
   #bytes = 0
+  /** Whether the last tick has not counted for the oldest request. */
+  isPostponed = false
 
   /** How long the requests may need to reach all members over a slow link. */
   get travelTicks(): number {
@@ -66,6 +75,7 @@ export class PendingRequests {
       request,
       since: tick,
       isProposed: false,
+      postponed: 0,
       repeatAt: tick + repeatTicks + travelTicksOf(request.command.length),
     })
     if (numbers.size > requestsPerClientMax) this.remove({ client, number: Math.min(...numbers) })
@@ -81,6 +91,19 @@ export class PendingRequests {
   /** Removes what takes no effect any more. */
   retain(isNew: (name: Name) => boolean): void {
     for (const { request } of [...this.#pending.values()]) if (!isNew(request)) this.remove(request)
+  }
+
+  /** Stops the time of the requests for one tick. A member may lie about a transfer, so their size bounds that. */
+  postpone(isTransferring: boolean): void {
+    const [oldest] = this.#pending.values()
+    const ticksMax = isTransferring ? postponeFactor * travelTicksOf(this.#bytes) : 0
+    this.isPostponed = oldest !== undefined && oldest.postponed < ticksMax
+    if (!this.isPostponed) return
+    for (const pending of this.#pending.values()) {
+      pending.postponed += 1
+      pending.since += 1
+      pending.repeatAt += 1
+    }
   }
 
   /** A new primary gets the whole patience for each request. */

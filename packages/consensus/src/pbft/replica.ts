@@ -7,7 +7,7 @@ import { largeProposalBytes } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
 import { tooLarge } from '../replica/decision.ts'
 import { Driver } from '../replica/driver.ts'
-import type { ReplicaStorage, StateMachine } from '../replica/ports.ts'
+import type { MemberLinks, ReplicaStorage, StateMachine } from '../replica/ports.ts'
 import { type RecordFormat, RecordJournal } from '../replica/record-journal.ts'
 import { SendWindow } from '../replica/send-window.ts'
 import { bundleBytes, decodeResults, encodeBundle, isForCluster } from './bundles.ts'
@@ -42,6 +42,7 @@ export interface PbftReplicaParts {
   readonly storage: ReplicaStorage
   readonly transport: PbftTransport
   readonly machine: StateMachine
+  readonly links?: MemberLinks | undefined
   readonly clock: Clock
   readonly logger: Logger
   readonly options?: PbftReplicaOptions
@@ -145,9 +146,11 @@ export class PbftReplica implements AsyncDisposable {
       logger: parts.logger,
       tickMs,
       timeoutMs,
+      links: parts.links,
+      voters: () => this.#node.members,
       node: this.#node,
       stopsOnThrow: true,
-      tick: () => this.#node.tick(),
+      tick: () => this.#node.tick(this.#driver.transferring),
       propose: () => this.#propose(),
       handle: (ready) => this.#handle(ready),
       stopped: (error) => this.#rejectAll(error),

@@ -2,7 +2,7 @@
 // time of the one before.
 
 import type { NodeId } from '../raft/membership.ts'
-import { transferDoublingsMax } from './limits.ts'
+import { stateWaitTicksMax, transferDoublingsMax } from './limits.ts'
 import type { Certificate, Digest } from './messages.ts'
 
 export class StateTransfer {
@@ -13,6 +13,7 @@ export class StateTransfer {
   readonly #digests = new Map<number, Digest>()
   #attempts = 0
   #nextAt = 0
+  #postponed = 0
 
   constructor(id: NodeId, members: readonly NodeId[]) {
     this.#id = id
@@ -36,6 +37,14 @@ export class StateTransfer {
     return one
   }
 
+  /** A tick does not count while data comes from a member that was asked. It may lie, so that is bounded. */
+  postpone(transferring: readonly NodeId[]): void {
+    if (this.#postponed >= stateWaitTicksMax || !transferring.some((one) => this.isAsked(one)))
+      return
+    this.#postponed += 1
+    this.#nextAt += 1
+  }
+
   /** What others send unasked is not even hashed. */
   isAsked(node: NodeId): boolean {
     return this.#asked.has(node)
@@ -51,6 +60,7 @@ export class StateTransfer {
     this.#digests.clear()
     this.#asked.clear()
     this.#attempts = 0
+    this.#postponed = 0
     this.#nextAt = 0
   }
 }

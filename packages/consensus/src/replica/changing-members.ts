@@ -39,7 +39,8 @@ export async function changeMembers(
   const { node, driver, clock } = parts
   const change = { changes, transition }
   let seen = node.members
-  const endMs = clock.monotonicMs() + driver.timeoutMs
+  let sinceMs = clock.monotonicMs()
+  const endMs = sinceMs + driver.timeoutMs
   for (let ticks = 0, dueTick = 0; ; ticks += 1) {
     const { members } = node
     if (isMade(changes, members) || !isWanted(members)) return members
@@ -48,7 +49,8 @@ export async function changeMembers(
     if (members !== seen) dueTick = ticks
     seen = members
     const isBusy = isJoint(members) || hasChangeInLog(node)
-    if (clock.monotonicMs() > endMs) {
+    if (node.leader !== undefined) sinceMs = Math.max(sinceMs, driver.transferMs)
+    if (clock.monotonicMs() > endMs && driver.patienceMs(sinceMs) <= 0) {
       const isOther = isBusy && node.leader !== undefined
       throw noQuorum(isOther ? 'a change of members is still under way' : lateness(node))
     }

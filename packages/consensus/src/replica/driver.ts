@@ -10,13 +10,17 @@ import {
   withDeadline,
 } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
+import type { NodeId } from '../raft/membership.ts'
 import { noQuorum } from './decision.ts'
+import type { MemberLinks } from './ports.ts'
 
 export interface DriverParts<Ready> {
   readonly clock: Clock
   readonly logger: Logger
   readonly tickMs: number | undefined
   readonly timeoutMs: number | undefined
+  readonly links?: MemberLinks | undefined
+  voters(): readonly NodeId[]
   readonly node: { readonly hasReady: boolean; ready(): Ready }
   /** Whether a step that throws stops the replica, whose state is unknown then. */
   readonly stopsOnThrow: boolean
@@ -46,6 +50,9 @@ export class Driver<Ready> {
   readonly timeoutMs: number
   /** Why the replica takes no further part. */
   stopped: ConsensusError | undefined
+  /** The voters with which data was under way at the last tick, and when there last was one. */
+  transferring: readonly NodeId[] = []
+  transferMs = Number.NEGATIVE_INFINITY
   readonly #parts: DriverParts<Ready>
   /** Saves that the disk has not finished, and the last of them. */
   #saves = 0
@@ -109,18 +116,35 @@ export class Driver<Ready> {
   /** Settles as the decision does. Rejects with `CONSENSUS_NO_QUORUM` if there is none in time. */
   async inTime<Value>(
     decision: Promise<Value>,
-    { timeoutMs = this.timeoutMs, signal, message, grace }: DecisionOptions,
+    { timeoutMs: fixedMs, signal, message, grace }: DecisionOptions,
   ): Promise<Value> {
     const { clock } = this.#parts
     const what = 'the decision of the cluster'
-    for (let leftMs = grace?.ms ?? 0; ; leftMs -= timeoutMs)
+    const periodMs = fixedMs ?? this.timeoutMs
+    let [timeoutMs, leftMs, sinceMs] = [periodMs, grace?.ms ?? 0, clock.monotonicMs()]
+    for (; ; leftMs -= timeoutMs)
       try {
         return await withDeadline(decision, { clock, timeoutMs, signal, what })
       } catch (cause) {
         if (!(cause instanceof BaseError && cause.code === 'BASE_DEADLINE')) throw cause
-        if (leftMs < timeoutMs || grace?.holds() !== true)
-          throw noQuorum(typeof message === 'string' ? message : message())
+        const holds = grace?.holds() === true
+        if (holds) sinceMs = Math.max(sinceMs, this.transferMs)
+        const patienceMs = fixedMs === undefined ? this.patienceMs(sinceMs) : 0
+        timeoutMs = holds && leftMs >= periodMs ? periodMs : Math.min(periodMs, patienceMs)
+        if (timeoutMs <= 0) throw noQuorum(typeof message === 'string' ? message : message())
       }
+  }
+
+  /**
+   * How much longer a decision is awaited whose default limit has passed, in ms from now. An outage
+   * of far links is waited out while a majority is connected.
+   */
+  patienceMs(sinceMs: number): number {
+    const { clock, links, voters, timeoutMs } = this.#parts
+    if (links === undefined || timeoutMs !== undefined) return 0
+    const outages = voters().flatMap((voter) => links.outageMs(voter) ?? [])
+    if (2 * (outages.length + 1) <= voters().length) return 0
+    return sinceMs + this.timeoutMs + Math.max(0, ...outages) - clock.monotonicMs()
   }
 
   /** Runs a step in a later turn, unless the replica has stopped by then. */
@@ -139,6 +163,9 @@ export class Driver<Ready> {
   #tickLater(): void {
     this.#timer = this.#parts.clock.setTimer(this.tickMs, () =>
       this.#guard(() => {
+        const { clock, links, voters } = this.#parts
+        if (links) this.transferring = voters().filter((voter) => links.isTransferring(voter))
+        if (this.transferring.length > 0) this.transferMs = clock.monotonicMs()
         this.#parts.tick()
         this.pump()
         this.#tickLater()

@@ -7,6 +7,7 @@
 import { burstTicks, delayTicks, largeMessageTicks, stateBytesPerTick } from '../limits.ts'
 import type { NodeId } from '../raft/membership.ts'
 import type { Message } from '../raft/messages.ts'
+import type { MemberLinks } from './ports.ts'
 
 /** All are ticks. */
 interface Link {
@@ -21,6 +22,7 @@ export class LinkDelays {
   readonly #links = new Map<NodeId, Link>()
   /** Until when members with a large state may be pausing. */
   readonly #pauses = new Map<NodeId, number>()
+  readonly #heardAt = new Map<NodeId, number>()
   #ticks = 0
 
   /** A large message to or from the member begins. */
@@ -32,6 +34,7 @@ export class LinkDelays {
   }
 
   heard({ from, kind }: Message, stateBytes: number): void {
+    this.#heardAt.set(from, this.#ticks)
     const pauseTicks = Math.min(Math.floor(stateBytes / stateBytesPerTick), delayTicks)
     if (pauseTicks > 0) this.#pauses.set(from, this.#ticks + pauseTicks)
     const link = this.#links.get(from)
@@ -50,6 +53,7 @@ export class LinkDelays {
   forget(member: NodeId): void {
     this.#links.delete(member)
     this.#pauses.delete(member)
+    this.#heardAt.delete(member)
   }
 
   isExcused(member: NodeId | undefined): boolean {
@@ -57,8 +61,12 @@ export class LinkDelays {
   }
 
   /** Calls `excuse` for the members that count as there, although nothing may come from them. */
-  tick(excuse: (member: NodeId) => void): void {
+  tick(excuse: (member: NodeId) => void, links?: MemberLinks): void {
     this.#ticks += 1
+    // The agent of a replica that has stopped may go on sending, so other data excuses only for a while.
+    for (const [member, heardAt] of this.#heardAt)
+      if (this.#ticks - heardAt > delayTicks) this.#heardAt.delete(member)
+      else if (links?.isLoaded?.(member)) excuse(member)
     for (const [member, untilTick] of this.#pauses)
       if (this.#ticks <= untilTick) excuse(member)
       else this.#pauses.delete(member)

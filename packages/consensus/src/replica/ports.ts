@@ -39,6 +39,16 @@ export interface ReplicaTransport {
   send(message: Message, snapshot: Uint8Array | undefined): void
 }
 
+/** What the network knows about far or slow links. With it, default limits count the time without progress. */
+export interface MemberLinks {
+  /** How long the link may stand still, in ms. It is 0 in a local network, and undefined without a connection. */
+  outageMs(member: NodeId): number | undefined
+  /** Whether entries or a snapshot are on their way to or from the member, and take long. */
+  isTransferring(member: NodeId): boolean
+  /** Whether any data, also of others, may hold up heartbeats on the link. Raft asks once in a tick. */
+  isLoaded?(member: NodeId): boolean
+}
+
 /** What a PBFT cluster has proved about a command. It is the same on all members. */
 export interface CommandOrigin {
   /** The member or client that has signed it. */

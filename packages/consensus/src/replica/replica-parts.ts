@@ -4,7 +4,7 @@ import type { Clock, Logger, Random } from '@myelin/base'
 import type { Membership, NodeId } from '../raft/membership.ts'
 import type { RaftOptions } from '../raft/options.ts'
 import type { Role } from '../raft/raft-node.ts'
-import type { ReplicaStorage, ReplicaTransport, StateMachine } from './ports.ts'
+import type { MemberLinks, ReplicaStorage, ReplicaTransport, StateMachine } from './ports.ts'
 
 export interface ReplicaParts {
   readonly id: NodeId
@@ -13,6 +13,7 @@ export interface ReplicaParts {
   readonly storage: ReplicaStorage
   readonly transport: ReplicaTransport
   readonly machine: StateMachine
+  readonly links?: MemberLinks | undefined
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger

@@ -32,6 +32,8 @@ export class Replica implements AsyncDisposable {
   /** Messages for new members, which wait for a snapshot that names them. */
   readonly #offers = new Map<NodeId, Message>()
   readonly #delays = new LinkDelays()
+  /** A leader that has stepped down, although its data may still be arriving. */
+  #resigned: NodeId | undefined
   #ticks = 0
 
   static async open(parts: ReplicaParts): Promise<Replica> {
@@ -61,6 +63,8 @@ export class Replica implements AsyncDisposable {
       logger: parts.logger,
       tickMs,
       timeoutMs,
+      links: parts.links,
+      voters: () => this.#node.members.voters,
       node: this.#node,
       stopsOnThrow: true,
       tick: () => this.#tick(),
@@ -174,8 +178,11 @@ export class Replica implements AsyncDisposable {
       this.#received = { mark: message.snapshot, data: snapshot }
     this.#delays.heard(message, this.#compaction.snapshot.data.length)
     // A leader that has stepped down asks for votes, and each of its questions would excuse it anew.
-    if (message.kind === 'pre-vote' && message.from === this.#node.leader)
+    if (message.kind === 'pre-vote' && message.from === this.#node.leader) {
       this.#delays.forget(message.from)
+      this.#resigned = message.from
+    } else if (message.kind === 'heartbeat' || this.#node.role === 'leader')
+      this.#resigned = undefined
     if (message.kind === 'propose' || message.kind === 'read') this.#notices.asked(message.from)
     if (message.kind === 'propose' && this.#requests.isRepeated(message)) return
     const { isRecovering } = this.#node
@@ -191,7 +198,9 @@ export class Replica implements AsyncDisposable {
   }
 
   #tick(): void {
-    this.#delays.tick((member) => this.#node.excuse(member))
+    const excuse = (member: NodeId) => void (member === this.#resigned || this.#node.excuse(member))
+    this.#delays.tick(excuse, this.#parts.links)
+    for (const member of this.#driver.transferring) excuse(member)
     this.#node.tick()
     this.#requests.tick()
     this.#ticks += 1

@@ -2,7 +2,13 @@
 // lost, so each is made again for a new leader, and after a time unless it shows up in the log.
 
 import { emptyBytes, hexEncode, type Random } from '@myelin/base'
-import { entryBytesMax, largeProposalBytes, repeatBytesPerTick, retryTicks } from '../limits.ts'
+import {
+  entryBytesMax,
+  largeProposalBytes,
+  proposalBytesMin,
+  repeatBytesPerTick,
+  retryTicks,
+} from '../limits.ts'
 import { entryBytes } from '../raft/log.ts'
 import type { EntryContent, MessageOf } from '../raft/messages.ts'
 import type { Ready } from '../raft/outbox.ts'
@@ -46,6 +52,8 @@ export class Requests {
   /** Reads that wait until the state machine has come so far. */
   #readsDue: { readonly index: number; readonly id: string }[] = []
   #ticks = 0
+  /** When data was last under way to or from the leader. */
+  #transferTick = Number.NEGATIVE_INFINITY
   /** The term whose leader was asked for everything that waits. */
   #askedTerm = 0
 
@@ -66,12 +74,18 @@ export class Requests {
 
   tick(): void {
     this.#ticks += 1
-    const isLinkBusy = this.#parts.delays.isExcused(this.#parts.node.leader)
+    const { delays, driver, node } = this.#parts
+    const isLinkBusy = delays.isExcused(node.leader)
+    if (driver.transferring.includes(node.leader ?? '')) this.#transferTick = this.#ticks
+    // When a proposal has reached the leader, it takes a moment until its entry is announced.
+    const isTransferring = this.#ticks - this.#transferTick < retryTicks
     let logged: ReadonlySet<string> | undefined
     for (const waiting of this.#underWay.values()) {
       if (waiting.dueTick > this.#ticks) continue
       logged ??= this.#logged()
-      const isOnItsWay = isLinkBusy && waiting.command.length > largeProposalBytes
+      const { length } = waiting.command
+      const isOnItsWay =
+        (isLinkBusy && length > largeProposalBytes) || (isTransferring && length > proposalBytesMin)
       if (isOnItsWay || logged.has(waiting.id)) waiting.dueTick = this.#ticks + retryTicks
       else this.#ask(waiting, waiting.repeats + 1)
     }
@@ -113,8 +127,11 @@ export class Requests {
   }
 
   readReady(id: string, index: number): void {
-    if (index > this.#parts.node.log.applied) this.#readsDue.push({ index, id })
-    else this.#underWay.get(id)?.resolve(emptyBytes)
+    const waiting = this.#underWay.get(id)
+    if (index <= this.#parts.node.log.applied) return void waiting?.resolve(emptyBytes)
+    this.#readsDue.push({ index, id })
+    // It only waits for entries now, so asking again would not help.
+    if (waiting !== undefined) waiting.dueTick = Number.POSITIVE_INFINITY
   }
 
   applied(): void {
