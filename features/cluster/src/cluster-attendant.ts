@@ -2,6 +2,7 @@
 // the members, and says why a call has failed.
 
 import type { Clock, Logger } from '@myelin/base'
+import type { MemberLinks } from '@myelin/consensus'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { ClusterCore } from './cluster-core.ts'
@@ -18,6 +19,7 @@ export interface AttendantParts {
   readonly identity: ClusterIdentity
   readonly notes: ClusterIdentityParts['notes'] & { noteMembers(members: readonly string[]): void }
   readonly clock: Clock
+  readonly links: MemberLinks
   readonly logger: Logger
   stateBytes(): number
   /** Proposes a command without an effect. */

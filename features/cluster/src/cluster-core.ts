@@ -27,6 +27,8 @@ import type { CoreStatus } from './cluster-status.ts'
 import type { FrameLanes } from './frame-lanes.ts'
 import { pbftName, raftName } from './frame-names.ts'
 import { ambiguousJoinNotice } from './inviter-poll.ts'
+import { farHeartbeatMs } from './limits.ts'
+import type { MemberTransfers } from './member-transfers.ts'
 import { wishFor } from './pbft-wishes.ts'
 import { RaftPeers } from './raft-peers.ts'
 
@@ -63,6 +65,7 @@ export interface ClusterCoreParts {
   readonly storage: ReplicaStorage
   readonly machine: StateMachine
   readonly frames: Pick<FrameLanes, 'send'>
+  readonly links: MemberTransfers
   /** Empty if the cluster has none. An agent that waits for Raft adopts that of the member that adds it. */
   lineage(): string
   adopt(lineage: string): void
@@ -81,12 +84,15 @@ export interface ClusterCoreParts {
 
 export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
   const { frames, lineage } = parts
+  const isNeedless = needlessMessages(parts)
   const send = (message: Message, snapshot: Uint8Array | undefined) => {
+    if (isNeedless(message)) return
     const { to, kind } = message
     const frame = withLineage(lineage(), encodeMessage(message))
     frames.send(to, frame, {
       snapshot,
       isOrdered: kind === 'append',
+      isProposal: kind === 'propose',
       name: raftName(message),
       begins: () => {
         frames.send(to, Uint8Array.of(largeFrameNotice))
@@ -119,7 +125,7 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     disconnected: (node) => replica.expectNothing(node),
     transfer: (to) => replica.transfer(to),
     take: (from, bytes, snapshot) => {
-      if (peers.take(from, bytes)) return undefined
+      if (peers.take(from, bytes) || parts.links.take(from, bytes)) return undefined
       if (bytes[0] === ambiguousJoinNotice) return void parts.refusedToJoin?.(from)
       if (!peers.admits(from)) return 'sender_no_member'
       if (bytes[0] === largeFrameNotice) return void replica.expectDelay(from)
@@ -139,6 +145,21 @@ export async function raftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
       return undefined
     },
     [Symbol.asyncDispose]: () => replica[Symbol.asyncDispose](),
+  }
+}
+
+/** Picks out what Raft repeats with every tick, and what would take a large share of a slow link. */
+function needlessMessages({ links, clock }: ClusterCoreParts): (message: Message) => boolean {
+  const beatMs = new Map<string, number>()
+  return (message) => {
+    const { to } = message
+    if (message.kind === 'append') return message.entries.length === 0 && links.isSending(to)
+    if (message.kind !== 'heartbeat' || message.read !== undefined || !links.outageMs(to))
+      return false
+    const nowMs = clock.monotonicMs()
+    if (nowMs < (beatMs.get(to) ?? nowMs)) return true
+    beatMs.set(to, nowMs + farHeartbeatMs)
+    return false
   }
 }
 
@@ -172,6 +193,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
       send: (to, message) =>
         frames.send(to, encodeOnce(message), {
           name: pbftName(message),
+          isProposal: pbftName(message) !== undefined,
           isRepeated: message.kind !== 'state',
         }),
     },
@@ -218,6 +240,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
       throw clusterFault('a cluster that tolerates lies chooses its leader itself')
     },
     take: (from, bytes) => {
+      if (parts.links.take(from, bytes)) return undefined
       const [theirs, frame] = readLineage(bytes)
       if (theirs !== lineage) return 'cluster_foreign'
       parts.heard(from)

@@ -4,12 +4,15 @@
 import type { Clock } from '@myelin/base'
 import { largeProposalBytes } from '@myelin/consensus'
 import type { ClusterFrames } from './cluster-frames.ts'
-import { busyLaneMs, laneBytesMax, repeatBytesPerMs } from './limits.ts'
+import { busyLaneMs, confirmedFrameBytes, laneBytesMax, repeatBytesPerMs } from './limits.ts'
+import type { MemberTransfers } from './member-transfers.ts'
 
 export interface Carriage {
   readonly snapshot?: Uint8Array | undefined
   /** It must not pass a large frame, however small it is. */
   readonly isOrdered?: boolean
+  /** It carries proposals, so it is less urgent than heartbeats and votes. */
+  readonly isProposal?: boolean
   /** A large frame is dropped while one with the same name is waiting or under way. */
   readonly name?: string | undefined
   /** The same for a while afterwards, because its protocol repeats it without waiting for an answer. */
@@ -37,27 +40,44 @@ export class FrameLanes {
   readonly #frames: Pick<ClusterFrames, 'deliver'>
   readonly #clock: Clock
   readonly #lanes = new Map<string, Lane>()
+  readonly #transfers: MemberTransfers
+  /** Members and names of the frames that have not arrived yet. */
+  readonly #unconfirmed = new Set<string>()
 
-  constructor(frames: Pick<ClusterFrames, 'deliver'>, clock: Clock) {
+  constructor(frames: Pick<ClusterFrames, 'deliver'>, clock: Clock, transfers: MemberTransfers) {
+    this.#transfers = transfers
     this.#frames = frames
     this.#clock = clock
   }
 
   send(to: string, frame: Uint8Array, carriage: Carriage = {}): void {
-    const { snapshot, isOrdered = false } = carriage
+    const { snapshot, isOrdered = false, isProposal = false, name } = carriage
+    if (this.#unconfirmed.size > 0 && this.#unconfirmed.has(`${to} ${name}`)) return
     const lane = this.#laneOf(to)
     const isLarge = snapshot !== undefined || frame.length > largeProposalBytes
     if (isLarge) this.#add(to, { ...carriage, frame })
     else if (isOrdered && lane?.waiting[0] !== undefined) this.#add(to, { frame })
     else {
-      const priority = lane === undefined || isOrdered ? 'high' : 'critical'
-      this.#frames.deliver(to, frame, { priority }).catch(() => {})
+      // On a far or slow link, another feature's data may wait in the session.
+      const isFar = Boolean(this.#transfers.outageMs(to))
+      const isUrgent = !isOrdered && (lane !== undefined || (isFar && !isProposal))
+      const handedOver = this.#frames.deliver(to, frame, {
+        priority: isUrgent ? 'critical' : 'high',
+      })
+      if (isFar && frame.length > confirmedFrameBytes) void this.#follow(to, name, handedOver)
+      else handedOver.catch(() => {})
     }
   }
 
   /** Drops all that has not begun. */
   [Symbol.dispose](): void {
     for (const { waiting } of this.#lanes.values()) waiting.length = 0
+  }
+
+  async #follow(to: string, name: string | undefined, handedOver: Promise<void>): Promise<void> {
+    if (name !== undefined) this.#unconfirmed.add(`${to} ${name}`)
+    await this.#transfers.follow(to, handedOver)
+    this.#unconfirmed.delete(`${to} ${name}`)
   }
 
   #laneOf(to: string): Lane | undefined {
@@ -84,7 +104,9 @@ export class FrameLanes {
       for (let item = lane.waiting[0]; item !== undefined; item = lane.waiting[0]) {
         const { frame, snapshot, name, isRepeated } = item
         item.begins?.()
-        await this.#frames.deliver(to, frame, { snapshot })
+        const handedOver = this.#frames.deliver(to, frame, { snapshot })
+        void this.#follow(to, name, handedOver)
+        await handedOver
         const nowMs = this.#clock.monotonicMs()
         const repeatMs = isRepeated === true ? frame.length / repeatBytesPerMs : 0
         if (name !== undefined) lane.names.set(name, nowMs + repeatMs)

@@ -1,6 +1,6 @@
 // The limits of an agent in a cluster.
 
-import { mib } from '@myelin/base'
+import { kib, mib } from '@myelin/base'
 
 /** How often an agent asks the members that it knows for their leader, at most, in ms. */
 export const leaderQuestionMs = 1000
@@ -43,6 +43,15 @@ export const busyLaneMs = 60_000
 
 /** A large frame of PBFT is not repeated before a link of so many bytes per ms has carried it. */
 export const repeatBytesPerMs = 128
+
+/** Bytes of a frame above which its arrival over a far or slow link is confirmed. */
+export const confirmedFrameBytes = 2 * kib
+
+/** How often a member is told that data is still on its way there, in ms. */
+export const noticeMs = 1000
+
+/** The least time between two heartbeats over a far or slow link, in ms. Each costs about 500 bytes. */
+export const farHeartbeatMs = 250
 
 /** A member that lacks more entries is far behind. */
 export const lagEntriesMax = 1000

@@ -2,14 +2,15 @@
 // call, and with a probe that replicas of every version answer.
 
 import { type Clock, sleep } from '@myelin/base'
-import { slowLinkBytesPerMs } from '@myelin/consensus'
+import { type MemberLinks, slowLinkBytesPerMs } from '@myelin/consensus'
 import type { ClusterCore } from './cluster-core.ts'
-import { catchUpMs, newcomerAskMs, newcomerSilenceMs } from './limits.ts'
+import { catchUpMs, newcomerAskMs, newcomerSilenceMs, noticeMs } from './limits.ts'
 import type { RollAnswer } from './roll-frames.ts'
 
 export interface PresenceParts {
   readonly core: ClusterCore
   readonly clock: Clock
+  readonly links: MemberLinks
   /** Sends the question of the roll call. */
   ask(node: string): void
   /** How much a new member has to fetch, in bytes. */
@@ -83,15 +84,17 @@ export class Presence {
 
   /** Resolves with undefined when a new member is ready, or with why it is not. */
   async faultOf(node: string): Promise<string | undefined> {
-    const { core, clock, stateBytes } = this.#parts
+    const { core, clock, links, stateBytes } = this.#parts
     const isRaft = core.status.tolerates === 'crashes'
     const one: Asked = { node, mark: isRaft ? core.status.committed : 0 }
     const startMs = clock.monotonicMs()
-    const allowedMs = catchUpMs + stateBytes() / slowLinkBytesPerMs
+    let allowedMs = catchUpMs + stateBytes() / slowLinkBytesPerMs
     const faultAfter = (waitedMs: number) => {
       if (one.obstacle !== undefined) return one.obstacle
       if ((one.refusals ?? 0) > refusalsMax) return ambiguity
-      if (startMs + waitedMs - (one.heardMs ?? startMs) > newcomerSilenceMs)
+      if (links.isTransferring(node)) allowedMs = Math.max(allowedMs, waitedMs + catchUpMs)
+      const outageMs = one.heardMs === undefined ? 0 : (links.outageMs(node) ?? 0)
+      if (startMs + waitedMs - (one.heardMs ?? startMs) > newcomerSilenceMs + outageMs)
         return `it does not answer, or is in another cluster; start it, and run "myelin cluster join" there${isRaft ? '' : ' with the founders'}`
       if (waitedMs <= allowedMs) return undefined
       return `it has not caught up in ${Math.round(allowedMs / 1000)} s; check its network, and that its "myelin cluster join --from" names a member`
@@ -107,7 +110,7 @@ export class Presence {
   }
 
   async #askUntil(asked: readonly Asked[], isOver: (waitedMs: number) => boolean): Promise<void> {
-    const { core, clock, ask, requireStanding } = this.#parts
+    const { core, clock, links, ask, requireStanding } = this.#parts
     const startMs = clock.monotonicMs()
     for (const one of asked) this.#asked.add(one)
     try {
@@ -117,7 +120,10 @@ export class Presence {
           ask(node)
           core.probe(node)
         }
-        await sleep(clock, pauseMs)
+        await sleep(
+          clock,
+          asked.some(({ node }) => links.isTransferring(node)) ? noticeMs : pauseMs,
+        )
         pauseMs = Math.min(2 * pauseMs, newcomerAskMs)
       }
     } finally {

@@ -26,11 +26,14 @@ import { ClusterIdentity } from '../cluster-identity.ts'
 import { clusterFault } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { FrameLanes } from '../frame-lanes.ts'
+import { MemberTransfers, type MemberTransfersParts } from '../member-transfers.ts'
 import { RecentChanges } from '../watch/recent-changes.ts'
 import { ClusterNotes } from './cluster-notes.ts'
 
 export interface ReplicatedStoreParts extends ClusterFramesParts {
-  readonly agent: ClusterFramesParts['agent'] & Pick<Agent, 'watchPeers'>
+  readonly agent: ClusterFramesParts['agent'] &
+    MemberTransfersParts['agent'] &
+    Pick<Agent, 'watchPeers'>
   readonly keys: AgentKeys | ProvidedAgentKeys
   /** The folder of the cluster. Undefined keeps it in memory. */
   readonly folder: string | undefined
@@ -79,8 +82,14 @@ export async function openReplicatedStore(
   const open = kind.tolerates === 'lies' ? pbftCore : raftCore
   // A cluster that was recovered elsewhere must decide nothing more.
   const isOver = () => notes.kind.supersededBy !== undefined
-  const lanes = new FrameLanes(frames, clock)
-  const shared = { id: agent.id, clock, random, logger, notes }
+  const links: MemberTransfers = new MemberTransfers({
+    agent,
+    clock,
+    send: (to, frame) => identity.send(to, frame),
+    isMember: (from) => replica.isMember(from),
+  })
+  const lanes = new FrameLanes(frames, clock, links)
+  const shared = { id: agent.id, clock, random, logger, notes, links }
   let attendant: Attendant | undefined
   const identity: ClusterIdentity = new ClusterIdentity({
     ...shared,
@@ -215,6 +224,7 @@ export async function openReplicatedStore(
       closing.abort(clusterFault('this agent has left the cluster, or opened it anew'))
       own[Symbol.dispose]()
       lanes[Symbol.dispose]()
+      links[Symbol.dispose]()
       member[Symbol.dispose]()
       listening[Symbol.dispose]()
       sessions[Symbol.dispose]()
