@@ -17,6 +17,7 @@ import {
   type Vertex,
 } from '@myelin/consensus'
 import { type ClusterKind, ReplicaFiles } from '@myelin/engines/replicas'
+import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import type { AgentId, AgentKeys } from '@myelin/identity'
 import { type ClaimProof, claimProof, memberKeys, registerName } from '../claim-proof.ts'
@@ -34,7 +35,8 @@ const textBytesMax = 255
 const rollMs = 3000
 const rollMembersMax = 16
 
-export interface ClaimRegisterParts extends Pick<ClaimNetworkParts, 'agent' | 'mesh'> {
+export interface ClaimRegisterParts extends Pick<ClaimNetworkParts, 'mesh'> {
+  readonly agent: ClaimNetworkParts['agent'] & Pick<Fabric, 'sessionsWith'>
   /** With `successors`, the member only reads its log, and sends nothing. */
   readonly kind: ClusterKind
   readonly inherited: readonly Inherited[]
@@ -103,6 +105,10 @@ export class ClaimRegister implements AsyncDisposable {
       keys: { ...(isPostQuantum ? hybridChecks(known ?? new Map()) : memberKeys), sign },
       rule: (next, before) => heritage.allows(next, before),
       storage: folder === undefined ? memoryStorage() : new ReplicaFiles(folder),
+      links: {
+        outageMs: (member) => agent.sessionsWith(member as AgentId)[0]?.outageMs,
+        isTransferring: () => false,
+      },
       transport: { send: (message, to) => kind.successors ?? network.current?.send(message, to) },
     })
     const take: ClaimNetworkParts['take'] = (from, message) => replica.receive(from, message)
