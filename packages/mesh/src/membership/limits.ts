@@ -80,3 +80,6 @@ assert(
   stateBytesMax + presenceBytesMax < membershipMessageBytesMax,
   'a page of state with one more claim fits a message',
 )
+
+/** A link that moves so many bytes per ms carries a transfer, behind which probes and answers wait. */
+export const transferBytesPerMs = 4

@@ -58,7 +58,8 @@ export class Membership {
     const neighbourhood = new Neighbourhood({ clock, table, mayCall })
     this.#neighbourhood = neighbourhood
     const neighbours = () => neighbourhood.all()
-    const common = { clock, random, options, table, neighbours }
+    const progress = parts.progress ?? (() => 0)
+    const common = { clock, random, options, table, neighbours, progress }
     const voice = new Voice({
       ...common,
       isCurrent: (claim) => this.#register.isCurrent(claim),

@@ -88,6 +88,8 @@ export interface MembershipParts {
   admits?(presence: Presence): boolean
   /** Whether this agent may open a session with a member that has an address. By default it may. */
   canCall?(presence: Presence): boolean
+  /** Counts the bytes that move to or from a member on a slow link. During a transfer, it does not count as failed. */
+  progress?(agent: AgentId): number
   /** Shares verified claims between several instances in one process. */
   readonly book?: ClaimBook | undefined
 }

@@ -5,7 +5,7 @@
 import type { Clock, Random, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { fraction, someOf } from '../choice.ts'
-import { favoursMax } from './limits.ts'
+import { favoursMax, transferBytesPerMs } from './limits.ts'
 import type { LocalHealth } from './local-health.ts'
 import type { Entry } from './member-table.ts'
 import type { MessageKind } from './message.ts'
@@ -18,6 +18,7 @@ export interface ProberParts {
   readonly health: LocalHealth
   /** Returns the members to watch. */
   neighbours(): readonly Entry[]
+  progress(agent: AgentId): number
   say(to: AgentId, kind: MessageKind, number: number, body?: Uint8Array): void
   /** Called when a member has answered neither this agent nor others. */
   silent(entry: Entry): void
@@ -27,6 +28,8 @@ interface Probe {
   readonly target: Entry
   readonly number: number
   readonly sentMs: number
+  /** The progress of the target at that time. */
+  readonly bytes: number
   /** When the next probe begins. */
   readonly dueMs: number
   readonly helpers: Set<AgentId>
@@ -126,7 +129,8 @@ export class Prober {
     const [number, sentMs] = [this.#nextNumber(), clock.monotonicMs()]
     const { factor } = health
     const dueMs = sentMs + options.probeMs * factor
-    const probe = { target, number, sentMs, dueMs, helpers: new Set<AgentId>(), isAnswered: false }
+    const [bytes, helpers] = [this.#parts.progress(target.presence.agent), new Set<AgentId>()]
+    const probe = { target, number, sentMs, bytes, dueMs, helpers, isAnswered: false }
     this.#probe = probe
     // This comes before the ping, because the answer may follow at once.
     this.#timer = clock.setTimer(options.probeTimeoutMs * factor, () => {
@@ -159,13 +163,18 @@ export class Prober {
     const isLate = clock.monotonicMs() - probe.dueMs > options.probeTimeoutMs * lateShare
     // If this agent is late itself, it may not have read the answer yet.
     if (isLate) health.change(1)
-    else if (!probe.isAnswered) {
+    else if (!probe.isAnswered && !this.#isBusy(probe)) {
       // Helpers that have reported a missing answer are not counted. Helpers that have reported
       // nothing suggest that this agent itself has a problem.
       health.change(probe.helpers.size)
       silent(probe.target)
     }
     this.#begin()
+  }
+
+  #isBusy({ target, bytes, sentMs, dueMs }: Probe): boolean {
+    const movedBytes = this.#parts.progress(target.presence.agent) - bytes
+    return movedBytes > transferBytesPerMs * (dueMs - sentMs)
   }
 
   #next(): Entry | undefined {

@@ -18,6 +18,7 @@ export interface RegisterParts {
   readonly table: MemberTable
   readonly ledger: Ledger
   admits(presence: Presence): boolean
+  progress(agent: AgentId): number
   tell(event: MembershipEvent): void
   /** Called for claims that others should hear. */
   spread(claim: Claim): void
@@ -38,6 +39,7 @@ export class Register {
       clock,
       options,
       table,
+      progress: parts.progress,
       suspected: (entry) => this.#tell('suspected', entry),
       failed: (entry) => {
         table.change(entry, 'failed', clock.wallMs())

@@ -3,8 +3,9 @@
 // accepted from others: each member decides this itself.
 
 import type { Clock } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import type { Accusation } from './accusation.ts'
-import { accusersMax } from './limits.ts'
+import { accusersMax, transferBytesPerMs } from './limits.ts'
 import type { Entry, MemberTable } from './member-table.ts'
 import type { MembershipOptions } from './ports.ts'
 
@@ -12,6 +13,7 @@ export interface SuspicionParts {
   readonly clock: Clock
   readonly options: Required<MembershipOptions>
   readonly table: MemberTable
+  progress(agent: AgentId): number
   suspected(entry: Entry): void
   failed(entry: Entry): void
 }
@@ -21,6 +23,8 @@ const patience = 6
 
 export class Suspicions {
   readonly #parts: SuspicionParts
+  /** The progress of each suspect when its time began. */
+  readonly #startBytes = new WeakMap<Entry, number>()
 
   constructor(parts: SuspicionParts) {
     this.#parts = parts
@@ -34,7 +38,7 @@ export class Suspicions {
     if (accusations.has(accusation.accuser) || accusations.size >= accusersMax) return false
     accusations.set(accusation.accuser, accusation)
     if (entry.state === 'alive') {
-      entry.suspectedMs = clock.monotonicMs()
+      this.#begin(entry)
       table.change(entry, 'suspect', clock.wallMs())
       suspected(entry)
     }
@@ -65,17 +69,24 @@ export class Suspicions {
     return this.#parts.table.living - 1 < needed ? 0 : needed
   }
 
+  #begin(entry: Entry): void {
+    entry.suspectedMs = this.#parts.clock.monotonicMs()
+    this.#startBytes.set(entry, this.#parts.progress(entry.presence.agent))
+  }
+
   #wait(entry: Entry): void {
-    const { clock, options, failed } = this.#parts
+    const { clock, options, failed, progress } = this.#parts
     entry.verdict?.cancel()
     const waitedMs = clock.monotonicMs() - entry.suspectedMs
     const leftMs = Math.max(0, this.patienceMs(entry.accusations?.size ?? 1) - waitedMs)
     const dueMs = clock.monotonicMs() + leftMs
     entry.verdict = clock.setTimer(leftMs, () => {
-      // This process was asleep and may have missed the refutation, so the suspect gets its time
-      // once more.
-      if (clock.monotonicMs() - dueMs > options.probeMs) {
-        entry.suspectedMs = clock.monotonicMs()
+      const movedBytes = progress(entry.presence.agent) - (this.#startBytes.get(entry) ?? 0)
+      const isBusy = movedBytes > transferBytesPerMs * (dueMs - entry.suspectedMs)
+      // The refutation may wait behind a transfer, or this process was asleep and has missed it. So
+      // the suspect gets its time once more.
+      if (isBusy || clock.monotonicMs() - dueMs > options.probeMs) {
+        this.#begin(entry)
         this.#wait(entry)
         return
       }

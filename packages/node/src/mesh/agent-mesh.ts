@@ -104,6 +104,8 @@ export class AgentMesh implements AsyncDisposable {
       describe: () => this.#describe(),
       admits: ({ agent: id }) => this.#evicted.peek(id) === undefined,
       canCall: (presence) => canCall(presence.agent),
+      progress: (id) =>
+        agent.fabric.sessionsWith(id)[0]?.outageMs ? agent.fabric.transferredBytes(id) : 0,
     })
     this.#membership = membership
     const common = { agent, home, clock, random, membership, canCall }
