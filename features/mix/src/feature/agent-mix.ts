@@ -89,7 +89,9 @@ export class AgentMix implements Disposable {
     const arrivals = open.use(new MixArrivals(clock))
     const directory = open.use(new MixDirectory(parts))
     const paths = new MixPaths({ ...parts, directory, meanMs })
-    const outbox = open.use(new MixOutbox({ ...parts, paths, arrivals, meanMs, forward }))
+    const isAnyFar = (all: readonly AgentId[]) =>
+      all.some((one) => fabric.sessionsWith(one)[0]?.outageMs)
+    const outbox = open.use(new MixOutbox({ ...parts, paths, arrivals, meanMs, forward, isAnyFar }))
     const needed = layerMixesMin * mixesOnPath
     const listed = new Set(parts.listed).size
     if (listed > 0 && listed < needed) logger.log('warn', 'mix-list-short', { listed, needed })

@@ -101,7 +101,8 @@ export class MixMail implements Disposable {
       const passed: AgentId[] = []
       const recipient = paths.renewed(first)
       for (const part of split.parts) passed.push(...(await outbox.send(recipient, part)))
-      const answeredMs = await arrivals.wait(split.id, outbox.answerMs * growth ** attempt)
+      const waitMs = outbox.attemptMs(attempt, split.parts.length, passed)
+      const answeredMs = await arrivals.wait(split.id, waitMs)
       if (answeredMs !== undefined) return
       if (providers.of(to).length > 0) throw new Error('the recipient has gone away')
       outbox.suspect(passed)

@@ -15,6 +15,8 @@ export const growth = 1.5
 const agentBytes = 32
 /** How long the way to another agent and back may take, apart from delays. */
 const wayMs = 5000
+/** How long a link of 256 kbit/s needs for the largest packet. */
+const slowPacketMs = 250
 /** The delays of a loop take longer than so many means once in two million times. */
 const loopMeans = 20
 /** Loops through each mix that is probed, and in all. */
@@ -28,6 +30,8 @@ export interface MixOutboxParts {
   readonly meanMs: number
   /** The mean time between two packets, whether there is mail or not. 0 for mail only. */
   readonly coverMs: number
+  /** Whether the link to any of these agents is far or slow. */
+  isAnyFar(agents: readonly AgentId[]): boolean
   forward(to: AgentId, packet: Uint8Array): void
 }
 
@@ -62,6 +66,12 @@ export class MixOutbox implements Disposable {
   get answerMs(): number {
     const { meanMs, coverMs } = this.#parts
     return wayMs + 2 * (2 * (mixesOnPath + 1) * meanMs + coverMs * (2 + this.waiting))
+  }
+
+  /** How long an attempt waits for its answer. Mixes show no progress, so slow links get time for each packet. */
+  attemptMs(attempt: number, packets: number, passed: readonly AgentId[]): number {
+    const travelMs = this.#parts.isAnyFar(passed) ? 2 * packets * slowPacketMs : 0
+    return this.answerMs * growth ** attempt + travelMs
   }
 
   /** Resolves with the mixes that the packet passes. */

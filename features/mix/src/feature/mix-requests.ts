@@ -23,7 +23,7 @@ import { curvePackets, hybridPackets, type PacketKind } from '../packet-kind.ts'
 import { MessageParts, partsFor, splitMessage } from '../parts.ts'
 import type { ReplyBlock } from '../reply-block.ts'
 import { sphinxPackets } from '../sphinx-packets.ts'
-import { attemptsMax, growth, type MixOutbox } from './mix-outbox.ts'
+import { attemptsMax, type MixOutbox } from './mix-outbox.ts'
 import type { MixEnd, MixPaths } from './mix-paths.ts'
 
 /** Encrypted mail never begins with this. */
@@ -218,7 +218,8 @@ export class MixRequests implements Disposable {
       if (split === undefined) throw new NodeError('NODE_PEER', 'the mail is too long for mixes')
       for (const part of split.parts)
         passed.push(...(await outbox.send(paths.renewed(question.to), part)))
-      const limit = { clock, signal, timeoutMs: outbox.answerMs * growth ** attempt, what: 'mixes' }
+      const timeoutMs = outbox.attemptMs(attempt, split.parts.length + question.blocks, passed)
+      const limit = { clock, signal, timeoutMs, what: 'mixes' }
       const found = await withDeadline(answer, limit).catch(() => signal.throwIfAborted())
       if (found !== undefined) return found
       outbox.suspect(passed)
