@@ -1,5 +1,6 @@
 // The bytes of a session within an onion route, at the caller.
 
+import { concatBytes } from '@myelin/base'
 import type { TunnelBase } from '@myelin/fabric'
 import type { OnionCircuit } from './onion-circuit.ts'
 
@@ -9,6 +10,9 @@ export class OnionStream implements TunnelBase {
   readonly #circuit: OnionCircuit
   /** Directions that have ended. */
   readonly #sides = new Set<'here' | 'there'>()
+  /** Less than a cell. It waits for the further writes of this turn, because a cell is padded. */
+  #rest: Uint8Array = nothing
+  #hasRoom = true
 
   constructor(circuit: OnionCircuit) {
     this.#circuit = circuit
@@ -20,10 +24,11 @@ export class OnionStream implements TunnelBase {
 
   write(bytes: Uint8Array): boolean {
     const most = this.#circuit.route.dataBytes
-    let hasRoom = true
-    for (let at = 0; at < bytes.length; at += most)
-      hasRoom = this.#circuit.send({ kind: 'data', data: bytes.subarray(at, at + most) })
-    return hasRoom
+    if (this.#rest.length === 0) queueMicrotask(() => this.#flush())
+    let rest = concatBytes(this.#rest, bytes)
+    for (; rest.length >= most; rest = rest.subarray(most)) this.#send(rest.subarray(0, most))
+    this.#rest = rest
+    return this.#hasRoom
   }
 
   drained(): Promise<void> {
@@ -31,6 +36,7 @@ export class OnionStream implements TunnelBase {
   }
 
   finish(): void {
+    this.#flush()
     this.#circuit.send({ kind: 'end', data: nothing })
     this.#ended('here')
   }
@@ -58,6 +64,20 @@ export class OnionStream implements TunnelBase {
         return undefined
       }
     }
+  }
+
+  #send(data: Uint8Array): void {
+    this.#hasRoom = this.#circuit.send({ kind: 'data', data })
+  }
+
+  #flush(): void {
+    try {
+      if (this.#rest.length > 0) this.#send(this.#rest)
+    } catch {
+      // The reader learns that the route has ended.
+      this.#circuit.cut()
+    }
+    this.#rest = nothing
   }
 
   /** The route ends with both directions. */
