@@ -16,6 +16,8 @@ const answers = { refused: 0, taken: 1 } as const
 
 /** How long a neighbour that did not answer is not asked again. */
 const pauseMs = 30_000
+/** Before a longer bundle, an empty request finds out whether the peer takes bundles at all. */
+const unaskedBytesMax = 16_384
 /** It accepts no bundles, or none from this agent, in this session. */
 const finalCodes: ReadonlySet<unknown> = new Set([
   'FABRIC_NO_HANDLER',
@@ -60,6 +62,15 @@ export function contactsOverSessions(
   }
   const begin = (id: AgentId) => {
     if (contacts.has(id)) return
+    let hasAnswered = false
+    const ask = async (bytes: Uint8Array) => {
+      const { payload } = await agent.request(id, bundleTypeName, bytes).catch((error) => {
+        failed(id, error)
+        throw error
+      })
+      hasAnswered = true
+      return payload
+    }
     const link: BundleLink = {
       neighbour: nodeOfAgent(id),
       get bundleBytesMax() {
@@ -68,10 +79,8 @@ export function contactsOverSessions(
       },
       score: (bytes) => scoreOf(usualCostOf('direct', bytes), prefer),
       async send(bundle) {
-        const { payload } = await agent.request(id, bundleTypeName, bundle).catch((error) => {
-          failed(id, error)
-          throw error
-        })
+        if (!hasAnswered && bundle.length > unaskedBytesMax) await ask(new Uint8Array())
+        const payload = await ask(bundle)
         const isTaken = payload instanceof Uint8Array && payload[0] === answers.taken
         return isTaken ? 'taken' : 'refused'
       },
@@ -79,6 +88,7 @@ export function contactsOverSessions(
     contacts.set(id, node.attach(link))
   }
   const handler = agent.handle<Uint8Array>(bundleTypeName, async ({ payload, from }) => {
+    if (payload.length === 0) return Uint8Array.of(answers.refused)
     // The payload's memory belongs to the session, but a store may keep the bundle, so it is copied.
     const taken = await node.take(payload.slice(), nodeOfAgent(from))
     return Uint8Array.of(taken.ok ? answers.taken : answers.refused)
