@@ -8,7 +8,7 @@ import { GatewayError } from '@myelin/gateway'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import { asWritten, hasInexactNumber, keepWritten } from './exact-numbers.ts'
-import { answerMs, crossingMax, heldMax, passingTypesMax } from './limits.ts'
+import { answerMs, crossingMax, heldMax, passingTypesMax, promptBytesMax } from './limits.ts'
 
 /** What a bridge uses of its agent. */
 export type BridgeAgent = Pick<
@@ -78,6 +78,7 @@ export class Crossing {
   /** Those who wait for one of the `crossingMax` places, in their order. */
   readonly #turns = new Set<() => void>()
   #underway = 0
+  #sendingBytes = 0
   #typesRevision = -1
 
   constructor(options: CrossingOptions) {
@@ -100,10 +101,17 @@ export class Crossing {
   ): Promise<void> {
     checkOptions('crossing.send', limits, { ttlMs: is.number, signal: is.signal })
     const { agent } = this.#options
-    const options = { delivery: 'at-least-once', ttlMs: answerMs, ...limits } as const
-    await this.#counted(() =>
-      agent.send(this.#target(to), type, this.#decode(type, payload), options),
-    )
+    this.#sendingBytes += payload.length
+    // A `ttlMs` is fixed, whereas the agent's default counts the time without progress.
+    const ttl = this.#sendingBytes > promptBytesMax ? {} : { ttlMs: answerMs }
+    const options = { delivery: 'at-least-once', ...ttl, ...limits } as const
+    try {
+      await this.#counted(() =>
+        agent.send(this.#target(to), type, this.#decode(type, payload), options),
+      )
+    } finally {
+      this.#sendingBytes -= payload.length
+    }
   }
 
   /** Resolves when the message is stored as mail, or with false if the bridge has no `mail`. */
