@@ -1,6 +1,4 @@
-// A slow link with one queue for TCP and UDP, as a TUN device in this network namespace. A packet
-// to `farHost` comes back to this machine as if from there: its addresses change places, which
-// leaves its checksums valid.
+// Slow links with one queue for TCP and UDP, as a TUN device in this network namespace.
 
 import { execFileSync } from 'node:child_process'
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs'
@@ -8,12 +6,17 @@ import { loadNodeFfi } from '@myelin/base/system'
 
 export const farHost = '10.8.0.2'
 
-export interface BottleneckOptions {
+export interface QueueShape {
   readonly bytesPerMs: number
   /** One way. */
   readonly delayMs: number
   /** Packets that would wait longer are dropped. */
   readonly queueMs: number
+  /** The share of packets that is dropped at random. */
+  readonly lossRate?: number | undefined
+}
+
+export interface BottleneckOptions extends QueueShape {
   /** Packets to these ports pass the queue. Others are only delayed. */
   readonly ports: ReadonlySet<number>
 }
@@ -21,34 +24,69 @@ export interface BottleneckOptions {
 /** TUNSETIFF, and IFF_TUN with IFF_NO_PI, from linux/if_tun.h. */
 const [setInterface, plainTun] = [0x400454can, 0x1001] as const
 
-export function bottleneck({ bytesPerMs, delayMs, queueMs, ports }: BottleneckOptions): Disposable {
+/** One direction of a link. */
+export class PacketQueue {
+  readonly #shape: QueueShape
+  readonly #packets: { readonly dueMs: number; readonly packet: Buffer }[] = []
+  #freeMs = 0
+
+  constructor(shape: QueueShape) {
+    this.#shape = shape
+  }
+
+  add(packet: Buffer, nowMs: number): void {
+    const { bytesPerMs, delayMs, queueMs, lossRate = 0 } = this.#shape
+    if (this.#freeMs - nowMs >= queueMs || Math.random() < lossRate) return
+    this.#freeMs = Math.max(this.#freeMs, nowMs) + packet.length / bytesPerMs
+    this.#packets.push({ dueMs: this.#freeMs + delayMs, packet })
+  }
+
+  *arrived(nowMs: number): Generator<Buffer> {
+    for (const all = this.#packets; all[0] !== undefined && all[0].dueMs <= nowMs; all.shift())
+      yield all[0].packet
+  }
+}
+
+/** A packet to `farHost` comes back as if from there: its addresses change places, which leaves its checksums valid. */
+export function bottleneck({ ports, ...shape }: BottleneckOptions): Disposable {
+  const limited = new PacketQueue(shape)
+  const delayed = new PacketQueue({ ...shape, bytesPerMs: Number.POSITIVE_INFINITY })
+  const device = slowDevice((packet) => {
+    packet.set(Buffer.concat([packet.subarray(16, 20), packet.subarray(12, 16)]), 12)
+    return ports.has(packet.readUInt16BE(22)) ? limited : delayed
+  })
+  ip('address add 10.8.0.1/24 dev slow')
+  return device
+}
+
+/** Creates the device `slow`. Each packet of IPv4 comes back through its queue, and is dropped if it has none. */
+export function slowDevice(
+  queueOf: (packet: Buffer) => PacketQueue | undefined,
+  stepMs = 1,
+): Disposable {
   const fd = openTun('slow')
-  const input = 'address add 10.8.0.1/24 dev slow\nlink set slow up\n'
-  execFileSync('ip', ['-batch', '-'], { input })
-  const ways: { readonly dueMs: number; readonly packet: Buffer }[][] = [[], []]
-  let freeMs = 0
+  ip('link set slow txqueuelen 10000 up')
+  const queues = new Set<PacketQueue>()
   const timer = setInterval(() => {
     const nowMs = performance.now()
     for (let packet = nextPacket(fd); packet !== undefined; packet = nextPacket(fd)) {
-      if (packet[0] !== 0x45) continue
-      const addresses = Buffer.concat([packet.subarray(16, 20), packet.subarray(12, 16)])
-      packet.set(addresses, 12)
-      if (!ports.has(packet.readUInt16BE(22))) ways[0]?.push({ dueMs: nowMs + delayMs, packet })
-      else if (freeMs - nowMs < queueMs) {
-        freeMs = Math.max(freeMs, nowMs) + packet.length / bytesPerMs
-        ways[1]?.push({ dueMs: freeMs + delayMs, packet })
-      }
+      const queue = packet[0] === 0x45 ? queueOf(packet) : undefined
+      if (queue === undefined) continue
+      queues.add(queue)
+      queue.add(packet, nowMs)
     }
-    for (const way of ways)
-      for (; way[0] !== undefined && way[0].dueMs <= nowMs; way.shift())
-        writeSync(fd, way[0].packet)
-  }, 1)
+    for (const queue of queues) for (const packet of queue.arrived(nowMs)) writeSync(fd, packet)
+  }, stepMs)
   return {
     [Symbol.dispose]: () => {
       clearInterval(timer)
       closeSync(fd)
     },
   }
+}
+
+export function ip(...commands: readonly string[]): void {
+  execFileSync('ip', ['-batch', '-'], { input: `${commands.join('\n')}\n` })
 }
 
 export function openTun(name: string): number {
