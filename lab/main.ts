@@ -5,10 +5,9 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { type Tool, toolGroups, tools } from './tools.ts'
+import { ownNetwork, type Tool, toolGroups, tools } from './tools.ts'
 
 const root = join(import.meta.dirname, '..')
-const ownNetwork = ['unshare', '--user', '--map-root-user', '--net', '--mount']
 
 const [name, ...words] = process.argv.slice(2)
 const tool = tools.get(name ?? '')

@@ -9,6 +9,9 @@ export interface Tool {
   readonly needsOwnNetwork?: boolean
 }
 
+/** Starts the command that follows in namespaces of its own. */
+export const ownNetwork = ['unshare', '--user', '--map-root-user', '--net', '--mount']
+
 const quiet = ['--disable-warning=ExperimentalWarning']
 
 export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>> = {
@@ -176,6 +179,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
     impair: {
       file: 'lab/networks/impair.ts',
       summary: 'put a slow or lossy link in front of an agent',
+    },
+    links: {
+      file: 'lab/networks/links/main.ts',
+      summary: 'carry data with every feature over far, slow and failing links',
+      nodeFlags: quiet,
     },
     lossy: {
       file: 'lab/networks/lossy/main.ts',

@@ -58,6 +58,10 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: '50 workers and 20 submitters at Redis and at NATS, and their commands',
     command: lab('fleet', '--jobs', '10000'),
   },
+  links: {
+    summary: 'every feature that carries data, over far, slow and failing links',
+    command: lab('links'),
+  },
   'mail-storm': {
     summary: 'mail and certificates under kills, full disks and wrong clocks',
     command: lab('storm', '--minutes', '2', '--mail-only'),

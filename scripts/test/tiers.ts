@@ -79,6 +79,7 @@ export const gate: readonly string[] = Object.entries({
     'rpc-stream',
     'workflows/keeper',
   ],
+  'lab/test': ['link-matrix.sim'],
   'packages/logs/test': ['log'],
   'packages/mailbox/test': ['mail-store.fuzz'],
   'packages/node/test/admission': ['audience'],

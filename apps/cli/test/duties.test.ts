@@ -4,12 +4,19 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AnyFeature } from '@myelin/feature'
 import { type Use, withoutDuties } from '@myelin/fixtures/duties/use'
+import { findTransfers } from '@myelin/fixtures/transfers/transfer'
 import { builtInFeatures } from '@myelin/node/features'
 import { findUses } from './duties/find-uses.ts'
-import { gapsOf } from './duties/gaps.ts'
+import { gapsOf, transferGaps } from './duties/gaps.ts'
 
 test('every feature has a use, and every duty is tried or has a reason', async () => {
   assert.deepEqual([...gapsOf(builtInFeatures, await findUses())], [])
+})
+
+test('every feature has a row in the link matrix, or a reason', async () => {
+  assert.deepEqual([...transferGaps(builtInFeatures, await findTransfers())], [])
+  assert.match([...transferGaps(builtInFeatures, [])].join(), /vault is not in the link matrix/)
+  assert.match([...transferGaps([], [{ feature: 'notes', doesNotApply: '' }])].join(), /sentence/)
 })
 
 test('a feature without a use, and a duty without a reason, are found', () => {

@@ -2,6 +2,7 @@
 
 import type { AnyFeature } from '@myelin/feature'
 import { type DutyName, dutyTitles, isTried, type Use } from '@myelin/fixtures/duties/use'
+import type { Transfers } from '@myelin/fixtures/transfers/transfer'
 
 export function* gapsOf(features: readonly AnyFeature[], uses: readonly Use[]): Generator<string> {
   for (const { name } of features)
@@ -19,12 +20,26 @@ export function* gapsOf(features: readonly AnyFeature[], uses: readonly Use[]): 
   }
 }
 
+/** Every feature has a row in the link matrix, or says why it has none. */
+export function* transferGaps(features: readonly AnyFeature[], rows: Transfers): Generator<string> {
+  for (const { name } of features)
+    if (!rows.some(({ feature }) => feature === name))
+      yield `the feature ${name} is not in the link matrix; add test/transfers.ts to its package`
+  for (const row of rows) {
+    const reasons = 'run' in row ? Object.values(row.notOn ?? {}) : [row.doesNotApply]
+    if (!reasons.every(isSentence)) yield `${row.feature} needs a sentence on what it leaves out`
+  }
+}
+
+function isSentence(words: unknown): boolean {
+  return typeof words === 'string' && /\S \S.*\.$/.test(words)
+}
+
 function* cellGaps({ duties, play }: Use): Generator<string> {
   for (const name of Object.keys(dutyTitles) as DutyName[]) {
     const cell: Partial<Record<string, unknown>> = duties[name] ?? {}
     const words = cell.says ?? cell.doesNotApply ?? cell.missing
-    if (typeof words !== 'string' || !/\S \S.*\.$/.test(words))
-      yield `needs a sentence on the duty "${name}"`
+    if (!isSentence(words)) yield `needs a sentence on the duty "${name}"`
     else if (play === undefined && isTried(cell)) yield `has no play in which to try "${name}"`
   }
 }

@@ -1,0 +1,10 @@
+// The dashboard in the link matrix (docs/evidence/networks.md#link-matrix).
+
+import type { Transfers } from '@myelin/fixtures/transfers/transfer'
+
+export const transfers: Transfers = [
+  {
+    feature: 'dashboard',
+    doesNotApply: 'It serves a page to a browser, and sends nothing to other agents.',
+  },
+]
