@@ -135,7 +135,12 @@ export class Vaults implements FeatureDuties {
    */
   async join(name: string, options: JoinVaultOptions = {}): Promise<Vault> {
     checkOptions('vault.join', options, { from: guarantee(is.text), signal: is.signal })
-    const { from, signal } = options
+    return await this.joinOffered(name, options, options.signal)
+  }
+
+  /** `signal` ends only the wait for an offer, and that of the options the wait for the content. */
+  async joinOffered(name: string, options: JoinVaultOptions, signal?: AbortSignal): Promise<Vault> {
+    const { from } = options
     if (from !== undefined) requireAgentId(from)
     const shelf = await this.#load()
     for (;;) {
@@ -147,7 +152,7 @@ export class Vaults implements FeatureDuties {
       try {
         const found = await shelf.join(name, from)
         const isJoined = found?.isJoined || found?.copy.vault.isAwaitingContent === true
-        if (found !== undefined) return await this.#filled({ ...found, isJoined }, signal)
+        if (found !== undefined) return await this.#filled({ ...found, isJoined }, options.signal)
         if (!isVaultId(name) && !isVaultName(name)) throw invalidName(name)
         if (signal?.aborted !== true) await changed
         signal?.throwIfAborted()

@@ -45,8 +45,10 @@ const calls: MethodCalls<Methods, Call & { readonly running: Vaults }> = {
     describe({ name, vault: await call.running.create(name), holdsName: true }, call),
   'vault-join': async ({ vault: name, from, timeoutMs }, call) => {
     const limit = timeoutSignal(timeoutMs ?? call.timeoutMs)
-    const options = { from: founderOf(call, from), signal: AbortSignal.any([call.signal, limit]) }
-    const vault = await call.running.join(name, options).catch((error: unknown) => {
+    const limited = AbortSignal.any([call.signal, limit])
+    const isFixed = timeoutMs !== undefined || call.isTimeoutSet === true
+    const options = { from: founderOf(call, from), signal: isFixed ? limited : call.signal }
+    const vault = await call.running.joinOffered(name, options, limited).catch((error: unknown) => {
       if (error !== limit.reason) throw error
       const message = `no agent has offered the vault ${quoted(name)} in time; its founder has to share it`
       throw new NodeError('NODE_VAULT', message, { kind: 'recoverable', cause: error })

@@ -24,7 +24,7 @@ export const vaultJoin = defineCommand({
     }
     const joined = await output.waiting(
       control.call('vault-join', params, signal),
-      'waiting until another agent shares it, or shares it again',
+      'waiting until another agent shares it, or shares it again, and for its content',
     )
     output.result(joined, () => [
       joined.isAwaitingContent
