@@ -8,7 +8,8 @@ export const timeoutOption = {
   'timeout-ms': {
     kind: 'text',
     value: 'MS',
-    describes: 'Give up after this time in ms (default: the setting request.timeoutMs).',
+    describes:
+      'Give up after this time in ms (default: the setting request.timeoutMs, or 60 s without progress).',
   },
 } as const satisfies OptionSpecs
 

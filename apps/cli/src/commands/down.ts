@@ -9,7 +9,7 @@ export const down = defineCommand({
   name: 'down',
   summary: 'Stop the agent, and wait until it has ended.',
   details: [
-    'The agent has shutdown.drainMs to finish its work. The exit code is 0 if it is not running afterwards, also if it was not running before.',
+    'The agent has shutdown.drainMs to finish its work. Unless that is set, it also sends queued messages for as long as they move. The exit code is 0 if it is not running afterwards, also if it was not running before.',
     'Coding agents start the background agent again when they need it, and a service starts again with the machine; see "myelin connect --undo" and "myelin service uninstall". An agent that belongs to a program is not stopped.',
   ],
   options: {

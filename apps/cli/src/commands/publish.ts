@@ -21,7 +21,7 @@ export const publish = defineCommand({
   name: 'publish',
   summary: 'Send a message to all subscribers of a topic.',
   details: [
-    'The message reaches trusted peers that are running and subscribe to TOPIC or to a prefix of it; see "myelin subscribe". The command fails if there are none.',
+    'The message reaches trusted peers that are running and subscribe to TOPIC or to a prefix of it; see "myelin subscribe". The command fails if none receives it.',
     ...payloadDetails,
   ],
   options: {
@@ -60,7 +60,7 @@ export const publish = defineCommand({
       signal,
     )
     const outcome = await output
-      .waiting(published, 'waiting for trusted peers; press Ctrl-C to stop')
+      .waiting(published, 'waiting for trusted peers to receive it; press Ctrl-C to stop')
       .catch((error: unknown) => {
         throw unheard(error, topic)
       })
@@ -71,7 +71,7 @@ export const publish = defineCommand({
         ({ agent, reason }) => `not received by ${nameOf(agent)}: ${printableReason(reason)}`,
       ),
     ])
-    return 0
+    return outcome.delivered === 0 && outcome.failed.length > 0 ? 1 : 0
   },
 })
 

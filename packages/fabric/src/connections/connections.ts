@@ -336,7 +336,11 @@ export class Connections {
     // Only an exception on this side has a cause. A peer can send the code, too.
     if (error.code === 'SESSION_INTERNAL' && error.cause !== undefined)
       this.#parts.log.record(containedFault('session', error.cause, agent))
-    else if (error.kind === 'protocol' && !decisions.has(error.code)) {
+    else if (
+      error.kind === 'protocol' &&
+      error.code !== 'SESSION_LOST' &&
+      !decisions.has(error.code)
+    ) {
       const detail = `${error.code}: ${error.message}`
       this.#parts.log.record({ kind: 'session-broken', severity: 'alert', agent, detail })
     }

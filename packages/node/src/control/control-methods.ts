@@ -346,7 +346,7 @@ async function publish(
       // A peer that does not answer delays no other.
       const reached = agent.trust.list().map((entry) => withDeadline(reach(entry.agent), bounds))
       await Promise.allSettled(reached)
-      return await publishAndFlush(agent, () =>
+      return await publishAndFlush(parts, () =>
         agent.topics.publish(topic, value, { type, signal }),
       )
     },

@@ -2,7 +2,7 @@
 // program handles it there, it waits in the peer's inbox. This costs programs that send at most
 // once nothing, because only calls of the control endpoint ask what happened.
 
-import { base64urlDecode, describeError, MyelinError, ok, sleep } from '@myelin/base'
+import { base64urlDecode, describeError, MyelinError, ok, sleep, withDeadline } from '@myelin/base'
 import type { PeerInfo } from '@myelin/fabric'
 import { parameterFault, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -126,19 +126,23 @@ export function payloadOf(
 
 type Published = ControlMethods['publish']['result']
 
-/** The caller reports who has received the publication, which is nobody for whom it is still queued. */
+/** How long a subscriber may be silent before it counts as not having the publication. It covers an outage. */
+const arrivalStallMs = 25_000
+
+/** The caller reports who has received the publication, so each subscriber has to confirm it. */
 export async function publishAndFlush(
-  agent: NodeAgent,
+  { agent, clock }: CallParts,
   publish: () => Promise<Published>,
 ): Promise<Published> {
-  const before = new Map(agent.peers().map((one) => [one.agent, one.stats.queuedBytes]))
+  const before = new Map(agent.peers().map((one) => [one.agent, one.stats.messagesSent]))
   const outcome = await publish()
   const failed = [...outcome.failed]
   const flushes = agent.peers().map(async ({ agent: id, stats }) => {
-    if (stats.queuedBytes <= (before.get(id) ?? 0) || failed.some((one) => one.agent === id)) return
-    await agent.sessions
-      .flush(id)
-      .catch((error) => failed.push({ agent: id, reason: describeError(error) }))
+    if (stats.messagesSent === before.get(id) || failed.some((one) => one.agent === id)) return
+    const limit = { clock, timeoutMs: arrivalStallMs, progress: queueProgress(agent, id) }
+    await withDeadline(agent.sessions.flush(id), { ...limit, what: 'the publication' }).catch(
+      (error) => failed.push({ agent: id, reason: describeError(error) }),
+    )
   })
   await Promise.all(flushes)
   const delivered = Math.max(0, outcome.delivered - (failed.length - outcome.failed.length))

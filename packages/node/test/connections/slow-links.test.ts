@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { narrow, noise } from '@myelin/fixtures/networks/virtual-hosts'
-import { loadConfiguration } from '@myelin/node'
+import { loadConfiguration, localControl } from '@myelin/node'
 import { distantAgents, poor, pour } from './distant-agents.ts'
 
 const timeout = { code: 'SESSION_REQUEST_TIMEOUT' }
@@ -245,4 +245,15 @@ test('a ping resolves after a short queue, and flush after a long one', async (t
   assert.equal(heard.mock.callCount(), 1)
   await network.run(alice.sessions.flush(bob.id))
   assert.equal(heard.mock.callCount(), 2)
+})
+
+test('the control method counts no subscriber whose link is dead', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, narrow)
+  await network.run(bob.topics.subscribe('news', () => {}).ready)
+  const params = { topic: 'news', type: 'data', payload: 'aGk' }
+  const publish = () => network.run(localControl({ agent: alice, clock }).call('publish', params))
+  assert.equal((await publish()).delivered, 1)
+  network.stall(600_000)
+  const { delivered, failed } = await publish()
+  assert.deepEqual([delivered, failed.map(({ agent }) => agent)], [0, [bob.id]])
 })
