@@ -5,16 +5,13 @@ import { reasonToSkip, runVirtualCell } from '@myelin/fixtures/transfers/cell'
 import { links } from '@myelin/fixtures/transfers/links'
 import { findTransfers } from '@myelin/fixtures/transfers/transfer'
 
-/** These arrive at 256 kbit/s, but their padded cells exceed the ratio there, as the long stage shows. */
-const padded = ['onion', 'dark']
 const rows = (await findTransfers()).filter((row) => 'run' in row)
 
 suite('the link matrix', { concurrency: 4, timeout: 300_000 }, () => {
   for (const row of rows) {
-    const link = padded.includes(row.name) ? 'office' : 'narrow'
-    if (reasonToSkip(row, links[link], true) !== undefined) continue
-    test(`${row.name} arrives whole and is sent once on the ${link} link`, async () => {
-      await runVirtualCell(row, links[link])
+    if (reasonToSkip(row, links.narrow, true) !== undefined) continue
+    test(`${row.name} arrives whole and is sent once on the narrow link`, async () => {
+      await runVirtualCell(row, links.narrow)
     })
   }
 })

@@ -77,6 +77,7 @@ export const localTripMsMax = 15
 export const sendWindowBytesNear = mib
 export const sendWindowBytesFar = 64 * kib
 export const sendWindowBytesMin = 16 * kib
+export const sendWindowBytesPadded = 3 * recordBytesMax
 /** It is far above the usual credit, so that a fast path carries few markers. */
 export const sendWindowBytesMax = 64 * mib
 /** The delay that a session's own data may add to a round trip. A longer round trip may double. */

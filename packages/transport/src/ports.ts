@@ -50,6 +50,8 @@ export interface ByteStream {
    * release its bytes. Undefined if the transport passes the bytes themselves to the peer.
    */
   readonly isHandedOver?: boolean
+  /** Whether a short write costs as much as a long one, as in the cells of an onion route. */
+  readonly isPadded?: boolean
   /** Sets the callbacks and starts the delivery. Call it once. Nothing is lost before. */
   attach(handlers: ByteStreamHandlers): void
   /**

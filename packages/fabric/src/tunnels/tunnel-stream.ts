@@ -10,11 +10,13 @@ import {
   type MessageStreamNames,
   TransportError,
 } from '@myelin/transport'
+import { tunnelTransportName } from '../connections/detours.ts'
 import { isStreamReset } from '../errors.ts'
 import type { TunnelReader } from './tunnel-head.ts'
 
 const inOrder = 1_000
 const broken = 1_006
+const stillPauseMs = 4
 
 /** What a tunnel needs of the stream below it. */
 export type TunnelBase = Pick<
@@ -26,9 +28,13 @@ export function tunnelStream(
   stream: TunnelBase,
   reader: Pick<TunnelReader, 'next'>,
   clock: Clock,
-  names: MessageStreamNames,
+  names: MessageStreamNames & { readonly isPadded?: boolean },
 ): ByteStream {
-  return new MessageStream(names, (events) => socketOf(stream, reader, clock, events))
+  const made = new MessageStream(names, (events) => socketOf(stream, reader, clock, events))
+  // The other routes through agents are anonymous, and carry cells of one length.
+  return Object.assign(made, {
+    isPadded: names.isPadded ?? names.transport !== tunnelTransportName,
+  })
 }
 
 /** A message socket sends an empty message to end one direction; here that ends the stream. */
@@ -45,6 +51,7 @@ function socketOf(
   })
   let isPaused = true
   let isReading = false
+  let watchedBytes = -1
   const read = async () => {
     if (isReading) return
     isReading = true
@@ -77,12 +84,14 @@ function socketOf(
         clock.setTimer(0, () => fail(cause))
       }
     },
-    // The stream's high-water mark may be above the caller's, so this checks in each turn until
-    // there is room.
+    // The stream's high-water mark may be above the caller's, so this checks until there is room:
+    // in each turn while the queue moves, and otherwise after a pause.
     watchBuffer: () => {
       const look = () => events.sent()
+      const pauseMs = stream.queuedBytes === watchedBytes ? stillPauseMs : 0
+      watchedBytes = stream.queuedBytes
       stream.drained().then(
-        () => void clock.setTimer(0, look),
+        () => void clock.setTimer(pauseMs, look),
         () => {},
       )
     },

@@ -152,6 +152,8 @@ export class Tunnels implements StreamTransport {
       transport: this.name,
       localAddress: tunnelAddress(to),
       remoteAddress: tunnelAddress(from),
+      // The last agent of an onion route allows no further hop.
+      isPadded: hops === 0,
     }
     this.#arrived(tunnelStream(stream, reader, this.#parts.clock, names))
     await stream.closed()

@@ -64,7 +64,7 @@ export class PathWatch {
     this.#silentMs = isAsked && newBytes === 0 ? this.#silentMs + pathTickMs : 0
     if (this.#silentMs === 0) this.#nextAttemptMs = 3 * sender.window.expectedMs
     session.outgoing.announceQueuedAnswers()
-    const isOwed = this.#probeSending(isAsked, newBytes > 0)
+    const isOwed = this.#probeSending(isAsked)
     this.#probeReceiving(newBytes)
     if (isOwed || this.isReceiving || session.liveness.awaitsPong || !sender.isEmpty) this.start()
     if (sender.window.isUnanswered) session.pump()
@@ -72,14 +72,13 @@ export class PathWatch {
   }
 
   /** Returns whether the peer has yet to confirm something that is waited for. */
-  #probeSending(isAsked: boolean, isHeard: boolean): boolean {
+  #probeSending(isAsked: boolean): boolean {
     const { lifecycle, writer, sender, requests, streams } = this.#parts
     const { window } = sender
     const isInUse = requests.pendingCount + streams.openCount > 0 || !sender.isEmpty
     const isUnconfirmed = window.unconfirmedBytes > 0 || window.isClosed
     const isOwed = isUnconfirmed && (isInUse || isAsked || !lifecycle.isOpen)
-    // A peer before 0.3.0 ignores pings while its own transport is full, so a marker is repeated.
-    if (isOwed && !writer.isBlocked && (isHeard || !window.awaitsMarker)) window.mark()
+    if (isOwed && !writer.isBlocked && window.needsMarker) window.mark()
     return isOwed
   }
 

@@ -107,6 +107,7 @@ export function assemble<Core extends CoreCallbacks>(
   const sendWindow = new SendWindow({
     writer,
     roundTrips,
+    isPadded: connection.stream.isPadded,
     dataBytes: (): number => sender.sentBytes,
     receivedBytes: (): number => connection.receivedBytes,
     marked: (): void => session.path.start(),

@@ -30,6 +30,8 @@ interface Marker extends SendPosition {
 export interface SendWindowParts {
   readonly writer: Pick<RecordWriter, 'bytes' | 'offset' | 'control' | 'endRecord'>
   readonly roundTrips: RoundTrips
+  /** Markers are expensive on a padded transport, so it gets few, and a window that needs no more. */
+  readonly isPadded?: boolean | undefined
   dataBytes(): number
   receivedBytes(): number
   /** Called for each marker. */
@@ -65,12 +67,16 @@ export class SendWindow {
   }
 
   get bytes(): number {
-    return this.#bytes ?? (this.#isFar ? limits.sendWindowBytesFar : limits.sendWindowBytesNear)
+    const first = this.#isFar ? limits.sendWindowBytesFar : limits.sendWindowBytesNear
+    return Math.max(this.#bytes ?? first, this.#parts.isPadded ? limits.sendWindowBytesPadded : 0)
   }
 
   /** The distance between markers, and the most that one turn of a stream or large message writes. */
   get pieceBytes(): number {
-    return Math.max(limits.batchedBytesMax, Math.floor(this.bytes / markersPerWindow))
+    const bytesMin = this.#parts.isPadded
+      ? limits.sendWindowBytesPadded / 3
+      : limits.sendWindowBytesMin / 2
+    return Math.max(bytesMin, Math.floor(this.bytes / markersPerWindow))
   }
 
   get position(): SendPosition {
@@ -80,6 +86,16 @@ export class SendWindow {
 
   get unconfirmedBytes(): number {
     return this.#parts.dataBytes() - this.confirmed.dataBytes
+  }
+
+  /** A peer before 0.3.0 ignores pings while its own transport is full, so a marker may need repeating. */
+  get needsMarker(): boolean {
+    const { roundTrips, receivedBytes } = this.#parts
+    const last = this.#markers.at(-1)
+    if (last === undefined) return true
+    return (
+      receivedBytes() > last.receivedBytes && roundTrips.nowMs - last.sentMs > 2 * this.#targetMs
+    )
   }
 
   /** Whether data has to wait for a pong. */

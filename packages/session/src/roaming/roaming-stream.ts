@@ -97,6 +97,10 @@ export class RoamingStream implements ByteStream {
     return this.#laterBytes + this.#line.stream.bufferedBytes
   }
 
+  get isPadded(): boolean {
+    return this.#line.stream.isPadded === true
+  }
+
   get isHandedOver(): boolean {
     return this.#sent === undefined && this.#line.stream.isHandedOver === true
   }
