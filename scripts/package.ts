@@ -12,7 +12,7 @@ import { outlineOf } from './api/outline.ts'
 import { StabilityTags } from './api/tags.ts'
 import { bundlePackage, isContained } from './bundle.ts'
 import { layManual, withInstalledPaths } from './docs/packed-manual.ts'
-import { builtEntries, libraryFolders, packagePath } from './layers/workspaces.ts'
+import { builtEntries, packagePath } from './layers/workspaces.ts'
 import { layBundled } from './release/bundled.ts'
 
 interface Manifest {
@@ -51,10 +51,7 @@ async function layPackage(): Promise<void> {
   const tags = new StabilityTags(outlineOf(root))
   assert.deepEqual(tags.lacking(), [], 'scripts/api/stability.ts marks members that are not there')
   // Only the declarations that an entry point leads to: each file takes a block of the disk.
-  const entries = folders
-    .filter((one) => libraryFolders.some((folder) => one.startsWith(folder)))
-    .flatMap(placesOf)
-  const reached = new Set(entries.map(([, place]) => place.replace(/js$/, 'd.ts')))
+  const reached = new Set<string>()
   for (const [name, { types }] of Object.entries(own.exports))
     if (name !== '.') reached.add(types.replace('./dist/package/', ''))
   for (const path of reached) {

@@ -1,7 +1,7 @@
 // What can be told about a sample by reading it.
 
 import { globSync, readFileSync } from 'node:fs'
-import { basename, dirname, join, posix } from 'node:path'
+import { dirname, join, posix } from 'node:path'
 import { type Block, root } from '@myelin/fixtures/samples/pages'
 import { isRun, type Sample, scriptOf } from '@myelin/fixtures/samples/sample'
 import { mainModuleOf } from '../../../../scripts/api/entry-points.ts'
@@ -16,7 +16,7 @@ interface Manifest {
 /** An entry of a workspace, such as `@myelin/guard/audit`. */
 export interface Entry {
   readonly isShipped: boolean
-  /** Where its declarations lie in the package, which has those of all entries. */
+  /** Where its declarations lie in the repository, once it is built. */
   readonly types: string
 }
 
@@ -93,11 +93,10 @@ function readEntries(): Map<string, Entry> {
   const found = new Map<string, Entry>()
   for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const { name, exports } = readManifest(path)
-    const folder = basename(dirname(path))
     for (const [key, places] of builtEntries(exports))
       found.set(posix.join(name, key), {
         isShipped: published.includes(posix.join(name, key)),
-        types: places.types.replace('./dist', folder),
+        types: posix.join(dirname(path), places.types),
       })
   }
   return found

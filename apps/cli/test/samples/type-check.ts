@@ -23,9 +23,7 @@ const compilerOptions = {
   skipLibCheck: true,
   noEmit: true,
   // For the fragments about entries that are not shipped. The rules refuse these names in all other samples.
-  paths: Object.fromEntries(
-    [...entries].map(([name, { types }]) => [name, [`../node_modules/myelin/${types}`]]),
-  ),
+  paths: Object.fromEntries([...entries].map(([name, { types }]) => [name, [join(root, types)]])),
 }
 
 /** Resolves to the compiler's messages by sample, with the lines of the pages. */
