@@ -473,7 +473,9 @@ test('a running agent reads its configuration again when it is told to', {
   const text = readFileSync(file, 'utf8')
   writeFileSync(
     file,
-    text.replace('level = "info"', 'level = "debug"').replace('= 10000', '= 5000'),
+    text
+      .replace('level = "info"', 'level = "debug"')
+      .replace('# drainMs = 10000', 'drainMs = 5000'),
   )
   assert.deepEqual(await alice.json(['config', 'reload']), {
     changed: ['log.level'],
