@@ -49,6 +49,8 @@ await using cy = await createAgent({
 })
 cy.handle('data', ({ payload }) => payload)
 await ask('cy')
+// Cy may have called first, through a tunnel.
+await Reflect.get(ann, 'fabric').move(cy.id, [`/ip4/${server}/tcp/4003`])
 await eventually(() => sessionWith('cy')?.transport === 'tcp')
 await ask('cy')
 nft('add rule ip test in tcp dport 4003 drop; add rule ip test in tcp sport 4003 drop')
