@@ -95,5 +95,5 @@ export {
   utf8Encode,
   utf8EncodePooled,
   utf8Length,
-  withDeadline,
+  withCheckedDeadline as withDeadline,
 } from '@myelin/base'

@@ -27,6 +27,7 @@ export {
   pooledBytes,
   swap32,
 } from './bytes.ts'
+export { withDeadline as withCheckedDeadline } from './checked-deadline.ts'
 export { choreClock } from './chore-clock.ts'
 export { type Containment, containedClock, containmentOf } from './contained-clock.ts'
 export { type DeadlineOptions, sleep, stoppable, withDeadline } from './deadline.ts'
