@@ -25,7 +25,7 @@ const sums = ['x', 'y']
 export const vaultScenario: Scenario = {
   name: 'vault',
   describes: 'copies of a vault become equal, and nothing that was confirmed is lost',
-  seeds: 7,
+  seeds: 12,
   run: async (seed) => {
     const swarm = new Swarm(new Simulation({ seed, link: { delayMs: 20, jitterMs: 50 } }))
     await swarm.live()
