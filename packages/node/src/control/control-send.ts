@@ -135,16 +135,28 @@ export async function publishAndFlush(
   publish: () => Promise<Published>,
 ): Promise<Published> {
   const before = new Map(agent.peers().map((one) => [one.agent, one.stats.messagesSent]))
-  const outcome = await publish()
+  const faults = new Map<AgentId, Promise<string | undefined>>()
+  const confirm = (): void => {
+    for (const { agent: id, stats } of agent.peers()) {
+      if (stats.messagesSent === before.get(id) || faults.has(id)) continue
+      const limit = { clock, timeoutMs: arrivalStallMs, progress: queueProgress(agent, id) }
+      const arrived = withDeadline(agent.sessions.flush(id), { ...limit, what: 'the publication' })
+      faults.set(
+        id,
+        arrived.then(() => undefined, describeError),
+      )
+    }
+  }
+  const publishing = publish()
+  // In one record with the publication, the ping is answered even by a subscriber that then ends.
+  confirm()
+  const outcome = await publishing
+  confirm()
   const failed = [...outcome.failed]
-  const flushes = agent.peers().map(async ({ agent: id, stats }) => {
-    if (stats.messagesSent === before.get(id) || failed.some((one) => one.agent === id)) return
-    const limit = { clock, timeoutMs: arrivalStallMs, progress: queueProgress(agent, id) }
-    await withDeadline(agent.sessions.flush(id), { ...limit, what: 'the publication' }).catch(
-      (error) => failed.push({ agent: id, reason: describeError(error) }),
-    )
-  })
-  await Promise.all(flushes)
+  for (const [id, fault] of faults) {
+    const reason = failed.some((one) => one.agent === id) ? undefined : await fault
+    if (reason !== undefined) failed.push({ agent: id, reason })
+  }
   const delivered = Math.max(0, outcome.delivered - (failed.length - outcome.failed.length))
   return { ...outcome, delivered, failed }
 }
