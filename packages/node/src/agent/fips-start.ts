@@ -24,6 +24,10 @@ export function checkFipsMode(
   isFips: boolean,
   { random = systemRandom, cipher }: { readonly random?: Random; readonly cipher?: unknown } = {},
 ): FipsReport | undefined {
+  if (!isFipsMode() && /--(?:enable|force)[-_]fips/.test(process.env.NODE_OPTIONS ?? ''))
+    throw refusal(
+      'NODE_OPTIONS asks for FIPS mode, but this process does not run in it; the single executable ignores that variable, so use the npm package or the wheel',
+    )
   if (!isFips && !isFipsMode()) return undefined
   if (!isFips)
     throw refusal(

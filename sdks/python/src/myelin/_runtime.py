@@ -5,6 +5,7 @@ A wheel contains it in the folder ``runtime``, with the Node.js that runs it."""
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -19,6 +20,19 @@ _FOLDER = Path(__file__).with_name("runtime")
 _DROPPED = frozenset(
     ["NODE_CHANNEL_FD", "NODE_OPTIONS", "NODE_PATH", "NODE_REPL_EXTERNAL_MODULE", "NODE_UNIQUE_ID"]
 )
+
+# One word of NODE_OPTIONS, as Node.js splits it.
+_WORD = re.compile(r'(?:[^ "]|"(?:\\.|[^"\\])*")+')
+
+# The options that choose the cryptography, each with whether it has a value.
+_CRYPTO_OPTIONS = {
+    "--enable-fips": False,
+    "--force-fips": False,
+    "--openssl-config": True,
+    "--openssl-shared-config": False,
+    "--secure-heap": True,
+    "--secure-heap-min": True,
+}
 
 
 def command() -> list[str]:
@@ -39,8 +53,10 @@ def command() -> list[str]:
 
 
 def environment() -> dict[str, str]:
-    """The variables for that command: those of this process, but for what would change its Node.js."""
-    return {name: value for name, value in os.environ.items() if name.upper() not in _DROPPED}
+    """The variables for that command: those of this process, but for what would run other code."""
+    kept = {name: value for name, value in os.environ.items() if name.upper() not in _DROPPED}
+    options = _crypto_options(os.environ.get("NODE_OPTIONS", ""))
+    return {**kept, "NODE_OPTIONS": options} if options else kept
 
 
 def main() -> NoReturn:
@@ -52,6 +68,18 @@ def main() -> NoReturn:
     # The command gets Ctrl+C from the console itself.
     signal.signal(signal.SIGINT, lambda *_: None)
     sys.exit(subprocess.call(words, env=environment()))
+
+
+def _crypto_options(written: str) -> str:
+    """The words of NODE_OPTIONS without which the agent would leave FIPS mode or its secure heap."""
+    kept: list[str] = []
+    words = iter(_WORD.findall(written))
+    for word in words:
+        name, equals, _ = word.replace('"', "").partition("=")
+        has_value = _CRYPTO_OPTIONS.get(name.replace("_", "-"))
+        if has_value is not None:
+            kept.append(f"{word}={next(words, '')}" if has_value and not equals else word)
+    return " ".join(kept)
 
 
 def _behind_shim(found: Path) -> list[str] | None:
