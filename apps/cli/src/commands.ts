@@ -100,6 +100,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   sbom: async () => (await import('./commands/sbom.ts')).sbom,
   version: async () => (await import('./commands/version.ts')).version,
   'config check': async () => (await import('./commands/config/check.ts')).configCheck,
+  'config forget': async () => (await import('./commands/config/forget.ts')).configForget,
   'config reload': async () => (await import('./commands/config/reload.ts')).configReload,
   'config show': async () => (await import('./commands/config/show.ts')).configShow,
   conformance: async () => (await import('./commands/conformance.ts')).conformance,

@@ -50,7 +50,8 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       (await import('./configuration/configuration.ts')).readListSetting(setting, written),
     meshKey: async () => (await import('./agent/user-mesh-key.ts')).ownMeshKey(),
     useMeshKey: async (text) => (await import('./agent/user-mesh-key.ts')).useMeshKey(text),
-    createAgent: async (options) => await (await import('@myelin/node')).createAgent(options),
+    createAgent: async (options) =>
+      await (await import('./agent/task-agent.ts')).createTaskAgent(options, environment),
     shareProgress: async (topics, status) =>
       await (await import('@myelin/node')).shareProgress(topics, status),
     stderrLogger: async () => {

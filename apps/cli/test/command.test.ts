@@ -79,7 +79,7 @@ test('two words win over one, and a group knows its members', () => {
   assert.deepEqual(findCommand(['config', 'check', 'a'])?.rest, ['a'])
   assert.equal(findCommand(['config']), undefined)
   assert.equal(findCommand([]), undefined)
-  assert.deepEqual(subcommandsOf('config'), ['check', 'reload', 'show'])
+  assert.deepEqual(subcommandsOf('config'), ['check', 'forget', 'reload', 'show'])
 })
 
 test('each command is what its entry says and tells how it is used', {

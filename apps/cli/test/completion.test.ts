@@ -15,7 +15,7 @@ after(() => rmSync(folder, { recursive: true }))
 /** What stands before the cursor, and what is offered there. */
 const cases: readonly (readonly [line: string, offered: readonly string[]])[] = [
   ['myelin conf', ['config', 'conformance']],
-  ['myelin config ', ['check', 'reload', 'show']],
+  ['myelin config ', ['check', 'forget', 'reload', 'show']],
   ['myelin swarm w', ['work']],
   ['myelin send --del', ['--delivery']],
   ['myelin send --delivery at-', ['at-least-once', 'at-most-once']],

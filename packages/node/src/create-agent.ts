@@ -11,7 +11,7 @@ import { transports } from '@myelin/transport'
 import { environmentOf, schemesOf } from './agent/agent-environment.ts'
 import type { AgentMembers } from './agent/agent-members.ts'
 import { punchesHoles } from './agent/agent-nat.ts'
-import { configurationOf } from './agent/agent-options.ts'
+import { configurationOf, startOf } from './agent/agent-options.ts'
 import { agentDatagrams, agentTransports } from './agent/agent-transports.ts'
 import { type Belongings, type Creation, openBelongings } from './agent/belongings.ts'
 import { ConfiguredAgent } from './agent/configured-agent.ts'
@@ -30,6 +30,7 @@ import { featureList } from './features/feature-list.ts'
 import type { SettingsOf } from './features/feature-types.ts'
 import { openAgentLibp2p, transportsOf } from './libp2p/agent-libp2p.ts'
 import { watchRemovals } from './mailbox/removed-mail.ts'
+import type { Start } from './requirements/start-options.ts'
 
 type SettingsFor<Features extends readonly AnyFeature[]> = PartialValueOf<
   Group<Extract<SettingsOf<Features[number]>, GroupMembers>>
@@ -62,7 +63,20 @@ export function createAgent<const Features extends readonly AnyFeature[]>(
  */
 export function createAgent(options?: CreateAgentOptions): Promise<NodeAgent>
 export async function createAgent(options: CreateAgentOptions = {}): Promise<NodeAgent> {
-  const settings = configurationOf(options)
+  return await compose(await startOf(options))
+}
+
+/** The agent of a command that opens a home for one call. The home does not remember its options. */
+export async function createAgentForOneCall(options: CreateAgentOptions): Promise<NodeAgent> {
+  return await compose(await startOf(options, { isForOneCall: true }))
+}
+
+async function compose({
+  options,
+  unmet,
+  remember,
+}: Start<CreateAgentOptions>): Promise<NodeAgent> {
+  const settings = { ...configurationOf(options), unmet }
   const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()
@@ -155,6 +169,7 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
     const { isolated } = agent.features
     if (isolation === undefined) ways.push(...agent.features.transports)
     else if (isolated !== undefined) ways.push(isolated.transport)
+    await remember(logger)
     await startAgent({ creation, belongings, introductions, named, holes })
     if (options.control) agent.use(await openOwnControl(named, { clock, logger }))
     // A tick runs after all promise callbacks, so the lines behind the caller's `await` come first.

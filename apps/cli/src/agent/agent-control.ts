@@ -3,7 +3,7 @@
 import { MyelinError, silentLogger } from '@myelin/base'
 import type { AgentCalls } from '@myelin/command'
 import { usageError } from '@myelin/command'
-import type { Control, ControlMethods, NodeAgent } from '@myelin/node'
+import type { Configuration, Control, ControlMethods, NodeAgent } from '@myelin/node'
 import { builtInFeatures } from '@myelin/node/features'
 import type { AgentSettings } from './agent-home.ts'
 import { unlessEndless } from './idle-wait.ts'
@@ -32,14 +32,15 @@ export async function openHome(
   { configuration, home, passphrase, claim }: AgentSettings,
   begin: (agent: NodeAgent) => Promise<unknown> = async () => {},
 ): Promise<AgentControl> {
-  const { createAgent } = await import('@myelin/node')
-  // This agent lives for one call, so it accepts no connections.
-  const nnp = { ...configuration.nnp, listen: [] }
+  const { createAgentForOneCall } = await import('@myelin/node')
   // Several commands may run at the same time, and none of them needs a warning about the others.
   const logger = silentLogger
-  const only = { listen: [], nnp, home, passphrase, logger }
-  const changes = builtInFeatures.map((feature) => feature.forOneCall?.(configuration))
-  const agent = await createAgent({ ...configuration, ...Object.assign({}, ...changes), ...only })
+  const agent = await createAgentForOneCall({
+    ...withoutServices(configuration),
+    home,
+    passphrase,
+    logger,
+  })
   const close = async () => {
     await agent.close()
     await claim?.[Symbol.asyncDispose]()
@@ -51,6 +52,13 @@ export async function openHome(
     throw error
   }
   return await ownControl(agent, close)
+}
+
+/** For an agent that ends with its command, and so accepts no connections. */
+export function withoutServices(configuration: Configuration): Configuration {
+  const nnp = { ...configuration.nnp, listen: [] }
+  const changes = builtInFeatures.map((feature) => feature.forOneCall?.(configuration))
+  return { ...configuration, ...Object.assign({}, ...changes), listen: [], nnp }
 }
 
 /** Calls an agent of this process. */

@@ -4,9 +4,11 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { shellWord } from '@myelin/base'
 import { CliError, homeByDefault } from '@myelin/command'
-import type { Configuration } from '@myelin/node'
+import type { Configuration, UserAgent } from '@myelin/node'
 import {
   type ConfigurationRequest,
+  configuredHome,
+  type EffectiveConfiguration,
   isGiven,
   loadEffectiveConfiguration,
 } from '../configuration/configuration.ts'
@@ -23,6 +25,7 @@ export interface AgentRequest extends ConfigurationRequest, MachineSearch {
 
 export interface AgentSettings {
   readonly configuration: Configuration
+  readonly files: EffectiveConfiguration['files']
   readonly home: string
   readonly passphrase: string | undefined
   /** True if no home was named, and this is the home of an agent of this machine. */
@@ -39,15 +42,12 @@ export interface AgentSettings {
   readonly given?: (path: string) => unknown
 }
 
-/** Throws `CLI_HOME` if there is no agent, and `CLI_CONFIGURATION` if the configuration has errors. */
-export async function loadAgentSettings(request: AgentRequest): Promise<AgentSettings> {
-  const { options, environment } = request
-  const flags = { ...request.flags, ...(options.home !== undefined && { home: options.home }) }
-  const loaded = await loadEffectiveConfiguration({ options, environment, flags })
-  const { value } = loaded
+/** Throws `CLI_HOME` if there is no agent. */
+export async function findAgentHome(
+  request: AgentRequest,
+): Promise<{ readonly home: string; readonly ofMachine: UserAgent | undefined }> {
   const { isAgentHome, userAgents } = await import('@myelin/node')
-  const here = existsSync(homeByDefault) ? homeByDefault : undefined
-  const named = value.home ?? here
+  const named = await namedHome(request)
   const ofMachine = named === undefined ? await findMachineAgent(request) : undefined
   const home = named ?? ofMachine?.path
   if (home === undefined) {
@@ -70,6 +70,26 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
   }
   if (ofMachine !== undefined && request.isQuiet !== true)
     process.stderr.write(`${meaningLine(home, ofMachine.name)}\n`)
+  return { home, ofMachine }
+}
+
+/** The home of the options, the variables, the files or this folder. Throws `CLI_CONFIGURATION`. */
+export async function namedHome(request: AgentRequest): Promise<string | undefined> {
+  const { options, environment } = request
+  const flags = { ...request.flags, ...(options.home !== undefined && { home: options.home }) }
+  const home = await configuredHome({ options, environment, flags })
+  return home ?? (existsSync(homeByDefault) ? homeByDefault : undefined)
+}
+
+/** Throws `CLI_HOME` if there is no agent, and `CLI_CONFIGURATION` if the configuration has errors. */
+export async function loadAgentSettings(request: AgentRequest): Promise<AgentSettings> {
+  const { options, environment } = request
+  const { home, ofMachine } = await findAgentHome(request)
+  const flags = { ...request.flags, ...(options.home !== undefined && { home: options.home }) }
+  const loaded = await loadEffectiveConfiguration({ ...request, flags, home })
+  const { value, files } = loaded
+  const { userAgents } = await import('@myelin/node')
+  const { recordPath, settingAt } = await import('@myelin/node/requirements')
   const { name, path } = ofMachine ?? userAgents().find((one) => one.path === resolve(home)) ?? {}
   const isNamed = name === undefined || isGiven(loaded, 'name')
   return {
@@ -77,14 +97,16 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
     isOfMachine: path !== undefined,
     home,
     passphrase: passphraseOf(environment),
-    isAnyRunning: named === undefined,
-    isOfFolder: named !== undefined && options.home === undefined,
+    files,
+    isAnyRunning: ofMachine !== undefined,
+    isOfFolder: ofMachine === undefined && options.home === undefined,
     isLogWished: isGiven(loaded, 'log.level'),
     given: (setting) => {
+      const origin = loaded.origins.get(setting)
       const isInNamedFile =
-        options.config.length > 0 && loaded.origins.get(setting)?.kind === 'file'
+        options.config.length > 0 && origin?.kind === 'file' && origin.name !== recordPath(home)
       if (!isGiven(loaded, setting) && !isInNamedFile) return undefined
-      return setting.split('.').reduce<unknown>((group, key) => Object(group)[key], value)
+      return settingAt(value, setting)
     },
   }
 }

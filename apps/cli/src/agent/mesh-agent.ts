@@ -43,31 +43,42 @@ export async function loadMeshSettings(request: MeshRequest): Promise<AgentSetti
   if (!options.mesh && options['mesh-key'] === undefined)
     return await loadAgentSettings({ ...request, finds: 'running' })
   const flags = { ...request.flags, 'mesh.keyFile': options['mesh-key'] }
-  const loaded = await withHostSettings({ options, environment, flags })
-  const { inMesh: defaults, keepUserName, takeUserHome } = await import('@myelin/node')
-  const inMesh = (isBeside: boolean) => withMesh(loaded, defaults, isBeside)
-  const { home: configured = homeByDefault, name } = loaded.value
-  const call = {
-    passphrase: passphraseOf(environment),
-    isLogWished: isGiven(loaded, 'log.level'),
+  const { inMesh, keepUserName, takeUserHome } = await import('@myelin/node')
+  const loaded = await loadEffectiveConfiguration({
+    options,
+    environment,
+    flags,
+    home: options.home,
+  })
+  const settingsOf = async (
+    home: string,
+    isBeside: boolean,
+    name?: string,
+  ): Promise<AgentSettings> => {
+    const own = await withHostSettings({ ...request, flags, home })
+    return {
+      configuration: { ...withMesh(own, inMesh, isBeside), name: name ?? own.value.name },
+      files: own.files,
+      home,
+      passphrase: passphraseOf(environment),
+      isLogWished: isGiven(own, 'log.level'),
+    }
   }
+  const { home: configured = homeByDefault, name } = loaded.value
   // A home that was named for this call is created if it does not exist.
   const home = options.home ?? (isGiven(loaded, 'home') ? configured : undefined)
   const givenName = isGiven(loaded, 'name') ? name : undefined
-  if (home !== undefined) {
-    const kept = (await keepUserName(home, givenName)) ?? name
-    return { configuration: { ...inMesh(false), name: kept }, home, ...call }
-  }
-  if (await isAsleep(configured)) {
-    const settings = await loadAgentSettings({ ...request, flags })
-    return { ...settings, configuration: inMesh(false) }
-  }
-  const claim = await takeUserHome(givenName)
-  const { path, number, isAdopted } = claim
+  if (home !== undefined) return await settingsOf(home, false, await keepUserName(home, givenName))
+  if (await isAsleep(configured))
+    return {
+      ...(await loadAgentSettings({ ...request, flags })),
+      ...(await settingsOf(configured, false)),
+    }
+  await using taken = new AsyncDisposableStack()
+  const { path, number, isAdopted } = taken.use(await takeUserHome(givenName))
   if (isAdopted === true)
     process.stderr.write(`the agent in ${path} had no recorded name; it is ${name} from now on\n`)
-  const configuration = { ...inMesh(true), name: givenName ?? `agent-${number}` }
-  return { configuration, home: path, claim, ...call }
+  return { ...(await settingsOf(path, true, givenName ?? `agent-${number}`)), claim: taken.move() }
 }
 
 /** The background agent of the machine also has what `myelin connect` has stored, unless a setting is given otherwise. */

@@ -16,7 +16,7 @@ export async function runService(
 ): Promise<void> {
   const { options, environment, output, signal } = context as Context
   const flags = settingFlags(options, output.isJson)
-  const settings = await loadMeshSettings({ options, environment, flags })
+  const settings = await loadMeshSettings({ options, environment, flags, isStart: true })
   const failed = new AbortController()
   const started = Promise.withResolvers<void>()
   let opening: Promise<AsyncDisposable> | undefined

@@ -2,7 +2,6 @@
 
 import { agentOptions, defineCommand } from '@myelin/command'
 import { type AgentRequest, loadAgentSettings, passphraseOf } from '../agent/agent-home.ts'
-import { filesToRead } from '../configuration/configuration.ts'
 
 export const backup = defineCommand({
   name: 'backup',
@@ -52,7 +51,7 @@ export const backup = defineCommand({
 /** The home, and the files outside of it that the settings of this call or of the last "myelin up" name. */
 async function agentSource(request: AgentRequest) {
   const { filesInUse } = await import('@myelin/node')
-  const { configuration, home } = await loadAgentSettings(request)
-  const files = filesToRead(request.options.config, request.environment)
+  const { configuration, home, files: read } = await loadAgentSettings(request)
+  const files = read.map(({ name }) => name)
   return { folder: home, ...(await filesInUse(home, { configuration, files })) }
 }

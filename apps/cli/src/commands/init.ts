@@ -129,6 +129,8 @@ export const init = defineCommand({
         const made = await openHome({ path: home, passphrase, random: systemRandom, place })
         await made.close()
         await keepOutOfGit(home)
+        const { HomeRequirements } = await import('@myelin/node/requirements')
+        await (await HomeRequirements.read(home)).adopt({ name: config })
         return made
       } catch (error) {
         await unlink(config).catch(() => {})

@@ -7,7 +7,6 @@ import type { DaemonOptions } from '@myelin/node'
 import { daemonOptions, runDaemon, settingFlags } from '../agent/agent-daemon.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 import { loadMeshSettings, meshOptions } from '../agent/mesh-agent.ts'
-import { filesToRead } from '../configuration/configuration.ts'
 import { printArrival, roomOnStdout } from '../messages/heard-message.ts'
 
 export const up = defineCommand({
@@ -30,10 +29,11 @@ export const up = defineCommand({
   run: async (context) => {
     const { options, environment, output, signal } = context
     const flags = settingFlags(options, output.isJson)
-    const settings = await loadMeshSettings({ options, environment, flags })
+    const settings = await loadMeshSettings({ options, environment, flags, isStart: true })
     const isByItself = options.mesh || options['mesh-key'] !== undefined
     const readAgain = async () =>
-      (await loadAgentSettings({ options, environment, flags, isQuiet: true })).configuration
+      (await loadAgentSettings({ options, environment, flags, isQuiet: true, isStart: true }))
+        .configuration
     // Messages are not written unasked to a file or a journal.
     const isRead = output.isTerminal || output.isJson
     const show: DaemonOptions['show'] = async (message) => {
@@ -49,7 +49,7 @@ export const up = defineCommand({
       logs: process.stdout,
       ...(isRead && { show }),
       prepare: ({ mail }) => {
-        const files = filesToRead(options.config, environment)
+        const files = settings.files.map(({ name }) => name)
         void noteFilesInUse(settings.home, { configuration: settings.configuration, files })
         if (output.isTerminal) tellOfMail(mail.box, output)
       },

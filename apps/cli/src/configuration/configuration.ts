@@ -22,11 +22,17 @@ export interface ConfigurationRequest {
   readonly flags?: Readonly<Record<string, string | readonly string[] | undefined>>
   /** Reads only files that were named, and not the one of this folder. */
   readonly ignoresFolder?: boolean
+  /** The home that the command is about. Its own files and its requirements are read too. */
+  readonly home?: string | undefined
+  /** An agent is about to start, so a fault in those files is an error. */
+  readonly isStart?: boolean
 }
 
 export interface EffectiveConfiguration {
   readonly value: Configuration
   readonly origins: ReadonlyMap<string, Origin>
+  /** The files that were read, each with the folder of its relative paths. */
+  readonly files: readonly { readonly name: string; readonly folder: string }[]
 }
 
 /** True if the value comes from an option or the environment, not from a file that other agents may share. */
@@ -40,15 +46,35 @@ export async function loadEffectiveConfiguration(
   request: ConfigurationRequest,
 ): Promise<EffectiveConfiguration> {
   const { loadConfiguration } = await import('@myelin/node')
+  const { homeSources } = await import('@myelin/node/requirements')
   const { options, environment } = request
   const { files, faults } = await readFiles(
     filesToRead(options.config, environment, request.ignoresFolder),
   )
   const flags = { ...request.flags, ...parseSettings(options.set) }
-  const loaded: LoadedConfiguration = loadConfiguration({ files, environment, flags })
-  const all = [...faults, ...(loaded.ok ? await findForeignFiles(loaded) : loaded.faults)]
+  const isNamed = filesToRead(options.config, environment, true).length > 0
+  const sources = { files: isNamed ? files : [], environment, flags }
+  const chosen = await homeSources(request.home, sources, isNamed ? undefined : files[0])
+  const loaded: LoadedConfiguration = loadConfiguration({ ...sources, files: chosen.files })
+  const all = [
+    ...faults,
+    ...(request.isStart ? chosen.faults : []),
+    ...(loaded.ok ? await findForeignFiles(loaded) : loaded.faults),
+  ]
   if (all.length > 0 || !loaded.ok) throw await configurationError(all)
-  return loaded
+  return { ...loaded, files: chosen.read }
+}
+
+/** The setting `home`. The others may be valid only together with those of that home. */
+export async function configuredHome(request: ConfigurationRequest): Promise<string | undefined> {
+  const { isAgentHome } = await import('@myelin/node')
+  const { mergeConfiguration } = await import('@myelin/node/requirements')
+  const { options, environment, ignoresFolder } = request
+  const read = await readFiles(filesToRead(options.config, environment, ignoresFolder))
+  const flags = { ...request.flags, ...parseSettings(options.set) }
+  const { home } = mergeConfiguration({ files: read.files, environment, flags }).value
+  if (home !== undefined && isAgentHome(home)) return home
+  return (await loadEffectiveConfiguration(request)).value.home
 }
 
 /** Returns the values of one setting as the agent reads them. Throws `CLI_CONFIGURATION`. */
@@ -59,8 +85,8 @@ export async function readListSetting(
   const { loadConfiguration } = await import('@myelin/node')
   const loaded = loadConfiguration({ flags: { [path]: written } })
   if (!loaded.ok) throw await configurationError(loaded.faults, 'the command line')
-  const inside = (group: unknown, name: string) => (group as Record<string, unknown>)[name]
-  return path.split('.').reduce(inside, loaded.value) as readonly string[]
+  const { settingAt } = await import('@myelin/node/requirements')
+  return settingAt(loaded.value, path) as readonly string[]
 }
 
 /** Reads all files and collects the errors of those that cannot be read. */

@@ -28,7 +28,11 @@ export async function findForeignFiles(loaded: {
   readonly origins: ReadonlyMap<string, Origin>
 }): Promise<readonly ConfigurationFault[]> {
   const { foreignWriterOf } = await import('@myelin/transport')
+  const { isOwnHome, recordPath } = await import('@myelin/node/requirements')
   const faults = Object.entries(fileSettings).map(async ([path, fileOf]) => {
+    // Root also works on the home of a service, whose user owns the files that the home remembers.
+    const isRemembered = loaded.origins.get(path)?.name === recordPath(loaded.value.home ?? '')
+    if (isRemembered && !isOwnHome(loaded.value.home ?? '')) return []
     const file = fileOf(loaded.value)
     const writer = file && (await foreignWriterOf(file).catch(() => undefined))
     if (!writer) return []

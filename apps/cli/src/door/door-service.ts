@@ -3,8 +3,12 @@
 import type { Configuration, DoorLimits } from '@myelin/node'
 import { type AgentRequest, loadAgentSettings, passphraseOf } from '../agent/agent-home.ts'
 import { loadMeshSettings } from '../agent/mesh-agent.ts'
-import { isGiven, loadEffectiveConfiguration } from '../configuration/configuration.ts'
-import { loadFolderSettings } from './folder-settings.ts'
+import {
+  configuredHome,
+  isGiven,
+  loadEffectiveConfiguration,
+} from '../configuration/configuration.ts'
+import { homeInFolder } from './folder-home.ts'
 
 export interface DoorRequest extends AgentRequest {
   readonly options: Parameters<typeof loadMeshSettings>[0]['options'] & { readonly stay: boolean }
@@ -62,20 +66,22 @@ interface PrivateSettings {
 async function privateSettings(request: DoorRequest): Promise<PrivateSettings> {
   const { options, environment, flags } = request
   if (options.mesh || options['mesh-key'] !== undefined) {
-    const settings = await loadMeshSettings(request)
+    const settings = await loadMeshSettings({ ...request, isStart: true })
     return { ...settings, configuration: quiet(settings.configuration, settings.isLogWished) }
   }
   // Two programs in one folder are two agents, unless they ask for the one that lives there.
-  const ofFolder =
-    options.home === undefined ? undefined : await loadFolderSettings(options.home, request)
-  const loaded =
-    ofFolder ??
-    (await loadEffectiveConfiguration({
-      options,
-      environment,
-      flags: { ...flags, home: options.home },
-      ignoresFolder: options.home === undefined,
-    }))
+  const named = options.home === undefined ? undefined : await homeInFolder(options.home)
+  const own = {
+    options,
+    environment,
+    flags: { ...flags, home: named },
+    ignoresFolder: named === undefined,
+  }
+  const loaded = await loadEffectiveConfiguration({
+    ...own,
+    home: await configuredHome(own),
+    isStart: true,
+  })
   return {
     configuration: quiet(loaded.value, isGiven(loaded, 'log.level')),
     home: loaded.value.home,

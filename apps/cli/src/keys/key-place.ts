@@ -7,7 +7,7 @@ import { configurationOptions, homeByDefault, usageError } from '@myelin/command
 import type { KeyProvider, SigningKey } from '@myelin/identity'
 import type { TpmKeys } from '@myelin/keystore/tpm'
 import { passphraseOf } from '../agent/agent-home.ts'
-import { loadEffectiveConfiguration } from '../configuration/configuration.ts'
+import { configuredHome, loadEffectiveConfiguration } from '../configuration/configuration.ts'
 
 /** Options of every `keys` command. */
 export const keyPlaceOptions = {
@@ -60,7 +60,8 @@ export async function openKeys({ options, environment }: KeyPlaceRequest): Promi
     'keys.address': options.address,
     home: options.home,
   }
-  const { value } = await loadEffectiveConfiguration({ options, environment, flags })
+  const home = await configuredHome({ options, environment, flags })
+  const { value } = await loadEffectiveConfiguration({ options, environment, flags, home })
   return await openKeyProvider(value.keys, {
     store: fileStore(value.home ?? homeByDefault),
     passphrase: passphraseOf(environment),

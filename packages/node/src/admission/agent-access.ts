@@ -41,12 +41,15 @@ import { PeerJudge } from './peer-judge.ts'
 import { readPolicyFile, watchPolicyFile } from './policy-file.ts'
 import { PostQuantumPins } from './post-quantum-pins.ts'
 import type { PostQuantumRule } from './post-quantum-rule.ts'
+import { unmetRequirement } from './refusals.ts'
 import { isRemoval, keepRevokedAgents, removalReason } from './revoked-agents.ts'
 
 export interface AccessParts {
   readonly configuration: Configuration
   /** Roles defined in code, instead of the default ones. */
   readonly policy: Policy | undefined
+  /** A requirement of the home that this start cannot meet, so that no peer is admitted. */
+  readonly unmet?: string | undefined
   readonly home: Home
   readonly clock: Clock
   readonly random: Random
@@ -100,7 +103,8 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
       mend: restoreConfirmation(configuration.home ?? ''),
     })
   const judge = new PeerJudge({
-    isHeld,
+    isHeld: () => parts.unmet !== undefined || isHeld(),
+    ...(parts.unmet !== undefined && { held: unmetRequirement }),
     pins,
     postQuantum: {
       pins: await PostQuantumPins.open(home.store),

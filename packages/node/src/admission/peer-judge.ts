@@ -48,6 +48,8 @@ export interface PeerJudgeParts extends FactParts {
   readonly clock: Clock
   /** Whether the home was restored, and its owner has not yet confirmed who may come in. */
   isHeld(): boolean
+  /** The answer to peers in that time, if it has another cause than a restore. */
+  readonly held?: Admission
   /** Returns the newest known record of an agent. */
   recordOf(agent: AgentId): PeerRecord | undefined
   /** Records the decision on a session, and may turn an admission into a refusal. */
@@ -93,9 +95,9 @@ export class PeerJudge {
 
   /** Decides on a peer that a handshake has proved. `isFull` means that there is no room for another session. */
   admit(candidate: Candidate, isFull = false): Admission | Promise<Admission> {
-    const { recorded } = this.#parts
+    const { recorded, held: hold = held } = this.#parts
     // The room is checked first, so that no join token is used up in vain.
-    const decided = this.#parts.isHeld() ? held : isFull ? busy : this.#decide(candidate)
+    const decided = this.#parts.isHeld() ? hold : isFull ? busy : this.#decide(candidate)
     const isPending = candidate.isProofPending && 'isAdmitted' in decided && decided.isAdmitted
     if (recorded === undefined || isPending) return decided
     return decided instanceof Promise

@@ -19,6 +19,12 @@ export const held: Admission = {
   detail: 'the restored agent waits for "myelin restore --done"',
 }
 
+export const unmetRequirement: Admission = {
+  isAdmitted: false,
+  code: 'SESSION_BUSY',
+  detail: 'a command cannot apply the policyEngine or the settings of this agent; start the agent',
+}
+
 export function refusalOf(refused: Refused): Admission {
   const detail = details[refused.step]
   const code = codeOf(refused)

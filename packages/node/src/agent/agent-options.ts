@@ -11,6 +11,7 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import { loadConfiguration, mergeConfiguration } from '../configuration/configuration.ts'
 import { codeOptions } from '../configuration/declared-settings.ts'
 import { declaresSetting, laterSettings } from '../features/later-names.ts'
+import type { Start } from '../requirements/start-options.ts'
 import type { TlsMaterial } from './agent-transports.ts'
 import type { CreateAgentOptions, TrustedPeer } from './create-options.ts'
 
@@ -48,6 +49,15 @@ const trustedRules: OptionRules<TrustedPeer> = {
   name: is.text,
   roles: rolesRule,
   postQuantumKey: guarantee(is.text),
+}
+
+/** Adds what the home requires. An agent without a home loads none of that code. */
+export async function startOf<
+  Options extends Pick<CreateAgentOptions, 'home' | 'features' | 'store'>,
+>(options: Options, how: { readonly isForOneCall?: boolean } = {}): Promise<Start<Options>> {
+  if (typeof options.home !== 'string' || options.store !== undefined)
+    return { options, unmet: undefined, remember: async () => {} }
+  return await (await import('../requirements/start-options.ts')).withRequirements(options, how)
 }
 
 /** Throws `NODE_CONFIGURATION` with all errors at once. */

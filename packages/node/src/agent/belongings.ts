@@ -34,6 +34,8 @@ import { OwnRecord } from './own-record.ts'
 /** What every step of creating an agent works with. */
 export interface Creation extends ReturnType<typeof configurationOf> {
   readonly options: CreateAgentOptions
+  /** A requirement of the home that this start cannot meet. */
+  readonly unmet: string | undefined
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -92,6 +94,7 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
     certificates,
     meshTrust,
     audit,
+    unmet: creation.unmet,
     policy: options.policy,
     engine: options.policyEngine,
     recordOf: (id) => {

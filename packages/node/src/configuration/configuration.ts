@@ -57,6 +57,22 @@ export type LoadedConfiguration =
     }
   | { readonly ok: false; readonly faults: readonly ConfigurationFault[] }
 
+/** A configuration with its sources. */
+export interface Provenance {
+  readonly value: Configuration
+  readonly origins: ReadonlyMap<string, Origin>
+  readonly files: readonly ConfigurationFile[]
+}
+
+/** By the groups of each configuration, which stay the same objects when it is spread into options. */
+const provenances = new WeakMap<object, Provenance>()
+
+/** The loaded configuration from which these settings have their groups. */
+export function provenanceOf(settings: object): Provenance | undefined {
+  const groups = Object.values(settings)
+  return provenances.get(groups.find((group) => provenances.has(group)))
+}
+
 /** The values and the errors found so far. */
 interface Draft extends DeclaredSettings {
   readonly values: Map<string, unknown>
@@ -122,6 +138,8 @@ export function mergeConfiguration(sources: ConfigurationSources): {
     noteDefaults(value[name], unset)
   }
   if (declaresSetting(sources.features ?? [], 'proxy')) withForeignProxy.add(value)
+  const provenance = { value, origins: draft.origins, files: sources.files ?? [] }
+  for (const group of Object.values(value)) if (isTable(group)) provenances.set(group, provenance)
   checkRelations(draft, value)
   return { value, origins: draft.origins, faults: draft.faults.finish(defaultOrigin) }
 }

@@ -8,6 +8,7 @@ import { type Received, reply } from '@myelin/fabric'
 import { type AnyFeature, NodeError } from '@myelin/feature'
 import type { MetricsServer } from '@myelin/gateway'
 import type { AgentId } from '@myelin/identity'
+import { startOf } from '../agent/agent-options.ts'
 import { addTrust, learnAddress, peersOf } from '../agent/agent-peers.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
@@ -172,7 +173,8 @@ function defaults(): Configuration {
   return loaded.value
 }
 
-interface ReloadParts extends Pick<DaemonOptions, 'configuration' | 'features' | 'readAgain'> {
+interface ReloadParts
+  extends Pick<DaemonOptions, 'configuration' | 'features' | 'home' | 'readAgain'> {
   readonly agent: NodeAgent
   readonly keeper: PeerKeeper
   readonly logger: Logger
@@ -189,7 +191,9 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
     }
     const next = await readAgain()
     const outcome = compareSettings(configuration, next, parts.features)
-    await agent.security.access.adopt(next)
+    const start = await startOf({ ...next, home: parts.home, features: parts.features })
+    await agent.security.access.adopt(start.options)
+    await start.remember(logger)
     const [before, after] = [peersOf(configuration.peers), peersOf(next.peers)]
     const { trust } = agent
     const { guard } = agent.security.access

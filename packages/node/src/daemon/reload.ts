@@ -7,6 +7,7 @@ import type { AnyFeature } from '@myelin/feature'
 import { renewedFiles } from '../certificates/pem-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { declaredSettings } from '../configuration/declared-settings.ts'
+import { settingAt } from '../configuration/setting-paths.ts'
 import type { ReloadOutcome } from '../control/control-protocol.ts'
 import { featureList } from '../features/feature-list.ts'
 
@@ -47,7 +48,5 @@ function pemPathsOf({ tls, certificates }: Configuration): ReadonlyMap<string, s
 }
 
 function textOf(configuration: Configuration, path: string): string | undefined {
-  let value: unknown = configuration
-  for (const name of path.split('.')) value = (value as Record<string, unknown> | undefined)?.[name]
-  return JSON.stringify(value)
+  return JSON.stringify(settingAt(configuration, path))
 }

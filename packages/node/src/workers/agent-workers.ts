@@ -8,7 +8,7 @@
 // is replayed to another worker, that worker answers, but the sender cannot use the answer.
 
 import { availableParallelism } from 'node:os'
-import { utf8Encode } from '@myelin/base'
+import { silentLogger, utf8Encode } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
@@ -16,7 +16,7 @@ import { MailKeys, SharedDocument } from '@myelin/identity'
 import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
-import { configurationOf } from '../agent/agent-options.ts'
+import { configurationOf, startOf } from '../agent/agent-options.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import { checkFipsMode } from '../agent/fips-start.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
@@ -66,13 +66,14 @@ const sharedDocuments = [keyFileName, staticKeyFileName, 'mail.key'] as const
  * Throws `NODE_CONFIGURATION` and the other errors of `createAgent`, after all workers have ended.
  */
 export async function startAgentWorkers(options: AgentWorkersOptions): Promise<AgentWorkers> {
+  const start = await startOf(options)
   const {
     module,
     workers: count = canSharePorts() ? availableParallelism() : 1,
     passphrase,
     policy,
     ...configuration
-  } = options
+  } = start.options
   checkOptions(
     'startAgentWorkers',
     { module, workers: count },
@@ -91,6 +92,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
     random: systemRandom,
     place: { ...configuration.keys, provider, label },
   })
+  await start.remember(silentLogger)
   // Each worker decrypts mail for the agent itself.
   const mailKeys = { store: home.store, random: systemRandom }
   using _mailKeys = await MailKeys.open(home.keys, mailKeys, systemClock.wallMs())

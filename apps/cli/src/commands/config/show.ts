@@ -1,16 +1,18 @@
 // myelin config show: shows the effective configuration and the source of each value.
 
-import { alignColumns, configurationOptions, defineCommand } from '@myelin/command'
+import { agentOptions, alignColumns, defineCommand } from '@myelin/command'
+import type { Origin } from '@myelin/node'
+import { namedHome } from '../../agent/agent-home.ts'
 import { loadEffectiveConfiguration } from '../../configuration/configuration.ts'
 
 export const configShow = defineCommand({
   name: 'config show',
   summary: 'Show the effective configuration and the source of each value.',
   details: [
-    'Later sources override earlier ones: defaults, files, environment variables (MYELIN_LOG__LEVEL sets log.level), --set.',
+    'Later sources override earlier ones: defaults, the requirements that the home remembers, files, environment variables (MYELIN_LOG__LEVEL sets log.level), --set.',
   ],
   options: {
-    ...configurationOptions,
+    ...agentOptions,
     reference: {
       kind: 'flag',
       describes: 'Instead, show what each setting means and which values it allows.',
@@ -29,12 +31,27 @@ export const configShow = defineCommand({
       )
       return 0
     }
-    const { value, origins } = await loadEffectiveConfiguration({ options, environment })
+    const { describeSource, HomeRequirements, recordPath, settingAt } = await import(
+      '@myelin/node/requirements'
+    )
+    const home = await namedHome({ options, environment })
+    const request = { options, environment, flags: { home: options.home }, home, isStart: true }
+    const { value, origins } = await loadEffectiveConfiguration(request)
+    const required =
+      home === undefined ? undefined : (await HomeRequirements.read(home)).inheritedBy(new Map())
+    const sourceOf = (path: string, origin?: Origin): string => {
+      const one = required?.get(path)
+      if (origin !== undefined && origin.name !== recordPath(home ?? ''))
+        return describeOrigin(origin)
+      return one === undefined ? 'the home' : `the home, from ${describeSource(one.source)}`
+    }
     const rows = [...origins].map(([path, origin]) => ({
       path,
-      value: valueAt(value, path),
-      origin: describeOrigin(origin),
+      value: settingAt(value, path),
+      origin: sourceOf(path, origin),
     }))
+    for (const path of required?.keys() ?? [])
+      if (!origins.has(path)) rows.push({ path, value: 'given in code', origin: sourceOf(path) })
     output.result({ configuration: value, origins: Object.fromEntries(origins) }, () => {
       const cells = rows.map((row) => [row.path, formatSettingValue(row.value), row.origin])
       if (!output.isTerminal) return alignColumns(cells)
@@ -44,9 +61,3 @@ export const configShow = defineCommand({
     return 0
   },
 })
-
-function valueAt(configuration: object, path: string): unknown {
-  let node: unknown = configuration
-  for (const name of path.split('.')) node = (node as Readonly<Record<string, unknown>>)[name]
-  return node
-}

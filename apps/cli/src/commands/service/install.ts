@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import { shellWord } from '@myelin/base'
 import {
   agentOptions,
@@ -19,6 +19,7 @@ import {
 } from '../../agent/agent-home.ts'
 import { filesToRead } from '../../configuration/configuration.ts'
 import { askAgent } from '../../doctor/agent-report.ts'
+import { cryptoEnvironment } from '../../running/service-crypto.ts'
 import { launchdAgent, type ServicePlan, systemdUnit } from '../../running/service-files.ts'
 import {
   isLoaded,
@@ -39,9 +40,10 @@ export const serviceInstall = defineCommand({
   name: 'service install',
   summary: 'Run the agent, or a worker, as a service of systemd or launchd.',
   details: [
-    'The service runs "myelin up" in this folder, with this Node.js, this copy of Myelin and the configuration files of this call. It is restarted if it fails, and logs to log.file or to agent.log in the home. It names Node.js and Myelin by links that outlast an upgrade, as those of Homebrew and fnm do. Without such a link, install it again when either moves.',
+    'The service runs "myelin up" with this Node.js, this copy of Myelin and the configuration files of this call or of the home, in their folder. It is restarted if it fails, and logs to log.file or to agent.log in the home. It names Node.js and Myelin by links that outlast an upgrade, as those of Homebrew and fnm do. Without such a link, install it again when either moves.',
     'With --work, it runs "myelin work" with the PATH of this call. Each queue gets a service of its own. If the agent is to have a service too, install that first.',
     'It gets HTTPS_PROXY, ALL_PROXY and NO_PROXY. With systemd, those with a login go into a file that only you can read. With launchd, use the settings proxy for a login.',
+    'It gets OPENSSL_CONF, OPENSSL_MODULES, and the words of NODE_OPTIONS for FIPS mode and the secure heap.',
     'No passphrase and no MYELIN_ variable is copied into it. With systemd, put those into the file that the unit names as EnvironmentFile.',
   ],
   options: {
@@ -69,7 +71,7 @@ export const serviceInstall = defineCommand({
   ],
   run: async ({ operands: { command }, options, environment, output }) => {
     const request = { options: { ...options, set: [] }, environment }
-    const settings = await loadAgentSettings({ ...request, mustBeSure: true })
+    const settings = await loadAgentSettings({ ...request, mustBeSure: true, isStart: true })
     const service = serviceOf(settings.home, options, environment)
     const { presence, status } = await askAgent(settings)
     const agent = await planOf(settings, service, {
@@ -91,6 +93,10 @@ export const serviceInstall = defineCommand({
         'launchd could get the passphrase only from its property list, which is no place for it'
       throw new CliError('CLI_SERVICE', `${problem}; start this agent with "myelin up"`)
     }
+    // The service does not get the variables of this call, so the home keeps what they require.
+    const { HomeRequirements, statedIn } = await import('@myelin/node/requirements')
+    const requirements = await HomeRequirements.read(settings.home)
+    await requirements.remember(statedIn(settings.home, settings.configuration))
     await enable(service, text, environment)
     const { secret } = proxyEnvironment(environment)
     if (service.proxyFile !== undefined) await writeProxyFile(service.proxyFile, secret)
@@ -159,17 +165,20 @@ async function planOf(
   }
   const ofMachine = userAgents().find(({ path }) => realpathSync(path) === home)
   // An agent of the data folder does not depend on the folder of this call.
-  const files = filesToRead(wishes.config, environment, ofMachine !== undefined)
+  const isIndependent = ofMachine && filesToRead(wishes.config, environment, true).length === 0
+  const folder = isIndependent ? home : (settings.files.at(-1)?.folder ?? process.cwd())
+  // With files of several folders, the home finds its own.
+  const isNamed = !isIndependent && settings.files.every((file) => file.folder === folder)
+  const files = isNamed ? settings.files : []
   const agentName = ofMachine && (ofMachine.name ?? wishes.runningName)
   const outputFile = join(home, backgroundLogName)
   const words = [
     ...[own.program, ...own.words, 'up', '--home', home],
     ...(wishes.mesh || ofMachine !== undefined ? ['--mesh'] : []),
     ...(agentName === undefined ? [] : ['--name', agentName]),
-    ...files.flatMap((file) => ['--config', resolve(file)]),
+    ...files.flatMap(({ name }) => ['--config', name]),
     ...(log.file === undefined ? ['--set', `log.file=${outputFile}`] : []),
   ]
-  const folder = ofMachine !== undefined && files.length === 0 ? home : process.cwd()
   const { XDG_DATA_HOME } = environment
   const { open, secret } = proxyEnvironment(environment)
   return {
@@ -179,7 +188,11 @@ async function planOf(
     words,
     folder,
     outputFile,
-    environment: { ...(XDG_DATA_HOME && { XDG_DATA_HOME }), ...open },
+    environment: {
+      ...(XDG_DATA_HOME && { XDG_DATA_HOME }),
+      ...open,
+      ...cryptoEnvironment(environment),
+    },
     proxyFile: Object.keys(secret).length > 0 ? service.proxyFile : undefined,
     stopSeconds: Math.ceil(shutdown.drainMs / 1000) + closingSeconds,
     uid: wishes.system ? statSync(home).uid : undefined,

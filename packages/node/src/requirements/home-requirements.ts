@@ -1,0 +1,174 @@
+// What a home requires today: what its files say, and what it remembers of sources that are not at hand.
+
+import { existsSync } from 'node:fs'
+import { NodeError } from '@myelin/feature'
+import type { ConfigurationFault } from '../configuration/config-faults.ts'
+import { type ConfigurationFile, mergeConfiguration } from '../configuration/configuration.ts'
+import { withSettings } from '../configuration/setting-paths.ts'
+import { homeOfFile, ownFiles, type PlacedFile, readPlaced, sourceOfFile } from './own-files.ts'
+import {
+  groupSwitches,
+  isRequirement,
+  requiredOptions,
+  requiredSettings,
+} from './requirement-list.ts'
+import {
+  isOwnHome,
+  type Requirement,
+  type Requirements,
+  readRecord,
+  realPathOf,
+  recordPath,
+  type SettingsRecord,
+  writeRecord,
+} from './settings-record.ts'
+import { isThisStart, statedIn } from './stated.ts'
+
+export class HomeRequirements {
+  /** The configuration files of the home; a later one overrides an earlier one. */
+  readonly files: readonly PlacedFile[]
+  /** Faults in those files that may hide a requirement. */
+  readonly faults: ConfigurationFault[] = []
+  readonly #home: string
+  readonly #record: SettingsRecord
+  readonly #required: Map<string, Requirement>
+  /** The requirements that a file states at present. */
+  readonly #inFiles = new Set<string>()
+
+  private constructor(home: string, record: SettingsRecord, files: readonly PlacedFile[]) {
+    this.files = files
+    this.#home = home
+    this.#record = record
+    this.#required = new Map(record.required)
+  }
+
+  /** The home need not exist. Throws `NODE_HOME` if its record cannot be read. */
+  static async read(home: string): Promise<HomeRequirements> {
+    const record = await readRecord(home)
+    const all = new HomeRequirements(home, record, await ownFiles(home, record))
+    const sources = new Map(
+      [...record.required.values()].map(({ source }) => [source.name, source]),
+    )
+    for (const source of sources.values()) {
+      if (source.kind !== 'file' || all.files.some(({ name }) => name === source.name)) continue
+      const file = await readPlaced(source)
+      if (file !== undefined) all.#take(file, { isOwn: false })
+    }
+    for (const file of all.files) all.#take(file, { isOwn: true })
+    return all
+  }
+
+  /** The files of the last start, or else the one beside the home. */
+  get startFiles(): readonly PlacedFile[] {
+    const noted = this.files.filter((file) =>
+      this.#record.files.some((one) => one.name === file.name),
+    )
+    return noted.length > 0 ? noted : this.files
+  }
+
+  /** What only the memory of the home supports. */
+  get remembered(): Requirements {
+    return new Map([...this.#required].filter(([path]) => !this.#inFiles.has(path)))
+  }
+
+  /** What a start gets in addition to what it states. */
+  inheritedBy(stated: Requirements): Requirements {
+    const groupsOff = groupSwitches
+      .filter((path) => stated.has(path) && !isRequirement(path, stated.get(path)?.value))
+      .map(groupOf)
+    const isInherited = ([path, { value, source }]: [string, Requirement]): boolean =>
+      !stated.has(path) &&
+      !stated.has(requiredOptions[path] ?? path) &&
+      !groupsOff.includes(groupOf(path)) &&
+      !isThisStart(source) &&
+      // The agent's own certificate restricts nobody.
+      (path !== 'certificates.chainFile' || existsSync(String(value)))
+    return new Map([...this.#required].filter(isInherited))
+  }
+
+  /** The same as a source for `loadConfiguration`, without what only code can give. */
+  fileFor(settings: object): ConfigurationFile {
+    const values = [...this.inheritedBy(statedIn(this.#home, settings))]
+      .filter(([path]) => requiredSettings.includes(path))
+      .map(([path, { value }]) => [path, value] as const)
+    return { name: recordPath(this.#home), content: withSettings({}, values) }
+  }
+
+  /** Notes a start. What a file requires outlasts a start that overrides it. */
+  async remember(stated: Requirements, loaded: readonly ConfigurationFile[] = []): Promise<void> {
+    const required = new Map(this.inheritedBy(stated))
+    for (const [path, one] of this.#required) if (this.#inFiles.has(path)) required.set(path, one)
+    for (const [path, one] of stated)
+      if (one.source.kind !== 'file' && this.#inFiles.has(path)) continue
+      else if (isRequirement(path, one.value)) required.set(path, one)
+      else required.delete(path)
+    const home = realPathOf(this.#home)
+    const isOwn = (file: ConfigurationFile): boolean =>
+      file.name !== recordPath(this.#home) &&
+      existsSync(file.name) &&
+      (homeOfFile(file) ?? home) === home
+    // A start that has its files from the home names no new ones.
+    const named = loaded.some((file) => 'folder' in file) ? [] : loaded.filter(isOwn)
+    const files = named.length > 0 ? named.map(sourceOfFile) : this.#record.files
+    if (isOwnHome(home)) await writeRecord(home, { files, required })
+  }
+
+  /** Makes a file that of the home. */
+  async adopt(file: Pick<ConfigurationFile, 'name'>): Promise<void> {
+    const files = [sourceOfFile(file)]
+    if (isOwnHome(this.#home)) await writeRecord(this.#home, { ...this.#record, files })
+  }
+
+  /** Forgets settings or groups of them, and returns their paths. Throws `NODE_CONFIGURATION`. */
+  async forget(names: readonly string[]): Promise<readonly string[]> {
+    if (!isOwnHome(this.#home)) throw refusal(`run this as the user who owns ${this.#home}`)
+    const all = [...this.#required.keys()]
+    const paths = names.flatMap((name) => {
+      const meant = all.filter((path) => path === name || groupOf(path) === name)
+      if (meant.length > 0) return meant
+      throw refusal(`the home does not require ${name}; it requires ${all.join(', ') || 'nothing'}`)
+    })
+    for (const path of paths) {
+      const file = this.files.find(({ name }) => name === this.#required.get(path)?.source.name)
+      if (file !== undefined) throw refusal(`${path} is set in ${file.name}; remove it there`)
+    }
+    const required = new Map([...this.#required].filter(([path]) => !paths.includes(path)))
+    await writeRecord(this.#home, { ...this.#record, required })
+    return paths
+  }
+
+  /** A file can change and withdraw what it has stated. Only one of the home's own can add to it. */
+  #take(file: PlacedFile, { isOwn }: { readonly isOwn: boolean }): void {
+    const { value, faults } = mergeConfiguration({ files: [file] })
+    const stated = statedIn(this.#home, value)
+    const groups = requiredSettings.map(groupOf)
+    // A condition between settings may be met by another source.
+    const hidesOne = ({ path, problem }: ConfigurationFault): boolean =>
+      requiredSettings.includes(path)
+        ? !stated.has(path)
+        : groups.includes(groupOf(path)) && /is not a (?:setting|group)/.test(problem)
+    if (isOwn) this.faults.push(...file.faults, ...faults.filter(hidesOne))
+    // A mistyped name withdraws nothing.
+    const isSound =
+      file.faults.length === 0 &&
+      !faults.some((one) => hidesOne(one) || groups.includes(one.expected))
+    for (const path of requiredSettings) {
+      const now = stated.get(path)
+      const wasHere = this.#required.get(path)?.source.name === file.name
+      if (now === undefined ? !(wasHere && isSound) : !(wasHere || isOwn)) continue
+      this.#inFiles.delete(path)
+      this.#required.delete(path)
+      if (now === undefined || !isRequirement(path, now.value)) continue
+      this.#inFiles.add(path)
+      this.#required.set(path, now)
+    }
+  }
+}
+
+function groupOf(path: string): string {
+  return path.split('.')[0] as string
+}
+
+function refusal(message: string): NodeError {
+  return new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
+}

@@ -1,0 +1,56 @@
+// Chooses the configuration files of a command about a home, so that the working folder does not matter.
+
+import type { ConfigurationFault } from '../configuration/config-faults.ts'
+import {
+  type ConfigurationFile,
+  type ConfigurationSources,
+  mergeConfiguration,
+} from '../configuration/configuration.ts'
+import { HomeRequirements } from './home-requirements.ts'
+import { homeOfFile, sourceOfFile } from './own-files.ts'
+import { type FileSource, isOwnHome, realPathOf } from './settings-record.ts'
+
+export interface HomeSources {
+  /** For `loadConfiguration`. One of them stands for the requirements of the home. */
+  readonly files: readonly ConfigurationFile[]
+  /** Where the others are. */
+  readonly read: readonly FileSource[]
+  /** Why the home's own files were left out. */
+  readonly faults: readonly ConfigurationFault[]
+}
+
+/** `sources.files` are those that the user has named, and `local` is the file in the working folder. */
+export async function homeSources(
+  home: string | undefined,
+  sources: ConfigurationSources,
+  local?: ConfigurationFile,
+): Promise<HomeSources> {
+  const { files: named = [] } = sources
+  const owner = local && homeOfFile(local)
+  const here = local === undefined ? [] : [local]
+  if (home === undefined)
+    return { files: [...named, ...here], read: [...named, ...here].map(sourceOfFile), faults: [] }
+  const all = await HomeRequirements.read(home)
+  /** The files of `weak` cannot override a requirement. */
+  const ordered = (
+    weak: readonly ConfigurationFile[],
+    strong: readonly ConfigurationFile[],
+  ): HomeSources => {
+    const required = all.fileFor(mergeConfiguration({ ...sources, files: strong }).value)
+    const read = [...weak, ...strong].map(sourceOfFile)
+    return { files: [...weak, required, ...strong], read, faults: [] }
+  }
+  if (named.length > 0) return ordered([], named)
+  const isNoted = local && all.files.some(({ name }) => name === sourceOfFile(local).name)
+  if (isNoted || owner === realPathOf(home)) return ordered([], here)
+  const own = isOwnHome(home) ? all.startFiles : []
+  if (own.length === 0) return owner === undefined ? ordered([], here) : ordered(here, [])
+  const chosen = local && owner === undefined ? ordered([...own, local], []) : ordered([], own)
+  const faults = [
+    ...own.flatMap((file) => file.faults),
+    ...mergeConfiguration({ ...sources, files: chosen.files }).faults.filter(({ origin }) =>
+      own.some(({ name }) => name === origin.name),
+    ),
+  ]
+  return faults.length === 0 ? chosen : { ...ordered(here, []), faults }
+}

@@ -1,0 +1,41 @@
+// The settings that a home remembers, because an agent that starts without them admits more, records
+// less or hides less than its owner wants.
+
+import { isDeepStrictEqual } from 'node:util'
+import { declaredSettings } from '../configuration/declared-settings.ts'
+
+export const requiredSettings: readonly string[] = Object.entries({
+  access: ['policyFile', 'cedarFile', 'allow', 'deny', 'balancers'],
+  audit: [
+    ...['mode', 'file', 'witnesses', 'quorum', 'personalFields'],
+    ...['rekorUrl', 'rekorKeyFile', 'timestampUrl', 'timestampRootFile'],
+  ],
+  certificates: [
+    ...['admission', 'anchorsFile', 'chainFile', 'revocation', 'roles', 'attestedRoles'],
+    ...['network', 'trustDomain', 'organizations'],
+  ],
+  credentials: ['roles'],
+  crypto: ['isFips'],
+  dtn: ['requireTls'],
+  mesh: ['roles'],
+  onion: ['hide'],
+  session: ['ciphers', 'postQuantumPeers'],
+  tls: ['caFile', 'pins', 'requestCert', 'suites', 'versionMin'],
+}).flatMap(([group, names]) => names.map((name) => `${group}.${name}`))
+
+/** Options that only code can give, each with the setting that takes its place. */
+export const requiredOptions: Readonly<Record<string, string | undefined>> = {
+  'certificates.anchors': 'certificates.anchorsFile',
+  policy: undefined,
+  policyEngine: 'access.cedarFile',
+}
+
+/** With its default, such a setting turns off its whole group. */
+export const groupSwitches: readonly string[] = ['audit.mode', 'certificates.admission']
+
+/** False for a default, for a value that asks for less, and for one that only its program can meet. */
+export function isRequirement(path: string, value: unknown): boolean {
+  if (path === 'certificates.revocation') return value === 'hard'
+  if (path === 'session.ciphers' && (value as readonly string[]).includes('own')) return false
+  return !isDeepStrictEqual(value, declaredSettings().leaves.get(path)?.default)
+}
