@@ -34,6 +34,8 @@ export interface FactParts {
   readonly vouch?: ((agent: AgentId) => PeerFacts['trusted']) | undefined
   /** What peers have shown. Undefined if it is not needed. */
   readonly known?: KnownCertificates | undefined
+  /** For side sessions only: a peer in the trust store passes although its certificate has lapsed. */
+  readonly excusesLapse?: boolean
 }
 
 /** What a peer is showing at the moment. */
@@ -56,8 +58,9 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
   // The mesh pass of a blocked agent does not create an entry in the trust store.
   if (block === undefined && record !== undefined) meshTrust?.admit(record)
   const trusted = trustOf(parts, agent) ?? vouch?.(agent)
+  const found = block === undefined ? certificateOf(parts, shown) : undefined
   const certificate: CertificateFinding =
-    block === undefined ? certificateOf(parts, shown) : { state: 'unneeded' }
+    found === undefined || isExcused(parts, agent, found) ? { state: 'unneeded' } : found
   return {
     isSelf: agent === self,
     block,
@@ -67,6 +70,13 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
     certifiedRoles: certificates?.roles ?? [],
     hasLoan: withLoans && guard.hasAccess(agent),
   }
+}
+
+/** A distrusted issuer says nothing against the holder, unlike the revocation of its own certificate. */
+function isExcused(parts: FactParts, agent: AgentId, found: CertificateFinding): boolean {
+  if (!parts.excusesLapse || found.state !== 'refused') return false
+  const hasLapsed = isLapse(found.fault) || found.fault === 'issuer_distrusted'
+  return hasLapsed && trustOf(parts, agent) !== undefined
 }
 
 export function withheldRoles({ certificates }: FactParts, finding: CertificateFinding) {

@@ -93,6 +93,11 @@ export class PeerJudge {
     return this.#parts.postQuantum
   }
 
+  /** The same decisions, except that a lapsed certificate passes (certificates/lapse-calls.ts). */
+  despiteLapse(): Pick<PeerJudge, 'admit' | 'review'> {
+    return new PeerJudge({ ...this.#parts, excusesLapse: true })
+  }
+
   /** Decides on a peer that a handshake has proved. `isFull` means that there is no room for another session. */
   admit(candidate: Candidate, isFull = false): Admission | Promise<Admission> {
     const { recorded, held: hold = held } = this.#parts
@@ -284,6 +289,7 @@ export class PeerJudge {
 
   /** Decisions that were based on an earlier certificate are made again. */
   #remember(agent: AgentId, credentials: Credentials): void {
+    if (this.#parts.excusesLapse) return
     this.#parts.known?.remember(agent, credentials)
     this.#kept.delete(agent)
   }
