@@ -31,6 +31,7 @@ export {
   type JudgementStep,
   judgementSteps,
   judgePeer,
+  lacksPostQuantumKey,
   type PeerFacts,
   type Refused,
   type Standing,

@@ -70,6 +70,10 @@ export interface PeerFacts {
   readonly withheldRoles?: readonly string[] | undefined
   /** Whether an access token gives it any rights now. */
   readonly hasLoan: boolean
+  /** What is wrong with its post-quantum key, such as `post_quantum_key_missing`. */
+  readonly keyFault?: string | undefined
+  /** Whether a required audit log cannot record its admission. */
+  readonly isUnrecorded?: boolean | undefined
 }
 
 /** An admitted peer with its rights. */
@@ -93,11 +97,20 @@ const lapses: ReadonlySet<string> = new Set([
   'certificate_expired',
   'certificate_not_yet_valid',
   'revocation_unknown',
+  'audit_unavailable',
 ])
 
-/** Whether the reason for a refusal passes when a certificate is renewed, its authority is back, or a clock is set right. */
+/** Whether a peer is refused until a session, a certificate or an operator makes its post-quantum key known. */
+export function lacksPostQuantumKey(reason: string | undefined): boolean {
+  return reason?.startsWith('post_quantum_key_') === true
+}
+
+/**
+ * Whether the reason for a refusal passes when a certificate is renewed, a key becomes known, an
+ * authority or a disk is back, or a clock is set right.
+ */
 export function isLapse(reason: string): boolean {
-  return lapses.has(reason)
+  return lapses.has(reason) || lacksPostQuantumKey(reason)
 }
 
 /** `engine` makes the final decision. It is not called for peers that are refused anyway. */
@@ -109,6 +122,7 @@ export function judgePeer(facts: PeerFacts, engine?: (grant: Grant) => boolean):
   if (voucher === undefined) return refused('trust', tokenFault ?? 'not_trusted')
   if (certificate.state === 'missing') return refused('certificate', 'certificate_missing')
   if (certificate.state === 'refused') return refused('certificate', certificate.fault)
+  if (facts.keyFault !== undefined) return refused('identity', facts.keyFault)
   const { capabilities, expiresMs } = certificate.state === 'valid' ? certificate : noCertificate
   const { withheldRoles: withheld } = facts
   const roles = withheld?.length
@@ -116,6 +130,7 @@ export function judgePeer(facts: PeerFacts, engine?: (grant: Grant) => boolean):
     : voucher.roles
   const grant = { roles, capabilities, expiresMs }
   if (engine?.(grant) === false) return refused('engine', 'engine_denied')
+  if (facts.isUnrecorded) return refused('engine', 'audit_unavailable')
   return { isAdmitted: true, by: voucher.by, ...grant }
 }
 

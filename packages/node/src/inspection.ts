@@ -1,6 +1,6 @@
 // What the linter needs to read settings, homes and running agents as an agent does. It loads no agent.
 
-export { rulesOf, unknownRole } from './admission/agent-access.ts'
+export { rulesOf, unknownRole } from './admission/access-rules.ts'
 export type { HealthReport } from './agent/agent-health.ts'
 export type { SignedEvidence } from './agent/evidence.ts'
 export type { NodeAgent } from './agent/node-agent.ts'

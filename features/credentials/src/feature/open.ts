@@ -145,8 +145,13 @@ function maskOf(show: readonly CapabilityName[] | undefined): number {
   )
 }
 
-function requireVerifiable({ core, guard, settings }: CredentialHost): void {
-  const { mesh, certificates } = core.configuration
+function requireVerifiable({ core, guard, settings, logger }: CredentialHost): void {
+  const { mesh, certificates, session } = core.configuration
+  if (session.postQuantumPeers !== 'pin')
+    logger.log('warn', 'visits-refused', {
+      reason:
+        'session.postQuantumPeers requires a key that no visitor of credentials.accept can prove',
+    })
   if (!mesh.isOn) throw badOption('credentials.accept needs a mesh; start the agent with --mesh')
   if (certificates.organizations.length > 0 || certificates.trustDomain !== undefined)
     throw badOption(

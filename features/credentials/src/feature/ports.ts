@@ -2,6 +2,7 @@
 
 import type { AnswerOf, DeliveryOptions, PayloadOf, PeerTarget, Received } from '@myelin/fabric'
 import type { HostOf } from '@myelin/feature'
+import type { Judgement } from '@myelin/guard'
 import type { AgentId, CapabilityName } from '@myelin/identity'
 import type { RequestOptions, SessionEnvironment, SessionStream } from '@myelin/session'
 import type { credentialSettings } from './settings.ts'
@@ -10,10 +11,19 @@ export interface CredentialCore {
   readonly environment: SessionEnvironment
   /** Whether the post-quantum key of an agent is known here. */
   isPinned(agent: AgentId): boolean
+  /** Decides on a visitor whose proof is valid, and records its admission. */
+  judgeVisitor(
+    agent: AgentId,
+    grant: {
+      readonly roles: readonly string[]
+      readonly capabilities: number
+      readonly expiresMs: number
+    },
+  ): Promise<Judgement>
   readonly configuration: {
+    readonly session: { readonly postQuantumPeers: string }
     readonly mesh: { readonly isOn: boolean }
     readonly certificates: {
-      readonly attestedRoles: readonly string[]
       readonly organizations: readonly string[]
       readonly trustDomain?: string | undefined
     }

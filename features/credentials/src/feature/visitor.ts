@@ -135,14 +135,13 @@ export class Visitor implements SessionHandlers {
     const expiresMs = (terms.day + 1) * dayMs
     const leftMs = Math.min(settings.credentials.visitMs, expiresMs - clock.wallMs())
     if (leftMs <= 0) return temporary.dayOver
-    const { attestedRoles } = core.configuration.certificates
-    const roles = settings.credentials.roles.filter((role) => !attestedRoles.includes(role))
     const { agent } = session.peer
-    const stranger = { peer: agent, name: '', remoteAddress: '', isInitiator: false }
-    if (!guard.admits({ ...stranger, roles, capabilities: shown })) return 'its policy denies it'
+    const grant = { roles: settings.credentials.roles, capabilities: shown, expiresMs }
+    const judgement = await core.judgeVisitor(agent, grant)
+    if (!judgement.isAdmitted) return refusals[judgement.reason] ?? 'its policy denies it'
     if (!session.isOpen || !enter(this, session)) return temporary.full
     this.shown = shown
-    this.#gate = guard.gate(agent, { roles, capabilities: shown, expiresMs })
+    this.#gate = guard.gate(agent, judgement)
     this.#timer.cancel()
     this.#timer = clock.setTimer(leftMs, () => {
       void session.close('SESSION_GOING_AWAY', 'the time of the visit is over')
@@ -165,5 +164,14 @@ export class Visitor implements SessionHandlers {
 const temporary = {
   noKey: 'it has no key of today from its authority; try again later',
   dayOver: 'the day of the credential is over; try again',
+  held: 'it admits nobody until its restore is confirmed; try again later',
+  unrecorded: 'its audit log cannot be written; try again later',
   full: 'it has too many visitors; try again later',
+}
+
+const refusals: Readonly<Record<string, string>> = {
+  audit_unavailable: temporary.unrecorded,
+  post_quantum_key_missing:
+    'it sets session.postQuantumPeers, and a visitor can prove no post-quantum key',
+  restore_unconfirmed: temporary.held,
 }

@@ -65,10 +65,10 @@ export async function openAgentBundles(host: BundleHost): Promise<AgentBundles &
   readBundles(host.metrics, node)
   const tls = dtn.requireTls ? await tlsOf(host) : undefined
   const network = opened.use(new BundleNetwork({ node, clock, logger, tls }))
-  const { recordOf, take } = relay
+  const { recordOf, refusalOf, take } = relay
   let bitchat: AgentRadio | undefined
   const cost: AgentRadio['costOf'] = (to, bytes) => bitchat?.costOf(to, bytes)
-  const mail = { node, signer, recordOf, clock, random, take, cost }
+  const mail = { node, signer, recordOf, refusalOf, clock, random, take, cost }
   opened.use(mailByBundles({ agent: fabric, ...mail }))
   const bundleBytesMax = limits.messageBytesMax - headroomBytes
   opened.use(contactsOverSessions(fabric, node, { clock, bundleBytesMax, prefer: mailbox.prefer }))

@@ -10,6 +10,7 @@ import type { BundleSettings } from './settings.ts'
 export interface BundleRelay {
   readonly records: Pick<RecordBook, 'get' | 'learn'>
   recordOf(agent: AgentId): PeerRecord | undefined
+  refusalOf(agent: AgentId): string | undefined
   take(sealed: Uint8Array): Promise<string | undefined>
 }
 

@@ -16,6 +16,7 @@ export interface MailBundlesParts {
   readonly node: BundleNode
   readonly signer: SealedPathParts['signer']
   readonly recordOf: SealedPathParts['recordOf']
+  readonly refusalOf?: SealedPathParts['refusalOf']
   /** The cost of a bundle for an agent that the radios reach now. */
   readonly cost?: (agent: AgentId, bytes: number) => RouteCost | undefined
   readonly clock: Clock
@@ -29,7 +30,7 @@ export interface MailBundlesParts {
 
 /** Adds the path `bundle` to the mailbox and accepts the mail that arrives on it, until disposed. */
 export function mailByBundles(parts: MailBundlesParts): Disposable {
-  const { agent, node, signer, recordOf, clock, random, take, cost } = parts
+  const { agent, node, signer, recordOf, refusalOf, clock, random, take, cost } = parts
   const keeper: MailKeeper = {
     name: 'the bundle network',
     async keep(to, { sealed }) {
@@ -50,6 +51,7 @@ export function mailByBundles(parts: MailBundlesParts): Disposable {
       random,
       keepers: { of: () => ({ open: [keeper], reason: '' }) },
       recordOf,
+      refusalOf,
     }),
   })
   const served = node.serve(mailEndpoint(node.node), async ({ payload }) => {

@@ -3,6 +3,7 @@
 
 import { type Clock, describeError } from '@myelin/base'
 import type { FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
+import { isLapse } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { CreateGroupOptions } from '../epochs/charter.ts'
 import { GroupError } from '../errors.ts'
@@ -197,7 +198,8 @@ export async function openGroups(
       if (verdict === 'rate-limited' || verdict === 'expired') return 'later'
       if (verdict !== undefined) return verdict === 'allowed'
       const judgement = judge.of(member)
-      if (judgement.isAdmitted || judgement.step === 'certificate') return 'later'
+      if (judgement.isAdmitted || judgement.step === 'certificate' || isLapse(judgement.reason))
+        return 'later'
       // The member was trusted when its frame came. A command may lack the settings that vouch for it.
       return judgement.reason === 'not_trusted' && 'later'
     },

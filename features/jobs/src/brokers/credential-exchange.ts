@@ -1,7 +1,7 @@
 // Lets the agents of one authority work together without having met. Each stores its certificate in the
 // broker, and the revocation lists and trust bundles that it has fetched. The reader checks them all.
 
-import { equalBytes, sleep } from '@myelin/base'
+import { equalBytes, sleep, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { hasCode } from '../errors.ts'
 import { queuesMax } from '../limits.ts'
@@ -27,9 +27,17 @@ export interface AgentCredentials {
   knows(agent: AgentId): boolean
   /** Why the agent's rules do not admit that one. */
   refusalOf(agent: AgentId): string | undefined
+  /** Tries a session with an agent that lacks only the proof of its post-quantum key. */
+  meet?(agent: AgentId): Promise<void>
 }
 
 const revoked = 'certificate_revoked'
+/** Other jobs wait no longer than this for the first session with an agent, in ms. */
+const meetMs = 5000
+const advice: Readonly<Record<string, string>> = {
+  not_trusted: '; invite it, or enrol both agents and set certificates.admission',
+  post_quantum_key_missing: '; connect the two agents once, or run "myelin trust pin"',
+}
 
 type Kind = 'certificate' | 'list'
 
@@ -71,11 +79,7 @@ export class CredentialExchange {
     const reason = this.isRevoked(agent) ? revoked : this.#credentials.refusalOf(agent)
     if (reason === undefined) return undefined
     const fault = this.#faults.get(agent) ?? reason
-    const advice =
-      fault === 'not_trusted'
-        ? '; invite it, or enrol both agents and set certificates.admission'
-        : ''
-    return `is not admitted here (${fault})${advice}`
+    return `is not admitted here (${fault})${advice[fault] ?? ''}`
   }
 
   /** Whether the certificate that an agent has in the broker was revoked when it was last checked. */
@@ -116,6 +120,13 @@ export class CredentialExchange {
 
   /** Applies a rule to an agent, after reading its certificate and the lists for that if they are needed. */
   async admits(agent: AgentId, isAllowed: () => boolean): Promise<boolean> {
+    if (await this.#admits(agent, isAllowed)) return true
+    const limit = { clock: this.#link.clock, timeoutMs: meetMs, what: 'a first session' }
+    await withDeadline(Promise.resolve(this.#credentials.meet?.(agent)), limit).catch(() => {})
+    return isAllowed() && !this.isRevoked(agent)
+  }
+
+  async #admits(agent: AgentId, isAllowed: () => boolean): Promise<boolean> {
     const isKnown = this.#credentials.knows(agent)
     // This adds the lists for a certificate that the home has kept. For a stranger, it would log a refusal.
     if (isKnown) isAllowed()

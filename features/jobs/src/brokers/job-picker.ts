@@ -194,7 +194,11 @@ export class JobPicker {
     const isKnown = this.#excluded.has(submitter)
     if (!isKnown && this.#excluded.size >= queuesMax) return this.#putBack(found, limits.tickMs)
     if (!isKnown)
-      logger.log('warn', 'job-submitter-refused', { queue: this.#consumer.queue, submitter })
+      logger.log('warn', 'job-submitter-refused', {
+        queue: this.#consumer.queue,
+        submitter,
+        reason: this.#parts.exchange.refusalOf(submitter) ?? 'has no role for this queue',
+      })
     this.#excluded.set(submitter, records.link.clock.monotonicMs() + limits.excludedMs)
     return this.#move(found, 'submitter', submitter)
   }

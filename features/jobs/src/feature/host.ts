@@ -15,6 +15,8 @@ export interface JobsMesh {
 export interface JobsCore {
   readonly mesh: JobsMesh | undefined
   readonly credentials: AgentCredentials
+  /** Why an agent would be refused even if it were trusted. */
+  unmetBy(agent: AgentId): string | undefined
   openTracer(): Promise<{ readonly tracer: Tracer } & AsyncDisposable>
 }
 

@@ -25,5 +25,7 @@ export function mayAnswer(
   queue: string,
   { sender, isNamed }: { readonly sender: AgentId; readonly isNamed: boolean },
 ): boolean {
-  return isNamed ? !host.judge.isShut(sender) : maySend(host, manageType)(sender, queue)
+  return isNamed
+    ? host.core.unmetBy(sender) === undefined
+    : maySend(host, manageType)(sender, queue)
 }

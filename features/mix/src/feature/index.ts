@@ -17,6 +17,7 @@ export interface MixNetwork {
 interface MixRelay {
   readonly service: MailRelay | undefined
   readonly recordOf: SealedPathParts['recordOf']
+  readonly refusalOf?: SealedPathParts['refusalOf']
   takeMixed(sealed: Uint8Array): Promise<string | undefined>
 }
 
@@ -96,6 +97,7 @@ async function open(host: Host): Promise<RunningMix & AllDuties> {
     logger,
     signer: home.keys,
     recordOf: relay.recordOf,
+    refusalOf: relay.refusalOf,
     take: relay.takeMixed,
     relay: relay.service,
     run: { number: mesh.offer.run, isFirst: home.isNew },

@@ -17,6 +17,7 @@ export interface MixMailParts {
   readonly agent: RelayHost
   readonly signer: SealedPathParts['signer']
   readonly recordOf: SealedPathParts['recordOf']
+  readonly refusalOf?: SealedPathParts['refusalOf']
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -34,7 +35,7 @@ export class MixMail implements Disposable {
 
   constructor(parts: MixMailParts) {
     this.#parts = parts
-    const { agent, signer, recordOf, clock, random, outbox, providers } = parts
+    const { agent, signer, recordOf, refusalOf, clock, random, outbox, providers } = parts
     const keeper: MailKeeper = {
       name: 'the mixes',
       keep: async (to, { sealed }) => {
@@ -50,7 +51,7 @@ export class MixMail implements Disposable {
     }
     const seekRecord = (to: AgentId) => void this.#seek(to).catch(() => {})
     const receiptMs = () => 2 * growth ** attemptsMax * outbox.answerMs
-    const common = { signer, recordOf, clock, random, receiptMs }
+    const common = { signer, recordOf, refusalOf, clock, random, receiptMs }
     this.#path = agent.fabric.mailbox.addPath(
       sealedPath({ ...common, name: 'mix', keepers: { of, seekRecord } }),
     )

@@ -37,6 +37,8 @@ export interface SealedPathParts {
   receiptMs?(): number
   /** Returns the valid record of an agent, if it is known. */
   recordOf(agent: AgentId): PeerRecord | undefined
+  /** Says why mail for an agent has to stay in the outbox. */
+  readonly refusalOf?: ((agent: AgentId) => string | undefined) | undefined
 }
 
 /** Makes a path that sends mail through keepers. */
@@ -55,8 +57,10 @@ export function sealedPath(parts: SealedPathParts): MailPath {
       if (mailKeyOf(record) === undefined)
         return closed('the peer record of the agent has no key for encrypted mail')
       const { open, reason } = keepers.of(agent)
-      return open[0] === undefined
-        ? closed(reason)
+      if (open[0] === undefined) return closed(reason)
+      const refusal = parts.refusalOf?.(agent)
+      return refusal !== undefined
+        ? closed(refusal)
         : { isOpen: true, reason: `${open[0].name} keeps it` }
     },
     batchBytesMax(agent) {

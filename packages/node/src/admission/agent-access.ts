@@ -1,20 +1,11 @@
 // Permissions at one agent: the guard with the rules of configuration and policy file, the
 // detectors, and the response to their alarms.
 
-import { readFile } from 'node:fs/promises'
-import {
-  type Clock,
-  choreClock,
-  describeError,
-  type Logger,
-  type Random,
-  type Timer,
-} from '@myelin/base'
+import { type Clock, choreClock, type Logger, type Random, type Timer } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import {
   AnomalyWatch,
-  defaultRules,
   Guard,
   type PeerFacts,
   type Policy,
@@ -29,10 +20,10 @@ import type { Session } from '@myelin/session'
 import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
-import { describeFault } from '../configuration/config-faults.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { fileState } from '../configuration/file-state.ts'
 import type { Home } from '../home/home.ts'
+import { checkAttestedRoles, engineOf, rulesOf, rulesOfFile } from './access-rules.ts'
 import { HybridPins } from './hybrid-pins.ts'
 import { KnownCertificates } from './known-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
@@ -121,9 +112,14 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     known,
     recordOf: (agent) => parts.recordOf(agent),
     vouch: (agent) => parts.vouch(agent),
-    recorded:
+    audit:
       audit &&
-      ((candidate, admission) => audit.decided(candidate, admission, certificates !== undefined)),
+      new (await import('./admission-audit.ts')).AdmissionAudit({
+        audit,
+        clock,
+        isRequired: configuration.audit.mode === 'required',
+        areVerified: certificates !== undefined,
+      }),
   })
   const adopt = (changed: Rules) => guard.replaceRules(changed)
   const reload =
@@ -151,19 +147,6 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   const access = new AgentAccess(parts, { guard, judge }, { end, rebase, settled, keep, refresh })
   if (configuration.response.isWatching) watching.anomalies = access.anomalies
   return access
-}
-
-/** A misspelt role would leave the real one open to all. */
-function checkAttestedRoles({ certificates }: Configuration, policy: Policy): void {
-  const unknown = unknownRole(certificates.attestedRoles, policy)
-  if (unknown === undefined) return
-  const message = `certificates.attestedRoles names "${unknown}", which the policy lacks; use one of ${Object.keys(policy).join(', ')}`
-  throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
-}
-
-/** Returns the first of these roles that the policy lacks. */
-export function unknownRole(roles: readonly string[], policy: Policy): string | undefined {
-  return roles.find((role) => !Object.hasOwn(policy, role))
 }
 
 /** Undefined if certificates are ignored. */
@@ -217,6 +200,7 @@ export class AgentAccess {
     this.postQuantum = judge.postQuantum
     const { verifier } = parts.certificates
     this.#watching.push(
+      judge.postQuantum.pins.watch((agent) => judge.forget(agent)),
       home.trust.watch((agent, before, change, isOurs) => {
         if (isOurs) this.#trustChanged(agent, change, before === undefined)
         // The process that changed it has admitted the agent or shut it out, which `refresh` has read.
@@ -365,55 +349,4 @@ export class AgentAccess {
     for (const agent of this.#sent.keys()) if (!sessions.has(agent)) this.#sent.delete(agent)
     this.anomalies.tick(this.#parts.clock.monotonicMs())
   }
-}
-
-/** The rules without a policy file. */
-export function rulesOf(configuration: Configuration, policy?: Policy): Rules {
-  const { rates, access, response } = configuration
-  const { messagesPerSecond, burst, bytesPerSecond, bytesPerDay } = rates
-  const { networkMessagesPerSecond } = rates
-  const { limitMs, quarantineMs, blockMs } = response
-  const { limitedMessagesPerSecond, blockedPercentMax, unblockedMin } = response
-  return {
-    ...defaultRules,
-    policy: policy ?? defaultRules.policy,
-    rates: {
-      messagesPerSecond,
-      messagesBurst: burst,
-      bytesPerSecond,
-      bytesBurst: bytesPerSecond,
-      bytesPerDay: bytesPerDay === 0 ? undefined : bytesPerDay,
-    },
-    networkRates:
-      networkMessagesPerSecond === 0 ? {} : { messagesPerSecond: networkMessagesPerSecond },
-    networks: { allow: access.allow, deny: access.deny },
-    response: {
-      ...defaultRules.response,
-      durationsMs: { limit: limitMs, quarantine: quarantineMs, block: blockMs },
-      limitedMessagesPerSecond,
-      blockedPercentMax,
-      unblockedMin,
-    },
-  }
-}
-
-async function rulesOfFile(path: string, base: Rules): Promise<Rules> {
-  const read = await readPolicyFile(path, base)
-  if (read.ok) return read.value
-  const faults = read.faults.map(describeFault).join('; ')
-  const message = `the policy file has errors: ${faults}`
-  throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
-}
-
-async function engineOf(
-  path: string | undefined,
-  given: PolicyEngine | undefined,
-): Promise<PolicyEngine | undefined> {
-  if (given !== undefined || path === undefined) return given
-  const policies = await readFile(path, 'utf8').catch((cause) => {
-    const message = `cannot read the file in access.cedarFile (${describeError(cause)}); correct the setting or the file`
-    throw new NodeError('NODE_CONFIGURATION', message, { cause, kind: 'usage' })
-  })
-  const { cedarEngine } = await import('@myelin/guard/cedar')
-  return await cedarEngine(policies)
 }

@@ -1,6 +1,7 @@
 // Certificates, revocation lists and trust bundles that travel through a store which nobody trusts. Each is
 // checked as if a peer or the authority had sent it.
 
+import type { Fabric } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { decodeCertificate } from '@myelin/identity/x509'
 import { decodeCredentials } from '@myelin/session'
@@ -11,13 +12,17 @@ import type { PeerJudge } from './peer-judge.ts'
 const sequenceTag = 0x30
 
 export class CarriedCredentials {
-  readonly #self: AgentId
+  readonly #fabric: Pick<Fabric, 'id' | 'connect'>
   readonly #certificates: AgentCertificates
   readonly #judge: PeerJudge
   readonly #outdated = new WeakSet<Uint8Array>()
 
-  constructor(self: AgentId, certificates: AgentCertificates, judge: PeerJudge) {
-    this.#self = self
+  constructor(
+    fabric: Pick<Fabric, 'id' | 'connect'>,
+    certificates: AgentCertificates,
+    judge: PeerJudge,
+  ) {
+    this.#fabric = fabric
     this.#certificates = certificates
     this.#judge = judge
   }
@@ -45,7 +50,7 @@ export class CarriedCredentials {
     const { verifier, peers, credentials } = this.#certificates
     if (stored[0] === sequenceTag) {
       // The verifier can compare only the lists of issuers that it has met.
-      peers?.judge(this.#self, credentials)
+      peers?.judge(this.#fabric.id, credentials)
       verifier?.updateCrl(stored)
     } else {
       const keeper = AgentCertificates.keeperOf(this.#certificates)
@@ -71,6 +76,11 @@ export class CarriedCredentials {
   refusalOf(agent: AgentId): string | undefined {
     const judgement = this.#judge.of(agent)
     return judgement.isAdmitted ? undefined : judgement.reason
+  }
+
+  async meet(agent: AgentId): Promise<void> {
+    if (this.refusalOf(agent) !== 'post_quantum_key_missing') return
+    await this.#fabric.connect(agent).catch(() => {})
   }
 
   learn(agent: AgentId, encoded: Uint8Array): void {

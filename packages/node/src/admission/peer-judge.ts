@@ -4,22 +4,23 @@
 // decision once.
 
 import { type Clock, RecentMap, type Result } from '@myelin/base'
-import { isFipsMode } from '@myelin/crypto'
 import type { Expulsion } from '@myelin/fabric'
 import {
   blockOf,
   type Gate,
   type Grant,
   type Guard,
+  isLapse,
   type Judgement,
   judgePeer,
   type PeerFacts,
   type Refused,
   type SecurityLog,
 } from '@myelin/guard'
-import type { AgentId, CapabilityMask, JoinTokenBook, PeerRecord, Redeemed } from '@myelin/identity'
+import type { AgentId, CapabilityMask, JoinTokenBook, PeerRecord } from '@myelin/identity'
 import type { CertifiedKey } from '@myelin/identity/x509'
 import type { Admission, Candidate, Credentials, Session } from '@myelin/session'
+import type { AdmissionAudit } from './admission-audit.ts'
 import type { HybridPins } from './hybrid-pins.ts'
 import { explainPeer, type PeerExplanation } from './peer-explanation.ts'
 import {
@@ -31,13 +32,10 @@ import {
   storedRoles,
   withheldRoles,
 } from './peer-facts.ts'
-import {
-  newPin,
-  type PostQuantumRule,
-  type ProvedKey,
-  postQuantumFault,
-} from './post-quantum-rule.ts'
+import { PostQuantumCheck } from './post-quantum-check.ts'
+import type { PostQuantumRule } from './post-quantum-rule.ts'
 import { busy, expulsionOf, held, refusalKind, refusalOf } from './refusals.ts'
+import { isJoinSecret, spendToken, takeToken } from './token-use.ts'
 
 export interface PeerJudgeParts extends FactParts {
   readonly guard: Guard
@@ -52,10 +50,7 @@ export interface PeerJudgeParts extends FactParts {
   readonly held?: Admission
   /** Returns the newest known record of an agent. */
   recordOf(agent: AgentId): PeerRecord | undefined
-  /** Records the decision on a session, and may turn an admission into a refusal. */
-  readonly recorded?:
-    | ((candidate: Candidate, admission: Admission) => Admission | Promise<Admission>)
-    | undefined
+  readonly audit?: AdmissionAudit | undefined
 }
 
 interface ShownCertificate {
@@ -69,6 +64,7 @@ interface ShownCertificate {
 interface Kept {
   readonly judgement: Judgement
   readonly revision: number
+  readonly isUnrecorded: boolean | undefined
   /** The clock can be set back. */
   readonly fromMs: number
   readonly untilMs: number
@@ -78,15 +74,16 @@ interface Kept {
 const keptMax = 4096
 /** Changes without an event, such as a list that expires, are noticed within this time. */
 const keptMs = 60_000
-/** Access tokens are longer than this, because they contain two keys and a signature. */
-const joinSecretBytesMax = 64
+const unconfirmed: Refused = { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
 
 export class PeerJudge {
   readonly #parts: PeerJudgeParts
+  readonly #keys: PostQuantumCheck
   readonly #kept = new RecentMap<AgentId, Kept>(keptMax)
 
   constructor(parts: PeerJudgeParts) {
     this.#parts = parts
+    this.#keys = new PostQuantumCheck(parts)
   }
 
   get postQuantum(): PostQuantumRule {
@@ -100,29 +97,18 @@ export class PeerJudge {
 
   /** Decides on a peer that a handshake has proved. `isFull` means that there is no room for another session. */
   admit(candidate: Candidate, isFull = false): Admission | Promise<Admission> {
-    const { recorded, held: hold = held } = this.#parts
+    const { audit, held: hold = held } = this.#parts
     // The room is checked first, so that no join token is used up in vain.
     const decided = this.#parts.isHeld() ? hold : isFull ? busy : this.#decide(candidate)
     const isPending = candidate.isProofPending && 'isAdmitted' in decided && decided.isAdmitted
-    if (recorded === undefined || isPending) return decided
+    if (audit === undefined || isPending) return decided
     return decided instanceof Promise
-      ? decided.then((admission) => recorded(candidate, admission))
-      : recorded(candidate, decided)
+      ? decided.then((admission) => audit.session(candidate, admission))
+      : audit.session(candidate, decided)
   }
 
-  /**
-   * Accepts a token that a peer shows in its open session: one that lends rights, or a join token,
-   * which is used up.
-   */
-  async takeToken(agent: AgentId, token: Uint8Array): Promise<Result<unknown, string>> {
-    const { guard, tokens, clock } = this.#parts
-    if (token.length > joinSecretBytesMax) return guard.present(agent, token)
-    const redeemed = tokens.redeem(token, clock.wallMs())
-    if (!redeemed.ok) return redeemed
-    // Its session is about to end, so the token is used up without effect.
-    if (guard.isBlocked(agent)) await redeemed.value.durable
-    else await this.#enter(agent, redeemed.value)
-    return redeemed
+  takeToken(agent: AgentId, token: Uint8Array): Promise<Result<unknown, string>> {
+    return takeToken(this.#parts, agent, token)
   }
 
   /** False, with an alert, for a record that lacks the hybrid signature by which its agent is known. */
@@ -143,13 +129,20 @@ export class PeerJudge {
    * get no session.
    */
   gateOf(agent: AgentId): Gate | undefined {
-    return this.#keptOf(agent).gate
+    const { gate } = this.#keptOf(agent)
+    if (gate !== undefined) this.#parts.audit?.withoutSession(agent, 'by way of others')
+    return gate
   }
 
   /** Explains the judgement on an agent and one message type, step by step. */
   explain(agent: AgentId, type: string): PeerExplanation {
     const facts = this.#factsOfAbsent(agent)
-    return explainPeer(this.#parts.guard, { agent, type, facts, judgement: this.of(agent) })
+    return explainPeer(this.#parts.guard, {
+      agent,
+      type,
+      facts,
+      judgement: this.isHeld ? unconfirmed : this.of(agent),
+    })
   }
 
   /** Judges an agent whose certificate another protocol has just verified. */
@@ -158,24 +151,55 @@ export class PeerJudge {
     { postQuantumKey, ...certificate }: ShownCertificate,
     remoteAddress = '',
   ): Judgement {
-    const { guard } = this.#parts
-    if (this.#parts.isHeld())
-      return { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
+    const { guard, audit } = this.#parts
+    if (this.#parts.isHeld()) return unconfirmed
     const shown = { state: 'valid', ...certificate } as const
     const facts = {
       ...this.#factsOfAbsent(agent),
       certificate: shown,
       withheldRoles: withheldRoles(this.#parts, shown),
+      keyFault: this.#keys.withoutProof(agent, postQuantumKey, remoteAddress),
     }
-    // TLS proves no post-quantum key.
-    const certified = postQuantumKey ?? this.#certifiedKey(agent, undefined)
-    const reason = this.#keyFault({ agent, key: undefined, certified }, remoteAddress)
-    if (reason !== undefined) return { isAdmitted: false, step: 'trust', reason }
-    if (remoteAddress !== '' && !guard.mayStay(agent, remoteAddress))
-      return judgePeer({ ...facts, block: facts.block ?? 'network_denied' })
-    return judgePeer(facts, (grant) =>
-      guard.admits({ ...this.#unseen(agent, grant), remoteAddress }),
-    )
+    const isDenied = remoteAddress !== '' && !guard.mayStay(agent, remoteAddress)
+    const block = facts.block ?? (isDenied ? 'network_denied' : undefined)
+    const judgement = this.#judge(agent, { ...facts, block }, remoteAddress)
+    if (judgement.isAdmitted) audit?.withoutSession(agent, 'by its certificate in TLS')
+    return judgement
+  }
+
+  /** Judges an anonymous visitor. Its credential stands for a certificate without attestation. */
+  async visitor(agent: AgentId, grant: Grant & ShownCertificate): Promise<Judgement> {
+    if (this.#parts.isHeld()) return unconfirmed
+    const { roles, capabilities, expiresMs } = grant
+    const certificate = { state: 'valid', capabilities, expiresMs } as const
+    const judgement = this.#judge(agent, {
+      ...this.#factsOfAbsent(agent, false),
+      trusted: { by: 'certificate', roles },
+      certificate,
+    })
+    try {
+      if (judgement.isAdmitted) await this.#parts.audit?.visit(capabilities)
+      return judgement
+    } catch {
+      return { isAdmitted: false, step: 'engine', reason: 'audit_unavailable' }
+    }
+  }
+
+  /** Why an agent would be refused even if it were trusted. For agents that a program names itself. */
+  unmetBy(agent: AgentId, { excusesLapse = false } = {}): string | undefined {
+    const facts = this.#factsOfAbsent(agent)
+    const { certificate: found } = facts
+    const isExcused = excusesLapse && found.state === 'refused' && isLapse(found.fault)
+    const roles = found.state === 'unneeded' ? [] : facts.certifiedRoles
+    const known: PeerFacts = {
+      ...facts,
+      isSelf: false,
+      trusted: facts.trusted ?? { by: 'manual', roles },
+      certificate: isExcused ? { state: 'unneeded' } : found,
+    }
+    // A policy engine may ask for capabilities, which a lapsed certificate does not show.
+    const judgement = isExcused ? judgePeer(known) : this.#judge(agent, known)
+    return judgement.isAdmitted || facts.isSelf ? undefined : judgement.reason
   }
 
   /** Returns what an agent showed last, for others that ask, or undefined if that is not known. */
@@ -202,7 +226,7 @@ export class PeerJudge {
       known?.forget(agent)
   }
 
-  /** Call this when more is known of an agent: its record, which contains a mesh pass. */
+  /** Call this when more is known of an agent: its record with a mesh pass, or its post-quantum key. */
   forget(agent: AgentId): void {
     this.#kept.delete(agent)
   }
@@ -248,43 +272,8 @@ export class PeerJudge {
 
   /** Whether an open session has proved the post-quantum key that is required now. */
   reviewKey(session: Session): Expulsion | undefined {
-    const reason = this.#keyFault(this.#provedBy(session), session.remoteAddress)
+    const reason = this.#keys.ofSession(session)
     return reason && { code: 'SESSION_POST_QUANTUM_KEY', reason }
-  }
-
-  #provedBy({ peer: { agent }, postQuantumKey, credentials }: Candidate | Session): ProvedKey {
-    return { agent, key: postQuantumKey, certified: this.#certifiedKey(agent, credentials) }
-  }
-
-  /** A peer that shows no certificate is admitted by its last one, so the key in that one counts. */
-  #certifiedKey(agent: AgentId, shown: Credentials | undefined): CertifiedKey | undefined {
-    const { certificates, known } = this.#parts
-    // In FIPS mode no peer is asked for a proof, so the genuine one would be refused.
-    if (isFipsMode()) return undefined
-    return certificates?.peers.certifiedKey(agent, shown ?? known?.get(agent))
-  }
-
-  #keyFault(proved: ProvedKey, detail: string) {
-    const { postQuantum, log } = this.#parts
-    const reason = postQuantumFault(postQuantum, proved)
-    const { agent } = proved
-    if (reason !== undefined)
-      log.record({ kind: 'post-quantum-refused', severity: 'alert', agent, reason, detail })
-    return reason
-  }
-
-  /** Resolves when the pin is on disk, or holds in memory alone. Undefined if there is none to add. */
-  #pin(proved: ProvedKey, { isInitiator }: Candidate): Promise<void> | undefined {
-    const { postQuantum, log, trust, vouch } = this.#parts
-    const { agent } = proved
-    const pin = newPin(postQuantum, proved)
-    if (pin === undefined) return undefined
-    // Any number of strangers may call a dark domain.
-    if (!isInitiator && trust.get(agent) === undefined && vouch?.(agent)) return undefined
-    return postQuantum.pins.put(pin).then(
-      () => log.record({ kind: 'post-quantum-pinned', severity: 'info', agent, detail: pin.key }),
-      () => log.record({ kind: 'post-quantum-not-kept', severity: 'warning', agent }),
-    )
   }
 
   /** Decisions that were based on an earlier certificate are made again. */
@@ -305,17 +294,16 @@ export class PeerJudge {
     const before = this.#kept.peek(agent)
     const isCurrent =
       before?.revision === guard.revision && nowMs >= before.fromMs && nowMs < before.untilMs
-    if (before !== undefined && isCurrent) return before
-    const judgement = judgePeer(this.#factsOfAbsent(agent), (grant) =>
-      guard.admits(this.#unseen(agent, grant)),
-    )
+    const isUnrecorded = this.#parts.audit?.refuses(agent)
+    if (isCurrent && before.isUnrecorded === isUnrecorded) return before
+    const judgement = this.#judge(agent, this.#factsOfAbsent(agent))
     if (!judgement.isAdmitted) this.#refuse(agent, judgement, before?.judgement)
     // Collecting the facts may have added an entry to the trust store. That is not a change.
     const { revision } = guard
     const { expiresMs = Number.POSITIVE_INFINITY } = judgement.isAdmitted ? judgement : {}
     const untilMs = Math.min(nowMs + keptMs, expiresMs)
     const gate = judgement.isAdmitted ? guard.gate(agent, judgement) : undefined
-    const kept = { judgement, revision, fromMs: nowMs, untilMs, gate }
+    const kept = { judgement, revision, isUnrecorded, fromMs: nowMs, untilMs, gate }
     this.#kept.delete(agent)
     return this.#kept.take(agent, () => kept)
   }
@@ -326,16 +314,21 @@ export class PeerJudge {
     this.#parts.log.record({ kind: 'author-refused', severity: 'warning', agent, reason, detail })
   }
 
-  /** The input of the policy engine for an agent that no session has shown. */
-  #unseen(agent: AgentId, grant: Grant) {
-    const name = this.#parts.recordOf(agent)?.name ?? ''
-    return { peer: agent, name, remoteAddress: '', isInitiator: false, ...rightsOf(grant) }
+  /** Decides on an agent that no session has shown. */
+  #judge(peer: AgentId, facts: PeerFacts, remoteAddress = ''): Judgement {
+    const { guard, recordOf } = this.#parts
+    const who = { peer, name: recordOf(peer)?.name ?? '', remoteAddress, isInitiator: false }
+    return judgePeer(facts, (grant) => guard.admits({ ...who, ...rightsOf(grant) }))
   }
 
   /** Lenders are judged without rights that were lent to them, because loans on loans would never end. */
   #factsOfAbsent(agent: AgentId, withLoans = true): PeerFacts {
     const record = this.#parts.recordOf(agent)
-    return factsOf(this.#parts, { agent, record, isPresent: false }, withLoans)
+    return {
+      ...factsOf(this.#parts, { agent, record, isPresent: false }, withLoans),
+      keyFault: this.#keys.ofAbsent(agent),
+      isUnrecorded: this.#parts.audit?.refuses(agent),
+    }
   }
 
   #decide(candidate: Candidate): Admission | Promise<Admission> {
@@ -343,12 +336,12 @@ export class PeerJudge {
     const { peer, credentials, token, remoteAddress, isInitiator } = candidate
     const { agent, name } = peer
     if (!this.accepts(peer)) return { isAdmitted: false, code: 'SESSION_PEER_RECORD' }
-    const proved = this.#provedBy(candidate)
     // Another process may have pinned a key a moment ago.
     this.#parts.postQuantum.pins.refresh()
-    const detail = this.#keyFault(proved, remoteAddress)
+    // This comes first, so that an impostor's pass or token has no effect.
+    const detail = this.#keys.ofSession(candidate)
     if (detail !== undefined) return { isAdmitted: false, code: 'SESSION_POST_QUANTUM_KEY', detail }
-    const secret = token !== undefined && token.length <= joinSecretBytesMax ? token : undefined
+    const secret = token !== undefined && isJoinSecret(token) ? token : undefined
     const lent = token === undefined || secret ? undefined : guard.present(agent, token)
     const ticket = secret && tokens.look(secret, clock.wallMs())
     const known = factsOf(this.#parts, { agent, record: peer, credentials, isPresent: true })
@@ -359,43 +352,18 @@ export class PeerJudge {
       guard.admits({ peer: agent, name, remoteAddress, isInitiator, ...rightsOf(grant) }),
     )
     if (candidate.isProofPending) return this.#answer(candidate, judgement)
-    const pinning = judgement.isAdmitted ? this.#pin(proved, candidate) : undefined
+    const pinning = judgement.isAdmitted ? this.#keys.pin(candidate) : undefined
     if (judgement.isAdmitted) this.#parts.pins.remember(peer)
     if (judgement.isAdmitted && credentials !== undefined) this.#remember(agent, credentials)
     // A peer that shows a valid token has used it, even if something else admits the peer or keeps it out for good.
     const isSpent = judgement.isAdmitted || judgement.step === 'block'
     const answer =
       secret !== undefined && ticket?.ok && isSpent
-        ? this.#spend(secret, candidate, judgement)
+        ? spendToken(this.#parts, secret, judgement.isAdmitted ? agent : undefined).then(() =>
+            this.#answer(candidate, judgement),
+          )
         : this.#answer(candidate, judgement)
     return pinning === undefined ? answer : Promise.all([answer, pinning]).then(([one]) => one)
-  }
-
-  async #spend(secret: Uint8Array, candidate: Candidate, judgement: Judgement): Promise<Admission> {
-    const { tokens, clock } = this.#parts
-    const redeemed = tokens.redeem(secret, clock.wallMs())
-    if (!redeemed.ok) throw new Error('a token that was looked at just now is gone')
-    if (judgement.isAdmitted) await this.#enter(candidate.peer.agent, redeemed.value)
-    else await redeemed.value.durable
-    return this.#answer(candidate, judgement)
-  }
-
-  /** Trusts the holder of a token that was used up. If it is trusted already, it keeps its roles. */
-  async #enter(agent: AgentId, { roles, isSwarm, durable }: Redeemed): Promise<void> {
-    const { guard, trust, clock, log } = this.#parts
-    // The use of the token is on disk before its holder is admitted, so that a crash cannot make
-    // the token valid again.
-    await durable
-    // An operator may have removed it in the meantime.
-    if (guard.isBlocked(agent)) return
-    const swarm = isSwarm ? ({ swarm: 'member' } as const) : {}
-    const before = trust.get(agent)
-    if (before !== undefined) {
-      if (isSwarm && before.swarm === undefined) await trust.add({ ...before, ...swarm })
-      return
-    }
-    await trust.add({ agent, roles, source: 'token', addedMs: clock.wallMs(), ...swarm })
-    log.record({ kind: 'agent-joined', severity: 'info', agent, detail: roles.join(', ') })
   }
 
   #answer({ peer, remoteAddress }: Candidate, judgement: Judgement): Admission {

@@ -92,12 +92,14 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     issueJoinToken: (options: JoinTokenOptions) => issueJoinToken(joining, options),
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
+    unmetBy: (peer: AgentId) => access.judge.unmetBy(peer),
+    judgeVisitor: access.judge.visitor.bind(access.judge),
     isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,
     openTlsFiles: async () => {
       const choice = { settings: configuration.tls, hasIdentity: false, hasAuthorities: false }
       return (await import('../certificates/tls-files.ts')).openTlsFiles(state.certificates, choice)
     },
-    credentials: new CarriedCredentials(agent.fabric.id, state.certificates, access.judge),
+    credentials: new CarriedCredentials(agent.fabric, state.certificates, access.judge),
     mailKeys: state.mailKeys,
     isolation: state.isolation,
     createAgent: state.create,

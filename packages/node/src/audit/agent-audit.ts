@@ -249,7 +249,7 @@ function certifiedNames({ credentials }: Candidate): CertificateNames {
   }
 }
 
-function securityRecord({
+export function securityRecord({
   kind,
   severity,
   agent,

@@ -58,7 +58,9 @@ export class MeshPapers implements Disposable {
     judge.forget(id)
     if (judge.of(id).isAdmitted) return true
     const credentials = await this.#certificateOf(id)
-    return credentials !== undefined && judge.learnCredentials(id, credentials)
+    if (credentials !== undefined && judge.learnCredentials(id, credentials)) return true
+    // The session for that question may have proved its post-quantum key.
+    return judge.of(id).isAdmitted
   }
 
   async #certificateOf(id: AgentId): Promise<Credentials | undefined> {

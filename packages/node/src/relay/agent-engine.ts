@@ -14,7 +14,8 @@ const retryMs = 5_000
 /** How often the agent checks whether others have its newest record. */
 const recordLookMs = 600_000
 
-export interface AgentEngineParts extends Pick<SealedPathParts, 'signer' | 'random' | 'recordOf'> {
+export interface AgentEngineParts
+  extends Pick<SealedPathParts, 'signer' | 'random' | 'recordOf' | 'refusalOf'> {
   readonly agent: Pick<AgentCore, 'fabric' | 'record'>
   readonly configuration: Configuration
   readonly records: RecordBook

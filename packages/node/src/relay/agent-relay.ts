@@ -13,73 +13,42 @@ import {
   type Fabric,
   fetchFromRelays,
   handOverBy,
-  judgeOf,
   MailRelay,
-  type MailStore,
   MemoryMailStore,
   messageLimitText,
+  parseRelayAddress,
   RecordBook,
   registerRelayTypes,
   relayAddressText,
   relayKeepers,
-  type SealedIntakeFault,
   sealedPath,
   serveAsRelay,
-  takeSealedMail,
-  unwrapMail,
 } from '@myelin/fabric'
 import type { HealthLine } from '@myelin/feature'
-import { isLapse } from '@myelin/guard'
-import {
-  type AgentId,
-  type MailKeys,
-  type PeerRecord,
-  parseAgentId,
-  publicKeyOf,
-} from '@myelin/identity'
+import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
 import { LastingMailStore } from '@myelin/mailbox'
 import { splitPeer } from '@myelin/transport'
 import { darkTarget, isDarkPeer } from '@myelin/transport/hidden-address'
 import type { Configuration } from '../configuration/config-settings.ts'
-import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
-import { askForCertificate, serveCertificates } from '../mesh/certificate-question.ts'
-import type { DeferredParcels } from './deferred-parcels.ts'
+import { serveCertificates } from '../mesh/certificate-question.ts'
+import { RecipientCheck } from './recipient-check.ts'
+import {
+  askRelay,
+  type IntakeSetup,
+  openIntake,
+  type RelayHost,
+  take,
+  takeKept,
+} from './sealed-intake.ts'
 
-/** Faults that no relay can solve. */
-const innocent: ReadonlySet<SealedIntakeFault> = new Set([
-  'mail_expired',
-  'mail_key_unknown',
-  'mail_no_room',
-  'mail_stranger',
-])
-
-export interface RelayHost
-  extends Pick<
-    AgentCore,
-    'access' | 'certificates' | 'fabric' | 'metrics' | 'record' | 'securityLog' | 'trust'
-  > {
-  readonly mesh: AgentMesh | undefined
-}
-
-export interface AgentRelayParts {
-  readonly agent: RelayHost
+export interface AgentRelayParts extends IntakeSetup {
   readonly configuration: Configuration
   readonly home: Home
-  readonly mailKeys: MailKeys
-  /** The agent's own mailbox, which also stores the records of peers. */
-  readonly mailStore: MailStore
   /** Whether the mail store may outlive the agent. */
   readonly isStoreLasting: boolean
-  readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-}
-
-interface IntakeParts extends AgentRelayParts {
-  /** Called for a parcel that lacks only a good certificate of its sender. */
-  defer(sender: AgentId, sealed: Uint8Array): Promise<void>
 }
 
 export interface AgentRelay extends AsyncDisposable {
@@ -93,6 +62,8 @@ export interface AgentRelay extends AsyncDisposable {
    * those that are shut out.
    */
   recordOf(agent: AgentId): PeerRecord | undefined
+  /** Says why mail for an agent may not leave by way of others. */
+  refusalOf(agent: AgentId): string | undefined
   /**
    * Accepts encrypted mail into this agent's mailbox, whichever peer has brought it. Returns the
    * fault if it does not.
@@ -145,6 +116,19 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const ids = relays.map((relay) => relay.agent)
   const { judge } = agent.access
   const recordOf = (id: AgentId) => (judge.isHeld || judge.isShut(id) ? undefined : records.get(id))
+  const recipients = (search: (id: AgentId) => Promise<unknown>): RecipientCheck => {
+    const changed = (id: AgentId): void => agent.fabric.mailbox.pathsChanged(id)
+    return opened.use(new RecipientCheck({ judge, clock, search, changed }))
+  }
+  // A relay must not be asked about the recipient of mail that takes mixes.
+  const inMesh = recipients(async (id) => await agent.mesh?.introduce(id))
+  const { refusalOf } = recipients(async (id) => {
+    const theirs = records
+      .get(id)
+      ?.addresses.flatMap((text) => parseRelayAddress(text)?.relay ?? [])
+    for (const relay of new Set([...(theirs ?? []), ...ids])) await askRelay(agent, relay, id)
+    await agent.mesh?.introduce(id)
+  })
   const path = sealedPath({
     name: 'relay',
     signer: home.keys,
@@ -152,6 +136,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     random,
     keepers: relayKeepers({ agent: agent.fabric, book: records, clock, relays: ids }),
     recordOf,
+    refusalOf,
   })
   opened.use(agent.fabric.mailbox.addPath(path))
   const brokers =
@@ -161,6 +146,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     records,
     signer: home.keys,
     recordOf,
+    refusalOf,
     take: (sealed) => take(sealed, {}, intake),
   })
   opened.use(engine)
@@ -177,6 +163,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     records,
     health: () => (engine === undefined ? [] : [engine.health()]),
     recordOf,
+    refusalOf: inMesh.refusalOf,
     take: (sealed, bringer) => take(sealed, { bringer }, intake),
     takeMixed: (sealed) => take(sealed, { isMixed: true }, intake),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
@@ -256,125 +243,4 @@ function withoutDomains(fabric: Fabric, records: RecordBook): Pick<RecordBook, '
       return hasDarkAddress === true || isDarkPeer(fabric, id) ? undefined : record
     },
   }
-}
-
-/** The relay has seen the newest certificate of the agent that left mail there. */
-async function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promise<void> {
-  const { judge } = agent.access
-  const judgement = judge.of(about)
-  if (judgement.isAdmitted || judgement.step !== 'certificate') return
-  const credentials = await askForCertificate(agent.fabric, 'relay-certificate', { peer, about })
-  if (credentials !== undefined) judge.learnCredentials(about, credentials)
-}
-
-/** Few agents ever defer a parcel, so that code is loaded with the first one. */
-async function openIntake(parts: AgentRelayParts): Promise<IntakeParts & AsyncDisposable> {
-  const { agent, mailStore: store, clock } = parts
-  let deferred: Promise<DeferredParcels> | undefined
-  const retake = async (sealed: Uint8Array): Promise<boolean> => {
-    let isDeferred = false
-    const defer = async (): Promise<void> => {
-      isDeferred = true
-    }
-    return (await take(sealed, {}, { ...parts, defer })) !== 'mail_no_room' && !isDeferred
-  }
-  const open = async (): Promise<DeferredParcels> => {
-    const { DeferredParcels } = await import('./deferred-parcels.ts')
-    const awaitsCertificate = (sender: AgentId): boolean => lacksCertificate(agent, sender)
-    return new DeferredParcels({ store, clock, awaitsCertificate, take: retake })
-  }
-  const opened = (): Promise<DeferredParcels> => {
-    deferred ??= open().catch((error) => {
-      deferred = undefined
-      throw error
-    })
-    return deferred
-  }
-  if (store.notes('deferred/').size > 0) await opened()
-  return {
-    ...parts,
-    defer: async (sender, sealed) => (await opened()).add(sender, sealed),
-    [Symbol.asyncDispose]: async () => (await deferred)?.[Symbol.dispose](),
-  }
-}
-
-/** Strangers lack a certificate too, and must not take up room. */
-function lacksCertificate({ access, trust }: RelayHost, sender: AgentId): boolean {
-  const judged = access.judge.of(sender)
-  if (judged.isAdmitted) return false
-  if (judged.reason === 'certificate_missing') return trust.get(sender) !== undefined
-  return isLapse(judged.reason)
-}
-
-function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts) {
-  const { agent, mailKeys: keys, clock } = parts
-  const self = publicKeyOf(agent.fabric.id)
-  const inner = unwrapMail(sealed, { self, keys, nowMs: clock.wallMs() })
-  // The relay must not be asked about the sender of mail that has come through mixes.
-  return take(inner ?? sealed, inner === undefined ? { bringer: relay } : { isMixed: true }, parts)
-}
-
-/** The clock or the authority is then the likely cause if a sender's certificate seems bad, too. */
-function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost): boolean {
-  const judged = credentials && peers?.judge(fabric.id, credentials)
-  return judged?.isValid === false && isLapse(judged.refusal.reason)
-}
-
-async function take(
-  sealed: Uint8Array,
-  {
-    bringer,
-    isMixed = false,
-  }: { readonly bringer?: AgentId | undefined; readonly isMixed?: boolean },
-  { agent, mailKeys: keys, clock, defer }: IntakeParts,
-): Promise<string | undefined> {
-  const { securityLog } = agent
-  const { mailbox, id: self } = agent.fabric
-  const { guard, judge } = agent.access
-  // Its keeper brings it again.
-  if (judge.isHeld) return 'mail_no_room'
-  let stranger: AgentId | undefined
-  const gateOf = (from: AgentId, isAnswer: boolean, isLast: boolean) => {
-    const gate = judge.gateOf(from)
-    if (gate !== undefined) return gate
-    stranger = from
-    if (!isLast || !mailbox.hasWrittenTo(from) || judge.isShut(from)) return undefined
-    // Refused mail is deleted. If its sender lacked only a certificate, it may send the mail again
-    // when that is known.
-    const judgement = judge.of(from)
-    const isUnproved = !judgement.isAdmitted && judgement.step === 'certificate'
-    // An agent to which we have sent mail may answer with receipts, and with nothing else.
-    return isUnproved && !isAnswer ? undefined : guard.gate(from, { roles: [] })
-  }
-  const attempt = (isLast: boolean) =>
-    takeSealedMail(sealed, {
-      self,
-      keys,
-      clock,
-      mailbox,
-      judgeOf: (from, isAnswer) => {
-        const gate = gateOf(from, isAnswer, isLast)
-        // A receipt that took another path would show whose mail it was.
-        if (gate !== undefined && isMixed) mailbox.answerBy(from, 'mix')
-        return gate && judgeOf(gate)
-      },
-    })
-  let taken = await attempt(false)
-  if (stranger !== undefined) {
-    // If we have not met an agent, or not recently, others have its record and certificate.
-    await agent.mesh?.introduce(stranger)
-    if (bringer !== undefined) await askRelay(agent, bringer, stranger)
-    taken = await attempt(true)
-  }
-  if (taken.ok) return undefined
-  // Keepers of every version bring a parcel again after this fault, and delete it after any other.
-  if (taken.fault === 'mail_stranger' && hasOwnLapse(agent)) return 'mail_no_room'
-  // Receipts for mail from mixes have to take mixes, which a stored parcel would not show.
-  if (taken.fault === 'mail_stranger' && !isMixed && stranger && lacksCertificate(agent, stranger))
-    await defer(stranger, sealed)
-  if (!innocent.has(taken.fault)) {
-    const [kind, severity] = ['relay-mail-invalid', 'warning'] as const
-    securityLog.record({ kind, severity, agent: bringer, detail: taken.fault })
-  }
-  return taken.fault
 }

@@ -1,0 +1,59 @@
+// Puts admissions into the audit log, also those of peers that come without a session.
+
+import { type Clock, RecentMap } from '@myelin/base'
+import { type AgentId, type CapabilityMask, capabilityNames } from '@myelin/identity'
+import type { Admission, Candidate } from '@myelin/session'
+import { securityRecord } from '../audit/agent-audit.ts'
+import type { Auditing } from '../audit/late-audit.ts'
+
+interface AdmissionAuditParts {
+  readonly audit: Auditing
+  readonly clock: Clock
+  readonly isRequired: boolean
+  /** Whether certificates are checked, so that their names may be recorded. */
+  readonly areVerified: boolean
+}
+
+const recordedMax = 16_384
+
+export class AdmissionAudit {
+  readonly #parts: AdmissionAuditParts
+  /** The peers whose admission this process has recorded. */
+  readonly #recorded = new RecentMap<AgentId, true>(recordedMax)
+
+  constructor(parts: AdmissionAuditParts) {
+    this.#parts = parts
+  }
+
+  /** True if a peer may not be admitted, because a required log has stopped and lacks it. */
+  refuses(agent: AgentId): boolean {
+    const { audit, isRequired } = this.#parts
+    return isRequired && audit.log?.stoppedBecause !== undefined && !this.#recorded.peek(agent)
+  }
+
+  /** Records the decision on a session, and may turn an admission into a refusal. */
+  async session(candidate: Candidate, admission: Admission): Promise<Admission> {
+    const final = await this.#parts.audit.decided(candidate, admission, this.#parts.areVerified)
+    if (final.isAdmitted) this.#recorded.take(candidate.peer.agent, () => true)
+    return final
+  }
+
+  /** Records a peer once, without waiting for the disk. */
+  withoutSession(agent: AgentId, detail: string): void {
+    if (this.#recorded.peek(agent)) return
+    this.#recorded.take(agent, () => true)
+    this.#record('peer-admitted', detail, agent).catch(() => this.#recorded.delete(agent))
+  }
+
+  /** Records nothing that could connect two visits. Rejects if a required log cannot be written. */
+  visit(shown: CapabilityMask): Promise<void> {
+    return this.#record('visit-admitted', capabilityNames(shown).join(' '))
+  }
+
+  #record(kind: string, detail: string, agent?: AgentId): Promise<void> {
+    const { audit, clock } = this.#parts
+    return audit.record(
+      securityRecord({ kind, severity: 'info', agent, detail, atMs: clock.wallMs() }),
+    )
+  }
+}

@@ -1,0 +1,58 @@
+// Keeps mail in the outbox while its recipient lacks something that this agent requires of its peers.
+// A session would refuse such a recipient, but a relay, a bundle or a mix would deliver to it.
+
+import { type Clock, choreClock, type Timer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import type { PeerJudge } from '../admission/peer-judge.ts'
+
+interface RecipientCheckParts {
+  readonly judge: Pick<PeerJudge, 'unmetBy'>
+  readonly clock: Clock
+  /** Asks others for the certificate of an agent. */
+  search(agent: AgentId): Promise<unknown>
+  /** Makes the mailbox ask again, if it still has mail for the agent. */
+  changed(agent: AgentId): void
+}
+
+const pauseMs = 5000
+
+export class RecipientCheck implements Disposable {
+  readonly #parts: RecipientCheckParts
+  /** The searches that run, or the pauses after them. */
+  readonly #searches = new Map<AgentId, Timer | undefined>()
+
+  constructor(parts: RecipientCheckParts) {
+    this.#parts = parts
+  }
+
+  /** Says why mail for an agent has to wait, and searches for what is missing. */
+  readonly refusalOf = (agent: AgentId): string | undefined => {
+    const reason = this.#reasonOf(agent)
+    if (reason === undefined) return undefined
+    if (!this.#searches.has(agent)) void this.#search(agent)
+    return `the recipient does not meet what this agent requires (${reason})`
+  };
+
+  [Symbol.dispose](): void {
+    for (const pause of this.#searches.values()) pause?.cancel()
+    this.#searches.clear()
+  }
+
+  /** The last certificate of an agent that is away may have expired, and relays are made for such agents. */
+  #reasonOf(agent: AgentId): string | undefined {
+    return this.#parts.judge.unmetBy(agent, { excusesLapse: true })
+  }
+
+  async #search(agent: AgentId): Promise<void> {
+    const { search, changed, clock } = this.#parts
+    this.#searches.set(agent, undefined)
+    await search(agent).catch(() => {})
+    if (!this.#searches.has(agent)) return
+    const end = (): void => {
+      this.#searches.delete(agent)
+      changed(agent)
+    }
+    if (this.#reasonOf(agent) === undefined) end()
+    else this.#searches.set(agent, choreClock(clock).setTimer(pauseMs, end))
+  }
+}

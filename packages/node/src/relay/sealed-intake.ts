@@ -1,0 +1,167 @@
+import type { Clock } from '@myelin/base'
+import {
+  judgeOf,
+  type MailStore,
+  type SealedIntakeFault,
+  takeSealedMail,
+  unwrapMail,
+} from '@myelin/fabric'
+import { isLapse, type Judgement } from '@myelin/guard'
+import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
+import type { AgentCore } from '../core.ts'
+import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import { askForCertificate } from '../mesh/certificate-question.ts'
+import type { DeferredParcels } from './deferred-parcels.ts'
+
+/** Faults that no relay can solve. */
+const innocent: ReadonlySet<SealedIntakeFault> = new Set([
+  'mail_expired',
+  'mail_key_unknown',
+  'mail_no_room',
+  'mail_stranger',
+])
+
+export interface RelayHost
+  extends Pick<
+    AgentCore,
+    'access' | 'certificates' | 'fabric' | 'metrics' | 'record' | 'securityLog' | 'trust'
+  > {
+  readonly mesh: AgentMesh | undefined
+}
+
+export interface IntakeSetup {
+  readonly agent: RelayHost
+  readonly mailKeys: MailKeys
+  /** The agent's own mailbox, which also stores the records of peers. */
+  readonly mailStore: MailStore
+  readonly clock: Clock
+}
+
+interface IntakeParts extends IntakeSetup {
+  /** Called for a parcel that lacks only a good certificate of its sender. */
+  defer(sender: AgentId, sealed: Uint8Array): Promise<void>
+}
+
+/** The relay has seen the newest certificate of the agent that left mail there. */
+export async function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promise<void> {
+  const { judge } = agent.access
+  if (!isUnproved(judge.of(about))) return
+  const credentials = await askForCertificate(agent.fabric, 'relay-certificate', { peer, about })
+  if (credentials !== undefined) judge.learnCredentials(about, credentials)
+}
+
+/** Whether a certificate or a key that becomes known can reverse a refusal. */
+function isUnproved(judgement: Judgement): boolean {
+  return !judgement.isAdmitted && (judgement.step === 'certificate' || isLapse(judgement.reason))
+}
+
+/** Few agents ever defer a parcel, so that code is loaded with the first one. */
+export async function openIntake(parts: IntakeSetup): Promise<IntakeParts & AsyncDisposable> {
+  const { agent, mailStore: store, clock } = parts
+  let deferred: Promise<DeferredParcels> | undefined
+  const retake = async (sealed: Uint8Array): Promise<boolean> => {
+    let isDeferred = false
+    const defer = async (): Promise<void> => {
+      isDeferred = true
+    }
+    return (await take(sealed, {}, { ...parts, defer })) !== 'mail_no_room' && !isDeferred
+  }
+  const open = async (): Promise<DeferredParcels> => {
+    const { DeferredParcels } = await import('./deferred-parcels.ts')
+    const awaitsCertificate = (sender: AgentId): boolean => lacksCertificate(agent, sender)
+    return new DeferredParcels({ store, clock, awaitsCertificate, take: retake })
+  }
+  const opened = (): Promise<DeferredParcels> => {
+    deferred ??= open().catch((error) => {
+      deferred = undefined
+      throw error
+    })
+    return deferred
+  }
+  if (store.notes('deferred/').size > 0) await opened()
+  return {
+    ...parts,
+    defer: async (sender, sealed) => (await opened()).add(sender, sealed),
+    [Symbol.asyncDispose]: async () => (await deferred)?.[Symbol.dispose](),
+  }
+}
+
+/** Strangers lack a certificate too, and must not take up room. */
+function lacksCertificate({ access, trust }: RelayHost, sender: AgentId): boolean {
+  const judged = access.judge.of(sender)
+  if (judged.isAdmitted) return false
+  if (judged.reason === 'certificate_missing') return trust.get(sender) !== undefined
+  return isLapse(judged.reason)
+}
+
+export function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts) {
+  const { agent, mailKeys: keys, clock } = parts
+  const self = publicKeyOf(agent.fabric.id)
+  const inner = unwrapMail(sealed, { self, keys, nowMs: clock.wallMs() })
+  // The relay must not be asked about the sender of mail that has come through mixes.
+  return take(inner ?? sealed, inner === undefined ? { bringer: relay } : { isMixed: true }, parts)
+}
+
+/** The clock or the authority is then the likely cause if a sender's certificate seems bad, too. */
+function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost): boolean {
+  const judged = credentials && peers?.judge(fabric.id, credentials)
+  return judged?.isValid === false && isLapse(judged.refusal.reason)
+}
+
+export async function take(
+  sealed: Uint8Array,
+  {
+    bringer,
+    isMixed = false,
+  }: { readonly bringer?: AgentId | undefined; readonly isMixed?: boolean },
+  { agent, mailKeys: keys, clock, defer }: IntakeParts,
+): Promise<string | undefined> {
+  const { securityLog } = agent
+  const { mailbox, id: self } = agent.fabric
+  const { guard, judge } = agent.access
+  // Its keeper brings it again.
+  if (judge.isHeld) return 'mail_no_room'
+  let stranger: AgentId | undefined
+  const gateOf = (from: AgentId, isAnswer: boolean, isLast: boolean) => {
+    const gate = judge.gateOf(from)
+    if (gate !== undefined) return gate
+    stranger = from
+    if (!isLast || !mailbox.hasWrittenTo(from) || judge.isShut(from)) return undefined
+    // Refused mail is deleted. If its sender lacked only a certificate, it may send the mail again
+    // when that is known.
+    if (isUnproved(judge.of(from)) && !isAnswer) return undefined
+    // An agent to which we have sent mail may answer with receipts, and with nothing else.
+    return guard.gate(from, { roles: [] })
+  }
+  const attempt = (isLast: boolean) =>
+    takeSealedMail(sealed, {
+      self,
+      keys,
+      clock,
+      mailbox,
+      judgeOf: (from, isAnswer) => {
+        const gate = gateOf(from, isAnswer, isLast)
+        // A receipt that took another path would show whose mail it was.
+        if (gate !== undefined && isMixed) mailbox.answerBy(from, 'mix')
+        return gate && judgeOf(gate)
+      },
+    })
+  let taken = await attempt(false)
+  if (stranger !== undefined) {
+    // If we have not met an agent, or not recently, others have its record and certificate.
+    await agent.mesh?.introduce(stranger)
+    if (bringer !== undefined) await askRelay(agent, bringer, stranger)
+    taken = await attempt(true)
+  }
+  if (taken.ok) return undefined
+  // Keepers of every version bring a parcel again after this fault, and delete it after any other.
+  if (taken.fault === 'mail_stranger' && hasOwnLapse(agent)) return 'mail_no_room'
+  // Receipts for mail from mixes have to take mixes, which a stored parcel would not show.
+  if (taken.fault === 'mail_stranger' && !isMixed && stranger && lacksCertificate(agent, stranger))
+    await defer(stranger, sealed)
+  if (!innocent.has(taken.fault)) {
+    const [kind, severity] = ['relay-mail-invalid', 'warning'] as const
+    securityLog.record({ kind, severity, agent: bringer, detail: taken.fault })
+  }
+  return taken.fault
+}
