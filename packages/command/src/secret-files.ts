@@ -1,0 +1,156 @@
+// Recognises the secrets of Myelin among files that are about to leave the machine, whichever agent
+// they belong to. It prevents accidents, and does not look into compressed or encoded files.
+
+import { hash } from 'node:crypto'
+import * as fs from 'node:fs'
+import { basename, dirname, join, resolve } from 'node:path'
+
+/** How much of the start of a file is searched, in bytes. */
+const searchedBytes = 256 * 1024
+
+/** Other programs use these names too, so it takes two to make a home. */
+const homeNames = ['agent.key', 'static.key', 'mail.key', 'home.db', 'trust.json']
+const authorityNames = ['keys', 'keys.json', 'members.json', 'root.pem']
+
+/** Each needs the secret itself, so code and manuals that only name a format do not match. */
+const secretForms: readonly (readonly [what: string, ...forms: RegExp[]])[] = [
+  [
+    'a key of Myelin',
+    /"format\\?"\s{0,9}:\s{0,9}\\?"myelin-(?:[a-z]{1,20}-keys?|tpm-object|backup)\\?"/,
+    /"(?:secrets?|private)\\?"\s{0,9}:\s{0,9}\\?"[\w+/-]{40}/,
+  ],
+  ['a private key', /-----BEGIN PRIVATE KEY-----(?:\s|\\[rn]){1,80}[A-Za-z0-9+/]{40}/],
+  ['a mesh key', /myelin-mesh-[\w-]{40}/],
+  ['a token of Myelin', /myelin-(?:(?:join|ca|team)-[\w-]{60}|mcp-[\w-]{43})/],
+  ['a passphrase or PIN', /MYELIN_(?:PASSPHRASE|PIN)(?:=["']?|"?: "| = ["'])(?![$<{."'`])[!-~]/],
+  ['the password of a proxy', /^(?:https?|all)_proxy="[^\s"$]{1,512}@/im],
+]
+
+const secretSettings = ['keyFile', 'secretFile', 'passwordFile', 'enginePasswordFile']
+const secretSections = /\b(?:jobs|mesh|tls|certificates|keys|relay|proxy)\b|MYELIN_/
+/** One form for TOML, YAML, JSON, programs, variables and `--set`, even if the file does not parse. */
+const settingForm = new RegExp(
+  String.raw`\b(?:${secretSettings.join('|')}|MYELIN_[A-Z]{1,20}__(?:KEY|SECRET|(?:ENGINE_)?PASSWORD)_FILE)` +
+    String.raw`["']?\s{0,40}[=:]\s{0,40}(?:"([^"\n]{1,1024})"|'([^'\n]{1,1024})'|([^\s"',}]{1,1024}))`,
+  'g',
+)
+
+/** The agent that sends. */
+export interface SecretOwner {
+  readonly home?: { readonly path?: string | undefined; readonly passphrase?: string | undefined }
+  /** Its whole configuration. */
+  readonly settings?: object
+}
+
+/** One search. It remembers what it has seen. Paths are absolute and have no links in them. */
+export class SecretFiles {
+  readonly #home: string | undefined
+  readonly #folders = new Map<string, string | undefined>()
+  /** Passwords and keys of job queues have no format, so their copies are found by their digests. */
+  readonly #namedDigests = new Set<string>()
+
+  constructor({ home, settings = {} }: SecretOwner = {}) {
+    this.#home =
+      home?.path && fs.existsSync(home.path) ? fs.realpathSync.native(home.path) : undefined
+    this.#noteSecret(home?.passphrase ?? '')
+    for (const section of Object.values(settings))
+      for (const name of secretSettings)
+        if (typeof section?.[name] === 'string') this.#noteSecret(textOrNothing(section[name]))
+  }
+
+  /** Says which kind of folder with secrets this is or lies in, such as "the home of an agent". */
+  ofFolder(folder: string): string | undefined {
+    if (!this.#folders.has(folder)) {
+      const above = dirname(folder) === folder ? undefined : this.ofFolder(dirname(folder))
+      this.#folders.set(folder, above ?? this.#inspect(folder))
+    }
+    return this.#folders.get(folder)
+  }
+
+  /**
+   * Reads a file, or throws. The returned function says which secret it holds. Call that after all
+   * files are read, because the settings in a later one may name this one.
+   */
+  ofFile(file: string): () => string | undefined {
+    const text = textOf(file)
+    this.#noteSettings(file, text)
+    if (basename(file) === 'jobs.key') this.#noteSecret(text)
+    const what = secretForms.find(([, ...forms]) => forms.every((form) => form.test(text)))?.[0]
+    const digest = digestOf(text)
+    return () =>
+      what ?? (this.#namedDigests.has(digest) ? 'a key or password of an agent' : undefined)
+  }
+
+  #inspect(folder: string): string | undefined {
+    const has = (name: string) => fs.existsSync(join(folder, name))
+    for (const file of [join(folder, 'myelin.toml'), ...notedSettings(folder)])
+      this.#noteSettings(file, textOrNothing(file))
+    if (/"format":\s*"myelin-backup"/.test(textOrNothing(join(folder, 'backup.json'))))
+      return 'a backup of Myelin'
+    if (has('register.sqlite') && authorityNames.some(has)) return 'the folder of an authority'
+    const isHome = folder === this.#home || homeNames.filter(has).length >= 2
+    return isHome ? 'the home of an agent' : undefined
+  }
+
+  /** A relative path counts from the agent's working folder, which is usually one of these two. */
+  #noteSettings(file: string, text: string): void {
+    const paths = Array.from(text.matchAll(settingForm), (found) => found.slice(1).join(''))
+    if (paths.length === 0 || !secretSections.test(text)) return
+    for (const path of new Set(paths))
+      this.#noteSecret(
+        textOrNothing(resolve(file, '..', path)) || textOrNothing(resolve(file, '../..', path)),
+      )
+  }
+
+  #noteSecret(text: string): void {
+    if (text.trim() !== '') this.#namedDigests.add(digestOf(text))
+  }
+}
+
+/** Says why one file must not leave the machine. Throws if it cannot be read. */
+export function secretOfFile(path: string): string | undefined {
+  const [secrets, file] = [new SecretFiles(), fs.realpathSync.native(path)]
+  const folder = secrets.ofFolder(dirname(file))
+  if (folder !== undefined) return `it belongs to ${folder}`
+  const what = secrets.ofFile(file)()
+  return what && `it holds ${what}`
+}
+
+/** A daemon notes in its home from which files it has read its settings. */
+function notedSettings(home: string): string[] {
+  try {
+    const { settings = [] } = JSON.parse(textOrNothing(join(home, 'files-in-use.json')) || '{}')
+    return settings.map(String)
+  } catch {
+    return []
+  }
+}
+
+function digestOf(text: string): string {
+  return hash('sha256', text.trim(), 'base64')
+}
+
+function textOrNothing(path: string): string {
+  try {
+    return fs.statSync(path, { throwIfNoEntry: false })?.isFile() ? textOf(path) : ''
+  } catch {
+    return ''
+  }
+}
+
+function textOf(path: string): string {
+  fs.accessSync(path, fs.constants.R_OK)
+  const { size } = fs.statSync(path)
+  // Closing a file ends all locks of this process on it, so files that SQLite may hold stay closed.
+  if (size === 0 || fs.existsSync(`${path.replace(/-shm$/, '')}-wal`)) return ''
+  const file = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
+  try {
+    const room = Buffer.allocUnsafe(Math.min(size, searchedBytes))
+    const bytes = room.subarray(0, fs.readSync(file, room))
+    // Windows PowerShell redirects output as UTF-16.
+    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
+    return encoding === undefined ? bytes.toString() : new TextDecoder(encoding).decode(bytes)
+  } finally {
+    fs.closeSync(file)
+  }
+}
