@@ -48,6 +48,8 @@ export const answerMs = 60_000
 export const keepaliveMs = 5000
 /** The pause before a stream of events is opened again, unless its server names a longer one, in ms. */
 export const eventRetryMs = 250
+/** Files and folders of one root or argument of a tool server that are searched for secrets. */
+export const searchedEntriesMax = 5000
 
 /** Files and folders in one transfer. */
 export const entriesMax = 200_000

@@ -23,10 +23,10 @@ const manifestOf = (entries: Entry[]) => ({ source: digest, version: digest, ent
 const overQuota = { code: 'SHARE_QUOTA' }
 
 /** The quota has three blocks: for the folder of a transfer, its checksums and one file. */
-function receiving(t: TestContext) {
+function receiving(t: TestContext, blocks = 3) {
   const root = fs.mkdtempSync(join(tmpdir(), 'myelin-folder-'))
   const [folder, clock] = [join(root, 'in'), new VirtualClock(Date.UTC(2026, 0, 2, 3, 4, 5))]
-  const service = new FolderService({ folder, quotaBytes: 3 * 4096 }, clock)
+  const service = new FolderService({ folder, quotaBytes: blocks * 4096 }, clock)
   t.after(() => {
     service.close()
     fs.rmSync(root, { recursive: true })
@@ -55,7 +55,7 @@ function receiving(t: TestContext) {
     await readLine(sender.link, {})
     return sender
   }
-  return { root, folder, clock, sourceOf, send, begin }
+  return { root, folder, clock, connect, sourceOf, send, begin }
 }
 
 test("the quota holds to the byte, and leaves out the owner's own files", slow, async (t) => {
@@ -152,3 +152,23 @@ for (const [what, name, content, file, offset] of [
     assert.deepEqual(await transfer().open(), { file, offset })
     assert.equal(fs.readFileSync(before.at('digests'), 'utf8'), `${digest}\n`.repeat(file))
   })
+
+test('no mode widens, also if the sender names none', slow, async (t) => {
+  const { root, folder, connect } = receiving(t, 99)
+  const modes = { p: 0o700, 'p/empty': 0o500, 'p/a': 0o600, 'p/b': 0o400, 'p/c': 0o750 }
+  for (const [at, [name, mode]] of Object.entries(modes).entries())
+    if (at < 2) fs.mkdirSync(join(root, name), { mode })
+    else fs.writeFileSync(join(root, name), 'a', { mode })
+  const modesIn = (top: string) =>
+    Object.keys(modes).map((name) => fs.statSync(join(top, name)).mode & 0o7777)
+  const source = await listSource({ path: join(root, 'p'), signal: t.signal })
+  const arrived = async (change: Partial<Entry>) => {
+    const entries = source.entries.map((entry) => ({ ...entry, ...change }))
+    const sent = await sendFiles((await connect('bob')).link, { ...source, entries }, () => {})
+    assert.equal(sent.warning, undefined)
+    return modesIn(join(folder, sent.folder))
+  }
+  assert.deepEqual(await arrived({}), modesIn(root))
+  assert.deepEqual(await arrived({ mode: undefined }), [0o700, 0o700, 0o600, 0o600, 0o700])
+  assert.deepEqual(await arrived({ mode: 0o7200 }), [0o700, 0o700, 0o600, 0o600, 0o600])
+})

@@ -3,6 +3,7 @@
 import { addAbortListener } from 'node:events'
 import { resolve } from 'node:path'
 import { AsyncQueue, describeError } from '@myelin/base'
+import type { SecretOwner } from '@myelin/command/secret-files'
 import type { CallBasics, MethodCalls } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { ShareError } from '../errors.ts'
@@ -11,13 +12,13 @@ import { type Progress, type Sent, sendFiles } from '../files/send-files.ts'
 import { listSource, type Source, type SourceTerms } from '../files/source-files.ts'
 import { eventsMax, progressMs } from '../limits.ts'
 import { type Link, pipeLink, splice } from '../link.ts'
+import { exposureOf } from '../mcp/exposed-secrets.ts'
 import type { ServerUrl } from '../mcp/http-session.ts'
 import { type McpTerms, mcpService } from '../mcp/mcp-service.ts'
 import type { ServerCommand } from '../mcp/process-server.ts'
 import type { ShareKind } from '../names.ts'
 import { forwardPort, type PortTarget, portService } from '../ports.ts'
 import { openShare } from '../protocol.ts'
-import { holds } from '../real-paths.ts'
 import type { Service, ShareEvent } from '../service.ts'
 import { notOffered, type Shares, type ShareTerms } from './agent-shares.ts'
 import type { SharesHost } from './host.ts'
@@ -115,7 +116,7 @@ export const shareCalls: MethodCalls<ShareMethods, ShareCall> = {
   async *'share-send'({ name, ...params }, { host, peers, signal }) {
     const peer = peers.target(params.peer)
     yield { event: 'resolved', peer }
-    const source = await listSource({ ...params, home: host.home.path, signal })
+    const source = await listSource({ ...params, owner: ownerOf(host), signal })
     for (const skipped of source.skipped) yield { event: 'skipped', ...skipped }
     const link = await openShare(host, { peer, kind: 'files', name }, signal)
     addAbortListener(signal, () => link.abort())
@@ -142,20 +143,25 @@ export const shareCalls: MethodCalls<ShareMethods, ShareCall> = {
   },
 }
 
-function shareServer(
+function ownerOf({ home, core }: SharesHost): SecretOwner {
+  return { home, settings: core.configuration }
+}
+
+async function shareServer(
   params: ShareMethods['share-command' | 'share-url']['params'],
   call: ShareCall,
-): AsyncIterable<OwnerEvent> {
-  const { home, core } = call.host
-  const exposure = (path: string) => `${path} holds the home of the agent, or a part of it`
-  const root = params.roots?.find((path) => holds(path, home.path) || holds(home.path, path))
-  if (root !== undefined)
-    throw new ShareError('SHARE_INPUT', `${exposure(root)}; choose another root`)
+): Promise<AsyncIterable<OwnerEvent>> {
+  const { roots = [] } = params
   const paths = 'url' in params ? [] : params.command.map((word) => resolve(params.folder, word))
-  const warnings = paths
-    .filter((path) => holds(path, home.path))
-    .map((path) => `${exposure(path)}; if the server lets callers read there, stop it now`)
-  if (core.audit === undefined)
+  const warnings: string[] = []
+  for (const path of new Set([...roots, ...paths])) {
+    const exposure = await exposureOf(path, ownerOf(call.host))
+    if (exposure?.isFolder && roots.includes(path))
+      throw new ShareError('SHARE_INPUT', `${exposure.says}; choose another root`)
+    if (exposure)
+      warnings.push(`${exposure.says}; if the server lets callers read there, stop it now`)
+  }
+  if (call.host.core.audit === undefined)
     warnings.push('calls are not recorded; start the agent with --set audit.mode=required')
   return share('mcp', { ...params, warnings }, call, () =>
     mcpService({ ...params, server: params }),

@@ -17,6 +17,8 @@ export const settings = {
 }
 
 export interface SharesCore {
+  /** All settings, some of which name files with secrets. */
+  readonly configuration: object
   /** Undefined if the agent keeps no audit log. */
   readonly audit: { record(record: AuditRecord): Promise<void> } | undefined
 }

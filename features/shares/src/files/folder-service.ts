@@ -1,7 +1,7 @@
 // A folder that receives transfers, within a quota.
 
 import { mkdirSync } from 'node:fs'
-import { lstat, readdir, rm, statfs } from 'node:fs/promises'
+import { lstat, readdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock } from '@myelin/base'
 import { lockBeside } from '@myelin/storage'
@@ -20,7 +20,7 @@ import {
   readManifest,
   spaceOf,
 } from './manifest.ts'
-import { PartialTransfer, transferName } from './partial-transfer.ts'
+import { deletePartial, PartialTransfer, transferName } from './partial-transfer.ts'
 import { receiveFiles } from './receive-files.ts'
 
 export interface FolderTerms {
@@ -131,7 +131,7 @@ export class FolderService implements Service {
       }
       const changedMs = (await lstat(path).catch(() => {}))?.mtimeMs ?? 0
       if (other === undefined && changedMs < this.#clock.wallMs() - partialKeepMs)
-        await rm(path, { recursive: true, force: true })
+        await deletePartial(path)
       used += other?.reservedBytes ?? (await spaceUnder(path))
     }
     if (used + needed > quotaBytes) {

@@ -14,6 +14,8 @@ export interface Entry {
   /** Undefined for a folder. */
   readonly bytes?: number | undefined
   readonly isProgram?: boolean | undefined
+  /** The permission bits. Windows and older versions send none. */
+  readonly mode?: number | undefined
 }
 
 export interface Manifest {
@@ -34,6 +36,7 @@ const entrySchema: Schema<Entry> = {
   path: checks.text(pathBytesMax),
   bytes: checks.optional(checks.count),
   isProgram: checks.optional(checks.flag),
+  mode: checks.optional(checks.count),
 }
 
 export function digestOf(value: unknown): string {
@@ -56,8 +59,8 @@ export function spaceOf(bytes = 0): number {
 export async function writeManifest(link: Link, manifest: Manifest): Promise<void> {
   const { source, version, entries } = manifest
   await writeLine(link, { source, version, count: entries.length })
-  for (const { path, bytes, isProgram } of entries)
-    await writeLine(link, { path, bytes, isProgram })
+  for (const { path, bytes, isProgram, mode } of entries)
+    await writeLine(link, { path, bytes, isProgram, mode })
 }
 
 export async function readManifest(link: Link): Promise<Manifest> {

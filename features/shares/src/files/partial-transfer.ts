@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import { renameFile, syncDirectory, writeFileAtomic } from '@myelin/base/system'
 import { ShareError } from '../errors.ts'
 import { checksumsOf, digestOf, filesOf, type Manifest } from './manifest.ts'
+import { isPrivate, narrowMode, writingModeOf } from './modes.ts'
 import type { Position } from './send-files.ts'
 
 export const transferName = /^\d{8}-\d{6}-[\w-]+-[0-9a-f]{8}$/
@@ -80,15 +81,17 @@ export class PartialTransfer {
       this.#name = `${time}-${from}-${randomBytes(4).toString('hex')}`
       await writeFileAtomic(this.at('name'), Buffer.from(this.#name))
     }
-    if (existsSync(this.at('whole')))
+    if (existsSync(this.at('whole'))) {
+      for (const entry of entries) await narrowMode(join(this.at('whole'), entry.path), entry)
       await renameFile(this.at('whole'), join(this.#folder, this.#name))
+    }
     await syncDirectory(this.#folder)
     return { folder: this.#name, sha256 }
   }
 
   async delete(): Promise<void> {
     await fs.rm(this.at('version'), { force: true })
-    await fs.rm(this.#path, { recursive: true, force: true })
+    await deletePartial(this.#path)
   }
 
   async #assemble(list: Buffer): Promise<void> {
@@ -98,7 +101,8 @@ export class PartialTransfer {
     await writeFileAtomic(this.at('digests'), Buffer.from(this.#digests.join('')))
     await fs.mkdir(whole, { recursive: true, mode: 0o700 })
     const folders = entries.filter(({ bytes }) => bytes === undefined)
-    for (const { path } of folders) await fs.mkdir(join(whole, path), { recursive: true })
+    for (const folder of folders)
+      await fs.mkdir(join(whole, folder.path), { recursive: true, mode: writingModeOf(folder) })
     for (const [file, { path }] of filesOf(entries).entries()) {
       const [from, to] = [this.at(file), join(whole, path)]
       if (!existsSync(to)) await renameFile(from, to)
@@ -107,7 +111,7 @@ export class PartialTransfer {
     }
     for (const { path } of folders) await syncDirectory(join(whole, path))
     const isTaken = entries[0]?.path.toUpperCase() === 'SHA256SUMS'
-    await writeFileAtomic(this.at('list'), list, 0o666)
+    await writeFileAtomic(this.at('list'), list, entries.some(isPrivate) ? 0o600 : 0o666)
     await renameFile(this.at('list'), join(whole, isTaken ? 'SHA256SUMS.1' : 'SHA256SUMS'))
     await syncDirectory(whole)
   }
@@ -119,4 +123,13 @@ export class PartialTransfer {
   async #read(name: string): Promise<string | undefined> {
     return existsSync(this.at(name)) ? await fs.readFile(this.at(name), 'utf8') : undefined
   }
+}
+
+/** A kill just before the move can leave folders that are read-only. */
+export async function deletePartial(path: string): Promise<void> {
+  const all = { recursive: true, withFileTypes: true } as const
+  for (const entry of await fs.readdir(join(path, 'whole'), all).catch(() => []))
+    if (entry.isDirectory())
+      await fs.chmod(join(entry.parentPath, entry.name), 0o700).catch(() => {})
+  await fs.rm(path, { recursive: true, force: true })
 }

@@ -9,6 +9,7 @@ import { broken, type Link } from '../link.ts'
 import { readLine, writeLine } from '../protocol.ts'
 import { chunksOf } from './file-chunks.ts'
 import { digestCheck, type Entry } from './manifest.ts'
+import { writingModeOf } from './modes.ts'
 import type { PartialTransfer } from './partial-transfer.ts'
 
 export async function receiveFiles(
@@ -17,14 +18,14 @@ export async function receiveFiles(
   files: readonly Entry[],
 ): Promise<void> {
   const start = await partial.open()
-  await writeLine(link, start)
+  await writeLine(link, { ...start, keepsModes: true })
   /** Each ends after the one before it. The next files arrive meanwhile. */
   const recordings: Promise<void>[] = []
   try {
     for (const [number, entry] of files.entries().drop(start.file)) {
       const offset = number === start.file ? start.offset : 0
       await using opened = new AsyncDisposableStack()
-      const mode = entry.isProgram ? 0o777 : 0o666
+      const mode = writingModeOf(entry)
       const file = opened.use(await open(partial.at(number), offset > 0 ? 'r+' : 'w', mode))
       const digest = await receiveFile(link, file, entry, offset)
       opened.move()

@@ -10,6 +10,7 @@ import type { Link } from '../link.ts'
 import { readLine, writeLine } from '../protocol.ts'
 import { chunksOf } from './file-chunks.ts'
 import { bytesOf, checksumsOf, digestCheck, filesOf, writeManifest } from './manifest.ts'
+import { isPrivate } from './modes.ts'
 import { type Source, type SourceEntry, stampOf } from './source-files.ts'
 
 export interface Progress {
@@ -29,6 +30,8 @@ export interface Sent {
   readonly resumedBytes: number
   /** Of the file, or for a folder of the list of all checksums. */
   readonly sha256: string
+  /** Set if the receiver has ignored the modes of private files or folders. */
+  readonly warning?: string
 }
 
 /** The receiver has the files before the one with this number, and that one up to the offset. */
@@ -46,7 +49,11 @@ export async function sendFiles(
   const bytes = bytesOf(files)
   const start = await withAnswer(
     writeManifest(link, source),
-    readLine<Position>(link, { file: checks.count, offset: checks.count }),
+    readLine<Position & { keepsModes?: boolean }>(link, {
+      file: checks.count,
+      offset: checks.count,
+      keepsModes: checks.optional(checks.flag),
+    }),
   )
   if (start.file > files.length || start.offset > (files[start.file]?.bytes ?? 0))
     throw new ShareError('SHARE_PROTOCOL', 'the receiver claims more than there is')
@@ -75,7 +82,11 @@ export async function sendFiles(
   await writeLine(link, {})
     .then(() => link.reader.read())
     .catch(() => {})
-  return { event: 'sent', ...receipt, files: files.length, bytes, resumedBytes }
+  const sent: Sent = { event: 'sent', ...receipt, files: files.length, bytes, resumedBytes }
+  if (start.keepsModes || !source.entries.some(isPrivate)) return sent
+  const problem =
+    "the receiver's older Myelin ignores modes, so only the transfer's folder protects private files"
+  return { ...sent, warning: `${problem}; run "chmod -R go=" on it before they are moved` }
 }
 
 /** A receiver that refuses stops reading, and its reason is worth more than the error of the write. */

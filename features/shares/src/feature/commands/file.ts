@@ -61,7 +61,8 @@ export const fileSend = define({
   summary: 'Send a file or folder to a peer.',
   details: [
     'The peer runs "myelin file receive". This ends with 0 only when all files are verified and on its disk. After a break it goes on by itself; if you have stopped it, run it again.',
-    'With --json, the result has folder, files, bytes, resumedBytes, sha256 and skipped (path, reason).',
+    'Homes, backups, keys and tokens of Myelin are left out, and the result lists them.',
+    'With --json, the result has folder, files, bytes, resumedBytes, sha256, skipped (path, reason) and perhaps a warning.',
   ],
   options: {
     links: {
@@ -110,6 +111,7 @@ export const fileSend = define({
     const sent = await resuming(attempt, { output, signal, timeoutMs })
     output.result(sent, () => [
       ...sent.skipped.map(({ path, reason }) => `left out ${printableReason(path)}: ${reason}`),
+      ...(sent.warning === undefined ? [] : [`warning: ${sent.warning}`]),
       `sent ${sent.files} ${sent.files === 1 ? 'file' : 'files'}, ${sent.bytes} bytes, into ${printable(sent.folder)}`,
       `sha256 ${sent.sha256}`,
     ])

@@ -1,0 +1,29 @@
+// The permissions of received files and folders, which are never wider than at the sender.
+
+import { chmod, stat } from 'node:fs/promises'
+import type { Entry } from './manifest.ts'
+
+const ownerWrites = 0o200
+
+/** While it is being written. The umask of the receiver narrows it further. */
+export function writingModeOf(entry: Entry): number {
+  return modeOf(entry) | ownerWrites
+}
+
+/** Takes away what only the writing needed, or what an older version gave to a resumed file. */
+export async function narrowMode(path: string, entry: Entry): Promise<void> {
+  if (((entry.mode ?? 0) & ownerWrites) !== 0) return
+  await chmod(path, (await stat(path)).mode & modeOf(entry)).catch((error) => {
+    // File systems such as FAT have no modes.
+    if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code)) throw error
+  })
+}
+
+export function isPrivate(entry: Entry): boolean {
+  return (modeOf(entry) & 0o044) !== 0o044
+}
+
+/** An unknown mode may have been private. The owner can always read, since the quota is counted so. */
+function modeOf({ bytes, isProgram, mode = isProgram ? 0o700 : 0o600 }: Entry): number {
+  return (mode & 0o777) | (bytes === undefined ? 0o500 : 0o400)
+}

@@ -1,0 +1,73 @@
+// The secrets that the product writes stay out of transfers, wherever they lie.
+
+import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { systemRandom } from '@myelin/base/system'
+import { MemoryKey, MeshKey } from '@myelin/identity'
+import { createAgent } from '@myelin/node'
+import { listSource, type SourceTerms } from '../src/files/source-files.ts'
+import { exposureOf } from '../src/mcp/exposed-secrets.ts'
+
+function project(t: TestContext) {
+  const root = fs.mkdtempSync(join(tmpdir(), 'myelin-secrets-'))
+  t.after(() => fs.rmSync(root, { recursive: true }))
+  const at = (name: string) => join(root, 'p', name)
+  const write = (name: string, content: string | Buffer) => {
+    fs.mkdirSync(dirname(at(name)), { recursive: true })
+    fs.writeFileSync(at(name), content)
+  }
+  const list = async (name: string, terms: Partial<SourceTerms> = {}) => {
+    const source = await listSource({ path: at(name), links: 'follow', signal: t.signal, ...terms })
+    const [sent, skipped] = [source.entries, source.skipped].map((all) =>
+      all.map(({ path }) => path),
+    )
+    return { sent, skipped }
+  }
+  return { at, write, list }
+}
+
+test('the home of another agent stays, with its parts, links and copied keys', async (t) => {
+  const { at, write, list } = project(t)
+  await (await createAgent({ home: at('other') })).close()
+  write('other/inner/note', 'a')
+  fs.copyFileSync(at('other/agent.key'), at('agent.key'))
+  fs.linkSync(at('other/agent.key'), at('hard'))
+  fs.symlinkSync(at('other/inner'), at('soft'))
+  const skipped = ['p/other', 'p/soft', 'p/agent.key', 'p/hard']
+  assert.deepEqual(await list('.'), { sent: ['p'], skipped })
+  for (const name of ['other', 'other/inner', 'soft/note', 'hard'])
+    await assert.rejects(list(name), /cannot send .*(?:home of an agent|key of Myelin)/)
+  assert.equal((await exposureOf(at('.'), {}))?.isFolder, true)
+  assert.equal((await exposureOf(at('hard'), {}))?.isFolder, false)
+})
+
+test('keys and tokens stay under any name, and texts about them are sent', async (t) => {
+  const { write, list } = project(t)
+  const meshKey = MeshKey.generate(systemRandom).toText()
+  const pem = MemoryKey.generate('ecdsa-p256').exportPem()
+  const secrets = [
+    ...[meshKey, Buffer.from(`\ufeff${meshKey}\r\n`, 'utf16le'), pem, JSON.stringify({ pem })],
+    `Bearer myelin-mcp-${randomBytes(32).toString('base64url')}`,
+    'export MYELIN_PASSPHRASE="not a real one"',
+  ]
+  for (const [number, content] of secrets.entries()) write(`${number}`, content)
+  write('manual', 'myelin-mesh-… MYELIN_PASSPHRASE="$WORD" {"format": "myelin-agent-key"}')
+  write('agent.key', 'of another program')
+  assert.deepEqual((await list('.')).sent, ['p', 'p/agent.key', 'p/manual'])
+})
+
+test('files that settings name stay, and so do their copies', async (t) => {
+  const { at, write, list } = project(t)
+  for (const name of ['a', 'b b', 'c', 'd', 'e', 'public']) write(name, `text of ${name}`)
+  write('copy', 'text of a\r\n')
+  write('../myelin.toml', '[jobs]\nkeyFile = "p/a"\n[audit]\nrekorKeyFile = "p/public"')
+  write('x.yaml', "proxy:\n  passwordFile: 'b b'")
+  write('y.env', 'MYELIN_KEYS__SECRET_FILE=c')
+  const owner = { settings: { jobs: { keyFile: at('d') } }, home: { passphrase: 'text of e' } }
+  assert.deepEqual((await list('.', { owner })).sent, ['p', 'p/public', 'p/x.yaml', 'p/y.env'])
+  await assert.rejects(list('a'), /holds a key or password/)
+})
