@@ -15,6 +15,7 @@ import { connect, type Socket } from 'node:net'
 import { extname, join, normalize } from 'node:path'
 import { pipeline } from 'node:stream'
 import { urlToHttpOptions } from 'node:url'
+import { secretOfFile } from '@myelin/command/secret-files'
 import { contained } from '../contained.ts'
 import { requestBytesMax, visitMsMax } from '../limits.ts'
 import { type ClassicRequest, peekForm, readClassicRequest } from './classic-request.ts'
@@ -190,7 +191,7 @@ function hasLeft(answer: ServerResponse | Http2ServerResponse): boolean {
   return 'stream' in answer ? answer.stream.destroyed : answer.destroyed || answer.closed
 }
 
-/** Visitors send what they like: whatever is no file within the folder is not found. */
+/** Visitors send what they like: whatever is no file within the folder is not found, nor is a secret. */
 function findFile(folder: string, url: string): { path: string; size: number } | undefined {
   try {
     const [asked = '/'] = url.split('?')
@@ -198,7 +199,7 @@ function findFile(folder: string, url: string): { path: string; size: number } |
     const below = normalize(`/${decodeURIComponent(asked)}`)
     const path = join(folder, below, asked.endsWith('/') ? 'index.html' : '')
     const info = statSync(path)
-    return info.isFile() ? { path, size: info.size } : undefined
+    return info.isFile() && secretOfFile(path) === undefined ? { path, size: info.size } : undefined
   } catch {
     return undefined
   }
