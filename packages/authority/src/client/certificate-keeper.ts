@@ -48,6 +48,8 @@ import { ResourceFeed } from './resource-feed.ts'
 /** Called when something has changed. Errors that they throw are logged. */
 export interface KeeperEvents {
   certificateChanged?(held: HeldCertificate): void
+  /** Called after each failed attempt to renew this certificate. */
+  renewalFailed?(held: HeldCertificate, error: unknown): void
   /** Called when roots or distrusted issuers have changed. Pass them to the verifier. */
   trustChanged?(trust: Trust): void
   /** Called for each new revocation list in DER. The verifier has to check its signature. */
@@ -283,7 +285,9 @@ export class CertificateKeeper implements AsyncDisposable {
       }))
       this.#log.log('info', 'certificate-renewed', { ends: iso(renewed.certificate.notAfterMs) })
     } catch (error) {
-      if (!this.#closing.signal.aborted) this.#retry(held.certificate, error)
+      if (this.#closing.signal.aborted) return
+      this.#tell(() => this.#options.events?.renewalFailed?.(held, error))
+      this.#retry(held.certificate, error)
     } finally {
       this.#isRenewing = false
     }

@@ -64,6 +64,7 @@ export class AgentCertificates implements AsyncDisposable {
   /** Whether the program or the settings gave a chain at the start. It wins over an enrolled one. */
   #hasOwnChain = false
   #isClosed = false
+  #noting: Promise<void> = Promise.resolve()
   #shown: OwnCertificate | undefined
   #credentials: Credentials | undefined
   #identity: TlsIdentity | undefined
@@ -183,6 +184,7 @@ export class AgentCertificates implements AsyncDisposable {
     this.#isClosed = true
     await this.#openingKeeper?.catch(() => {})
     await this.#keeper?.[Symbol.asyncDispose]()
+    await this.#noting
     this.#keeper = undefined
   }
 
@@ -198,6 +200,10 @@ export class AgentCertificates implements AsyncDisposable {
   async #loadKeeper(): Promise<CertificateKeeper> {
     const { settings, home, clock, random, logger, log } = this.#parts
     const { CertificateKeeper } = await import('@myelin/authority')
+    const { noteFailedRenewal, noteIfRevoked } = await import('./certificate-notes.ts')
+    const note = (write: () => Promise<void>) => {
+      this.#noting = this.#noting.then(write).catch(() => {})
+    }
     const showHeld = (held: HeldCertificate | undefined) => {
       if (!this.#hasOwnChain && held !== undefined) this.show(pemOf(held))
     }
@@ -218,7 +224,11 @@ export class AgentCertificates implements AsyncDisposable {
       events: {
         certificateChanged: showHeld,
         trustChanged: () => this.#trust(),
-        listChanged: (list) => this.#takeList(list),
+        listChanged: (list) => {
+          this.#takeList(list)
+          note(() => noteIfRevoked(home.store, this.#keeper?.current, { list, clock }))
+        },
+        renewalFailed: (held, error) => note(() => noteFailedRenewal(home.store, held, error)),
       },
     })
     this.#keeper = keeper
