@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
-import { cpSync, mkdtempDisposableSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
@@ -204,6 +204,18 @@ test('a log that was rolled back and has grown again does not count as anchored'
   assert.match(await resting(), differs)
   assert.match(await anchoring(2), differs)
   assert.match(await resting(), differs, 'a later anchor does not end the warning')
+  const nextShard = { ...audit, rekorUrl: `${server.url}/next`, file: undefined }
+  assert.match(saidBy(await restingAnchors(at('home'), nextShard, Date.now())), differs)
+
+  rmSync(at('home/audit'), { recursive: true })
+  const gone = /^warning: the anchored log \S+ was deleted or replaced/
+  assert.match(await resting(), gone)
+  assert.match(await anchoring(3), gone)
+  assert.match(await resting(), gone)
+  // This is how a restore ends a log.
+  rmSync(at('home/audit'), { recursive: true })
+  writeFileSync(at('home/audit-origin'), '')
+  assert.match(await anchoring(4), /^ok: /)
 
   // Anyone can make a key and a log, and anchor it.
   const other = await createAgent({ home: at('other'), audit: { mode: 'required' } })

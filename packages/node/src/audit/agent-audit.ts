@@ -3,7 +3,7 @@
 // peer is admitted while the log cannot be written.
 
 import { join, resolve } from 'node:path'
-import { httpWitness, logOriginOf, SqliteAuditStore } from '@myelin/audit'
+import { httpWitness, logOriginOf, originName, SqliteAuditStore } from '@myelin/audit'
 import { describeError, emptyBytes, type Random, type Timer } from '@myelin/base'
 import { encodeSpki } from '@myelin/crypto'
 import type { RecordedEvent, SecurityLog } from '@myelin/guard'
@@ -92,6 +92,9 @@ async function openAudit(parts: AgentAuditParts): Promise<AgentAudit> {
   let origin: string
   try {
     store = file === undefined ? new MemoryAuditStore() : await SqliteAuditStore.open(file)
+    // A restore leaves an empty name.
+    if ((await parts.store.get(originName))?.length === 0)
+      await (await import('./anchor-state.ts')).forgetAnchors(parts.store)
     origin = await logOriginOf({ ...parts, agent, log: store })
   } catch (error) {
     await store?.[Symbol.asyncDispose]()

@@ -13,8 +13,9 @@ import { type AuditLog, type AuditStore, decodeCheckpoint, decodeNote } from '@m
 import { decodePemChain } from '@myelin/identity/x509'
 import {
   type AnchorState,
-  comparedWithLog,
+  continuedState,
   loadAnchorState,
+  type PresentLog,
   saveAnchorState,
 } from './anchor-state.ts'
 import type { AuditAnchors, AuditHost } from './late-audit.ts'
@@ -28,11 +29,13 @@ export async function keepAnchored(
   log: AuditLog,
   { origin, store }: { readonly origin: string; readonly store: AuditStore },
 ): Promise<AuditAnchors> {
-  const of = `${origin} ${host.configuration.audit.rekorUrl}`
-  const known = await loadAnchorState(host.store, of)
+  const [{ rekorUrl }, nowMs] = [host.configuration.audit, host.clock.wallMs()]
+  const known = await loadAnchorState(host.store)
+  // A log that cannot give the proof does not match its anchor.
+  const prove: PresentLog['prove'] = (range) => store.prove(range).catch(() => [])
   const state = known
-    ? await comparedWithLog(known, log.head, (range) => store.prove(range)).catch(() => known)
-    : { of, size: 0, coveredMs: host.clock.wallMs() }
+    ? await continuedState(known, { origin, rekorUrl, head: log.head, prove }, nowMs)
+    : { of: `${origin} ${rekorUrl}`, size: 0, coveredMs: nowMs }
   // An agent that restarts often must become overdue, too. The first round reports a disk that fails.
   if (state !== known) await saveAnchorState(host.store, state).catch(() => {})
   return new AnchorKeeper(host, log, state)
@@ -43,7 +46,7 @@ class AnchorKeeper implements AuditAnchors {
   readonly #log: AuditLog
   readonly #closing = new AbortController()
   #state: AnchorState
-  #failure: { readonly reason: string; readonly count: number } | undefined
+  #failures = 0
   #cautions: readonly string[] = []
   #timer: Timer | undefined
   #round: Promise<void> | undefined
@@ -58,7 +61,7 @@ class AnchorKeeper implements AuditAnchors {
 
   get status(): AuditAnchors['status'] {
     const { size } = this.#log.head
-    return { state: this.#state, size, cautions: this.#cautions, failure: this.#failure?.reason }
+    return { state: this.#state, size, cautions: this.#cautions, failure: this.#state.failure }
   }
 
   async close(): Promise<void> {
@@ -78,15 +81,18 @@ class AnchorKeeper implements AuditAnchors {
   async #try(): Promise<void> {
     try {
       await this.#anchor()
-      this.#failure = undefined
+      this.#failures = 0
       this.#plan(Number.POSITIVE_INFINITY)
     } catch (error) {
       if (this.#closing.signal.aborted) return
       const reason = describeError(error)
-      if (reason !== this.#failure?.reason)
+      const isNew = this.#failures === 0 || reason !== this.#state.failure
+      this.#state = { ...this.#state, failure: reason }
+      if (isNew) {
         this.#host.logger.log('warn', 'audit-anchor-failed', { reason })
-      this.#failure = { reason, count: (this.#failure?.count ?? 0) + 1 }
-      this.#plan(backoffBoundMs(this.#failure.count, { firstMs, maxMs: againMsMax }))
+        await saveAnchorState(this.#host.store, this.#state).catch(() => {})
+      }
+      this.#plan(backoffBoundMs(++this.#failures, { firstMs, maxMs: againMsMax }))
     }
   }
 
@@ -95,7 +101,7 @@ class AnchorKeeper implements AuditAnchors {
     const coveredMs = clock.wallMs()
     const anchor = this.#log.head.size > this.#state.size ? await this.#publish() : undefined
     if (anchor !== undefined) logger.log('info', 'audit-anchored', anchor)
-    this.#state = { ...this.#state, ...anchor, coveredMs }
+    this.#state = { ...this.#state, ...anchor, coveredMs, failure: undefined }
     await saveAnchorState(store, this.#state)
   }
 

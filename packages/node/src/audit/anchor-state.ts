@@ -1,4 +1,4 @@
-// What an agent remembers of its anchors. Verification never reads this, but only Rekor.
+// What an agent remembers of its anchors. Nothing in it can make a verification pass.
 
 import { emptyBytes, hexDecode, type Store, utf8Encode } from '@myelin/base'
 import { type MerkleRange, type TreeHead, verifyMerkleConsistency } from '@myelin/crypto'
@@ -15,27 +15,73 @@ export interface AnchorState {
   readonly root?: string
   /** The number in Rekor of an anchor that the log was found not to match. Later anchors do not mend that. */
   readonly broken?: number
+  /** The name of an anchored log that is gone. Later anchors do not mend that either. */
+  readonly lost?: string
+  /** The addresses of other shards of Rekor in which the agent has anchored before. */
+  readonly earlierUrls?: readonly string[]
+  /** Why the last attempt has failed. */
+  readonly failure?: string | undefined
   /** When no entry was last without an anchor, or anchoring began, as Unix time in ms. */
   readonly coveredMs: number
 }
 
-/** Undefined if this log was never to be anchored in this Rekor, or the file is damaged. */
-export async function loadAnchorState(store: Store, of: string): Promise<AnchorState | undefined> {
+/** Undefined if no log was ever to be anchored, or the file is damaged. */
+export async function loadAnchorState(store: Store): Promise<AnchorState | undefined> {
   try {
     const bytes = await store.get(stateName)
     const state: AnchorState = JSON.parse(Buffer.from(bytes ?? []).toString())
     const isSound = Number.isSafeInteger(state.size) && Number.isFinite(state.coveredMs)
-    return isSound && state.of === of ? state : undefined
+    return isSound && typeof state.of === 'string' ? state : undefined
   } catch {
     return undefined
   }
 }
 
-/** Notes it if the log does not begin with the anchored entries. `prove` gives the proof that it does. */
-export async function comparedWithLog(
+export interface PresentLog {
+  readonly origin: string
+  readonly rekorUrl: string | undefined
+  readonly head: TreeHead
+  prove(range: MerkleRange): readonly Uint8Array[] | Promise<readonly Uint8Array[]>
+}
+
+/** With another log or Rekor, anchoring starts anew, but what was found wrong stays. */
+export async function continuedState(
+  known: AnchorState,
+  log: PresentLog,
+  nowMs: number,
+): Promise<AnchorState> {
+  const [origin = ''] = known.of.split(' ', 1)
+  const earlierUrls = anchoredUrlsOf(known)
+  const isSameLog = origin === log.origin
+  const state = isSameLog ? await comparedWithLog(known, log) : known
+  const of = `${log.origin} ${log.rekorUrl}`
+  if (of === known.of) return state
+  const { broken, lost = isSameLog || earlierUrls.length === 0 ? undefined : origin } = state
+  return {
+    of,
+    size: 0,
+    coveredMs: nowMs,
+    earlierUrls,
+    ...(broken !== undefined && { broken }),
+    ...(lost && { lost }),
+  }
+}
+
+export function anchoredUrlsOf({ of, index, earlierUrls = [] }: AnchorState): string[] {
+  return [
+    ...new Set([...earlierUrls, ...(index === undefined ? [] : [of.slice(of.indexOf(' ') + 1)])]),
+  ]
+}
+
+/** For a restored home, whose old log was set aside on purpose. */
+export async function forgetAnchors(store: Store): Promise<void> {
+  await store.delete(stateName)
+}
+
+/** Notes it if the log does not begin with the anchored entries. */
+async function comparedWithLog(
   state: AnchorState,
-  head: TreeHead,
-  prove: (range: MerkleRange) => readonly Uint8Array[] | Promise<readonly Uint8Array[]>,
+  { head, prove }: PresentLog,
 ): Promise<AnchorState> {
   const { size, root, index, broken } = state
   if (root === undefined || index === undefined || broken !== undefined) return state

@@ -6,22 +6,35 @@ import { fileStore } from '@myelin/base/system'
 import { merkleRoot, nodesOf, proveMerkleRange } from '@myelin/crypto'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { auditFileOf } from './agent-audit.ts'
-import { comparedWithLog, loadAnchorState } from './anchor-state.ts'
+import { anchoredUrlsOf, continuedState, loadAnchorState } from './anchor-state.ts'
 
-/** With the size of the log. Undefined if there is none. */
+/** With the size of the log. Undefined if there is none, and none was anchored. */
 export async function notedAnchors(
   home: string,
   audit: Pick<Configuration['audit'], 'file' | 'rekorUrl'>,
 ) {
   const file = auditFileOf({ home, audit })
-  if (file === undefined || !existsSync(file)) return undefined
   const store = fileStore(home)
-  const origin = Buffer.from((await store.get(originName)) ?? []).toString()
-  const noted = await loadAnchorState(store, `${origin} ${audit.rekorUrl}`)
+  const named = await store.get(originName)
+  // A restore leaves an empty name.
+  const noted = named?.length === 0 ? undefined : await loadAnchorState(store)
+  if (file === undefined || !existsSync(file)) {
+    if (noted === undefined || anchoredUrlsOf(noted).length === 0) return undefined
+    return { state: { lost: noted.of.split(' ', 1).join(), ...noted }, size: 0 }
+  }
   using log = AuditDatabase.read(file)
   const [nodes, size] = [nodesOf(log), log.size]
-  const head = { size, root: merkleRoot(nodes, size) }
-  const state =
-    noted && (await comparedWithLog(noted, head, (range) => proveMerkleRange(nodes, range)))
-  return { state, size }
+  if (noted === undefined) return { state: undefined, size }
+  const state = await continuedState(
+    noted,
+    {
+      origin: named ? Buffer.from(named).toString() : noted.of.split(' ', 1).join(),
+      rekorUrl: audit.rekorUrl,
+      head: { size, root: merkleRoot(nodes, size) },
+      prove: (range) => proveMerkleRange(nodes, range),
+    },
+    noted.coveredMs,
+  )
+  const isKnown = state.of === noted.of || (state.lost ?? state.broken) !== undefined
+  return { state: isKnown ? state : undefined, size }
 }

@@ -8,6 +8,8 @@ import { spanText } from './health-lines.ts'
 
 /** Besides a second interval, which is for retries, an anchor gets the time of its two requests. */
 const graceMs = 60_000
+const investigate =
+  'find the cause with "myelin audit verify --anchored --rekor URL" and your backups; then stop the agent, and delete audit-anchor in its home'
 
 type AnchorSettings = Pick<Configuration['audit'], 'file' | 'rekorUrl' | 'anchorIntervalMs'>
 
@@ -36,12 +38,16 @@ function anchorAgeLine(
     state.index === undefined
       ? 'the log has no anchor yet'
       : `entry ${state.index} of Rekor covers ${state.size} of the log's ${now.size} entries`
+  if (state.lost !== undefined) {
+    const says = `the anchored log ${state.lost} was deleted or replaced`
+    return { ...line, state: 'warning', says, mend: investigate }
+  }
   if (now.size < state.size || state.broken !== undefined) {
     const says =
       now.size < state.size
         ? `the log was cut off: ${latest}`
         : `the log does not match its anchor, entry ${state.broken} of Rekor`
-    return { ...line, state: 'warning', says, mend: 'myelin audit verify --anchored --rekor URL' }
+    return { ...line, state: 'warning', says, mend: investigate }
   }
   if (forMs <= 2 * now.audit.anchorIntervalMs + graceMs)
     return { ...line, state: 'ok', says: latest }
@@ -60,7 +66,8 @@ export async function restingAnchors(
   const noted = await (await import('../audit/noted-anchors.ts')).notedAnchors(home, audit)
   if (noted === undefined) return []
   const { state, size } = noted
-  if (state !== undefined) return [anchorAgeLine(state, { size, nowMs, audit })]
+  if (state !== undefined)
+    return anchorLines({ state, size, cautions: [], failure: state.failure }, { nowMs, audit })
   const says = 'an anchor is overdue: the agent has not run since it was told to anchor this log'
   return [{ about: 'audit', check: 'anchor-age', state: 'warning', says, mend: 'myelin up' }]
 }
