@@ -6,13 +6,8 @@ import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
 import type { FeatureHealth } from '../features/agent-features.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
-import {
-  certificateLines,
-  counted,
-  deadLetterLine,
-  diskLine,
-  spanText,
-} from '../health/health-lines.ts'
+import { runningCertificate } from '../health/certificate-health.ts'
+import { counted, deadLetterLine, diskLine, spanText } from '../health/health-lines.ts'
 import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { peersOf } from './agent-peers.ts'
@@ -29,14 +24,13 @@ export async function ownHealth(core: AgentCore, state: AgentState): Promise<Fea
   const { configuration, certificates, clock } = state
   const home = state.hasOwnStore ? undefined : configuration.home
   const chain = ownCertificates(certificates)
-  const isFromFile = configuration.certificates.chainFile !== undefined
   const postQuantumKey = state.binding?.current().fingerprint
   const unfit = certifiedKeyFault(chain[0], postQuantumKey)
   const anchors = state.audit?.anchors?.status
   return [
     ...(home === undefined ? [] : [await diskLine(home)]),
     ...homeLines(state),
-    ...certificateLines(chain, { nowMs: clock.wallMs(), isFromFile }),
+    ...(await runningCertificate(certificates, state.home.store)),
     ...auditLines(state),
     ...(anchors ? anchorLines(anchors, { nowMs: clock.wallMs(), audit: configuration.audit }) : []),
     ...(unfit ? [unfit] : []),

@@ -12,6 +12,10 @@ const mib = 1024 ** 2
 const freeBytesMin = 64 * mib
 const freeBytesWished = 1024 * mib
 
+export const replaceFile =
+  'put a renewed certificate into certificates.chainFile, then run: myelin config reload'
+export const enrolAgain = 'get a new token from its authority, and run: myelin enrol TOKEN'
+
 /** Never rejects. */
 export async function diskLine(home: string): Promise<FeatureHealth> {
   const folder = resolve(home)
@@ -37,7 +41,7 @@ export function judgeDisk(freeBytes: number, folder: string): FeatureHealth {
 /** One line for the whole chain, so that its figure is the time that the agent really has. */
 export function certificateLines(
   chain: readonly Certificate[],
-  { nowMs, isFromFile }: { readonly nowMs: number; readonly isFromFile: boolean },
+  { nowMs, mend }: { readonly nowMs: number; readonly mend: string },
 ): FeatureHealth[] {
   const byEnd = chain.toSorted((a, b) => a.notAfterMs - b.notAfterMs)
   const [first] = byEnd
@@ -46,12 +50,21 @@ export function certificateLines(
   const { subject, notAfterMs } = ending ?? first
   const figures = { remaining_seconds: Math.floor((first.notAfterMs - nowMs) / 1000) }
   const line = { about: 'certificate', check: 'expiry', figures }
+  const early = chain.find(({ notBeforeMs }) => nowMs < notBeforeMs)
+  if (early !== undefined) {
+    const says = `${nameText(early.subject)} is valid only in ${spanText(early.notBeforeMs - nowMs)}`
+    return [
+      {
+        ...line,
+        state: 'fault',
+        says,
+        mend: 'compare the clocks of this machine and the authority',
+      },
+    ]
+  }
   const leftMs = notAfterMs - nowMs
   const says = `${nameText(subject)} expires in ${spanText(leftMs)}`
   if (ending === undefined) return [{ ...line, state: 'ok', says }]
-  const mend = isFromFile
-    ? 'put a renewed certificate into certificates.chainFile, then run: myelin config reload'
-    : 'start its authority so that the agent can renew it, or run with a new token: myelin enrol TOKEN'
   if (leftMs > 0) return [{ ...line, state: 'warning', says, mend }]
   const expired = `${nameText(subject)} expired ${spanText(-leftMs)} ago, so peers that check it refuse this agent`
   return [{ ...line, state: 'fault', says: expired, mend }]

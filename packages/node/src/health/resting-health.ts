@@ -4,15 +4,13 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { describeError } from '@myelin/base'
-import { fileStore } from '@myelin/base/system'
-import { type Certificate, decodeCertificate } from '@myelin/identity/x509'
 import { countMail } from '@myelin/mailbox'
 import { certificatesIn } from '../certificates/certificate-material.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { FeatureHealth } from '../features/agent-features.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { restingAnchors } from './anchor-lines.ts'
-import { certificateLines, counted, deadLetterLine, diskLine } from './health-lines.ts'
+import { certificateLines, counted, deadLetterLine, diskLine, replaceFile } from './health-lines.ts'
 
 /** Never rejects. Features say nothing, because only their agent can open their stores. */
 export async function restingHealth(
@@ -20,10 +18,9 @@ export async function restingHealth(
   configuration: Configuration,
 ): Promise<readonly FeatureHealth[]> {
   const { chainFile } = configuration.certificates
-  const certificate = await chainOf(home, chainFile).then(
-    (chain) => certificateLines(chain, { nowMs: Date.now(), isFromFile: chainFile !== undefined }),
-    (error) => [unreadable('certificate', error)],
-  )
+  const certificate = await certificateOf(home, chainFile).catch((error) => [
+    unreadable('certificate', error),
+  ])
   const anchors = await restingAnchors(home, configuration.audit, Date.now()).catch((error) => [
     unreadable('audit', error),
   ])
@@ -35,13 +32,11 @@ export async function restingHealth(
   ]
 }
 
-async function chainOf(home: string, file: string | undefined): Promise<readonly Certificate[]> {
-  const { loadHeld } = await import('@myelin/authority')
-  const chain =
-    file === undefined
-      ? ((await loadHeld(fileStore(home)))?.held.chain ?? [])
-      : certificatesIn(await readFile(file, 'utf8'), 'certificates.chainFile', file)
-  return chain.map(decodeCertificate).flatMap((one) => (one.ok ? [one.value] : []))
+async function certificateOf(home: string, file: string | undefined): Promise<FeatureHealth[]> {
+  const { decodedChain, restingCertificate } = await import('./certificate-health.ts')
+  if (file === undefined) return await restingCertificate(home, Date.now())
+  const chain = certificatesIn(await readFile(file, 'utf8'), 'certificates.chainFile', file)
+  return certificateLines(decodedChain(chain), { nowMs: Date.now(), mend: replaceFile })
 }
 
 function mailLines(configuration: Configuration): FeatureHealth[] {

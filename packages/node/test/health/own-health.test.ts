@@ -110,7 +110,7 @@ test('a chain is as good as the certificate in it that ends first', () => {
       notAfterMs: days * dayMs,
     }) as unknown as Certificate
   const at = (days: number) =>
-    certificateLines([until(365), until(90)], { nowMs: days * dayMs, isFromFile: false }).map(
+    certificateLines([until(365), until(90)], { nowMs: days * dayMs, mend: '' }).map(
       ({ state, figures }) => [state, Number(figures?.remaining_seconds) / 86_400],
     )
   assert.deepEqual([at(1), at(88), at(91)], [[['ok', 89]], [['warning', 2]], [['fault', -1]]])
