@@ -175,3 +175,23 @@ test('of an authority, the keys are judged, and its own files are no settings', 
     )
   }
 })
+
+test('settings that undo each other are found', slow, async () => {
+  const attested = ['certificates.attestedRoles = ["worker"]', 'certificates.admission = "require"']
+  const narrow = [...attested, 'certificates.roles = ["worker", "observer"]']
+  const rekor = ['audit.mode = "required"', 'audit.rekorUrl = "http://rekor.example"']
+  const keyed = [...rekor, 'audit.rekorKeyFile = "rekor.pem"']
+  const visits = ['credentials.accept = ["real-time"]']
+  for (const [rule, lines, status] of [
+    ['attestation-bypass', attested, 'failed'],
+    ['attestation-bypass', narrow, 'passed'],
+    ['attestation-bypass', [...narrow, 'mesh.admission = "accept"'], 'failed'],
+    ['attestation-bypass', [...narrow, ...visits], 'failed'],
+    ['anchor-unverified', rekor, 'failed'],
+    ['anchor-unverified', keyed, 'passed'],
+    ['anchor-unverified', [...keyed, 'audit.timestampUrl = "http://time.example"'], 'failed'],
+    ['fips-conflict', [...visits, 'crypto.isFips = true'], 'failed'],
+    ['fips-conflict', visits, 'passed'],
+  ] as const)
+    assert.equal((await judge('myelin.toml', lines)).statusOf(rule), status, lines.join())
+})

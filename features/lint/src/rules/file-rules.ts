@@ -2,12 +2,12 @@
 
 import { X509Certificate } from 'node:crypto'
 import { stat } from 'node:fs/promises'
-import { fileStore } from '@myelin/base/system'
-import { isNearItsEnd, spanText } from '@myelin/node/inspection'
+import { isNearItsEnd, restingCertificate, spanText } from '@myelin/node/inspection'
 import { foreignWriterOf } from '@myelin/transport'
 import { rsaBitsMin } from '../model/limits.ts'
 import type { Finding, Judge, Rule } from '../model/rule.ts'
 import { type Judged, notApplicable, notChecked } from '../model/subject.ts'
+import { findingsOf, healthOf } from './health-findings.ts'
 import { eachFile, requireModes, textOf } from './named-files.ts'
 
 const trustFileSettings = [
@@ -57,7 +57,18 @@ export const fileRules: readonly Rule[] = [
     severity: 'error',
     summary: 'A certificate of the agent has expired, is not valid yet, or ends soon.',
     mend: 'Renew it, then run: myelin config reload',
-    judges: [...eachCertificate(ownChainSettings, expiryOf), expiryOfEnrolled],
+    judges: [
+      ...eachCertificate(ownChainSettings, expiryOf),
+      shownCertificate((check) => check === 'expiry'),
+    ],
+  },
+  {
+    id: 'certificate-refused',
+    severity: 'error',
+    summary:
+      'The certificate of the agent is revoked, its issuer is distrusted, or its renewal fails.',
+    mend: 'See what helps: myelin doctor',
+    judges: [shownCertificate((check) => check !== 'expiry')],
   },
 ]
 
@@ -98,7 +109,7 @@ function eachCertificate(
   })
 }
 
-function parsed(certificate: string | Uint8Array, which: string): X509Certificate {
+function parsed(certificate: string, which: string): X509Certificate {
   try {
     return new X509Certificate(certificate)
   } catch {
@@ -127,27 +138,14 @@ function expiryOf(certificate: X509Certificate, { nowMs }: Judged): Finding | un
 }
 
 /** A running agent knows which certificate it shows, also if a program has passed it. */
-async function expiryOfEnrolled(subject: Judged): Promise<Finding[]> {
-  const { home, running, saw } = subject
-  const mend = 'Start its authority, or run with a new token: myelin enrol TOKEN'
-  if (running !== undefined) {
-    saw('read its health report')
-    return (running.health ?? notChecked('this agent has no health report'))
-      .filter(({ about, check }) => about === 'certificate' && check === 'expiry')
-      .filter(({ state }) => state !== 'ok')
-      .map(({ state, says }) => ({
-        message: `The certificate that the agent shows: ${says}.`,
-        severity: state === 'fault' ? 'error' : 'warning',
-        mend,
-      }))
+function shownCertificate(isWanted: (check: string | undefined) => boolean): Judge {
+  return async (subject) => {
+    const lines = await healthOf(subject, (home) => restingCertificate(home, subject.nowMs))
+    const wanted = lines.filter(({ about, check }) => about === 'certificate' && isWanted(check))
+    const place = subject.home === undefined ? undefined : { file: subject.home }
+    return findingsOf('The certificate that the agent shows', wanted).map((one) => ({
+      ...one,
+      place,
+    }))
   }
-  if (home === undefined) notApplicable('there is no home')
-  const { loadHeld } = await import('@myelin/authority')
-  const chain = (await loadHeld(fileStore(home)))?.held.chain ?? []
-  return chain.flatMap((encoded, at) => {
-    const which = `Certificate ${at + 1} in the home`
-    const finding = expiryOf(parsed(encoded, which), subject)
-    if (finding === undefined) return []
-    return [{ ...finding, message: `${which} ${finding.message}`, mend, place: { file: home } }]
-  })
 }

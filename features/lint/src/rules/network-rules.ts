@@ -130,7 +130,7 @@ function cleartext(setting: string, severity: Severity, what: string): Judge {
     isCleartext(String(lookUp(setting))) && { setting, severity, message: `${what} unencrypted.` }
 }
 
-function isCleartext(url: string): boolean {
+export function isCleartext(url: string): boolean {
   const host = /^(?:http|nats|redis):\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/]*)/i.exec(url)?.[1]
   return host !== undefined && !isLoopback(host.replace(/^\[|\]$/g, ''))
 }

@@ -22,6 +22,20 @@ export const processRules: readonly Rule[] = [
     judges: [debugEvidence],
   },
   {
+    id: 'fips-conflict',
+    severity: 'error',
+    summary: 'Anonymous visits are accepted in FIPS mode, which has no BBS signatures.',
+    mend: 'Remove credentials.accept, or use an ordinary agent for visitors.',
+    judges: [
+      ({ settings }) =>
+        settings.crypto?.isFips === true &&
+        settings.credentials.accept.length > 0 && {
+          setting: 'credentials.accept',
+          message: 'FIPS mode refuses the feature "credentials", so no visitor is admitted.',
+        },
+    ],
+  },
+  {
     id: 'settings-drift',
     severity: 'warning',
     summary: 'A running agent has another value than its configuration file.',
