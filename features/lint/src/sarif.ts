@@ -1,12 +1,13 @@
 // The results as SARIF 2.1.0 (OASIS). SARIF has three levels, so a critical issue is an `error` with
-// a `security-severity` of 9 or more, as GitHub reads it. What was not checked is a notification.
+// a `security-severity` of 9 or more, as GitHub reads it. What was not checked is a notification,
+// and so is a waived issue, because GitHub ignores suppressions and would raise an alert.
 
 import { relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { ownVersion } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is } from '@myelin/base/options'
-import type { LintIssue, LintPlace, LintResults, Severity, WaivedIssue } from './model/results.ts'
+import type { LintIssue, LintPlace, LintResults, Severity } from './model/results.ts'
 import { lintRules } from './rules/all-rules.ts'
 
 export interface SarifOptions {
@@ -49,6 +50,13 @@ export function toSarif(results: LintResults, options: SarifOptions = {}): objec
       locations: [locationOf({ file }, subject, root)],
       properties: { status },
     })),
+    ...waived.map((issue) => ({
+      level: 'note',
+      message: sentence(`Waived (${issue.reason}): ${issue.message}`),
+      associatedRule: { id: issue.rule, index: indexOf(issue.rule) },
+      locations: [locationOf(issue, issue.subject, root)],
+      properties: { status: 'waived', waivedBy: issue.waivedBy },
+    })),
     ...skipped.map(({ file, reason }) => ({
       level: 'note',
       message: sentence(`Skipped: ${reason}.`),
@@ -65,26 +73,29 @@ export function toSarif(results: LintResults, options: SarifOptions = {}): objec
     ],
     originalUriBaseIds: { [rootId]: { uri: pathToFileURL(resolve(root) + sep).href } },
     columnKind: 'utf16CodeUnits',
-    results: [...issues, ...waived].map((issue) => resultOf(issue, root)),
+    results: issues.map((issue) => resultOf(withFile(issue, results, root), root)),
     properties: { filesChecked, rulesExecuted },
   }
   return { $schema: schema, version: '2.1.0', runs: [run] }
 }
 
-function resultOf(issue: LintIssue | WaivedIssue, root: string): object {
+/** GitHub refuses a whole log in which one result has no file. */
+function withFile(issue: LintIssue, { checks }: LintResults, root: string): LintIssue {
+  if (issue.file !== undefined) return { ...issue, line: issue.line ?? 1 }
+  const ofSubject = checks.find(({ subject, file }) => subject === issue.subject && file)
+  const message = `${issue.message} The cause is not in this file, but in a variable, an option or a program.`
+  return { ...issue, message, file: ofSubject?.file ?? resolve(root, 'myelin.toml'), line: 1 }
+}
+
+function resultOf(issue: LintIssue, root: string): object {
   const { rule, severity, message, mend, subject, setting } = issue
-  const suppression = 'reason' in issue && {
-    kind: issue.waivedBy === 'comment' ? 'inSource' : 'external',
-    justification: issue.reason,
-  }
   return {
     ruleId: rule,
     ruleIndex: indexOf(rule),
     level: ratings[severity].level,
     message: sentence(`${message} ${mend}`),
     locations: [locationOf(issue, subject, root)],
-    // §3.27.23: all results have this property, or none.
-    suppressions: suppression ? [suppression] : [],
+    suppressions: [],
     properties: { severity, 'security-severity': ratings[severity].score, setting },
   }
 }

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { lintFiles } from '@myelin/fixtures/lint/lint-files'
-import { lint, passes } from '../src/index.ts'
+import { lint, passes, toSarif } from '../src/index.ts'
 
 const slow = { tags: ['slow'] }
 const { folder, judge } = lintFiles()
@@ -194,4 +194,16 @@ test('settings that undo each other are found', slow, async () => {
     ['fips-conflict', visits, 'passed'],
   ] as const)
     assert.equal((await judge('myelin.toml', lines)).statusOf(rule), status, lines.join())
+})
+
+test('each result in SARIF has a file, and none is waived', slow, async () => {
+  const flags = { 'session.requireHybrid': 'false', 'onion.hops': '1' }
+  const results = await lint({
+    sources: { files: [], environment: {}, flags },
+    waivers: { 'onion-hops': 'a test' },
+  })
+  const [run] = Object(toSarif(results)).runs
+  assert.equal(run.results.length, 1)
+  assert.equal(run.results[0].locations[0].physicalLocation.artifactLocation.uri, 'myelin.toml')
+  assert.match(JSON.stringify(run.invocations), /Waived \(a test\)/)
 })
