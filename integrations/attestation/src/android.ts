@@ -10,7 +10,7 @@ import {
   malformed,
   refuse,
 } from './evidence.ts'
-import { verifyChain } from './vendor-chain.ts'
+import { verifyChain, verifyFactoryChain } from './vendor-chain.ts'
 
 const descriptionOid = '1.3.6.1.4.1.11129.2.1.17'
 const tags = { origin: 702, rootOfTrust: 704, osPatchLevel: 706, application: 709 }
@@ -18,7 +18,9 @@ const tags = { origin: 702, rootOfTrust: 704, osPatchLevel: 706, application: 70
 export function readAndroid({ report }: Evidence, policy: EvidencePolicy): EvidenceVerdict {
   const certificates = decodePemChain(latin1Decode(report))
   if (!certificates.ok) return malformed
-  const chain = verifyChain(certificates.value, 'google', policy)
+  const chain =
+    verifyFactoryChain(certificates.value, policy) ??
+    verifyChain(certificates.value, 'google', policy)
   if (!chain.ok) return chain
   // An app can sign anything with an attested key, including a description of its own.
   if (chain.path.slice(1).some(({ extensions }) => extensions.has(descriptionOid)))

@@ -13,6 +13,7 @@ import {
   utf8Encode,
 } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
+import type { Certificate } from '@myelin/identity/x509'
 import { type EvidencePolicy, type EvidenceRefusal, malformed, refuse } from './evidence.ts'
 import { verifyChain } from './vendor-chain.ts'
 
@@ -37,6 +38,9 @@ export interface TpmChallenge {
 
 /** tcg-kp-EKCertificate. */
 const endorsementPurpose = '2.23.133.8.1'
+/** tcg-at-tpmManufacturer, and the extension with which Google Cloud names the machine of a TPM. */
+const manufacturerOid = '2.23.133.2.1'
+const googleInstanceOid = '1.3.6.1.4.1.11129.2.1.21'
 /** fixedTPM, fixedParent, sensitiveDataOrigin, restricted and sign. */
 const attributesNeeded = 0x0005_0032
 const decryptAttribute = 0x0002_0000
@@ -93,9 +97,20 @@ function judgeEndorsement(
   if (hexEncode(chain.leaf.publicKey) !== shown)
     return refuse('evidence_chain', 'the certificate is for another endorsement key')
   // Any other key below that root may be in software, where it opens every credential.
-  return chain.leaf.extendedKeyUsage?.includes(endorsementPurpose)
+  return isForEndorsement(chain.leaf)
     ? undefined
     : refuse('evidence_chain', 'the certificate is not that of an endorsement key')
+}
+
+/** The extended key usage is optional. Without it, the key must only decrypt, and belong to a TPM. */
+function isForEndorsement(certificate: Certificate): boolean {
+  const { extendedKeyUsage, keyUsage, subjectAltNames = [], extensions } = certificate
+  if (extendedKeyUsage !== undefined) return extendedKeyUsage.includes(endorsementPurpose)
+  const namesMaker = subjectAltNames.some(
+    (name) =>
+      name.kind === 'directory' && name.value.attributes.some(({ oid }) => oid === manufacturerOid),
+  )
+  return keyUsage?.join() === 'keyEncipherment' && (namesMaker || extensions.has(googleInstanceOid))
 }
 
 /** Returns the SPKI in a TPMT_PUBLIC, if that key cannot leave its TPM or sign a forged quote. */

@@ -9,6 +9,7 @@ import { type Certificate, CertificateVerifier, decodeCertificate } from '@myeli
 import { type EvidencePolicy, type EvidenceRefusal, refuse } from './evidence.ts'
 import { certificatesMax } from './limits.ts'
 
+const serialNumberOid = '2.5.4.5'
 const pins = {
   // There are too many makers of TPMs, so the policy names their roots.
   tpm: [],
@@ -46,6 +47,46 @@ export function verifyChain(
   if (fault === 'certificate_expired' || fault === 'certificate_not_yet_valid')
     return refuse('evidence_expired', `a certificate is not valid at this time (${fault})`)
   return refuse('evidence_chain', `its certificates do not lead to a trusted root (${fault})`)
+}
+
+/**
+ * A key that Android got in the factory cannot be replaced, so Google's verifier (android/keyattestation)
+ * ignores the end of its chain. It knows one by the serial number in the name below the root, and checks
+ * names, signatures and length. Undefined unless this is such a chain, and sound.
+ */
+export function verifyFactoryChain(
+  chain: readonly Uint8Array[],
+  { roots, atMs = Date.now() }: EvidencePolicy,
+): ReturnType<typeof verifyChain> | undefined {
+  if (chain.length !== 4) return undefined
+  const path = chain
+    .slice(0, 3)
+    .map(decodeCertificate)
+    .flatMap((one) => (one.ok ? [one.value] : []))
+  const [leaf, batch, intermediate] = path
+  if (
+    !leaf ||
+    !batch ||
+    !intermediate?.subject.attributes.some(({ oid }) => oid === serialNumberOid)
+  )
+    return undefined
+  const anchors = roots ?? chain.filter((one) => isPinned(one, pins.google))
+  const isSound =
+    atMs >= Math.max(batch.notBeforeMs, intermediate.notBeforeMs) &&
+    anchors.some((root) => isIssuedBy(intermediate, root)) &&
+    isIssuedBy(batch, intermediate.encoded) &&
+    isIssuedBy(leaf, batch.encoded)
+  return isSound ? { ok: true, leaf, path } : undefined
+}
+
+function isIssuedBy({ encoded }: Certificate, issuer: Uint8Array): boolean {
+  try {
+    const [below, above] = [new X509Certificate(encoded), new X509Certificate(issuer)]
+    const hasStrongHash = /sha(?:256|384|512)/i.test(below.signatureAlgorithm ?? '')
+    return hasStrongHash && below.issuer === above.subject && below.verify(above.publicKey)
+  } catch {
+    return false
+  }
 }
 
 function isPinned(encoded: Uint8Array, keys: readonly string[]): boolean {
