@@ -19,7 +19,20 @@ const setting = 'grants'
 /** The first bytes of Keccak-256 over "capabilitiesOf(string)". */
 const selector = '0xb81c1e52'
 
-type GrantFault = `rpc_${'unanswered' | 'malformed' | 'other_chain' | 'stale' | 'no_contract'}`
+/** The answer is sound, but has an error instead of a result. */
+type RpcRefusal = `rpc_${'rate_limited' | 'denied' | 'unavailable' | 'refused'}`
+type GrantFault =
+  | RpcRefusal
+  | `rpc_${'unanswered' | 'malformed' | 'other_chain' | 'stale' | 'no_contract'}`
+
+const mends: Partial<Record<GrantFault, string>> = {
+  rpc_no_contract: 'check the address, or wait until its deployment is finalized',
+  rpc_rate_limited: 'try again later, or raise the quota at the RPC server',
+  rpc_denied: 'check the API key in the URL',
+  rpc_unavailable: 'try again later, or use another RPC server',
+}
+/** "Limit exceeded" of EIP-1474. */
+const limitExceeded = -32005
 
 /** A list is bound to the cluster in which it was first read: any member of another can take its name. */
 type StoredSource = GrantContract | (GrantCluster & { readonly cluster: string })
@@ -43,9 +56,8 @@ export async function useGrants(
     stored = { ...source, cluster: read.value.cluster }
   } else if (source !== undefined) {
     const read = await readGrant(source, '', clock.wallMs())
-    if (!read.ok && read.fault === 'rpc_no_contract')
-      throw unreadable(read.fault, 'check the address, or wait until its deployment is finalized')
-    if (!read.ok) throw unreadable(read.fault, 'check server, chain id and address')
+    if (!read.ok)
+      throw unreadable(read.fault, mends[read.fault] ?? 'check server, chain id and address')
     stored = source
   }
   await register.write(() => register.set(setting, stored ? JSON.stringify(stored) : ''))
@@ -118,12 +130,16 @@ async function readGrant(
   agent: string,
   nowMs: number,
 ): Promise<Result<CapabilityMask, GrantFault>> {
+  let refusal: RpcRefusal | undefined
   const call = async (method: string, ...params: readonly unknown[]) => {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
     const headers = { 'content-type': 'application/json' }
     const request = { method: 'POST', headers, body, timeoutMs: grantRequestMsMax } as const
     const answer = await askHttp(url, { ...request, bytesMax: grantAnswerBytesMax })
-    return answer.status === 200 ? fieldsOf(answer).result : undefined
+    const { result, error } = fieldsOf(answer)
+    refusal = refusalOf(answer.status, error)
+    if (refusal !== undefined) throw new Error(refusal)
+    return result
   }
   try {
     const chain = await call('eth_chainId')
@@ -141,8 +157,15 @@ async function readGrant(
     const isMask = typeof mask === 'string' && /^0x0{56}[0-9a-f]{8}$/i.test(mask)
     return isMask ? ok(Number(mask)) : err('rpc_malformed')
   } catch {
-    return err('rpc_unanswered')
+    return err(refusal ?? 'rpc_unanswered')
   }
+}
+
+function refusalOf(status: number, error: unknown): RpcRefusal | undefined {
+  if (status === 429 || [429, limitExceeded].includes(Object(error).code)) return 'rpc_rate_limited'
+  if (status === 401 || status === 403) return 'rpc_denied'
+  if (status >= 500) return 'rpc_unavailable'
+  return status !== 200 || error ? 'rpc_refused' : undefined
 }
 
 function isQuantity(value: unknown): value is string {

@@ -107,12 +107,17 @@ test('the certificate of a server brings no capability past the list', async () 
 
 test('bad answers are refused by name, without the URL', async () => {
   using authority = await testAuthority()
-  for (const [body, fault] of [
+  for (const [body, fault, status = 200] of [
+    ['Too Many Requests', 'rpc_rate_limited', 429],
+    ['{"error":{"code":-32005,"message":"SECRET"}}', 'rpc_rate_limited'],
+    ['{"error":{"code":-32601}}', 'rpc_refused'],
+    ['', 'rpc_denied', 401],
+    ['<html>', 'rpc_unavailable', 503],
     ['{"result":"0x', 'rpc_malformed'],
     ['{"result":"0x1"}', 'rpc_malformed'],
     [Buffer.alloc(3 * 2 ** 20), 'rpc_unanswered'],
   ] as const) {
-    await using server = createServer((_request, response) => response.end(body))
+    await using server = createServer((_request, response) => response.writeHead(status).end(body))
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/SECRET`
     const message = new RegExp(`^(?!.*SECRET).*${fault}`)
