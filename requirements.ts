@@ -1827,7 +1827,9 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature: 'Spec-compliance validation',
     criterion:
       'the rules of the linter of AIVillage, and the 13 items of the compliance list of Betanet 1.1',
-    status: 'done',
+    status: 'planned',
+    lacks:
+      'Only items 3 and 12 of Betanet can pass. Item 11 is never checked, and the other ten are waived in whole or in part.',
   },
   R245: {
     document: '003',
