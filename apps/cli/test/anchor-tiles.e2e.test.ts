@@ -240,3 +240,43 @@ test('a log that was rolled back and has grown again does not count as anchored'
   assert.match((await checkAnchors(emptied, options)).cautions.join(), /archived entries \(1\)/)
   assert.doesNotMatch((await checkAnchors(log, options)).cautions.join(), /archived/)
 })
+
+test('a log that was rewritten between two shards does not pass', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-shards-'))
+  const at = (name: string) => join(folder.path, name)
+  const shard = (mock = new MockRekor()) =>
+    serve(async (request, response) => {
+      const { method, url = '' } = request
+      response.end(
+        method === 'POST' ? JSON.stringify(mock.add(await json(request))) : mock.get(url),
+      )
+    })
+  using older = await shard()
+  using newer = await shard()
+  const anchorAt = async (rekorUrl: string) => {
+    const audit = { mode: 'required', rekorUrl, anchorIntervalMs: 1000 } as const
+    await using agent = await createAgent({ home: at('home'), audit })
+    await eventually(() => 'index' in JSON.parse(readFileSync(at('home/audit-anchor'), 'utf8')))
+    return agent.id
+  }
+  const verify = async (options: string) => {
+    const words = `audit verify --anchored --home home ${options} --rekor ${newer.url}`.split(/ +/)
+    const { code, stdout, stderr } = await runMyelin(words, { cwd: folder.path })
+    return `${code} ${stdout}${stderr}`
+  }
+  await (await createAgent({ home: at('home'), audit: { mode: 'required' } })).close()
+  cpSync(at('home/audit'), at('earlier'), { recursive: true })
+  await anchorAt(older.url)
+  rmSync(at('home/audit'), { recursive: true })
+  cpSync(at('earlier'), at('home/audit'), { recursive: true })
+  const key = agentLogKey(await anchorAt(newer.url))
+  assert.match(await verify(''), /^1 .*has also anchored at 127/s)
+  assert.match(await verify(`--rekor ${older.url}`), /^1 DAMAGED/)
+  assert.match(await verify(`--rekor ${older.url} --rekor-from 0`), /one --rekor-from for each/)
+
+  using log = openLog(at('home/audit/log.db'))
+  const options = { key, rekor: { url: newer.url } }
+  assert.equal((await checkAnchors(log, options)).isAnchored, true)
+  const timestampRoots = [Uint8Array.of(0)]
+  assert.equal((await checkAnchors(log, { ...options, timestampRoots })).isAnchored, false)
+})

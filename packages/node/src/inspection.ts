@@ -10,6 +10,7 @@ export {
   runtimeRisksOf,
   runtimeVariables,
 } from './agent/runtime-risks.ts'
+export { notedAnchorUrls } from './audit/anchor-state.ts'
 export { isNearItsEnd } from './certificates/certificate-expiry.ts'
 export type { ConfigurationFault, Origin } from './configuration/config-faults.ts'
 export type { Configuration, PartialConfiguration } from './configuration/config-settings.ts'

@@ -43,9 +43,9 @@ export interface Anchor {
 
 /** The result of `checkAnchors`. */
 export interface AnchorCheck {
-  /** True if the log has anchors and matches all, and the key has anchored no other log. */
+  /** True if the log has anchors and matches all, and the key has anchored no other log. With `timestampRoots`, one needs a valid stamp. */
   readonly isAnchored: boolean
-  /** The largest anchor, with the number of entries that it covers. */
+  /** The largest anchor, with the number of entries that it covers. With `timestampRoots`, those with a valid stamp come first. */
   readonly largest: (Anchor & { readonly size: number }) | undefined
   readonly damage: LogDamage | undefined
   /** Names of further logs that the key has anchored, without those in `otherLogs`. */
@@ -100,13 +100,17 @@ export async function anchorCheckpoint(
 
 /**
  * Looks in Rekor for all checkpoints that `key` has signed, from entry `from` on, and compares the log
- * with them. `otherLogs` names logs of the key that you know of. Throws `NODE_ANCHOR`.
+ * with them. `otherLogs` names logs of the key that you know of, and `earlierShards` the shards of
+ * Rekor that were used before. Throws `NODE_ANCHOR`.
  */
 export async function checkAnchors(
   log: AuditReader,
   options: AnchorOptions & {
     readonly key: NoteKey
     readonly from?: number | undefined
+    readonly earlierShards?:
+      | readonly (RekorOptions & { readonly from?: number | undefined })[]
+      | undefined
     readonly otherLogs?: readonly string[] | undefined
   },
 ): Promise<AnchorCheck> {
@@ -115,12 +119,14 @@ export async function checkAnchors(
     key: is.object,
     from: guarantee(is.number),
     otherLogs: is.list,
+    earlierShards: guarantee(is.list),
   })
   const { key, rekor, timestampRoots: roots = [], otherLogs = [] } = options
   const notes = new Map<string, string>()
   const others = new Set<string>()
   let largest: AnchorCheck['largest']
-  const { from } = await searchRekor(rekor, options.from, (entry, index) => {
+  let stamped: AnchorCheck['largest']
+  const visit = (entry: Uint8Array, index: number) => {
     const content = decodeEntry(entry)
     if (content === undefined) return
     const text = Buffer.from(content.note).toString()
@@ -132,25 +138,36 @@ export async function checkAnchors(
     if (name !== key.name) return void others.add(name)
     const { size, root } = opened.value.checkpoint
     notes.set(`${size} ${hexEncode(root)}`, text)
-    const isLarger = size > (largest?.size ?? 0)
-    if (!isLarger && (size !== largest?.size || largest.atMs !== undefined)) return
+    if (size > (largest?.size ?? 0)) largest = { size, index, atMs: undefined }
+    if (size <= (stamped?.size ?? 0)) return
     // A stranger can publish the checkpoint with a bad stamp, which must not make the log fail.
     const time = verifyStamp(content.stamp, { data: content.note, roots })
-    if (isLarger || time.ok) largest = { size, index, atMs: time.ok ? time.value : undefined }
-  })
+    if (time.ok) stamped = { size, index, atMs: time.value }
+  }
+  const shards = [...(options.earlierShards ?? []), { ...rekor, from: options.from }]
+  const unsearched: string[] = []
+  for (const [at, shard] of shards.entries()) {
+    const { from } = await searchRekor(shard, shard.from, visit)
+    const name = shards.length === 1 ? 'Rekor' : `shard ${at + 1}`
+    if (from > 0) unsearched.push(`the first ${from} entries of ${name} were not searched`)
+  }
+  if (stamped && (roots.length > 0 || stamped.size === largest?.size)) largest = stamped
   const policy = { log: key, witnesses: [], quorum: 0 }
   const { damage, absent } = checkLog(log, { policy, checkpoints: [...notes.values()] })
   const unexplained = [...others].filter((name) => !otherLogs.includes(name))
   const newer = log.size - (largest?.size ?? log.size)
   const cautions = [
-    ...anchorCautions(options, largest),
-    ...(from > 0 ? [`the first ${from} entries of Rekor were not searched`] : []),
+    ...anchorCautions({ ...options, rekor: shards.find((one) => !one.key) ?? rekor }, largest),
+    ...unsearched,
     ...(absent
       ? [`the archived entries (${absent}) are not here; only their hashes were checked`]
       : []),
     ...(newer > 0 ? [`no anchor covers the newest entries (${newer})`] : []),
   ]
-  const isAnchored = largest !== undefined && damage === undefined && unexplained.length === 0
+  const isAnchored =
+    (roots.length > 0 ? stamped : largest) !== undefined &&
+    damage === undefined &&
+    unexplained.length === 0
   return { isAnchored, largest, damage, unexplained, cautions }
 }
 

@@ -1,6 +1,7 @@
 // What an agent remembers of its anchors. Nothing in it can make a verification pass.
 
 import { emptyBytes, hexDecode, type Store, utf8Encode } from '@myelin/base'
+import { fileStore } from '@myelin/base/system'
 import { type MerkleRange, type TreeHead, verifyMerkleConsistency } from '@myelin/crypto'
 
 const stateName = 'audit-anchor'
@@ -71,6 +72,12 @@ export function anchoredUrlsOf({ of, index, earlierUrls = [] }: AnchorState): st
   return [
     ...new Set([...earlierUrls, ...(index === undefined ? [] : [of.slice(of.indexOf(' ') + 1)])]),
   ]
+}
+
+/** The shards of Rekor in which the agent of a home has anchored. */
+export async function notedAnchorUrls(home: string): Promise<string[]> {
+  const state = await loadAnchorState(fileStore(home))
+  return state === undefined ? [] : anchoredUrlsOf(state)
 }
 
 /** For a restored home, whose old log was set aside on purpose. */

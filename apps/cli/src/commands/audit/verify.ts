@@ -5,7 +5,6 @@ import { statSync } from 'node:fs'
 import { utf8Decode } from '@myelin/base'
 import {
   defineCommand,
-  numberOption,
   type Output,
   printable,
   readFileStart,
@@ -14,7 +13,6 @@ import {
 } from '@myelin/command'
 import type { LogCheck, LogDamage } from '@myelin/guard/audit'
 import type { AnchorCheck } from '@myelin/node/audit'
-import { anchorOptions, readAnchorOptions } from '../../audit-anchor-options.ts'
 import {
   isProofFile,
   logOptions,
@@ -22,6 +20,7 @@ import {
   trustOptions,
   trustPolicy,
 } from '../../audit-log-source.ts'
+import { namesAnchors, readShards, shardOptions, unsearchedShards } from '../../audit-shards.ts'
 
 export const auditVerify = defineCommand({
   name: 'audit verify',
@@ -38,17 +37,7 @@ export const auditVerify = defineCommand({
       describes: 'A signed checkpoint from another source: a witness, a proof or an older export.',
     },
     anchored: { kind: 'flag', describes: 'Also compare the log with its anchors in Rekor.' },
-    ...anchorOptions,
-    'rekor-tiles': {
-      kind: 'text',
-      value: 'URL',
-      describes: 'Address of the tiles of Rekor (default: api/v2 below --rekor).',
-    },
-    'rekor-from': {
-      kind: 'text',
-      value: 'NUMBER',
-      describes: 'First entry of Rekor to search (default: the newest 100,000).',
-    },
+    ...shardOptions,
     'other-log': {
       kind: 'text',
       value: 'NAME',
@@ -73,7 +62,7 @@ export const auditVerify = defineCommand({
     const isFile = path !== undefined && statSync(path, { throwIfNoEntry: false })?.isFile()
     const content = isFile ? readFileStart(path, proofBytesMax) : undefined
     const isProof = content !== undefined && isProofFile(content)
-    if (options.anchored ? isProof : options.rekor !== undefined)
+    if (options.anchored ? isProof : namesAnchors(options))
       throw usageError('anchors are checked for a whole log, with both --anchored and --rekor')
     if (isProof) return verifyProof(content, options, output)
     const { checkLog } = await import('@myelin/guard/audit')
@@ -89,23 +78,20 @@ export const auditVerify = defineCommand({
     const checked = { signedBy: policy.log.name, path: source.path }
     if (!options.anchored) return report(output, check, checked)
     const { checkAnchors } = await import('@myelin/node/audit')
-    const services = await readAnchorOptions(options)
     const anchors = await checkAnchors(source.log, {
-      ...services,
-      rekor: { ...services.rekor, tilesUrl: options['rekor-tiles'] },
+      ...(await readShards(options)),
       key: policy.log,
-      from: numberOption('rekor-from', options['rekor-from'], {
-        min: 0,
-        max: Number.MAX_SAFE_INTEGER,
-      }),
       otherLogs: options['other-log'],
     })
+    const unsearched =
+      log === undefined ? await unsearchedShards({ options, environment }, options.rekor) : []
+    const isAnchored = anchors.isAnchored && unsearched.length === 0
     const unnamed = 'the log names its own signer, so it may be that of another key: give --key'
     const cautions = [...anchors.cautions, ...(options.key === undefined ? [unnamed] : [])]
     return report(
       output,
       { ...check, damage: check.damage ?? anchors.damage },
-      { ...checked, anchors: { ...anchors, cautions } },
+      { ...checked, anchors: { ...anchors, isAnchored, unsearched, cautions } },
     )
   },
 })
@@ -128,10 +114,12 @@ const meanings: Readonly<Record<LogDamage['fault'], string>> = {
   split_view: 'or a later one differs between two histories that the same key has signed',
 }
 
+type Anchors = AnchorCheck & { readonly unsearched: readonly string[] }
+
 interface Checked {
   readonly signedBy: string
   readonly path: string
-  readonly anchors?: AnchorCheck
+  readonly anchors?: Anchors
 }
 
 function report(output: Output, check: LogCheck, { signedBy, path, anchors }: Checked): number {
@@ -171,7 +159,9 @@ function report(output: Output, check: LogCheck, { signedBy, path, anchors }: Ch
   return isWhole && anchors?.isAnchored !== false ? 0 : 1
 }
 
-function* anchorLines({ isAnchored, largest, damage, unexplained, cautions }: AnchorCheck) {
+function* anchorLines({ isAnchored, largest, damage, unexplained, unsearched, cautions }: Anchors) {
+  for (const host of unsearched)
+    yield `NOT ANCHORED: the agent has also anchored at ${printable(host)}; add that shard with another --rekor`
   for (const name of unexplained)
     yield `NOT ANCHORED: the key has also anchored the log ${printable(name)}; if you know why, name it with --other-log`
   if (largest === undefined) yield 'NOT ANCHORED: no anchor of this log was found in Rekor'
@@ -179,7 +169,9 @@ function* anchorLines({ isAnchored, largest, damage, unexplained, cautions }: An
   else if (isAnchored) {
     const time = largest.atMs === undefined ? '' : `, at ${new Date(largest.atMs).toISOString()}`
     yield `anchored: up to size ${largest.size}, as entry ${largest.index} of Rekor${time}`
-  }
+    yield 'this holds only if --rekor names every shard that has anchors of this key'
+  } else if (unexplained.length + unsearched.length === 0)
+    yield 'NOT ANCHORED: no anchor has a time stamp that is valid under --timestamp-root'
   for (const caution of cautions) yield `caution: ${caution}`
 }
 
