@@ -1,6 +1,7 @@
 // Recognises the secrets of Myelin among files that are about to leave the machine, whichever agent
 // they belong to. It prevents accidents, and does not look into compressed or encoded files.
 
+import { isUtf8 } from 'node:buffer'
 import { hash } from 'node:crypto'
 import * as fs from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -22,7 +23,7 @@ const secretForms: readonly (readonly [what: string, ...forms: RegExp[]])[] = [
   ['a private key', /-----BEGIN PRIVATE KEY-----(?:\s|\\[rn]){1,80}[A-Za-z0-9+/]{40}/],
   ['a mesh key', /myelin-mesh-[\w-]{40}/],
   ['a token of Myelin', /myelin-(?:(?:join|ca|team)-[\w-]{60}|mcp-[\w-]{43})/],
-  ['a passphrase or PIN', /MYELIN_(?:PASSPHRASE|PIN)(?:=["']?|"?: "| = ["'])(?![$<{."'`])[!-~]/],
+  ['a passphrase or PIN', /MYELIN_(?:PASSPHRASE|PIN)(?:=["']?|"?: "| = ["'])(?![$<{."'`\\])[!-~]/],
   ['the password of a proxy', /^(?:https?|all)_proxy="[^\s"$]{1,512}@/im],
 ]
 
@@ -149,7 +150,8 @@ function textOf(path: string): string {
     const bytes = room.subarray(0, fs.readSync(file, room))
     // Windows PowerShell redirects output as UTF-16.
     const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
-    return encoding === undefined ? bytes.toString() : new TextDecoder(encoding).decode(bytes)
+    if (encoding !== undefined) return new TextDecoder(encoding).decode(bytes)
+    return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
   } finally {
     fs.closeSync(file)
   }
