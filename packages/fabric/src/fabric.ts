@@ -1,31 +1,16 @@
 // Implements the `Agent` interface by the parts that fabric-parts.ts assembles. Messages leave
-// through `Messenger` or `mailSender` and arrive through `Dispatcher`; peers come in through
-// `Reception`. The file is one table: each member of the interface, and the part that serves it.
+// through `Messenger` or `mailSender` and arrive through `Dispatcher`. The members for peers and
+// sessions are in fabric-peers.ts.
 
 import { withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { RequestOptions, Session, SessionErrorCode, SessionStream } from '@myelin/session'
-import { accessTypeName, introductionsTypeName, type MessageTypes } from '@myelin/wire'
+import type { RequestOptions, SessionStream } from '@myelin/session'
 import type { Agent } from './agent.ts'
-import {
-  checkSendOptions,
-  connectRules,
-  deliveryRules,
-  groupRules,
-  publishRules,
-} from './call-options.ts'
-import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
-import type { CircuitState } from './connections/circuit-breaker.ts'
+import { checkSendOptions, deliveryRules, groupRules, publishRules } from './call-options.ts'
+import type { PeerTarget } from './connections/address-book.ts'
 import type { CloseOptions } from './connections/closing.ts'
-import type { ConnectOptions } from './connections/dialer.ts'
-import type { HandshakeCounts } from './connections/handshake-limiter.ts'
-import type { KeepOptions } from './connections/keeper.ts'
-import { infoOf } from './connections/peer-events.ts'
-import type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
-import type { PoolStats } from './connections/pool.ts'
-import type { Targets } from './connections/targets.ts'
 import type {
   DatagramChannel,
   GroupOptions,
@@ -35,6 +20,7 @@ import type {
 import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
+import { FabricPeers } from './fabric-peers.ts'
 import { mailSender, type SendMail } from './mail-sender.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
@@ -57,7 +43,7 @@ import type {
   Received,
   SendOptions,
 } from './messages/message.ts'
-import { askUnguarded, encodePayload } from './messages/posting.ts'
+import { encodePayload } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
 import { withReasons } from './messages/stream-refusal.ts'
 import { Messenger } from './messenger.ts'
@@ -68,19 +54,12 @@ import type {
   Subscription,
   TopicReader,
 } from './topics/ports.ts'
-import { flush, pingAfterShortQueue } from './topics/round-trip.ts'
 
 /** Counters of acknowledged messages in both directions. */
 export interface DeliveryStats extends DeliveryCounts {
   /** This agent's unacknowledged messages, and their bytes. */
   readonly pending: number
   readonly pendingBytes: number
-}
-
-/** Why a session with a peer has to end. The peer is told the code; the reason is for the log. */
-export interface Expulsion {
-  readonly code: SessionErrorCode
-  readonly reason: string
 }
 
 /** A handler for messages about one resource. */
@@ -91,55 +70,39 @@ export interface AboutHandler {
 }
 
 /** The implementation of `Agent`. Use `createAgent` of `myelin` to make one. */
-export class Fabric implements Agent {
-  readonly id: AgentId
+export class Fabric extends FabricPeers implements Agent {
   readonly name: string
-  readonly types: MessageTypes
   readonly mailbox: Mailbox
   /** What the agent refuses while its process is short of memory. */
   readonly shedding: Shedding
-  /** The peers that may get what is not addressed to them. */
   /** Set while the agent closes within a limit that the user has given. Features then wait for no transfer. */
   isCloseLimited = false
+  /** The peers that may get what is not addressed to them. */
   readonly audience: Audience
-  /** @internal */
-  readonly targets: Targets
   /** @internal */
   readonly sendMail: SendMail
   /** @internal */
   readonly earlyArrivals: EarlyArrivals
   readonly #parts: FabricWorks
   readonly #messenger: Messenger
-  readonly #closing = new AbortController()
-  readonly closeSignal: AbortSignal = this.#closing.signal
+  readonly #closing: AbortController
+  readonly closeSignal: AbortSignal
   #closed: Promise<void> | undefined
 
   constructor(parts: FabricParts) {
-    const { environment, name, types } = parts
-    this.id = environment.keys.agent
-    this.name = name
-    this.types = types
-    const works = assemble(parts, this.#closing.signal)
+    const closing = new AbortController()
+    const works = assemble(parts, closing.signal)
+    super(parts.environment.keys.agent, works)
+    this.name = parts.name
+    this.#closing = closing
+    this.closeSignal = closing.signal
     this.#parts = works
     this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
     this.sendMail = mailSender(works, parts.gateOfAbsent)
     this.earlyArrivals = new EarlyArrivals(this, works.clock)
-    this.targets = works.targets
     this.mailbox = works.mailbox
     this.shedding = works.shedding
     this.audience = new Audience({ clock: works.clock, connections: works.connections })
-  }
-
-  get addresses(): readonly string[] {
-    const end = `/p2p/${this.id}`
-    return this.#parts.reception.addresses.map((address) =>
-      address.endsWith(end) ? address : address + end,
-    )
-  }
-
-  /** Whether messages may cause an attempt to connect to the peer. */
-  circuit(agent: AgentId): CircuitState {
-    return this.#parts.connections.circuit(agent)
   }
 
   /** The types that have a handler, a reader or a handler of streams. */
@@ -156,16 +119,6 @@ export class Fabric implements Agent {
   get deliveryCounts(): DeliveryStats {
     const { messages, bytes } = this.#parts.deliverySender.pending
     return { ...this.#parts.deliveryReceiver.counts, pending: messages, pendingBytes: bytes }
-  }
-
-  /** Connections that are not sessions yet. */
-  get handshakes(): HandshakeCounts {
-    return this.#parts.reception.counts
-  }
-
-  /** @deprecated Use `handshakes`. */
-  get doorway(): HandshakeCounts {
-    return this.handshakes
   }
 
   /** Starts listening on an address. */
@@ -231,39 +184,6 @@ export class Fabric implements Agent {
       this.#parts.datagrams.joinGroup(link, name, options),
     )
     return group as unknown as MulticastGroup<never>
-  }
-
-  /** Adds addresses of a peer without connecting. */
-  learn(peer: KnownPeer): void {
-    this.#parts.connections.book.learn(peer)
-  }
-
-  /** Returns what is known about how to reach a peer. */
-  known(agent: AgentId): KnownPeer | undefined {
-    return this.#parts.connections.book.get(agent)
-  }
-
-  /** Returns the agent id that a target stands for. Throws `FABRIC_PEER_UNKNOWN`. */
-  resolve(to: PeerTarget): AgentId {
-    return this.targets.resolve(to)
-  }
-
-  /**
-   * Calls `learnName` before a name is looked up, so that it can `learn` further agents of that
-   * name.
-   */
-  beforeLookup(learnName: (name: string) => void): void {
-    this.targets.learnName = learnName
-  }
-
-  /** Asks `find` first which agent a target stands for. It returns undefined for targets that are not its own. */
-  findBy(find: (target: string) => AgentId | undefined): void {
-    this.targets.finders.push(find)
-  }
-
-  /** Asks `find` about names that no peer has. */
-  findOtherwise(find: (name: string) => AgentId | undefined): void {
-    this.targets.findOtherwise = find
   }
 
   /** Gives this agent the routes that the path `circuit` takes. */
@@ -410,18 +330,6 @@ export class Fabric implements Agent {
     return this.#parts.subscriptions.read(topic, use.signal) as TopicReader<never>
   }
 
-  /** From now on the peer is called only at these addresses; without any, at all that are known. */
-  pin(agent: AgentId, addresses?: readonly string[]): void {
-    this.#parts.connections.book.pin(agent, addresses)
-  }
-
-  async connect(to: PeerTarget, options: ConnectOptions = {}): Promise<PeerInfo> {
-    checkOptions('connect', options, connectRules)
-    const finding = this.targets.whenResolved(to, { signal: options.signal })
-    if (finding !== undefined) await finding
-    return infoOf(await this.#parts.connections.link(this.targets.other(to), options, true))
-  }
-
   /**
    * Resolves when both sides of a new session can call and publish, or when `signal` or the end of
    * the session stops the wait.
@@ -434,118 +342,6 @@ export class Fabric implements Agent {
     if (exchange === undefined) return
     const wait = withDeadline(exchange, { clock, signal, what: 'the peer' })
     await this.earlyArrivals.during(wait.catch(() => {}))
-  }
-
-  /**
-   * Moves to a better path without losing a message: opens a session over one of the addresses,
-   * which replaces the one in use. If no address answers, the old session stays in use.
-   */
-  async move(to: PeerTarget, addresses: readonly string[]): Promise<PeerInfo> {
-    return infoOf(await this.#parts.connections.move(this.targets.other(to), addresses))
-  }
-
-  keep(to: PeerTarget, options: KeepOptions = {}): Disposable {
-    checkOptions('sessions.keep', options, { attemptsMax: is.number })
-    return this.#parts.connections.keep(this.targets.other(to), options)
-  }
-
-  async showAccessToken(
-    to: PeerTarget,
-    token: Uint8Array,
-    options: Pick<RequestOptions, 'signal' | 'timeoutMs'> = {},
-  ): Promise<void> {
-    checkOptions('security.show', options, { signal: is.signal, timeoutMs: is.number })
-    const finding = this.targets.whenResolved(to, options)
-    if (finding !== undefined) await finding
-    await this.targets.through(to, options, (link) =>
-      askUnguarded(link, accessTypeName, token, options, this.types),
-    )
-  }
-
-  /** Tells a connected peer about other agents. Returns false if it is not connected, or may not be told. */
-  introduce(to: AgentId, payload: Uint8Array): boolean {
-    const link = this.#parts.connections.links.get(to)
-    if (link?.gate.isInAudience !== true) return false
-    link.session.post(introductionsTypeName, payload)
-    return true
-  }
-
-  async disconnect(agent: AgentId): Promise<void> {
-    const links = this.#parts.connections.links.all(agent)
-    await Promise.all(links.map((link) => link.session.close()))
-  }
-
-  /** Ends the sessions for which `judge` returns a reason. `agent` limits it to those of one peer. */
-  expel(judge: (session: Session) => Expulsion | undefined, agent?: AgentId): void {
-    for (const { session } of this.#parts.connections.links.all(agent)) {
-      const expulsion = judge(session)
-      if (expulsion !== undefined) session.expel(expulsion.code, expulsion.reason)
-    }
-  }
-
-  /** Whether the agent opens a session with this peer whenever there is none. */
-  isKept(agent: AgentId): boolean {
-    return this.#parts.connections.keeper.isKept(agent)
-  }
-
-  isConnected(agent: AgentId): boolean {
-    return this.#parts.connections.links.any(agent) !== undefined
-  }
-
-  peers(): PeerInfo[] {
-    return [...this.sessions().values()].map((session) => infoOf({ session }))
-  }
-
-  /** One session with each connected peer, for code that checks all of them regularly. */
-  sessions(): ReadonlyMap<AgentId, Session> {
-    const { links } = this.#parts.connections
-    const sessions = new Map<AgentId, Session>()
-    for (const agent of links.agents) {
-      const link = links.any(agent)
-      if (link !== undefined) sessions.set(agent, link.session)
-    }
-    return sessions
-  }
-
-  /** All open sessions with a peer, also those that another one is replacing. */
-  sessionsWith(agent: AgentId): readonly Session[] {
-    const links = this.#parts.connections.links.all(agent)
-    return links.map(({ session }) => session).filter(({ isOpen }) => isOpen)
-  }
-
-  async ping(to: PeerTarget): Promise<number> {
-    const finding = this.targets.whenResolved(to, {})
-    if (finding !== undefined) await finding
-    const link = await this.#parts.connections.link(this.targets.other(to), {})
-    return await pingAfterShortQueue(link)
-  }
-
-  /** Resolves when the peer has received the messages of this priority that were sent in its present session. */
-  async flush(to: PeerTarget, options: DeliveryOptions = {}): Promise<void> {
-    checkOptions('sessions.flush', options, deliveryRules)
-    const agent = this.targets.other(to)
-    const link = this.#parts.connections.links.any(agent)
-    if (link !== undefined) return await flush(link, this.#parts.clock, options)
-    const message = `the session with ${agent} has ended, so its last messages may be lost`
-    throw new FabricError('FABRIC_UNREACHABLE', message, { kind: 'recoverable' })
-  }
-
-  /** Rises while data moves to or from a peer. Give it to `withDeadline` as `progress`. */
-  transferredBytes(agent: AgentId): number {
-    const links = this.#parts.connections.links.all(agent)
-    return links.reduce((sum, link) => sum + link.transferredBytes, 0)
-  }
-
-  traffic(): Traffic {
-    return this.#parts.connections.traffic()
-  }
-
-  poolStats(): PoolStats {
-    return this.#parts.connections.pool.stats
-  }
-
-  watchPeers(listener: (event: PeerEvent) => void): Disposable {
-    return this.#parts.connections.events.watch(listener)
   }
 
   close(options: CloseOptions = {}): Promise<void> {

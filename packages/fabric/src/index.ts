@@ -63,9 +63,9 @@ export type {
 export type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 export type { OutboxOptions } from './delivery/delivery-sender.ts'
 export { FabricError, type FabricErrorCode, failureOfNumber, Refusal } from './errors.ts'
-export type { Expulsion } from './fabric.ts'
 export { type AboutHandler, type DeliveryStats, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'
+export type { Expulsion } from './fabric-peers.ts'
 export { Failover, type FailoverOptions, type PeerChoice } from './failover.ts'
 export { HolePorts } from './holes/hole-ports.ts'
 export {
