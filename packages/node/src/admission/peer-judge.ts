@@ -34,7 +34,7 @@ import {
 } from './peer-facts.ts'
 import { PostQuantumCheck } from './post-quantum-check.ts'
 import type { PostQuantumRule } from './post-quantum-rule.ts'
-import { busy, expulsionOf, held, refusalKind, refusalOf } from './refusals.ts'
+import { busy, expulsionOf, held, networkDenied, refusalKind, refusalOf } from './refusals.ts'
 import { isJoinSecret, spendToken, takeToken } from './token-use.ts'
 
 export interface PeerJudgeParts extends FactParts {
@@ -336,6 +336,8 @@ export class PeerJudge {
     const { peer, credentials, token, remoteAddress, isInitiator } = candidate
     const { agent, name } = peer
     if (!this.accepts(peer)) return { isAdmitted: false, code: 'SESSION_PEER_RECORD' }
+    if (isInitiator && !guard.isBlocked(agent) && !guard.mayStay(agent, remoteAddress))
+      return networkDenied
     // Another process may have pinned a key a moment ago.
     this.#parts.postQuantum.pins.refresh()
     // This comes first, so that an impostor's pass or token has no effect.

@@ -19,6 +19,13 @@ export const held: Admission = {
   detail: 'the restored agent waits for "myelin restore --done"',
 }
 
+/** For a peer that this agent has called. Callers from such a network get no handshake. */
+export const networkDenied: Admission = {
+  isAdmitted: false,
+  code: 'SESSION_NOT_TRUSTED',
+  detail: 'access.allow, access.deny or the policy of the caller excludes this network',
+}
+
 export const unmetRequirement: Admission = {
   isAdmitted: false,
   code: 'SESSION_BUSY',
