@@ -173,6 +173,11 @@ export async function asWorker<Outcome>(
     )
   else if (isBack) for (const one of joinedBefore(agent)) coordinators.add(one)
   else await joinAll(agent, token ?? '')
+  for (const peer of agent.peers().filter(isCoordinator)) coordinators.add(peer.agent)
+  if (coordinators.size === 0)
+    throw usageError(
+      'the coordinator does not have the role "coordinator" at this agent; give it that with "myelin trust add AGENT --role coordinator", and check certificates.attestedRoles',
+    )
   const known = fellows.length === 0 ? undefined : fellows
   return await work({ agent, coordinator: inTurn(coordinators), logger, fellows: known, epsilon })
 }
