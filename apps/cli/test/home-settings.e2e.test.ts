@@ -1,0 +1,98 @@
+// Commands find the settings of a home from any folder.
+
+import assert from 'node:assert/strict'
+import { appendFileSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { cryptoEnvironment } from '../src/running/service-crypto.ts'
+
+const slow = { tags: ['slow'] }
+const root = realpathSync(mkdtempSync(join(tmpdir(), 'myelin-home-settings-')))
+after(() => rmSync(root, { recursive: true, force: true, maxRetries: 10 }))
+const strict = '[session]\npostQuantumPeers = "require"\n'
+
+function folder(variables = {}) {
+  const cwd = mkdtempSync(join(root, 'folder-'))
+  const options = { cwd, environment: { HOME: cwd, ...variables } }
+  const run = (line: string) => runMyelin(line.split(' '), options)
+  const done = async (line: string) => {
+    const { code, stdout, stderr } = await run(line)
+    assert.equal(code, 0, stderr)
+    return stdout
+  }
+  const shown = async (words: string) =>
+    JSON.parse(await done(`config show --json ${words}`)).configuration
+  return { cwd, run, done, shown, start: (line: string) => startMyelin(line.split(' '), options) }
+}
+
+test('a home has its own file, and that of the working folder weakens nothing', slow, async () => {
+  const [ann, other] = [folder(), folder()]
+  const home = join(folder().cwd, 'home')
+  await ann.done(`init ann --home ${home} --config ann.toml`)
+  appendFileSync(join(ann.cwd, 'ann.toml'), `${strict}[mailbox]\nfile = "mail.db"\n`)
+  for (const first of ['', 'home = "bob"\nname = "bob"\n']) {
+    writeFileSync(join(other.cwd, 'myelin.toml'), first + strict.replace('require', 'pin'))
+    const { name, session, mailbox } = await other.shown(`--home ${home}`)
+    assert.deepEqual(
+      [name, session.postQuantumPeers, mailbox.file],
+      ['ann', 'require', join(ann.cwd, 'mail.db')],
+    )
+  }
+  const { session } = await other.shown(`--home ${home} --set session.postQuantumPeers=pin`)
+  assert.equal(session.postQuantumPeers, 'pin')
+})
+
+test('the linter reads the file of a home from another folder', slow, async () => {
+  const ann = folder()
+  await ann.done('init')
+  appendFileSync(join(ann.cwd, 'myelin.toml'), '[session]\nrequireHybrid = false\n')
+  assert.match(
+    (await folder().run(`lint --home ${ann.cwd}/.myelin`)).stdout,
+    /myelin\.toml:\d+.*requireHybrid/s,
+  )
+})
+
+test('what a lost file has required is shown, and can be withdrawn', slow, async () => {
+  const { cwd, run, done, start } = folder()
+  await done('init')
+  appendFileSync(join(cwd, 'myelin.toml'), strict)
+  await done('trust list')
+  assert.match((await run('config forget session')).stderr, /myelin\.toml; remove it there/)
+  rmSync(join(cwd, 'myelin.toml'))
+  assert.match(
+    await done('config show'),
+    /postQuantumPeers +require +the home, from .*myelin\.toml/,
+  )
+  {
+    await using up = start('up')
+    assert.match(await up.line(/requirement-kept|agent-started/), /myelin config forget/)
+  }
+  await done('config forget session')
+  assert.match(await done('config show'), /postQuantumPeers +pin +default/)
+})
+
+test(
+  'a training with a home of its own names the requirements that it does not have',
+  slow,
+  async () => {
+    const { cwd, done, start } = folder({ MYELIN_PASSPHRASE: 'a long passphrase' })
+    await done('init')
+    appendFileSync(join(cwd, 'myelin.toml'), strict)
+    await using apart = start('learn start --agents 2')
+    assert.match(await apart.line(/requirements-of-another-agent/), /session\.postQuantumPeers/)
+    await using within = start('learn start --agents 2 --home .myelin')
+    assert.match(await within.line(/requirements-of|myelin-join-/), /myelin-join-/)
+  },
+)
+
+test('a service gets the options of the cryptography, and no others', () => {
+  const NODE_OPTIONS =
+    '--require "x --force-fips" --enable_fips --openssl-config "/etc/my ssl.cnf" --inspect'
+  assert.deepEqual(cryptoEnvironment({ NODE_OPTIONS, OPENSSL_MODULES: '/lib/ossl' }), {
+    NODE_OPTIONS: '--enable-fips "--openssl-config=/etc/my ssl.cnf"',
+    OPENSSL_MODULES: '/lib/ossl',
+  })
+  assert.deepEqual(cryptoEnvironment({ NODE_OPTIONS: '--inspect' }), {})
+})

@@ -1,0 +1,197 @@
+// What a home remembers of its requirements, and how its owner changes them.
+
+import assert from 'node:assert/strict'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, test } from 'node:test'
+import { silentLogger } from '@myelin/base'
+import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
+import {
+  type CreateAgentOptions,
+  createAgent,
+  createAgentForOneCall,
+  loadConfiguration,
+} from '../../src/index.ts'
+import { HomeRequirements } from '../../src/requirements/index.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'myelin-requirements-'))
+after(() => rmSync(root, { recursive: true, force: true }))
+
+const strict = 'session.postQuantumPeers = "require"'
+const inCode = { session: { postQuantumPeers: 'require' } } as const
+
+function place(settings?: string) {
+  const folder = mkdtempSync(join(root, 'agent-'))
+  const [home, file] = [join(folder, '.myelin'), join(folder, 'myelin.toml')]
+  const write = (text: string, path = file) => writeFileSync(path, text, { mode: 0o600 })
+  mkdirSync(home, { mode: 0o700 })
+  if (settings !== undefined) write(settings)
+  return { folder, home, file, write }
+}
+
+async function settingsOf(home: string, options: CreateAgentOptions = {}) {
+  await using agent = await createAgent({ ...options, home, logger: silentLogger })
+  return agent.configuration
+}
+
+const ruleOf = async (home: string, options?: CreateAgentOptions) =>
+  (await settingsOf(home, options)).session.postQuantumPeers
+
+async function withArguments<Value>(words: string[], work: () => Promise<Value>) {
+  const { argv } = process
+  process.argv = ['node', ...words]
+  return await work().finally(() => {
+    process.argv = argv
+  })
+}
+
+function loaded(sources: Parameters<typeof loadConfiguration>[0]) {
+  const result = loadConfiguration(sources)
+  assert.ok(result.ok)
+  return result.value
+}
+
+test('a home without requirements gets no record', async () => {
+  const { home } = place()
+  await settingsOf(home, { certificates: { revocation: 'off' } })
+  assert.equal(existsSync(join(home, 'requirements.json')), false)
+})
+
+test('a file withdraws its requirement by an edit, but not by its absence or a typing error', async () => {
+  const { home, file, write } = place(strict)
+  assert.equal(await ruleOf(home), 'require')
+  rmSync(file)
+  assert.equal(await ruleOf(home), 'require')
+  write(strict.replace('session', 'sesion'))
+  assert.equal(await ruleOf(home), 'require')
+  for (const text of [
+    '[session',
+    strict.replace('Peers', 'Peer'),
+    strict.replace('require', 'yes'),
+  ]) {
+    write(text)
+    await assert.rejects(ruleOf(home), { code: 'NODE_CONFIGURATION', message: /myelin\.toml/ })
+  }
+  write('name = "plain"')
+  assert.equal(await ruleOf(home), 'pin')
+})
+
+test('an explicit setting overrides a file for one start, and a loaded default does not', async () => {
+  const { home, file } = place(strict)
+  assert.equal(await ruleOf(home, { session: { postQuantumPeers: 'pin' } }), 'pin')
+  rmSync(file)
+  assert.equal(await ruleOf(home, loaded({})), 'require')
+})
+
+test('the file of the agent next door does not count', async () => {
+  const { folder } = place(strict)
+  assert.equal(await ruleOf(join(folder, 'second')), 'pin')
+})
+
+test('only the program that has required something withdraws it by leaving it out', async () => {
+  const { home } = place()
+  await ruleOf(home, inCode)
+  assert.equal(await withArguments(['other.js'], () => ruleOf(home)), 'require')
+  assert.equal(await ruleOf(home), 'pin')
+  assert.equal(await withArguments(['other.js'], () => ruleOf(home)), 'pin')
+})
+
+test('so does only the same command line', async () => {
+  const { home } = place()
+  const flags = { 'session.postQuantumPeers': 'require' }
+  await withArguments(['myelin', 'up', '--set', 'a=b'], () => ruleOf(home, loaded({ flags })))
+  assert.equal(await withArguments(['myelin', 'door'], () => ruleOf(home)), 'require')
+  assert.equal(await withArguments(['myelin', 'up'], () => ruleOf(home)), 'pin')
+})
+
+test('a variable holds until something else is said, and one call changes nothing', async () => {
+  const { home } = place()
+  await ruleOf(home, loaded({ environment: { MYELIN_SESSION__POST_QUANTUM_PEERS: 'require' } }))
+  const once = { home, session: { postQuantumPeers: 'pin' }, audit: { mode: 'required' } } as const
+  await (await createAgentForOneCall(once)).close()
+  const { session, audit } = await withArguments(['other.js'], () => settingsOf(home))
+  assert.deepEqual([session.postQuantumPeers, audit.mode], ['require', 'off'])
+  await ruleOf(home, { session: once.session })
+  assert.equal(await ruleOf(home), 'pin')
+})
+
+test('a start that fails leaves no requirement behind', async () => {
+  const { home } = place()
+  await assert.rejects(ruleOf(home, { ...inCode, access: { policyFile: 'absent.toml' } }))
+  assert.equal(await withArguments(['other.js'], () => ruleOf(home)), 'pin')
+})
+
+test('roles and authorities from code hold for other programs', async () => {
+  const { home } = place()
+  await using swarm = await CertifiedSwarm.open()
+  const certificates = { admission: 'require', anchors: swarm.anchors } as const
+  const policy = { member: { sends: ['echo'], receives: ['echo'] } }
+  await withArguments(['first.js'], () => ruleOf(home, { policy, certificates }))
+  await using agent = await createAgent({ home })
+  assert.deepEqual(agent.security.access.guard.rules.policy.member?.sends, ['echo'])
+  await agent.connect(
+    (
+      await swarm.agent('certified', {
+        certificates: { admission: 'ignore' },
+        trust: [{ agent: agent.id }],
+      })
+    ).agent.addresses[0] as string,
+  )
+  assert.equal(agent.peers().length, 1)
+})
+
+test('without the policy engine of its program, an agent admits nobody', async () => {
+  const { home } = place()
+  await using peer = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
+  const policyEngine = { authorize: () => 'deny' as const }
+  await withArguments(['first.js'], () => ruleOf(home, { policyEngine }))
+  await assert.rejects(ruleOf(home), /requires policyEngine, as the program .*first\.js said/)
+  {
+    await using agent = await createAgentForOneCall({ home })
+    await assert.rejects(agent.join(await peer.invite()), /policyEngine/)
+  }
+  await (await HomeRequirements.read(home)).forget(['policyEngine'])
+  assert.equal(await ruleOf(home), 'pin')
+})
+
+test('a moved folder finds its policy, a copy does not share the audit log, and a lost policy is named', async () => {
+  const { folder, home, file, write } = place(
+    'access.policyFile = "roles.toml"\naudit = { mode = "required", file = "log.db" }',
+  )
+  write('roles.member = { sends = [], receives = [] }', join(folder, 'roles.toml'))
+  await ruleOf(home)
+  cpSync(home, join(folder, 'copy'), { recursive: true })
+  const { audit } = await settingsOf(join(folder, 'copy'))
+  assert.deepEqual([audit.mode, audit.file], ['required', undefined])
+  rmSync(file)
+  const moved = `${folder}-moved`
+  renameSync(folder, moved)
+  const { access } = await settingsOf(join(moved, '.myelin'))
+  assert.equal(access.policyFile, join(moved, 'roles.toml'))
+  rmSync(join(moved, 'roles.toml'))
+  await assert.rejects(ruleOf(join(moved, '.myelin')), /myelin config forget access\.policyFile/)
+})
+
+test('a damaged record starts no agent', async () => {
+  const { home, write } = place()
+  const unknown = { 'keys.modulePath': { value: 'x', source: { kind: 'code', name: '' } } }
+  for (const text of [
+    '',
+    '{}',
+    'null',
+    '{"version":2}',
+    JSON.stringify({ version: 1, home, files: [], required: unknown }),
+  ]) {
+    write(text, join(home, 'requirements.json'))
+    await assert.rejects(ruleOf(home), { code: 'NODE_HOME', message: /requirements\.json/ })
+  }
+})
