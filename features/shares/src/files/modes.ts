@@ -12,8 +12,9 @@ export function writingModeOf(entry: Entry): number {
 
 /** Takes away what only the writing needed, or what an older version gave to a resumed file. */
 export async function narrowMode(path: string, entry: Entry): Promise<void> {
-  if (((entry.mode ?? 0) & ownerWrites) !== 0) return
-  await chmod(path, (await stat(path)).mode & modeOf(entry)).catch((error) => {
+  const { mode } = await stat(path)
+  if ((mode & 0o777 & ~modeOf(entry)) === 0) return
+  await chmod(path, mode & modeOf(entry)).catch((error) => {
     // File systems such as FAT have no modes.
     if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code)) throw error
   })

@@ -44,7 +44,7 @@ export class PartialTransfer {
     const isMoved = existsSync(this.at('name')) && !existsSync(this.at('whole'))
     if (!(await this.#isSame()) || (isMoved && !(await this.isDelivered()))) await this.delete()
     // This also renews the time of the folder, by which it expires.
-    await writeFileAtomic(this.at('version'), Buffer.from(digestOf(this.#manifest)))
+    await writeFileAtomic(this.at('version'), Buffer.from(versionOf(this.#manifest)))
     this.#name = await this.#read('name')
     this.#digests = (await this.#read('digests'))?.match(/[0-9a-f]{64}\n/gy) ?? []
     const files = filesOf(this.#manifest.entries)
@@ -117,7 +117,7 @@ export class PartialTransfer {
   }
 
   async #isSame(): Promise<boolean> {
-    return (await this.#read('version')) === digestOf(this.#manifest)
+    return (await this.#read('version')) === versionOf(this.#manifest)
   }
 
   async #read(name: string): Promise<string | undefined> {
@@ -132,4 +132,9 @@ export async function deletePartial(path: string): Promise<void> {
     if (entry.isDirectory())
       await fs.chmod(join(entry.parentPath, entry.name), 0o700).catch(() => {})
   await fs.rm(path, { recursive: true, force: true })
+}
+
+/** Modes are narrowed at the end, and a transfer may have begun with a version that sent none. */
+function versionOf(manifest: Manifest): string {
+  return digestOf({ ...manifest, entries: manifest.entries.map(({ mode: _, ...entry }) => entry) })
 }
