@@ -33,6 +33,7 @@ import { Link, Links } from './links.ts'
 import { addTraffic, infoOf, PeerEvents } from './peer-events.ts'
 import type { Traffic } from './peer-info.ts'
 import { Pool, type PoolOptions } from './pool.ts'
+import { SharedDials } from './shared-dials.ts'
 import { replaceIfDead } from './silent-path.ts'
 
 /** These end a session because of a decision on the peer, which need not have broken the protocol. */
@@ -65,14 +66,6 @@ export interface ConnectionParts {
   sessionEnded(link: Link): void
 }
 
-/** One attempt to open a session, shared by all callers that want one. */
-interface Attempt {
-  readonly link: Promise<Link>
-  readonly stop: AbortController
-  readonly token: Uint8Array | undefined
-  waiting: number
-}
-
 export class Connections {
   readonly book = new AddressBook()
   readonly links = new Links()
@@ -85,7 +78,7 @@ export class Connections {
   readonly #dialer: Dialer
   /** The number of callers that wait for a session, by peer. Later callers do not overtake them. */
   readonly #waiting = new Map<AgentId, number>()
-  readonly #attempts = new Map<AgentId, Attempt>()
+  readonly #dials: SharedDials
   #pastTraffic: Traffic = { messagesSent: 0, messagesReceived: 0, bytesSent: 0, bytesReceived: 0 }
 
   constructor(parts: ConnectionParts) {
@@ -123,6 +116,7 @@ export class Connections {
       tell,
       adoption: (startedMs) => this.adoption(startedMs),
     })
+    this.#dials = new SharedDials(this.#dialer, links, clock)
   }
 
   circuit(agent: AgentId): CircuitState {
@@ -174,51 +168,12 @@ export class Connections {
         await withDeadline(opening, { clock, signal: options.signal, what: 'the session' })
         continue
       }
-      const link = open ?? (await this.#dial(agent, options, isAsked))
+      const link = open ?? (await this.#dials.dial(agent, options, isAsked))
       if (link.after === undefined) return link
       await link.after
       options.signal?.throwIfAborted()
       if (link.session.isOpen) return link
     }
-  }
-
-  /**
-   * A caller that stops waiting leaves the attempt to the others. The attempt is cancelled when no
-   * caller is left. The failure of an attempt without a caller's token is no answer to that caller.
-   */
-  async #dial(agent: AgentId, options: LinkOptions, isAsked: boolean): Promise<Link> {
-    const { clock } = this.#parts.environment
-    const { signal, token } = options
-    const what = 'the session'
-    let attempt = this.#attempts.get(agent)
-    while (attempt && (attempt.stop.signal.aborted || (token && token !== attempt.token))) {
-      const ended = attempt.link.then(
-        () => {},
-        () => {},
-      )
-      await withDeadline(ended, { clock, signal, what })
-      const open = token && this.links.get(agent)
-      if (open) return open
-      attempt = this.#attempts.get(agent)
-    }
-    attempt ??= this.#attempt(agent, options, isAsked)
-    attempt.waiting += 1
-    try {
-      return await withDeadline(attempt.link, { clock, signal, what })
-    } finally {
-      attempt.waiting -= 1
-      if (attempt.waiting === 0 && signal?.aborted === true) attempt.stop.abort(signal.reason)
-    }
-  }
-
-  #attempt(agent: AgentId, options: LinkOptions, isAsked: boolean): Attempt {
-    const stop = new AbortController()
-    const link = this.#dialer.link(agent, { ...options, signal: stop.signal }, isAsked)
-    const attempt = { link, stop, token: options.token, waiting: 0 }
-    this.#attempts.set(agent, attempt)
-    const forget = () => void this.#attempts.delete(agent)
-    link.then(forget, forget)
-    return attempt
   }
 
   /**
