@@ -1,6 +1,7 @@
 // What the roles at this agent allow others to do with the jobs of a queue.
 
 import type { AgentId } from '@myelin/identity'
+import type { Answer } from '../steps/replay.ts'
 import type { JobsHost } from './host.ts'
 import { manageType, resourceOf, workType } from './names.ts'
 
@@ -23,9 +24,8 @@ export function mayGive({ fabric, judge }: JobsHost, agent: AgentId, queue: stri
 export function mayAnswer(
   host: JobsHost,
   queue: string,
-  { sender, isNamed }: { readonly sender: AgentId; readonly isNamed: boolean },
+  { sender, isNamed, wasAdmitted }: Answer & { readonly sender: AgentId },
 ): boolean {
-  return isNamed
-    ? host.core.unmetBy(sender) === undefined
-    : maySend(host, manageType)(sender, queue)
+  if (!isNamed) return maySend(host, manageType)(sender, queue)
+  return wasAdmitted ? !host.judge.isShut(sender) : host.core.unmetBy(sender) === undefined
 }

@@ -24,6 +24,13 @@ import { JournalIndex } from './journal-index.ts'
 import { ReplayedParts } from './replayed-parts.ts'
 import { outcomeEntry, RunFailures } from './run-failures.ts'
 
+export interface Answer {
+  /** Whether the wait names its sender. */
+  readonly isNamed: boolean
+  /** Whether a keeper has admitted the sender to a session, or an earlier attempt has taken the message. */
+  readonly wasAdmitted: boolean
+}
+
 export interface ReplayParts {
   readonly queue: string
   readonly lease: Lease
@@ -33,7 +40,7 @@ export interface ReplayParts {
   readonly startMs: number
   readonly trace: string | undefined
   /** `isNamed` says that the sender is in the option `from` of the wait. */
-  mayAnswer(sender: AgentId, wait: { readonly isNamed: boolean }): boolean
+  mayAnswer(sender: AgentId, wait: Answer): boolean
   /** Ends the run, whatever its handler catches. So does the next. */
   interrupt(outcome: 'failed' | 'refused', reason: JobError): void
   suspend(sleep: Sleep, remark: string | undefined): void
@@ -158,7 +165,7 @@ export class Replay {
     const wanted = {
       type,
       hasSenders: from !== undefined,
-      accepts: (sender: AgentId) => this.#accepts(sender, from),
+      accepts: (sender: AgentId) => this.#accepts(sender, from, outcome !== undefined),
     }
     const inbox = this.#openInbox()
     if (outcome === undefined) {
@@ -356,10 +363,15 @@ export class Replay {
     return this.#inbox
   }
 
-  async #accepts(sender: AgentId, from: ReceiveOptions['from']): Promise<boolean> {
+  async #accepts(
+    sender: AgentId,
+    from: ReceiveOptions['from'],
+    isTaken: boolean,
+  ): Promise<boolean> {
     const { lease, reports, mayAnswer } = this.#parts
     if (from?.includes(sender) === false) return false
-    const isAllowed = (): boolean => mayAnswer(sender, { isNamed: from !== undefined })
+    const wasAdmitted = isTaken || lease.admits === undefined
+    const isAllowed = (): boolean => mayAnswer(sender, { isNamed: from !== undefined, wasAdmitted })
     return await reports.insist(
       async () => (await lease.admits?.(sender, isAllowed)) ?? isAllowed(),
     )
