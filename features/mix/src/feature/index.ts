@@ -17,7 +17,7 @@ export interface MixNetwork {
 interface MixRelay {
   readonly service: MailRelay | undefined
   readonly recordOf: SealedPathParts['recordOf']
-  readonly refusalOf?: SealedPathParts['refusalOf']
+  readonly quietRefusalOf: SealedPathParts['refusalOf']
   takeMixed(sealed: Uint8Array): Promise<string | undefined>
 }
 
@@ -97,7 +97,7 @@ async function open(host: Host): Promise<RunningMix & AllDuties> {
     logger,
     signer: home.keys,
     recordOf: relay.recordOf,
-    refusalOf: relay.refusalOf,
+    refusalOf: relay.quietRefusalOf,
     take: relay.takeMixed,
     relay: relay.service,
     run: { number: mesh.offer.run, isFirst: home.isNew },

@@ -74,6 +74,7 @@ interface Kept {
 const keptMax = 4096
 /** Changes without an event, such as a list that expires, are noticed within this time. */
 const keptMs = 60_000
+const unlimited = { state: 'valid', capabilities: 0xff, expiresMs: Infinity } as const
 const unconfirmed: Refused = { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
 
 export class PeerJudge {
@@ -185,20 +186,17 @@ export class PeerJudge {
     }
   }
 
-  /** Why an agent would be refused even if it were trusted. For agents that a program names itself. */
-  unmetBy(agent: AgentId, { excusesLapse = false } = {}): string | undefined {
+  /**
+   * Why an agent that a program names would be refused even if it were trusted. It may have been away
+   * for days, so a certificate that has lapsed counts as one that allows everything.
+   */
+  unmetBy(agent: AgentId): string | undefined {
     const facts = this.#factsOfAbsent(agent)
     const { certificate: found } = facts
-    const isExcused = excusesLapse && found.state === 'refused' && isLapse(found.fault)
+    const certificate = found.state === 'refused' && isLapse(found.fault) ? unlimited : found
     const roles = found.state === 'unneeded' ? [] : facts.certifiedRoles
-    const known: PeerFacts = {
-      ...facts,
-      isSelf: false,
-      trusted: facts.trusted ?? { by: 'manual', roles },
-      certificate: isExcused ? { state: 'unneeded' } : found,
-    }
-    // A policy engine may ask for capabilities, which a lapsed certificate does not show.
-    const judgement = isExcused ? judgePeer(known) : this.#judge(agent, known)
+    const trusted = facts.trusted ?? { by: 'manual', roles }
+    const judgement = this.#judge(agent, { ...facts, trusted, certificate })
     return judgement.isAdmitted || facts.isSelf ? undefined : judgement.reason
   }
 

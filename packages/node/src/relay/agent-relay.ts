@@ -64,6 +64,8 @@ export interface AgentRelay extends AsyncDisposable {
   recordOf(agent: AgentId): PeerRecord | undefined
   /** Says why mail for an agent may not leave by way of others. */
   refusalOf(agent: AgentId): string | undefined
+  /** The same without a question to others, which would show whom this agent writes to. */
+  quietRefusalOf(agent: AgentId): string | undefined
   /**
    * Accepts encrypted mail into this agent's mailbox, whichever peer has brought it. Returns the
    * fault if it does not.
@@ -120,7 +122,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     const changed = (id: AgentId): void => agent.fabric.mailbox.pathsChanged(id)
     return opened.use(new RecipientCheck({ judge, clock, search, changed }))
   }
-  // A relay must not be asked about the recipient of mail that takes mixes.
+  const quiet = recipients(async () => {})
   const inMesh = recipients(async (id) => await agent.mesh?.introduce(id))
   const { refusalOf } = recipients(async (id) => {
     const theirs = records
@@ -164,6 +166,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     health: () => (engine === undefined ? [] : [engine.health()]),
     recordOf,
     refusalOf: inMesh.refusalOf,
+    quietRefusalOf: quiet.refusalOf,
     take: (sealed, bringer) => take(sealed, { bringer }, intake),
     takeMixed: (sealed) => take(sealed, { isMixed: true }, intake),
     [Symbol.asyncDispose]: () => stack.disposeAsync(),

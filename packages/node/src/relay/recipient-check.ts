@@ -27,7 +27,7 @@ export class RecipientCheck implements Disposable {
 
   /** Says why mail for an agent has to wait, and searches for what is missing. */
   readonly refusalOf = (agent: AgentId): string | undefined => {
-    const reason = this.#reasonOf(agent)
+    const reason = this.#parts.judge.unmetBy(agent)
     if (reason === undefined) return undefined
     if (!this.#searches.has(agent)) void this.#search(agent)
     return `the recipient does not meet what this agent requires (${reason})`
@@ -36,11 +36,6 @@ export class RecipientCheck implements Disposable {
   [Symbol.dispose](): void {
     for (const pause of this.#searches.values()) pause?.cancel()
     this.#searches.clear()
-  }
-
-  /** The last certificate of an agent that is away may have expired, and relays are made for such agents. */
-  #reasonOf(agent: AgentId): string | undefined {
-    return this.#parts.judge.unmetBy(agent, { excusesLapse: true })
   }
 
   async #search(agent: AgentId): Promise<void> {
@@ -52,7 +47,7 @@ export class RecipientCheck implements Disposable {
       this.#searches.delete(agent)
       changed(agent)
     }
-    if (this.#reasonOf(agent) === undefined) end()
+    if (this.#parts.judge.unmetBy(agent) === undefined) end()
     else this.#searches.set(agent, choreClock(clock).setTimer(pauseMs, end))
   }
 }
