@@ -45,7 +45,7 @@ export async function createTaskAgent(
       ? {}
       : { ...variables, ...(isFileForeign && { MYELIN_CONFIG: '' }) },
     ignoresFolder: isFileForeign,
-    flags: { home },
+    flags: { home, 'audit.mode': options.audit?.mode },
     home,
     isStart: true,
   })

@@ -2,6 +2,7 @@
 
 import { isIP } from 'node:net'
 import { configurationOptions, defineCommand, usageError } from '@myelin/command'
+import { namedHome } from '../agent/agent-home.ts'
 import { loadEffectiveConfiguration } from '../configuration/configuration.ts'
 
 export const firewall = defineCommand({
@@ -40,7 +41,12 @@ export const firewall = defineCommand({
       throw usageError(
         `--ca ${JSON.stringify(wrong)} is not an IP address; firewall rules cannot use host names`,
       )
-    const { value: configuration } = await loadEffectiveConfiguration({ options, environment })
+    const home = await namedHome({ options: { ...options, home: undefined }, environment })
+    const { value: configuration } = await loadEffectiveConfiguration({
+      options,
+      environment,
+      home,
+    })
     const { firewallRules } = await import('@myelin/node')
     const rules = firewallRules(configuration, { format, authorities, isClosed })
     output.result({ format, rules }, () => rules.trimEnd().split('\n'))

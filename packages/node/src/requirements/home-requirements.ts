@@ -1,6 +1,7 @@
 // What a home requires today: what its files say, and what it remembers of sources that are not at hand.
 
 import { existsSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
 import { NodeError } from '@myelin/feature'
 import type { ConfigurationFault } from '../configuration/config-faults.ts'
 import { type ConfigurationFile, mergeConfiguration } from '../configuration/configuration.ts'
@@ -9,6 +10,7 @@ import { homeOfFile, ownFiles, type PlacedFile, readPlaced, sourceOfFile } from 
 import {
   groupSwitches,
   isRequirement,
+  isStricter,
   requiredOptions,
   requiredSettings,
 } from './requirement-list.ts'
@@ -34,6 +36,7 @@ export class HomeRequirements {
   readonly #required: Map<string, Requirement>
   /** The requirements that a file states at present. */
   readonly #inFiles = new Set<string>()
+  readonly #fileValues = new Map<string, unknown>()
 
   private constructor(home: string, record: SettingsRecord, files: readonly PlacedFile[]) {
     this.files = files
@@ -72,7 +75,8 @@ export class HomeRequirements {
   }
 
   /** What a start gets in addition to what it states. */
-  inheritedBy(stated: Requirements): Requirements {
+  inheritedBy(given: Requirements): Requirements {
+    const stated = this.#effective(given)
     const groupsOff = groupSwitches
       .filter((path) => stated.has(path) && !isRequirement(path, stated.get(path)?.value))
       .map(groupOf)
@@ -86,9 +90,23 @@ export class HomeRequirements {
     return new Map([...this.#required].filter(isInherited))
   }
 
-  /** The same as a source for `loadConfiguration`, without what only code can give. */
-  fileFor(settings: object): ConfigurationFile {
-    const values = [...this.inheritedBy(statedIn(this.#home, settings))]
+  /**
+   * The same as a last file for `loadConfiguration`, without what only code can give. What `found`
+   * states counts only if it asks for as much as the home does.
+   */
+  fileFor(settings: object, found: object): ConfigurationFile {
+    const asksAsMuch = ([path, { value }]: [string, Requirement]): boolean => {
+      const own = this.#required.get(path)
+      return (
+        own !== undefined &&
+        (isDeepStrictEqual(value, own.value) || isStricter(path, value, own.value))
+      )
+    }
+    const stated = new Map([
+      ...statedIn(this.#home, found).entries().filter(asksAsMuch),
+      ...statedIn(this.#home, settings),
+    ])
+    const values = [...this.inheritedBy(stated)]
       .filter(([path]) => requiredSettings.includes(path))
       .map(([path, { value }]) => [path, value] as const)
     return { name: recordPath(this.#home), content: withSettings({}, values) }
@@ -98,10 +116,15 @@ export class HomeRequirements {
   async remember(stated: Requirements, loaded: readonly ConfigurationFile[] = []): Promise<void> {
     const required = new Map(this.inheritedBy(stated))
     for (const [path, one] of this.#required) if (this.#inFiles.has(path)) required.set(path, one)
-    for (const [path, one] of stated)
-      if (one.source.kind !== 'file' && this.#inFiles.has(path)) continue
-      else if (isRequirement(path, one.value)) required.set(path, one)
+    for (const [path, one] of this.#effective(stated)) {
+      const inFile = one.source.kind === 'file' ? undefined : this.#fileValues.get(path)
+      // A training gives the members of its mesh a role for as long as it runs.
+      if (path === 'mesh.roles' && one.source.kind === 'code') continue
+      if (inFile !== undefined && !isStricter(path, one.value, inFile) && this.#inFiles.has(path))
+        continue
+      if (isRequirement(path, one.value)) required.set(path, { ...one, overrides: inFile })
       else required.delete(path)
+    }
     const home = realPathOf(this.#home)
     const isOwn = (file: ConfigurationFile): boolean =>
       file.name !== recordPath(this.#home) &&
@@ -137,6 +160,21 @@ export class HomeRequirements {
     return paths
   }
 
+  #effective(stated: Requirements): Requirements {
+    return new Map([...stated].filter(([path, one]) => !this.#isOverridden(path, one)))
+  }
+
+  #isOverridden(path: string, { value, source }: Requirement): boolean {
+    const before = this.#required.get(path)
+    if (before === undefined || source.kind !== 'file' || isThisStart(before.source)) return false
+    return isDeepStrictEqual(before.overrides, value)
+  }
+
+  /** Whether this is a file of the home that the last start has not read. */
+  #isApart(name: string | undefined): boolean {
+    return this.files.some((file) => file.name === name && !this.startFiles.includes(file))
+  }
+
   /** A file can change and withdraw what it has stated. Only one of the home's own can add to it. */
   #take(file: PlacedFile, { isOwn }: { readonly isOwn: boolean }): void {
     const { value, faults } = mergeConfiguration({ files: [file] })
@@ -154,8 +192,14 @@ export class HomeRequirements {
       !faults.some((one) => hidesOne(one) || groups.includes(one.expected))
     for (const path of requiredSettings) {
       const now = stated.get(path)
-      const wasHere = this.#required.get(path)?.source.name === file.name
+      const before = this.#required.get(path)
+      const wasHere = before?.source.name === file.name
       if (now === undefined ? !(wasHere && isSound) : !(wasHere || isOwn)) continue
+      if (now !== undefined) this.#fileValues.set(path, now.value)
+      if (now !== undefined && this.#isOverridden(path, now)) continue
+      // The file of one start does not weaken another file of the home for the starts after it.
+      const isApart = this.#inFiles.has(path) && this.#isApart(before?.source.name)
+      if (isApart && !wasHere && isStricter(path, before?.value, now?.value)) continue
       this.#inFiles.delete(path)
       this.#required.delete(path)
       if (now === undefined || !isRequirement(path, now.value)) continue

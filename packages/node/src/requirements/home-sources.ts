@@ -31,21 +31,24 @@ export async function homeSources(
   if (home === undefined)
     return { files: [...named, ...here], read: [...named, ...here].map(sourceOfFile), faults: [] }
   const all = await HomeRequirements.read(home)
-  /** The files of `weak` cannot override a requirement. */
+  /** The files of `weak` cannot weaken a requirement. */
   const ordered = (
     weak: readonly ConfigurationFile[],
     strong: readonly ConfigurationFile[],
   ): HomeSources => {
-    const required = all.fileFor(mergeConfiguration({ ...sources, files: strong }).value)
+    const required = all.fileFor(
+      mergeConfiguration({ ...sources, files: strong }).value,
+      mergeConfiguration({ files: weak }).value,
+    )
     const read = [...weak, ...strong].map(sourceOfFile)
-    return { files: [...weak, required, ...strong], read, faults: [] }
+    return { files: [...weak, ...strong, required], read, faults: [] }
   }
   if (named.length > 0) return ordered([], named)
   const isNoted = local && all.files.some(({ name }) => name === sourceOfFile(local).name)
   if (isNoted || owner === realPathOf(home)) return ordered([], here)
   const own = isOwnHome(home) ? all.startFiles : []
-  if (own.length === 0) return owner === undefined ? ordered([], here) : ordered(here, [])
-  const chosen = local && owner === undefined ? ordered([...own, local], []) : ordered([], own)
+  if (own.length === 0) return ordered(here, [])
+  const chosen = ordered(owner === undefined ? [...own, ...here] : own, [])
   const faults = [
     ...own.flatMap((file) => file.faults),
     ...mergeConfiguration({ ...sources, files: chosen.files }).faults.filter(({ origin }) =>

@@ -18,6 +18,8 @@ export const requiredSettings: readonly string[] = Object.entries({
   crypto: ['isFips'],
   dtn: ['requireTls'],
   mesh: ['roles'],
+  metrics: ['allow'],
+  mix: ['mode', 'authorities'],
   onion: ['hide'],
   session: ['ciphers', 'postQuantumPeers'],
   tls: ['caFile', 'pins', 'requestCert', 'suites', 'versionMin'],
@@ -38,4 +40,21 @@ export function isRequirement(path: string, value: unknown): boolean {
   if (path === 'certificates.revocation') return value === 'hard'
   if (path === 'session.ciphers' && (value as readonly string[]).includes('own')) return false
   return !isDeepStrictEqual(value, declaredSettings().leaves.get(path)?.default)
+}
+
+/** Values that ask for more than their default, in rising order. */
+const ranks: Readonly<Record<string, readonly unknown[]>> = {
+  'audit.mode': ['best-effort', 'required'],
+  'certificates.admission': ['accept', 'require'],
+  'mix.mode': ['balanced', 'strict'],
+  'session.postQuantumPeers': ['require', 'require-known'],
+}
+
+/** False also for values that cannot be compared, such as two policy files. */
+export function isStricter(path: string, value: unknown, other: unknown): boolean {
+  const order = ranks[path] ?? []
+  return (
+    isRequirement(path, value) &&
+    (!isRequirement(path, other) || order.indexOf(value) > order.indexOf(other))
+  )
 }

@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { dirname, join, relative, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { describeError, shellWord, utf8Encode } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
 import { writeFileAtomic } from '@myelin/base/system'
@@ -24,6 +24,8 @@ export type Source =
 export interface Requirement {
   readonly value: unknown
   readonly source: Source
+  /** The weaker value in a file of the home. It stays overridden until that file says something else. */
+  readonly overrides?: unknown
 }
 
 /** By the path of the setting. */
@@ -111,11 +113,22 @@ function moved({ required }: SettingsRecord, from: string, to: string): Settings
     const there = join(now, relative(before, path))
     return existsSync(path) || !existsSync(there) ? path : there
   }
+  // A restore leaves that folder if it has found other settings in the place of the saved ones.
+  const isWhole = basename(from) === basename(to) && !existsSync(join(to, 'restored-settings'))
+  const sourceNow = (source: Source): Source => {
+    const [folder, name] = [dirname(to), join(dirname(to), basename(source.name))]
+    const hasMoved = isWhole && source.kind === 'file' && dirname(source.name) === dirname(from)
+    return hasMoved && existsSync(name) ? { kind: 'file', name, folder } : source
+  }
   const entries = [...required]
     .filter(([path]) => path !== 'audit.file')
     .map(([path, one]): [string, Requirement] => [
       path,
-      path.endsWith('File') ? { ...one, value: follow(String(one.value)) } : one,
+      {
+        ...one,
+        value: path.endsWith('File') ? follow(String(one.value)) : one.value,
+        source: sourceNow(one.source),
+      },
     ])
   return { files: [], required: new Map(entries) }
 }

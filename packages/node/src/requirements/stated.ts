@@ -58,9 +58,15 @@ function thisProgram(): Source {
   return { kind: 'code', name: realPathOf(process.argv[1] ?? '[eval]') }
 }
 
-/** The words apart from `--set`, in their folder. They may contain secrets. */
+/** The words apart from `--set`, in their folder. They may contain secrets. Python adds the path of its program. */
 function thisCommandLine(): Source {
   const words = process.argv.slice(2)
   const rest = words.filter((word, at) => !/^--set(?:=|$)/.test(word) && words[at - 1] !== '--set')
-  return { kind: 'flag', name: hash('sha256', JSON.stringify([process.cwd(), rest])).slice(0, 16) }
+  return {
+    kind: 'flag',
+    name: hash('sha256', JSON.stringify([process.cwd(), rest, process.env._MYELIN_PROGRAM])).slice(
+      0,
+      16,
+    ),
+  }
 }

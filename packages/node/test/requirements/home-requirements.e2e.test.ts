@@ -21,7 +21,7 @@ import {
   createAgentForOneCall,
   loadConfiguration,
 } from '../../src/index.ts'
-import { HomeRequirements } from '../../src/requirements/index.ts'
+import { HomeRequirements, homeSources } from '../../src/requirements/index.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-requirements-'))
 after(() => rmSync(root, { recursive: true, force: true }))
@@ -122,6 +122,36 @@ test('a variable holds until something else is said, and one call changes nothin
   assert.deepEqual([session.postQuantumPeers, audit.mode], ['require', 'off'])
   await ruleOf(home, { session: once.session })
   assert.equal(await ruleOf(home), 'pin')
+})
+
+test('a variable that is stricter than the file holds until the file changes', async () => {
+  const { home, file, write } = place(strict)
+  const files = [{ name: file, content: inCode }]
+  const environment = { MYELIN_SESSION__POST_QUANTUM_PEERS: 'require-known' }
+  await ruleOf(home, loaded({ files, environment }))
+  assert.equal(await ruleOf(home, loaded({ files })), 'require-known')
+  assert.equal(await ruleOf(home), 'require-known')
+  write(strict.replace('require', 'pin'))
+  assert.equal(await ruleOf(home), 'pin')
+})
+
+test('the weaker file of one start does not hold for the next', async () => {
+  const { folder, home, write } = place(strict)
+  const [name, content] = [join(folder, 'debug.json'), { session: { postQuantumPeers: 'pin' } }]
+  write(JSON.stringify(content), name)
+  assert.equal(await ruleOf(home, loaded({ files: [{ name, content }] })), 'pin')
+  assert.equal(
+    await ruleOf(home, loaded({ files: (await homeSources(home, {})).files })),
+    'require',
+  )
+})
+
+test('a copied folder obeys its own file', async () => {
+  const { folder, home, write } = place(strict)
+  await ruleOf(home)
+  cpSync(folder, `${folder}-copy`, { recursive: true })
+  write('', `${folder}-copy/myelin.toml`)
+  assert.equal(await ruleOf(`${folder}-copy/.myelin`), 'pin')
 })
 
 test('a start that fails leaves no requirement behind', async () => {

@@ -55,6 +55,8 @@ def command() -> list[str]:
 def environment() -> dict[str, str]:
     """The variables for that command: those of this process, but for what would run other code."""
     kept = {name: value for name, value in os.environ.items() if name.upper() not in _DROPPED}
+    # The home of an agent remembers which program has required what.
+    kept["_MYELIN_PROGRAM"] = os.path.realpath(sys.argv[0] if sys.argv else "")
     options = _crypto_options(os.environ.get("NODE_OPTIONS", ""))
     return {**kept, "NODE_OPTIONS": options} if options else kept
 
