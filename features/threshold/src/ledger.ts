@@ -91,6 +91,11 @@ export class Ledger {
     return Object.values(this.state.keys).some((key) => key.isInUse)
   }
 
+  /** Whether the operator has approved this agent as a member. */
+  isParty(agent: string): boolean {
+    return this.state.authority?.charter.members.includes(agent) === true
+  }
+
   /** Notes that the member has agreed to sign with the key. */
   use(key: SharedKey): void {
     if (key.hasSigned) return

@@ -11,6 +11,7 @@ import type { Agent } from './agent.ts'
 import { checkSendOptions, deliveryRules, groupRules, publishRules } from './call-options.ts'
 import type { PeerTarget } from './connections/address-book.ts'
 import type { CloseOptions } from './connections/closing.ts'
+import type { SideSessions } from './connections/reception.ts'
 import type {
   DatagramChannel,
   GroupOptions,
@@ -83,6 +84,8 @@ export class Fabric extends FabricPeers implements Agent {
   readonly sendMail: SendMail
   /** @internal */
   readonly earlyArrivals: EarlyArrivals
+  /** The kinds of side sessions that the agent accepts, and the transport that dials them. @internal */
+  readonly sides: Pick<FabricParts, 'transport'> & { readonly accepted: Set<SideSessions> }
   readonly #parts: FabricWorks
   readonly #messenger: Messenger
   readonly #closing: AbortController
@@ -100,6 +103,7 @@ export class Fabric extends FabricPeers implements Agent {
     this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
     this.sendMail = mailSender(works, parts.gateOfAbsent)
     this.earlyArrivals = new EarlyArrivals(this, works.clock)
+    this.sides = { accepted: works.reception.sides, transport: parts.transport }
     this.mailbox = works.mailbox
     this.shedding = works.shedding
     this.audience = new Audience({ clock: works.clock, connections: works.connections })

@@ -1,6 +1,8 @@
 /**
  * What a feature needs to send and to refuse in a session that is not one of the agent's connections.
  */
+export { type CallOptions, firstAnswer } from './connections/first-answer.ts'
+export type { SideSessions } from './connections/reception.ts'
 export { failureNumbers } from './errors.ts'
 export {
   ask,

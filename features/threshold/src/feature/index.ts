@@ -3,12 +3,12 @@
 import type { Feature } from '@myelin/feature'
 import { callType, keyName, ledgerName } from '../names.ts'
 import type { ThresholdMethods } from './control.ts'
-import type { Membership } from './open.ts'
+import type { MemberCore, Membership } from './open.ts'
 
 export const threshold: Feature<
   Membership,
   Record<never, never>,
-  { readonly methods: ThresholdMethods }
+  { readonly methods: ThresholdMethods; readonly core: MemberCore }
 > = {
   name: 'threshold',
   partKind: 'authority',

@@ -1,6 +1,6 @@
 // A member inside an agent, and what the agent asks of it.
 
-import { fileStore, timeoutSignal } from '@myelin/base/system'
+import { fileStore } from '@myelin/base/system'
 import type { AllDuties, FeatureHost, HealthLine, Restoring } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { Founder } from '../founder.ts'
@@ -14,20 +14,29 @@ export interface Membership {
   readonly founder: Founder
 }
 
-export async function openMembership(host: FeatureHost): Promise<Membership & AllDuties> {
+export interface MemberCore {
+  /** Requests of this type reach these peers even while the certificate of either side has lapsed. */
+  openLapseCalls(
+    type: string,
+    isParty: (peer: AgentId) => boolean,
+  ): Promise<
+    Disposable & { request(to: AgentId, payload: Uint8Array, timeoutMs: number): Promise<unknown> }
+  >
+}
+
+export async function openMembership(
+  host: FeatureHost<object, MemberCore>,
+): Promise<Membership & AllDuties> {
   const { fabric, home, clock, random, logger } = host
   const ledger = await Ledger.open({ store: home.store, passphrase: home.passphrase, random })
+  const calls = await host.core.openLapseCalls(callType, (peer) => ledger.isParty(peer))
   const member = new Member({
     self: fabric.id,
     ledger,
     clock,
     random,
     logger,
-    request: async (to, call, timeoutMs) => {
-      // The calls are short, and must not wait behind a transfer.
-      const options = { timeoutMs, signal: timeoutSignal(timeoutMs), priority: 'high' } as const
-      return (await fabric.request(to as AgentId, callType, call, options)).payload
-    },
+    request: (to, call, timeoutMs) => calls.request(to as AgentId, call, timeoutMs),
     isTrusted: (peer) => home.trust.get(peer as AgentId) !== undefined,
     nameOf: (agent) => {
       if (agent === fabric.id) return fabric.name
@@ -49,7 +58,10 @@ export async function openMembership(host: FeatureHost): Promise<Membership & Al
       return { remaining: [{ kind: 'authority', id: authority.id, note }], unchecked: [] }
     },
     end: () => {},
-    close: () => member[Symbol.dispose](),
+    close: () => {
+      calls[Symbol.dispose]()
+      member[Symbol.dispose]()
+    },
   }
 }
 

@@ -1,5 +1,6 @@
 // Accepts incoming connections, and refuses them if there is no room.
 
+import { equalBytes } from '@myelin/base'
 import type { Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -32,7 +33,16 @@ export interface ReceptionParts {
   adoption(startedMs: number): { readonly adopt: SessionHandlers }
 }
 
+/** Sessions that are none of the agent's connections, so that no mail, topic or feature can use them. */
+export interface SideSessions {
+  /** What a caller shows instead of a join token, to ask for one. It is no secret. */
+  readonly token: Uint8Array
+  readonly authorize: SessionEnvironment['authorize']
+  readonly handlers: SessionHandlers
+}
+
 export class Reception {
+  readonly sides = new Set<SideSessions>()
   readonly #parts: ReceptionParts
   readonly #limiter: HandshakeLimiter
   readonly #listeners: Listener[] = []
@@ -88,7 +98,7 @@ export class Reception {
     let endOpening: (() => void) | undefined
     try {
       const { adopt } = adoption(environment.clock.monotonicMs())
-      await acceptSession(stream, this.#accepting, {
+      await acceptSession(stream, this.#environmentFor(adopt), {
         handlers: adopt,
         signal: caller.signal,
         greeted: caller.greet,
@@ -107,6 +117,20 @@ export class Reception {
       caller.leave()
       endOpening?.()
     }
+  }
+
+  /** Only the handshake tells whether a caller wants a side session, so the handlers are replaced then. */
+  #environmentFor(handlers: SessionHandlers): SessionEnvironment {
+    if (this.sides.size === 0) return this.#accepting
+    const authorize = (candidate: Candidate) => {
+      const { token } = candidate
+      const side = token && [...this.sides].find((one) => equalBytes(one.token, token))
+      if (side === undefined) return this.#authorize(candidate)
+      for (const name of Object.keys(handlers)) Reflect.deleteProperty(handlers, name)
+      Object.assign(handlers, side.handlers)
+      return side.authorize(candidate)
+    }
+    return { ...this.#accepting, authorize }
   }
 
   #beginOpening(peer: AgentId): () => void {

@@ -100,6 +100,15 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       return (await import('../certificates/tls-files.ts')).openTlsFiles(state.certificates, choice)
     },
     credentials: new CarriedCredentials(agent.fabric, state.certificates, access.judge),
+    openLapseCalls: async (type: string, isParty: (peer: AgentId) => boolean) =>
+      new (await import('../certificates/lapse-calls.ts')).LapseCalls({
+        type,
+        isParty: (peer) => isParty(peer) && !access.judge.isShut(peer),
+        fabric: agent.fabric,
+        environment: state.environment,
+        guard: access.guard,
+        judge: access.judge.despiteLapse(),
+      }),
     mailKeys: state.mailKeys,
     isolation: state.isolation,
     createAgent: state.create,
