@@ -1,8 +1,19 @@
 // FROST(Ed25519, SHA-512) of RFC 9591, and the key generation without a dealer of Komlo and Goldberg
 // ("FROST", 2020, figure 1). The signatures are ordinary ones of RFC 8032. Members are numbered
-// from 1. What other members have sent never throws, and a fault names the member that caused it.
+// from 1. Shares move to other members by the redistribution of Desmedt and Jajodia (1997), with
+// the checks of Wong, Wang and Wing ("Verifiable Secret Redistribution for Archive Systems", 2002).
+// What other members have sent never throws, and a fault names the member that caused it.
 
-import { concatBytes, err, type Ok, ok, type Random, type Result, utf8Encode } from '@myelin/base'
+import {
+  concatBytes,
+  equalBytes,
+  err,
+  type Ok,
+  ok,
+  type Random,
+  type Result,
+  utf8Encode,
+} from '@myelin/base'
 import { ed25519, ed25519_FROST as frost } from '@noble/curves/ed25519.js'
 import { bytesToNumberLE, hexToBytes } from '@noble/curves/utils.js'
 import { sha512 } from '@noble/hashes/sha2.js'
@@ -180,13 +191,9 @@ export class FrostDealer implements Disposable {
     const received = []
     for (const member of this.#others()) {
       const secret = secrets.get(member) ?? new Uint8Array(0)
-      const commitments = (deals[member - 1]?.points ?? []) as Bytes[]
-      try {
-        const own = secretOf({ member: this.#member, secret })
-        frost.validateSecret(own, { signers, commitments, verifyingShares: {} })
-      } catch {
+      const points = deals[member - 1]?.points ?? []
+      if (!isShareOf(points, { member: this.#member, secret }, signers.max))
         return { ok: false, fault: 'key_share_invalid', member }
-      }
       received.push({ identifier: idOf(member), signingShare: secret as Bytes })
     }
     const key = frost.DKG.round3(this.#secret, this.#packages(deals), received)
@@ -217,6 +224,89 @@ export class FrostDealer implements Disposable {
       }
     })
   }
+}
+
+/** What an old member gives a new one: a share of its own share. */
+export interface FrostSubshare {
+  /** The number of the old member. */
+  readonly member: number
+  /** The commitments to its coefficients. All new members must see the same ones. */
+  readonly points: readonly Uint8Array[]
+  readonly secret: Uint8Array
+}
+
+/** Splits a share among new members. The caller wipes `secrets`, which are in their order. */
+export function splitFrostShare(
+  share: Uint8Array,
+  { members, threshold }: { readonly members: number; readonly threshold: number },
+  random: Random,
+): { readonly points: readonly Uint8Array[]; readonly secrets: readonly Uint8Array[] } {
+  refuseInFipsMode('FROST')
+  const signers = { min: threshold, max: members }
+  const made = frost.trustedDealer(signers, undefined, share as Bytes, bytesFrom(random))
+  const secretAt = (_: unknown, at: number) =>
+    made.secretShares[idOf(at + 1)]?.signingShare as Bytes
+  return { points: made.public.commitments, secrets: Array.from({ length: members }, secretAt) }
+}
+
+/**
+ * Returns a new member's share of the same key, from the subshares of at least a threshold of
+ * different old members. It lies on a new polynomial, so no old share combines with it.
+ */
+export function combineFrostSubshares(
+  before: FrostGroup,
+  place: { readonly member: number; readonly members: number; readonly threshold: number },
+  subshares: readonly FrostSubshare[],
+): Ok<{ readonly group: FrostGroup; readonly share: FrostShare }> | FrostBlame {
+  refuseInFipsMode('FROST')
+  const { threshold, members } = place
+  const dealers = subshares.map(({ member }) => member)
+  let sums = Array.from({ length: threshold }, () => Point.ZERO)
+  for (const { member, points, secret } of subshares) {
+    const decoded = points.flatMap((one) => pointOf(one) ?? [])
+    const own = pointOf(before.verifyingShares[member - 1] ?? new Uint8Array(0))
+    const isWhole = points.length === threshold && decoded.length === threshold
+    if (!isWhole || own === undefined || !decoded[0]?.equals(own))
+      return { ok: false, fault: 'deal_invalid', member }
+    if (!isShareOf(points, { member: place.member, secret }, members))
+      return { ok: false, fault: 'key_share_invalid', member }
+    const weight = lagrangeAtZero(member, dealers)
+    sums = decoded.map((point, at) => point.multiplyUnsafe(weight).add(sums[at] ?? Point.ZERO))
+  }
+  const valueAt = (x: number) =>
+    sums.reduceRight((sum, point) => sum.multiplyUnsafe(BigInt(x)).add(point)).toBytes()
+  const { publicKey } = before
+  // A new member knows the old group only from the dealers, so all of them are to blame here.
+  if (dealers.length < before.threshold || !equalBytes(valueAt(0), publicKey))
+    return { ok: false, fault: 'deal_invalid', member: dealers[0] ?? 1 }
+  const signers = { min: before.threshold, max: before.verifyingShares.length }
+  const secret = frost.combineSecret(subshares.map(secretOf), signers)
+  const verifyingShares = Array.from({ length: members }, (_, at) => valueAt(at + 1))
+  return ok({
+    group: { threshold, publicKey, verifyingShares },
+    share: { member: place.member, secret },
+  })
+}
+
+/** Feldman's check (RFC 9591 appendix C.2). */
+function isShareOf(points: readonly Uint8Array[], share: FrostShare, members: number): boolean {
+  const signers = { min: points.length, max: members }
+  const commitments = points as Bytes[]
+  try {
+    frost.validateSecret(secretOf(share), { signers, commitments, verifyingShares: {} })
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** RFC 9591 §4.2. The library interpolates only scalars. */
+function lagrangeAtZero(member: number, all: readonly number[]): bigint {
+  const { Fn } = Point
+  return all
+    .filter((other) => other !== member)
+    .map((other) => Fn.div(BigInt(other), Fn.create(BigInt(other - member))))
+    .reduce((product, factor) => Fn.mul(product, factor), 1n)
 }
 
 function idOf(member: number): string {
