@@ -64,6 +64,11 @@ export class Approvals {
     await this.#ledger.durable()
   }
 
+  /** Forgets all requests that wait. */
+  clear(): void {
+    this.#waiting.clear()
+  }
+
   forget(peer: string): void {
     for (const { id, from } of this.#waiting.values()) if (from === peer) this.#waiting.delete(id)
   }
@@ -78,8 +83,10 @@ export class Approvals {
       this.#waiting.clear()
     } else {
       const nowMs = this.#clock.wallMs()
+      // An operator stands for one change of the members at a time.
+      const isReplaced = ({ kind }: MemberRequest) => kind === 'members' && kind === request.kind
       const open = Object.entries(state.approvals).filter(
-        ([, one]) => !hasExpired(one.request, nowMs),
+        ([, one]) => !hasExpired(one.request, nowMs) && !isReplaced(one.request),
       )
       insist(open.length < approvalsMax, 'approvals_too_many')
       state.approvals = { ...Object.fromEntries(open), [id]: { request, agent } }

@@ -1,12 +1,20 @@
 // What members send each other: JSON in requests of one message type, inside their sessions.
 
-import type { Grounds, MemberNews } from '@myelin/authority/members'
+import type { Grounds, MemberNews, SharedSettings, Sharing } from '@myelin/authority/members'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { revocationReasons } from '@myelin/identity/x509'
 import { type Check, checks } from '@myelin/wire'
 import { agentId, base64, byKind, hash, label, matching, parsed, shape, within } from './forms.ts'
-import { callBytesMax, keysMax, membersMax, requestBytesMax, rootRevocationsMax } from './limits.ts'
+import {
+  approvalsMax,
+  callBytesMax,
+  keysMax,
+  membersMax,
+  requestBytesMax,
+  rootRevocationsMax,
+} from './limits.ts'
 import { insist, Refusal } from './refusal.ts'
+import { family, settings, sharing } from './requests.ts'
 
 export interface Deal {
   readonly points: readonly string[]
@@ -19,9 +27,45 @@ export interface Commitment {
   readonly binding: string
 }
 
+/** What members know of a key, apart from their shares. */
+export interface KeyFacts {
+  readonly label: string
+  readonly family: string
+  readonly settings: SharedSettings
+  /** The SubjectPublicKeyInfo. */
+  readonly publicKey: string
+  readonly verifyingShares: readonly string[]
+  /** That of its only certificate, so that one revocation ends it. */
+  serialNumber?: string
+  /** The SHA-256 of what is signed in that certificate. */
+  certified?: string
+  /** False until the member has agreed to certify it or to sign with it. Such a key may be left from a failure. */
+  isInUse?: boolean
+  /** True once the member has agreed to sign more with it than its own certificate. */
+  hasSigned?: boolean
+}
+
+/** What one dealer gives one new member. */
+export interface Subshares extends MemberNews {
+  readonly keys: readonly { facts: KeyFacts; points: readonly string[]; secret: string }[]
+  /** The approved requests that are not for a single certificate. */
+  readonly approved: readonly string[]
+}
+
+/** The shares that a member uses, and the digest of those that it has stored beside them. */
+export interface Standing {
+  readonly sharing?: Sharing | undefined
+  readonly pending?: string | undefined
+}
+
 /** Each call with its fields and its answer. `round` is a random id that the founder chooses. */
 interface Calls {
-  propose: [{ request: string }, { isApproved: boolean }]
+  /** `canDeal` comes only for a change of the members. */
+  propose: [{ request: string }, { isApproved: boolean; canDeal?: boolean }]
+  /** A change of the members (resharing.ts). `change` is the id of its request. */
+  receive: [{ round: string; change: string; dealers: readonly string[] }, { digest: string }]
+  subshares: [{ round: string; change: string }, Subshares]
+  standing: [{ settles: boolean }, Standing]
   /**
    * The three steps of key generation. In the last, each member asks the others for `secret`.
    * `request` is the one that was approved for the issuer; the root has the charter.
@@ -40,30 +84,41 @@ interface Calls {
 export type CallKind = keyof Calls
 export type CallOf<Kind extends CallKind> = { readonly kind: Kind } & Readonly<Calls[Kind][0]>
 export type AnswerOf<Kind extends CallKind> = Calls[Kind][1]
-export type Call = { [Kind in CallKind]: CallOf<Kind> }[CallKind] & { readonly authority: string }
+export type Call = { [Kind in CallKind]: CallOf<Kind> }[CallKind] & {
+  readonly authority: string
+  /** The digest of the shares that the caller uses. */
+  readonly sharing?: string
+}
 
 /** Asks a member, which may be this one. Throws only `Refusal` for what another member does. */
-export type Ask = <Kind extends CallKind>(to: string, call: CallOf<Kind>) => Promise<AnswerOf<Kind>>
+export type Ask = <Kind extends CallKind>(
+  to: string,
+  call: CallOf<Kind> & { readonly authority?: string },
+) => Promise<AnswerOf<Kind>>
 
 const { listOf, optional } = checks
 const point = matching(/^[\w-]{43}$/)
 const deal = shape<Deal>({ points: listOf(point, membersMax), proof: matching(/^[\w-]{86}$/) })
 const commitment = shape({ member: within(1, membersMax), hiding: point, binding: point })
-const inRound = { authority: hash, round: hash }
+const about = { authority: hash, sharing: optional(hash) }
+const inRound = { ...about, round: hash }
 export const groundsChecks = {
   approval: optional(hash),
   renews: optional(base64),
   proof: optional(base64),
 }
 const callForm = byKind<Call>({
-  propose: { authority: hash, request: checks.text(requestBytesMax) },
+  propose: { ...about, request: checks.text(requestBytesMax) },
   deal: { ...inRound, label, request: optional(checks.text(requestBytesMax)) },
   share: { ...inRound, deals: listOf(deal, membersMax) },
   finish: inRound,
   secret: { ...inRound, digest: hash },
   commit: { ...inRound, key: hash, message: base64, ...groundsChecks },
   sign: { ...inRound, commitments: listOf(commitment, membersMax) },
-  news: { authority: hash },
+  news: about,
+  receive: { ...inRound, change: hash, dealers: listOf(agentId, membersMax) },
+  subshares: { ...inRound, change: hash },
+  standing: { ...about, settles: checks.flag },
 })
 const revocation = shape({
   key: hash,
@@ -71,19 +126,38 @@ const revocation = shape({
   revokedMs: checks.count,
   reason: checks.oneOf(...Object.keys(revocationReasons)),
 })
+const news = {
+  revocations: listOf(revocation, rootRevocationsMax),
+  distrusted: listOf(hash, keysMax),
+}
+const points = listOf(point, membersMax)
+const facts = shape({
+  label,
+  family,
+  settings,
+  publicKey: matching(/^MCowBQYDK2VwAyEA[\w-]{43}$/),
+  verifyingShares: points,
+  serialNumber: optional(hash),
+  certified: optional(hash),
+  isInUse: optional(checks.flag),
+  hasSigned: optional(checks.flag),
+})
 const answerForms: { readonly [Kind in CallKind]: Check<AnswerOf<Kind>> } = {
-  propose: shape({ isApproved: checks.flag }),
+  propose: shape({ isApproved: checks.flag, canDeal: optional(checks.flag) }),
   deal,
   share: shape({}),
   finish: shape({ publicKey: base64 }),
   secret: shape({ secret: point }),
   commit: shape({ hiding: point, binding: point }),
   sign: shape({ share: point }),
-  news: shape({
-    revocations: listOf(revocation, rootRevocationsMax),
-    distrusted: listOf(hash, keysMax),
-    isRestored: optional(checks.flag),
+  news: shape({ ...news, isRestored: optional(checks.flag) }),
+  receive: shape({ digest: hash }),
+  subshares: shape({
+    ...news,
+    keys: listOf(shape({ facts, points, secret: point }), keysMax),
+    approved: listOf(checks.text(requestBytesMax), approvalsMax),
   }),
+  standing: shape({ sharing, pending: optional(hash) }),
 }
 const refusalForm = shape<{ fault: string; blames?: string }>({
   fault: matching(/^[a-z_]{1,40}$/),

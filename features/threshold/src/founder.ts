@@ -5,10 +5,12 @@ import { type Charter, type Grounds, type Proposal, requestId } from '@myelin/au
 import { base64urlEncode, hexEncode } from '@myelin/base'
 import { aggregateFrost, isFrostCommitment } from '@myelin/crypto/frost'
 import type { AnswerOf, CallKind, CallOf, Commitment } from './calls.ts'
+import { ChangeLeader } from './change-leader.ts'
 import { bytesOf } from './forms.ts'
-import { commitmentOf, groupOf, type Member } from './member.ts'
-import { insist, Refusal } from './refusal.ts'
+import { commitmentOf, type Member } from './member.ts'
+import { insist, Refusal, refusalOfAll } from './refusal.ts'
 import { readRequest } from './requests.ts'
+import { groupOf } from './subshares.ts'
 
 type Failures = Map<string, Refusal>
 type Wanted = Grounds & { readonly key: string; readonly message: string }
@@ -16,15 +18,18 @@ type Wanted = Grounds & { readonly key: string; readonly message: string }
 export class Founder {
   /** The last fault of each member that has failed in a signature, until it takes part again. */
   readonly troubles = new Map<string, string>()
+  readonly changes: ChangeLeader
   readonly #member: Member
 
   constructor(member: Member) {
     this.#member = member
+    this.changes = new ChangeLeader(member)
   }
 
   async propose(authority: string, written: string): Promise<Proposal> {
     const { parts, approvals, ask } = this.#member
     const request = readRequest(written, parts.clock.wallMs())
+    if (request.kind === 'members') return await this.changes.propose(request)
     const id = requestId(written)
     const charter = request.kind === 'authority' ? request : this.#member.charterOf(authority)
     const { members, threshold } = charter
@@ -37,10 +42,17 @@ export class Founder {
       const { isApproved } = await ask(agent, { kind: 'propose', request: written })
       return isApproved ? agent : undefined
     })
-    for (const [agent, { fault }] of failures) if (fault === 'member_absent') failures.delete(agent)
+    const absent = members.filter((agent) => failures.get(agent)?.fault === 'member_absent')
+    for (const agent of absent) failures.delete(agent)
     if (members.length - failures.size < needed) throw this.#refusal(failures)
     const waiting = members.filter((agent) => !approved.includes(agent))
-    return { id, needed, approved: approved.map(parts.nameOf), waiting: waiting.map(parts.nameOf) }
+    return {
+      id,
+      needed,
+      approved: approved.map(parts.nameOf),
+      waiting: waiting.map(parts.nameOf),
+      absent: absent.map(parts.nameOf),
+    }
   }
 
   /** Resolves with the SubjectPublicKeyInfo, when each member has its share on its disk. */
@@ -145,18 +157,8 @@ export class Founder {
     return promise
   }
 
-  /** Names each member that has failed. The fault is one that the authority can mend, if any is. */
   #refusal(failures: Failures): Refusal {
-    const { nameOf } = this.#member.parts
-    const faults = Array.from(failures.values(), ({ fault }) => fault)
-    const fault =
-      faults.find((one) => one.endsWith('_dropped')) ??
-      faults.find((one) => one !== 'member_absent') ??
-      'member_absent'
-    const lines = Array.from(failures, ([agent, { fault, blames }]) => {
-      return `${nameOf(agent)}: ${fault}${blames === undefined ? '' : ` of ${nameOf(blames)}`}`
-    })
-    return new Refusal(fault, { says: lines.sort().join(', ') })
+    return refusalOfAll(failures, this.#member.parts.nameOf)
   }
 
   #newRound(): string {

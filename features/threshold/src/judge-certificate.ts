@@ -124,11 +124,17 @@ async function judgeRenewal(asked: Case, certificate: Certificate): Promise<void
   const isRevoked = (serial: string | undefined) =>
     ledger.state.revocations.some(({ serialNumber }) => serialNumber === serial)
   const isDistrusted = ledger.state.distrusted.includes(fingerprint)
-  insist(!isDistrusted && !isRevoked(signer.serialNumber), 'issuer_distrusted')
+  const isRecovered = Object.values(ledger.state.approvals).some(
+    ({ request }) =>
+      request.kind === 'recovery' &&
+      !hasExpired(request, nowMs) &&
+      before.notAfterMs > request.sinceMs,
+  )
+  insist(isRecovered || !(isDistrusted || isRevoked(signer.serialNumber)), 'issuer_distrusted')
   const statement = renewalStatement(before.encoded, certificate.publicKey)
   const isProven = publicKeyFrom(before.publicKey)?.isSignature(bytesOf(grounds.proof), statement)
   insist(isProven, 'renewal_unproven')
-  if (nowMs >= before.notAfterMs) throw new Refusal('certificate_expired')
+  if (nowMs >= before.notAfterMs && !isRecovered) throw new Refusal('certificate_expired')
   if (isRevoked(hexEncode(before.serialNumber))) throw new Refusal('certificate_revoked')
   // The profiles of agents and clients differ only in lifetimes and names, which stay as they are.
   const isAgent = before.extendedKeyUsage?.includes(myelinOids().networkAuth)

@@ -29,10 +29,16 @@ import {
   revocationReasons,
 } from '@myelin/identity/x509'
 import { type Case, isNow, isOwnSerial, judgeCertificate } from './judge-certificate.ts'
-import type { Ledger } from './ledger.ts'
+import type { LedgerState } from './ledger.ts'
 import { leafLifetimeMsMax, revocationsMax, rootRevocationsMax } from './limits.ts'
 import { insist } from './refusal.ts'
 import { blankSigner, isEncodedBy, withBlankSignature } from './signed-form.ts'
+
+/** The part of a ledger that holds revocations. */
+interface Revocations {
+  readonly state: Pick<LedgerState, 'keys' | 'revocations' | 'distrusted'>
+  changed(): void
+}
 
 /** OpenSSL takes an entry with `removeFromCRL` for a certificate that is not revoked. */
 const reasons = new Map(
@@ -128,13 +134,18 @@ function judgeBundle(
 }
 
 /** Returns what the member insists on now. */
-export function newsOf(ledger: Ledger, nowMs: number): MemberNews {
+export function newsOf(ledger: Revocations, nowMs: number): MemberNews {
   const { revocations, distrusted } = ledger.state
   return { revocations: revocations.filter((one) => isKept(ledger, one, nowMs)), distrusted }
 }
 
 /** Throws `revocations_too_many`. */
-export function learn(ledger: Ledger, news: MemberNews, nowMs: number): void {
+export function learn(
+  ledger: Revocations,
+  news: MemberNews,
+  nowMs: number,
+  keptMax?: number,
+): void {
   const { state } = ledger
   const kept = new Map(newsOf(ledger, nowMs).revocations.map((one) => [nameOf(one), one]))
   // The later time wins, so that an early entry cannot make a member forget a certificate too soon.
@@ -147,14 +158,15 @@ export function learn(ledger: Ledger, news: MemberNews, nowMs: number): void {
   if (added.length + distrusted.size === 0) return
   for (const one of added) kept.set(nameOf(one), one)
   const isOfRoot = added.every(({ key }) => state.keys[key]?.family === 'root')
-  insist(kept.size <= (isOfRoot ? rootRevocationsMax : revocationsMax), 'revocations_too_many')
+  const limit = keptMax ?? (isOfRoot ? rootRevocationsMax : revocationsMax)
+  insist(kept.size <= limit, 'revocations_too_many')
   state.revocations = [...kept.values()]
   state.distrusted.push(...distrusted)
   ledger.changed()
 }
 
 /** A list does not say when its certificates expire, so the longest possible lifetime counts. */
-function isKept({ state }: Ledger, entry: KnownRevocation, nowMs: number): boolean {
+function isKept({ state }: Revocations, entry: KnownRevocation, nowMs: number): boolean {
   const { key, revokedMs, reason } = entry
   const settings = state.keys[key]?.settings
   if (settings === undefined || reason === 'removeFromCRL' || revokedMs > nowMs + 2 * clockSkewMs)

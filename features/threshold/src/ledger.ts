@@ -1,10 +1,11 @@
 // What a member keeps, as one document in its home. Shares are encrypted with a key of the home.
 
 import type {
-  Charter,
   KnownRevocation,
+  MemberChange,
+  MemberNews,
   MemberRequest,
-  SharedSettings,
+  Sharing,
 } from '@myelin/authority/members'
 import {
   base64urlEncode,
@@ -17,26 +18,12 @@ import {
 import { xchacha20Poly1305 as cipher } from '@myelin/crypto'
 import { NodeError } from '@myelin/feature'
 import { openHomeKey } from '@myelin/identity'
-import { encodeJson } from './calls.ts'
+import { encodeJson, type KeyFacts } from './calls.ts'
 import { bytesOf } from './forms.ts'
 import { keyName, ledgerName } from './names.ts'
 
-export interface SharedKey {
-  readonly label: string
-  readonly family: string
-  readonly settings: SharedSettings
-  /** The SubjectPublicKeyInfo. */
-  readonly publicKey: string
-  readonly verifyingShares: readonly string[]
+export interface SharedKey extends KeyFacts {
   readonly sealedShare: string
-  /** That of its only certificate, so that one revocation ends it. */
-  serialNumber?: string
-  /** The SHA-256 of what is signed in that certificate. */
-  certified?: string
-  /** False until the member has agreed to certify it or to sign with it. Such a key may be left from a failure. */
-  isInUse?: boolean
-  /** True once the member has agreed to sign more with it than its own certificate. */
-  hasSigned?: boolean
 }
 
 export interface Approval {
@@ -47,11 +34,22 @@ export interface Approval {
   usedBy?: string
 }
 
+/** New shares, which wait beside the old ones until enough members are known to have theirs. */
+export interface PendingShares {
+  readonly authority: MemberChange['before'] & { readonly sharing: Sharing }
+  readonly keys: Record<string, SharedKey>
+  readonly approvals: Record<string, Approval>
+  readonly news: MemberNews
+}
+
 export interface LedgerState {
   readonly version: 1
-  authority?: { readonly id: string; readonly charter: Charter }
+  authority?: MemberChange['before']
+  pending?: PendingShares | undefined
+  /** True at the member that has led a change, until all have said that they use the new shares. */
+  isUnconfirmed?: boolean
   /** By the fingerprints of the keys. */
-  readonly keys: Record<string, SharedKey>
+  keys: Record<string, SharedKey>
   /** By the ids of the requests, the oldest first. */
   approvals: Record<string, Approval>
   revocations: KnownRevocation[]
@@ -88,12 +86,19 @@ export class Ledger {
 
   /** Whether the member has a share that it must not lose. */
   get hasKeyInUse(): boolean {
-    return Object.values(this.state.keys).some((key) => key.isInUse)
+    return (
+      this.state.pending !== undefined || Object.values(this.state.keys).some((key) => key.isInUse)
+    )
   }
 
   /** Whether the operator has approved this agent as a member. */
   isParty(agent: string): boolean {
-    return this.state.authority?.charter.members.includes(agent) === true
+    const { authority, pending, approvals } = this.state
+    const changes = Object.values(approvals).flatMap(({ request }) =>
+      request.kind === 'members' ? [request, request.before.charter] : [],
+    )
+    const all = [authority?.charter, pending?.authority.charter, ...changes]
+    return all.some((one) => one?.members.includes(agent))
   }
 
   /** Notes that the member has agreed to sign with the key. */
@@ -158,7 +163,8 @@ export class Ledger {
 /** The backup does not know which approvals were used or withdrawn since, nor what was revoked. */
 export async function markRestored(store: Store): Promise<void> {
   const state = await readState(store)
-  await store.put(ledgerName, encodeJson({ ...state, approvals: {}, isRestored: true }))
+  const pending = state.pending && { ...state.pending, approvals: {} }
+  await store.put(ledgerName, encodeJson({ ...state, pending, approvals: {}, isRestored: true }))
 }
 
 async function readState(store: Store): Promise<LedgerState> {

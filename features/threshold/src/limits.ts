@@ -24,6 +24,10 @@ export const answerMs = 10_000
 /** Signatures between their two rounds, and how long each may stay there, in ms. */
 export const roundsMax = 64
 export const roundMs = 3 * answerMs
+/** How long a dealer has to send its subshares, which come with all revocations, in ms. */
+export const subsharesMs = 300_000
+/** How long a member has to fetch and check all subshares, and how long dealers keep them, in ms. */
+export const changeMs = 2 * subsharesMs
 /** The longest lifetimes of certificates that members sign. */
 export const leafLifetimeMsMax = 825 * dayMs
 export const issuerLifetimeMsMax = 30 * 365 * dayMs

@@ -2,13 +2,14 @@
 
 import { type Charter, keyFingerprint, requestId } from '@myelin/authority/members'
 import { base64urlEncode, type Clock, type Logger, type Random } from '@myelin/base'
-import { decodeSpki, encodeSpki } from '@myelin/crypto'
-import { type FrostCommitment, type FrostGroup, FrostNonces } from '@myelin/crypto/frost'
+import { encodeSpki } from '@myelin/crypto'
+import { type FrostCommitment, FrostNonces } from '@myelin/crypto/frost'
 import { Approvals } from './approvals.ts'
 import {
   type AnswerOf,
   type Ask,
   type Call,
+  type CallKind,
   type CallOf,
   type Commitment,
   encodeJson,
@@ -20,10 +21,12 @@ import { judge, learn, newsOf } from './judge.ts'
 import { digestOf } from './judge-certificate.ts'
 import { KeyGeneration, type KeyPurpose } from './key-generation.ts'
 import type { Ledger, SharedKey } from './ledger.ts'
-import { answerMs, keysMax } from './limits.ts'
+import { answerMs, changeMs, keysMax, subsharesMs } from './limits.ts'
 import { insist, Refusal } from './refusal.ts'
 import { readRequest } from './requests.ts'
+import { Resharing } from './resharing.ts'
 import { Rounds } from './rounds.ts'
+import { groupOf } from './subshares.ts'
 
 export interface MemberParts {
   /** The id of this agent. */
@@ -47,9 +50,20 @@ interface Signing extends Disposable {
   readonly what: string
 }
 
+/** In these calls, a member may have to ask the others first, or has much to send. */
+const timeoutsMs: Partial<Record<CallKind, number>> = {
+  finish: 1.5 * answerMs,
+  commit: 1.5 * answerMs,
+  subshares: subsharesMs,
+  receive: changeMs,
+}
+
 export class Member implements Disposable {
   readonly parts: MemberParts
   readonly approvals: Approvals
+  readonly resharing: Resharing
+  /** Whether a member has said that it has shares from a later change than this one has. */
+  isOutdated = false
   /** Those that have not answered the last call. */
   readonly absent = new Set<string>()
   readonly #generations: Rounds<KeyGeneration>
@@ -60,6 +74,12 @@ export class Member implements Disposable {
     this.approvals = new Approvals(parts.ledger, parts.clock)
     this.#generations = new Rounds(parts.clock)
     this.#signings = new Rounds(parts.clock)
+    const switched = () => {
+      this.#endRounds()
+      this.approvals.clear()
+      this.isOutdated = false
+    }
+    this.resharing = new Resharing({ ...parts, ask: this.ask, switched })
   }
 
   /** Throws `authority_unknown`. */
@@ -87,10 +107,11 @@ export class Member implements Disposable {
 
   readonly ask: Ask = async (to, call) => {
     const { self, ledger, request } = this.parts
-    const bytes = encodeJson({ ...call, authority: ledger.state.authority?.id })
+    const { id, sharing } = ledger.state.authority ?? {}
+    const bytes = encodeJson({ authority: id, sharing: sharing?.digest, ...call })
     if (to === self) return readAnswer(call.kind, await this.answer(self, bytes))
-    // In these two, a member may have to ask the others first.
-    const timeoutMs = ['finish', 'commit'].includes(call.kind) ? 1.5 * answerMs : answerMs
+    const isSettling = 'settles' in call && call.settles
+    const timeoutMs = timeoutsMs[call.kind] ?? (isSettling ? 3 : 1) * answerMs
     const answer = await request(to, bytes, timeoutMs).catch(() => {
       this.absent.add(to)
       throw new Refusal('member_absent')
@@ -134,16 +155,29 @@ export class Member implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#endRounds()
+    this.resharing[Symbol.dispose]()
+  }
+
+  #endRounds(): void {
     this.#generations[Symbol.dispose]()
     this.#signings[Symbol.dispose]()
   }
 
   async #answer(from: string, call: Call): Promise<object> {
-    if (call.kind === 'propose') return this.#propose(from, call)
     const { self, ledger, clock, random } = this.parts
+    const { resharing } = this
+    if (call.kind === 'standing') return await this.#standing(from, call)
+    // This member was not told of the end of a change, but the caller uses its shares already.
+    const { pending } = resharing.standingIn(call.authority)
+    if (pending && pending === call.sharing && ledger.isParty(from)) await resharing.settle()
+    if (call.kind === 'propose') return this.#propose(from, call)
+    if (call.kind === 'subshares') return await resharing.subsharesFor(from, call)
+    if (call.kind === 'receive') return { digest: await resharing.receive(from, call) }
     const charter = this.charterOf(call.authority)
     const [caller, member] = [from, self].map((agent) => charter.members.indexOf(agent) + 1)
     insist(caller && member, 'member_unknown')
+    insist(call.sharing === ledger.state.authority?.sharing?.digest, 'members_changed')
     if (call.kind === 'news')
       return { ...newsOf(ledger, clock.wallMs()), isRestored: ledger.state.isRestored }
     const { round } = call
@@ -173,21 +207,29 @@ export class Member implements Disposable {
     }
   }
 
+  async #standing(from: string, call: Call & CallOf<'standing'>): Promise<AnswerOf<'standing'>> {
+    if (call.settles && this.parts.ledger.isParty(from)) await this.resharing.settle()
+    return this.resharing.standingIn(call.authority)
+  }
+
   #propose(from: string, call: Call & CallOf<'propose'>): AnswerOf<'propose'> {
     const { self, ledger, clock, logger, isTrusted } = this.parts
     const request = readRequest(call.request, clock.wallMs())
     const id = requestId(call.request)
-    const isNew = request.kind === 'authority'
-    const { members } = isNew ? request : this.charterOf(call.authority)
-    insist(members[0] === from, 'not_founder')
-    if (this.approvals.has(id)) return { isApproved: true }
-    if (isNew) {
-      insist(members.includes(self) && isTrusted(from), 'member_unknown')
-      insist(!ledger.hasKeyInUse, 'authority_exists')
+    const isApproved = this.approvals.has(id)
+    if (request.kind === 'members') this.resharing.check(request, from)
+    else if (request.kind === 'authority') {
+      insist(request.members[0] === from, 'not_founder')
+      insist(isApproved || (request.members.includes(self) && isTrusted(from)), 'member_unknown')
+      insist(isApproved || !ledger.hasKeyInUse, 'authority_exists')
+    } else {
+      insist(this.charterOf(call.authority).members[0] === from, 'not_founder')
+      insist(call.sharing === ledger.state.authority?.sharing?.digest, 'members_changed')
     }
-    if (this.approvals.show({ id, from, request }))
+    if (!isApproved && this.approvals.show({ id, from, request }))
       logger.log('info', 'threshold-request', { id, kind: request.kind, from })
-    return { isApproved: false }
+    if (request.kind !== 'members') return { isApproved }
+    return { isApproved, canDeal: this.resharing.canDeal(request) }
   }
 
   #purpose(charter: Charter, { label, request: written }: CallOf<'deal'>): KeyPurpose {
@@ -219,6 +261,7 @@ export class Member implements Disposable {
     const verifyingShares = group.verifyingShares.map((one) => base64urlEncode(one))
     // The operator may have approved another charter since the first step.
     insist(ledger.state.authority?.charter === generation.charter, 'round_unknown')
+    insist(!this.resharing.isUnderway, 'change_unfinished')
     ledger.dropUnused(generation.purpose.label)
     insist(Object.keys(ledger.state.keys).length < keysMax, 'keys_too_many')
     const key = { ...generation.purpose, publicKey, verifyingShares, sealedShare }
@@ -250,6 +293,7 @@ export class Member implements Disposable {
   async #sign(charter: Charter, call: CallOf<'sign'>): Promise<AnswerOf<'sign'>> {
     const { ledger, logger } = this.parts
     const { key, message, nonces, what } = this.#signings.get(call.round)
+    insist(Object.values(ledger.state.keys).includes(key), 'round_unknown')
     const share = { member: nonces.commitment.member, secret: await ledger.openShare(key) }
     const commitments = call.commitments.map(commitmentOf)
     const signed = nonces.sign({ group: groupOf(charter, key), share }, commitments, message)
@@ -259,11 +303,6 @@ export class Member implements Disposable {
     if (what !== 'status') logger.log('info', 'threshold-signed', { issuer: key.label, what })
     return { share: base64urlEncode(signed.value) }
   }
-}
-
-export function groupOf({ threshold }: Charter, key: SharedKey): FrostGroup {
-  const publicKey = decodeSpki('ed25519', bytesOf(key.publicKey)) as Uint8Array
-  return { threshold, publicKey, verifyingShares: key.verifyingShares.map(bytesOf) }
 }
 
 export function commitmentOf({ member, hiding, binding }: Commitment): FrostCommitment {

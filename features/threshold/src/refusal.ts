@@ -1,17 +1,26 @@
 // Why a member does not do something. Only the fixed word travels between members.
 
 const advice = {
-  member_absent: 'a member does not answer; start its agent, and check that it trusts the others',
+  member_absent:
+    'a member does not answer; start its agent and check that it trusts the others, or replace a lost one with "myelin ca reshare"',
   member_busy: 'a member has too much to do; try again',
   member_restored: 'a restored member has to hear from the others first; see "myelin ca members"',
   member_unknown: 'the caller is no member of this authority',
+  members_changed:
+    'a member has shares from before a change of the members; run "myelin ca reshare" at a member with current ones',
+  change_unfinished:
+    'a change of the members is not finished; start all of them, and run "myelin ca reshare" again',
+  shares_too_few:
+    'fewer members than the threshold can pass on their shares; start or restore another one, and see "myelin ca members" there',
+  key_lost:
+    'too few members have a share of one issuer; compare "myelin ca members" at each, and give that issuer up with "myelin ca revoke LABEL --yes"',
   not_founder: 'only the founder of the authority can ask for this',
   authority_unknown: 'the agent is no member of this authority',
   authority_exists:
     'an agent can be a member of one authority; "myelin end threshold" deletes its shares for good',
   not_approved: 'the operator has not approved it; see "myelin ca members" at that member',
   request_unknown: 'no request has this id; list them with "myelin ca members"',
-  request_malformed: 'the request is not valid',
+  request_malformed: 'the request is not valid, or the member runs an older version',
   request_expired: 'the request has expired, or a clock is wrong',
   approvals_too_many: 'too many approvals are open; wait until some expire',
   call_malformed: 'a call was not valid',
@@ -20,7 +29,8 @@ const advice = {
   message_unknown: 'members sign only certificates, lists, OCSP responses and trust bundles',
   certificate_differs: 'the certificate is not the one that was approved',
   issuer_not_shared: 'members certify only issuers whose key they share',
-  issuer_distrusted: 'the issuer is distrusted or revoked',
+  issuer_distrusted:
+    'the issuer is distrusted or revoked; "myelin ca recover" lets its holders renew',
   agent_not_approved: 'the operator has approved it for another agent',
   agent_unsupported: 'only the approval of a token or of one certificate can name an agent',
   token_used: 'the approval was used for another key',
@@ -57,4 +67,20 @@ export class Refusal extends Error {
 
 export function insist(condition: unknown, fault: Fault): asserts condition {
   if (!condition) throw new Refusal(fault)
+}
+
+/** Names each member that has failed. The fault is one that the authority can mend, if any is. */
+export function refusalOfAll(
+  failures: ReadonlyMap<string, Refusal>,
+  nameOf: (agent: string) => string,
+): Refusal {
+  const faults = Array.from(failures.values(), ({ fault }) => fault)
+  const fault =
+    faults.find((one) => one.endsWith('_dropped')) ??
+    faults.find((one) => one !== 'member_absent') ??
+    'member_absent'
+  const lines = Array.from(failures, ([agent, { fault, blames }]) => {
+    return `${nameOf(agent)}: ${fault}${blames === undefined ? '' : ` of ${nameOf(blames)}`}`
+  })
+  return new Refusal(fault, { says: lines.sort().join(', ') })
 }

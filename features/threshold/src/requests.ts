@@ -24,7 +24,7 @@ import { insist } from './refusal.ts'
 
 const { optional, listOf, oneOf } = checks
 const text = checks.text(512)
-const family = matching(/^[a-z][a-z0-9-]{0,39}$/)
+export const family = matching(/^[a-z][a-z0-9-]{0,39}$/)
 const capabilities = within(0, 0xffffffff)
 const leafLifetime = optional(within(1, leafLifetimeMsMax))
 const nameFields = [
@@ -40,7 +40,7 @@ const grant = shape({
   capabilities: optional(capabilities),
   lifetimeMs: leafLifetime,
 })
-const settings = shape({
+export const settings = shape({
   profile: oneOf('root', 'intermediate'),
   algorithm: oneOf('ed25519'),
   subject,
@@ -55,15 +55,17 @@ const settings = shape({
   }),
 })
 const once = { nonce: hash, expiresMs: checks.count }
+// With a threshold of one, each share would be the whole key.
+const quorum = { members: listOf(agentId, membersMax), threshold: within(2, membersMax) }
+const charter = { ...once, ...quorum, settings, url: optional(text) }
+export const sharing = optional(shape({ number: checks.count, digest: hash }))
 const requestForm = byKind<MemberRequest>({
-  authority: {
-    ...once,
-    settings,
-    url: optional(text),
-    members: listOf(agentId, membersMax),
-    // With a threshold of one, each share would be the whole key.
-    threshold: within(2, membersMax),
+  authority: charter,
+  members: {
+    ...quorum,
+    before: shape({ id: hash, charter: byKind({ authority: charter }), sharing }),
   },
+  recovery: { sinceMs: checks.count, expiresMs: checks.count },
   issuer: { family, settings },
   token: { ...once, grant },
   certificate: { ...once, grant, key: hash },
@@ -86,6 +88,11 @@ function isCoherent(request: MemberRequest): boolean {
     const isRoot = settings.profile === 'root' && settings.parent === undefined
     return isRoot && new Set(members).size === members.length && threshold <= members.length
   }
+  if (request.kind === 'members') {
+    const { before, members, threshold } = request
+    return isCoherent(before.charter) && isCoherent({ ...before.charter, members, threshold })
+  }
+  if (request.kind === 'recovery') return request.sinceMs < request.expiresMs
   if (request.kind === 'issuer') {
     const { profile, parent } = request.settings
     return request.family !== 'root' && profile === 'intermediate' && parent !== undefined
@@ -112,16 +119,36 @@ export function namesOf({ names }: Grant): GeneralName[] {
 
 /** Returns all that an approval allows, as pairs of a title and a text that is not safe to print. */
 export function describe(request: MemberRequest, nameOf: (agent: string) => string): string[][] {
+  const named = (agent: string) => (nameOf(agent) === agent ? agent : `${nameOf(agent)} ${agent}`)
   switch (request.kind) {
     case 'authority':
       return [
         ['asks for', `an authority in which ${request.threshold} members sign together`],
-        ...request.members.map((agent, at) => [
-          at === 0 ? 'founder' : 'member',
-          nameOf(agent) === agent ? agent : `${nameOf(agent)} ${agent}`,
-        ]),
+        ...request.members.map((agent, at) => [at === 0 ? 'founder' : 'member', named(agent)]),
         ['address', request.url ?? 'none'],
         ...describeSettings(request.settings),
+      ]
+    case 'members': {
+      const { id, charter } = request.before
+      const title = (agent: string, at: number) => {
+        if (at === 0) return agent === charter.members[0] ? 'founder' : 'new founder'
+        return charter.members.includes(agent) ? 'member' : 'new member'
+      }
+      const leaving = charter.members.filter((agent) => !request.members.includes(agent))
+      return [
+        ['asks for', `new shares of all keys of the authority ${id}`],
+        ['threshold', `${request.threshold} (so far ${charter.threshold})`],
+        ...request.members.map((agent, at) => [title(agent, at), named(agent)]),
+        ...leaving.map((agent) => ['leaves', named(agent)]),
+        ['subject', JSON.stringify(charter.settings.subject)],
+        ['approvals', 'new members take over those of issuers, servers and recovery'],
+      ]
+    }
+    case 'recovery':
+      return [
+        ['asks for', 'renewals of certificates that have expired, or whose issuer is revoked'],
+        ['expired after', new Date(request.sinceMs).toISOString()],
+        ['ends', new Date(request.expiresMs).toISOString()],
       ]
     case 'issuer':
       return [

@@ -7,10 +7,20 @@ import { insist } from './refusal.ts'
 
 export class Rounds<Round extends Disposable> implements Disposable {
   readonly #clock: Clock
+  readonly #lifetimeMs: number
   readonly #open = new Map<string, { readonly round: Round; readonly timer: Timer }>()
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, lifetimeMs = roundMs) {
     this.#clock = clock
+    this.#lifetimeMs = lifetimeMs
+  }
+
+  get isEmpty(): boolean {
+    return this.#open.size === 0
+  }
+
+  find(id: string): Round | undefined {
+    return this.#open.get(id)?.round
   }
 
   /** The oldest makes room, because a member that the founder did not need hears no more. */
@@ -18,7 +28,7 @@ export class Rounds<Round extends Disposable> implements Disposable {
     this.end(id)
     const [oldest = ''] = this.#open.keys()
     if (this.#open.size >= roundsMax) this.end(oldest)
-    const timer = choreClock(this.#clock).setTimer(roundMs, () => this.end(id))
+    const timer = choreClock(this.#clock).setTimer(this.#lifetimeMs, () => this.end(id))
     this.#open.set(id, { round, timer })
     return round
   }

@@ -66,6 +66,8 @@ export const urlBytesMax = 512
 /** How long a command waits for the approvals of members, and how often it asks for them. */
 export const approvalWaitMs = hourMs
 export const approvalLookMs = 500
+/** The same wait for a change of the members. */
+export const changeWaitMs = 7 * dayMs
 /** How often a list is made anew because the members know a later revocation. */
 export const staleAttemptsMax = 4
 /** OCSP responses that members sign at the same time. Anyone can ask for one. */

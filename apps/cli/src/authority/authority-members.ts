@@ -2,10 +2,11 @@
 
 import { getFips, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { MemberLink, SharedSettings } from '@myelin/authority/members'
 import { type AgentChoice, CliError, numberOption, printable, usageError } from '@myelin/command'
+import type { Control } from '@myelin/node/control'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 
 const fileName = 'members.json'
@@ -29,12 +30,17 @@ export function hasMembers(folder: string): boolean {
 
 /** Undefined if the authority has no members. Throws `CLI_HOME` if their record is damaged. */
 export async function membersOf(folder: string, waiter: Waiter): Promise<MemberLink | undefined> {
+  const place = await readPlace(folder)
+  return place && linkTo(place, waiter)
+}
+
+export async function readPlace(folder: string): Promise<Place | undefined> {
   if (!hasMembers(folder)) return undefined
   await refuseInFipsMode()
   const path = join(folder, fileName)
   try {
     const { authority, home } = JSON.parse(await readFile(path, 'utf8')) as Place
-    return linkTo({ authority, home: resolve(folder, home) }, waiter)
+    return { authority, home: resolve(folder, home) }
   } catch (cause) {
     const message = `cannot read ${path}, which says where the members are; restore it from a backup`
     throw new CliError('CLI_HOME', message, { cause })
@@ -69,15 +75,7 @@ export async function foundAuthority(folder: string, founding: Founding): Promis
   const home = resolve((await loadAgentSettings({ options, environment })).home)
   const { connectControl } = await import('@myelin/node/control')
   await using control = await connectControl(home)
-  const names = options.members.split(',').map((name) => name.trim())
-  const repeated = names.find((name, at) => names.indexOf(name) !== at)
-  if (repeated !== undefined)
-    throw usageError(
-      `--members names ${JSON.stringify(repeated.slice(0, 80))} twice; name each member once`,
-    )
-  const { agents: members } = await control.call('threshold-agents', { names })
-  if (members.length < 2 || members.length > 16)
-    throw usageError('an authority has 2 to 16 members; this agent is one of them')
+  const members = await membersNamed(control, options.members)
   const range = { min: 2, max: members.length }
   const threshold = numberOption('threshold', options.threshold, range) as number
   const { systemClock } = await import('@myelin/base/system')
@@ -93,10 +91,30 @@ export async function foundAuthority(folder: string, founding: Founding): Promis
   const place = { authority: requestId(JSON.stringify(charter)), home }
   await awaitApproval(linkTo(place, founding), charter, systemClock)
   await mkdir(folder, { recursive: true, mode: 0o700 })
-  await writeFile(join(folder, fileName), `${JSON.stringify(place, null, 2)}\n`, { mode: 0o600 })
+  await writePlace(folder, place)
 }
 
-function linkTo({ authority, home }: Place, { output, signal }: Waiter): MemberLink {
+/** Returns the ids of this agent and of those in `--members`. */
+export async function membersNamed(control: Control, option: string): Promise<readonly string[]> {
+  const names = option.split(',').map((name) => name.trim())
+  const repeated = names.find((name, at) => names.indexOf(name) !== at)
+  if (repeated !== undefined)
+    throw usageError(
+      `--members names ${JSON.stringify(repeated.slice(0, 80))} twice; name each member once`,
+    )
+  const { agents } = await control.call('threshold-agents', { names })
+  if (agents.length < 2 || agents.length > 16)
+    throw usageError('an authority has 2 to 16 members; this agent is one of them')
+  return agents
+}
+
+export async function writePlace(folder: string, place: Place): Promise<void> {
+  const { writeFileAtomic } = await import('@myelin/base/system')
+  const text = `${JSON.stringify(place, null, 2)}\n`
+  await writeFileAtomic(join(folder, fileName), new TextEncoder().encode(text), 0o600)
+}
+
+export function linkTo({ authority, home }: Place, { output, signal }: Waiter): MemberLink {
   return {
     authority,
     signal,
@@ -105,7 +123,9 @@ function linkTo({ authority, home }: Place, { output, signal }: Waiter): MemberL
       const { callAgent } = await import('@myelin/node/control/call')
       return await callAgent(home, method, params as never)
     },
-    waits: ({ id, needed, approved, waiting }) => {
+    waits: ({ id, needed, approved, waiting, absent = [] }) => {
+      const mend = 'start the agent, or replace a lost member with "myelin ca reshare"'
+      if (absent.length > 0) output?.note(`no answer from ${printable(absent.join(', '))}; ${mend}`)
       const who = `${needed - approved.length} of ${printable(waiting.join(', '))}`
       output?.note(
         `waiting for ${who} to read "myelin ca members" and run: myelin ca approve ${id}`,

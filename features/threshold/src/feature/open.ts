@@ -54,7 +54,7 @@ export async function openMembership(
       member.approvals.forget(peer)
       const { authority } = ledger.state
       if (!authority?.charter.members.includes(peer)) return { remaining: [], unchecked: [] }
-      const note = 'it keeps its shares, and members cannot change; create another authority'
+      const note = 'its shares stay valid until you run "myelin ca reshare" without it'
       return { remaining: [{ kind: 'authority', id: authority.id, note }], unchecked: [] }
     },
     end: () => {},
@@ -74,7 +74,7 @@ export async function restore({ folder }: Restoring): Promise<readonly string[]>
 
 function healthOf({ member, founder }: Membership, { judge }: FeatureHost): HealthLine[] {
   const { ledger, nameOf, self } = member.parts
-  const { authority, keys, revocations, isRestored } = ledger.state
+  const { authority, keys, revocations, isRestored, pending, isUnconfirmed } = ledger.state
   const lines: HealthLine[] = []
   const warn = (check: string, says: string) =>
     lines.push({ check, state: 'warning', says, mend: 'myelin ca members' })
@@ -85,14 +85,23 @@ function healthOf({ member, founder }: Membership, { judge }: FeatureHost): Heal
   if (authority === undefined) return lines
   const { members, threshold } = authority.charter
   if (isRestored) warn('restored', 'this member was restored, and has not heard from the others')
-  for (const agent of members)
-    if (agent !== self && !judge.of(agent as AgentId).isAdmitted)
-      warn('members', `the member ${nameOf(agent)} is not trusted here`)
+  if (pending || isUnconfirmed) warn('change', 'a change of the members is not finished')
+  if (member.isOutdated) warn('change', 'the shares here are from before a change of the members')
+  for (const agent of members.filter((one) => one !== self)) {
+    const judged = judge.of(agent as AgentId)
+    if (judged.isAdmitted) continue
+    const why =
+      judged.step === 'certificate'
+        ? `has no valid certificate (${judged.reason})`
+        : 'is not trusted here'
+    warn('members', `the member ${nameOf(agent)} ${why}`)
+  }
   for (const agent of member.absent)
     if (members.includes(agent))
       warn('members', `the member ${nameOf(agent)} did not answer the last call`)
   for (const [agent, fault] of founder.troubles)
-    warn('members', `the last signature with ${nameOf(agent)} has failed: ${fault}`)
+    if (members.includes(agent))
+      warn('members', `the last signature with ${nameOf(agent)} has failed: ${fault}`)
   if (revocations.length > revocationsMax * 0.75)
     warn('revocations', `${revocations.length} of at most ${revocationsMax} revocations are kept`)
   const figures = { keys: Object.keys(keys).length, revocations: revocations.length }

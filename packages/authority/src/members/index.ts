@@ -4,7 +4,7 @@
  */
 
 export { urlsOf } from '../authority-urls.ts'
-export { membersUnsupported } from '../errors.ts'
+export { MembersError, membersUnsupported } from '../errors.ts'
 export { nameFieldsOf } from '../issuing/certificate-names.ts'
 export { checkIssuance } from '../issuing/issuance-policy.ts'
 export { checkUrl } from '../issuing/issuer-table.ts'
@@ -26,6 +26,7 @@ export type {
   Grant,
   Grounds,
   KnownRevocation,
+  MemberChange,
   MemberLink,
   MemberMethods,
   MemberNews,
@@ -33,4 +34,5 @@ export type {
   MemberRequest,
   Proposal,
   SharedSettings,
+  Sharing,
 } from './member-link.ts'

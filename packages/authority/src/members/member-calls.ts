@@ -3,7 +3,7 @@
 import { type Clock, describeError, hexEncode, sleep, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { MembersError } from '../errors.ts'
-import { approvalLookMs, approvalWaitMs } from '../limits.ts'
+import { approvalLookMs, approvalWaitMs, changeWaitMs } from '../limits.ts'
 import type { MemberLink, MemberMethods, MemberRefusal, MemberRequest } from './member-link.ts'
 
 /** Takes the JSON of a request. Operators who compare this id have seen the same request. */
@@ -33,18 +33,25 @@ export async function awaitApproval(
   clock: Clock,
 ): Promise<string> {
   const params = { request: JSON.stringify(request) }
-  const endMs = clock.monotonicMs() + approvalWaitMs
+  const endMs = clock.monotonicMs() + waitMsFor(request, clock)
   let told = ''
   for (;;) {
     const proposal = await callMembers(link, 'threshold-propose', params)
-    const { id, needed, approved, waiting } = proposal
+    const { id, needed, approved, waiting, absent = [] } = proposal
     if (approved.length >= needed) return id
     if (clock.monotonicMs() >= endMs) {
-      const says = `${waiting.join(', ')} did not approve within an hour; run the command again`
+      const says = `${waiting.join(', ')} did not approve in time; run the command again`
       throw new MembersError({ fault: 'not_approved', says })
     }
-    if (told !== waiting.join()) link.waits?.(proposal)
-    told = waiting.join()
+    const state = `${waiting} ${absent}`
+    if (told !== state) link.waits?.(proposal)
+    told = state
     await sleep(clock, approvalLookMs, link.signal)
   }
+}
+
+function waitMsFor(request: MemberRequest, clock: Clock): number {
+  if (request.kind === 'members') return changeWaitMs
+  const isLong = request.kind === 'token' || request.kind === 'recovery'
+  return Math.max(approvalWaitMs, isLong ? request.expiresMs - clock.wallMs() : 0)
 }

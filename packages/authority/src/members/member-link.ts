@@ -48,15 +48,38 @@ export interface Charter extends Once {
   readonly settings: SharedSettings
 }
 
+/** Names the shares that one change of the members has made. Those of the founding have no name. */
+export interface Sharing {
+  /** Counts the changes, from 1. */
+  readonly number: number
+  readonly digest: string
+}
+
+/** New shares of all keys for these members. It has no nonce, so a repeated command keeps its approvals. */
+export interface MemberChange {
+  readonly kind: 'members'
+  /** The authority as it is. The request is void once that has changed. */
+  readonly before: {
+    readonly id: string
+    readonly charter: Charter
+    readonly sharing?: Sharing | undefined
+  }
+  readonly members: readonly string[]
+  readonly threshold: number
+}
+
 /** What the founder asks the operators of the members to approve. */
 export type MemberRequest =
   | Charter
+  | MemberChange
   /** All generations of a family. */
   | { readonly kind: 'issuer'; readonly family: string; readonly settings: SharedSettings }
   /** A certificate for one key, which is not known yet. */
   | (Once & { readonly kind: 'token'; readonly grant: Grant })
   /** A certificate for the key with this SHA-256. */
   | (Once & { readonly kind: 'certificate'; readonly grant: Grant; readonly key: string })
+  /** Renewals of certificates that have expired after `sinceMs`, or whose issuer is distrusted. */
+  | { readonly kind: 'recovery'; readonly sinceMs: number; readonly expiresMs: number }
   /** Any number of certificates for the HTTPS server of the authority. */
   | { readonly kind: 'server'; readonly grant: Grant }
 
@@ -66,6 +89,8 @@ export interface Proposal {
   readonly needed: number
   readonly approved: readonly string[]
   readonly waiting: readonly string[]
+  /** Those of `waiting` that do not answer, and so have not been asked. */
+  readonly absent?: readonly string[]
 }
 
 /** Why the members have not done something: a fixed word, and a sentence that names them. */

@@ -36,16 +36,24 @@ export const caMembers = defineCommand({
 
 function authorityLines({ authority }: MemberStatus): string[] {
   if (authority === undefined) return ['this agent is no member of an authority']
-  const { id, threshold, members, keys, revocations, isRestored } = authority
+  const { id, threshold, members, keys, revocations, isRestored, isChanging } = authority
   const held = 'signs nothing until more members answer, or you add --resume'
+  const replace = 'name all other members from now on: myelin ca reshare --members NAMES'
+  const renew =
+    'run "myelin ca reshare" at a member with current ones; one that has left runs "myelin end threshold"'
   return alignColumns([
     ['authority', `${id}, in which ${threshold} of ${members.length} sign together`],
-    ...members.map(({ name, answers }, at) => [
+    ...members.map(({ name, answers, isOutdated }, at) => [
       at === 0 ? 'founder' : 'member',
-      `${printable(name)}${answers ? '' : ' (does not answer)'}`,
+      `${printable(name)}${answers ? '' : ' (does not answer)'}${isOutdated ? ' (has no current shares)' : ''}`,
     ]),
     ['shares of', keys.join(', ') || 'no key yet'],
     ['revocations', String(revocations)],
     ...(isRestored ? [['restored', held]] : []),
+    ...(isChanging
+      ? [['unfinished', 'a change of the members; run "myelin ca reshare" again']]
+      : []),
+    ...(members.some(({ answers }) => !answers) ? [['if one is lost', replace]] : []),
+    ...(members.some(({ isOutdated }) => isOutdated) ? [['for new shares', renew]] : []),
   ])
 }
