@@ -56,6 +56,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   'ca issue': async () => (await import('./commands/ca/issue.ts')).caIssue,
   'ca sign-csr': async () => (await import('./commands/ca/sign-csr.ts')).caSignCsr,
   'ca renew': async () => (await import('./commands/ca/renew.ts')).caRenew,
+  'ca recover': async () => (await import('./commands/ca/recover.ts')).caRecover,
   'ca reshare': async () => (await import('./commands/ca/reshare.ts')).caReshare,
   'ca revoke': async () => (await import('./commands/ca/revoke.ts')).caRevoke,
   'ca crl': async () => (await import('./commands/ca/crl.ts')).caCrl,

@@ -38,6 +38,7 @@ import {
   signIssuerRequest,
 } from './issuing/issuer-maker.ts'
 import { checkUrl, IssuerTable, issuerError } from './issuing/issuer-table.ts'
+import { Recovery } from './issuing/recovery.ts'
 import type { MemberLink } from './members/member-link.ts'
 import type { AuthorityAudit } from './ports.ts'
 import { AuditOutbox } from './register/audit-outbox.ts'
@@ -87,6 +88,7 @@ export class CertificateAuthority implements Disposable {
   readonly bundles: TrustBundles
   readonly ocsp: OcspResponder
   readonly tokens: EnrolmentTokens
+  readonly recovery: Recovery
   /** For the other classes of this package. */
   readonly parts: RevokingParts
   readonly #folder: string
@@ -101,6 +103,7 @@ export class CertificateAuthority implements Disposable {
     this.bundles = new TrustBundles(parts)
     this.ocsp = new OcspResponder(parts)
     this.tokens = new EnrolmentTokens(parts)
+    this.recovery = new Recovery(parts)
   }
 
   /** Opens or creates a register. Throws `AUTHORITY_STORE`. The caller closes the key provider. */

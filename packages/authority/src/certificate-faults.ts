@@ -34,7 +34,8 @@ export const certificateFaults: Readonly<Record<AuthorityFault, string>> = {
   grants_unreadable: 'the grants cannot be read; check their RPC server or cluster, and try again',
   certificate_unknown:
     'this authority has not signed the certificate; "myelin ca show" lists those that it has signed',
-  certificate_expired: 'the certificate has expired; issue a new one',
+  certificate_expired:
+    'the certificate has expired; issue a new one, or allow its renewal with "myelin ca recover"',
   certificate_revoked: 'the certificate is revoked; issue a new one',
   renewal_same_key: 'a new certificate needs a new key; generate one',
   agent_mismatch: 'the old certificate belongs to another agent; issue a new one',

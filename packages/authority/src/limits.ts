@@ -116,6 +116,8 @@ export const replaceMsMax = 30_000
 /** The limits for the delay after a failure, which is a tenth of the remaining time. */
 export const retryMsMin = 10_000
 export const retryMsMax = hourMs
+/** The longest delay while the certificate is expired or distrusted, and the agent is shut out. */
+export const lapsedRetryMsMax = minuteMs
 /**
  * An agent checks the clock after this part of its certificate's lifetime, or after this time,
  * because clocks may be set in the meantime.

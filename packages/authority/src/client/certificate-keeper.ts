@@ -5,6 +5,7 @@
 
 import type { Attester } from '@myelin/attestation'
 import {
+  backoffMs,
   type Clock,
   describeError,
   type Logger,
@@ -23,6 +24,7 @@ import {
   clockLookMsMax,
   clockLookPart,
   clockSkewMs,
+  lapsedRetryMsMax,
   renewalJitter,
   replaceMsMax,
   retryMsMax,
@@ -94,6 +96,8 @@ const keeperRules: OptionRules<KeeperOptions> = {
   followsLists: is.flag,
 }
 
+const lapsedBackoff = { firstMs: retryMsMin, maxMs: lapsedRetryMsMax, jitter: 0.5 }
+
 /** Holds and renews the certificate of an agent. */
 export class CertificateKeeper implements AsyncDisposable {
   readonly #options: KeeperOptions
@@ -109,6 +113,8 @@ export class CertificateKeeper implements AsyncDisposable {
   /** An enrolment without an answer so far. */
   #asked: { readonly token: string; readonly key: MemoryKey } | undefined
   #isRenewing = false
+  /** The failed renewals since the certificate has lapsed, and what the log says of the last one. */
+  #lapse = { failures: 0, said: '' }
 
   private constructor(options: KeeperOptions, state: HeldState | undefined) {
     this.#options = options
@@ -212,6 +218,7 @@ export class CertificateKeeper implements AsyncDisposable {
 
   #begin(state: HeldState): void {
     const { held } = state
+    this.#lapse = { failures: 0, said: '' }
     this.#schedule(this.#renewalMs(state))
     if (this.#options.followsLists === false) return
     for (const url of held.chain.flatMap(listUrlsIn)) {
@@ -224,13 +231,9 @@ export class CertificateKeeper implements AsyncDisposable {
    * Renewal is due at half of the lifetime. If the issuer is distrusted it is due soon, but not for
    * all agents of a network at the same moment.
    */
-  #renewalMs({ held, trust }: HeldState): number {
-    const isTrusted = held.chain.slice(1).every((bytes) => {
-      const issuer = decodeCertificate(bytes)
-      return issuer.ok && !trust.distrusted.includes(keyFingerprint(issuer.value))
-    })
+  #renewalMs(state: HeldState): number {
     const soonMs = this.#options.clock.wallMs() + this.#part() * replaceMsMax
-    return isTrusted ? renewalMs(held.certificate, this.#part()) : soonMs
+    return isTrusted(state) ? renewalMs(state.held.certificate, this.#part()) : soonMs
   }
 
   /**
@@ -243,17 +246,6 @@ export class CertificateKeeper implements AsyncDisposable {
     this.#after(Math.min(leftMs, this.#lookMs()), () => {
       if (clock.wallMs() < atMs) this.#schedule(atMs)
       else this.#renewing = this.#renew()
-    })
-  }
-
-  /**
-   * The authority does not renew expired certificates, which needs a new token. Or this agent's
-   * clock is wrong and will be corrected.
-   */
-  #renewIfValid(certificate: Certificate): void {
-    this.#after(this.#lookMs(), () => {
-      if (this.#options.clock.wallMs() < certificate.notAfterMs) this.#renewing = this.#renew()
-      else this.#renewIfValid(certificate)
     })
   }
 
@@ -299,13 +291,18 @@ export class CertificateKeeper implements AsyncDisposable {
     const isLate = leftMs < (notAfterMs - notBeforeMs) * activatePart
     const event = leftMs <= 0 ? 'certificate-expired' : 'certificate-renewal-failed'
     const fields = { ends: iso(notAfterMs), error: describeError(error) }
-    this.#log.log(isLate ? 'error' : 'warn', event, fields)
-    const retryMs = Math.min(Math.max(leftMs / 10, retryMsMin), retryMsMax)
-    if (leftMs <= 0) this.#renewIfValid(certificate)
-    else
-      this.#after(retryMs, () => {
-        this.#renewing = this.#renew()
-      })
+    // A lapsed certificate is renewed as soon as an operator opens a recovery, so the agent goes on asking.
+    const hasLapsed = leftMs <= 0 || (this.#state !== undefined && !isTrusted(this.#state))
+    const said = `${event} ${fields.error}`
+    if (!hasLapsed || said !== this.#lapse.said)
+      this.#log.log(isLate ? 'error' : 'warn', event, fields)
+    this.#lapse = { said, failures: hasLapsed ? this.#lapse.failures + 1 : 0 }
+    const retryMs = hasLapsed
+      ? backoffMs(this.#lapse.failures, this.#options.random, lapsedBackoff)
+      : Math.min(Math.max(leftMs / 10, retryMsMin), retryMsMax)
+    this.#after(retryMs, () => {
+      this.#renewing = this.#renew()
+    })
   }
 
   async #receive(url: string, content: Uint8Array): Promise<void> {
@@ -360,6 +357,13 @@ export class CertificateKeeper implements AsyncDisposable {
 export function renewalMs({ notBeforeMs, notAfterMs }: Certificate, part: number): number {
   const issuedMs = notAfterMs - notBeforeMs > clockSkewMs ? notBeforeMs + clockSkewMs : notBeforeMs
   return issuedMs + (notAfterMs - issuedMs) * (0.5 + (2 * part - 1) * renewalJitter)
+}
+
+function isTrusted({ held, trust }: HeldState): boolean {
+  return held.chain.slice(1).every((bytes) => {
+    const issuer = decodeCertificate(bytes)
+    return issuer.ok && !trust.distrusted.includes(keyFingerprint(issuer.value))
+  })
 }
 
 function listUrlsIn(bytes: Uint8Array): readonly string[] {

@@ -33,6 +33,13 @@ import { pemOf } from '../issuing/issuer-table.ts'
 import { bodyBytesMax, issuersMax } from '../limits.ts'
 import { renewalStatement } from '../renewal-proof.ts'
 
+const recover = 'run "myelin ca recover" at the authority, or enrol with a new token'
+const lapseFaults = {
+  client_certificate: `if the certificate has expired, ${recover}`,
+  certificate_expired: recover,
+  issuer_distrusted: recover,
+}
+
 /** An enrolled agent's certificate. */
 export interface Enrolled {
   /** The certificate and those above it without the root, in DER. */
@@ -216,7 +223,7 @@ function accept(answer: HttpAnswer, { key, clock, url, roots }: Expected): Enrol
   const { chain: text, fault } = fieldsOf(answer)
   if (answer.status !== 201) {
     const reason = typeof fault === 'string' && /^[a-z_]{1,64}$/.test(fault) ? fault : answer.status
-    const mend = new Map(Object.entries(evidenceFaults)).get(String(reason))
+    const mend = new Map(Object.entries({ ...evidenceFaults, ...lapseFaults })).get(String(reason))
     throw remote(`the authority refused the request (${reason})${mend ? `: ${mend}` : ''}`)
   }
   const chain = decodePemChain(String(text))

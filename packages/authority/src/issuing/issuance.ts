@@ -29,6 +29,7 @@ import { nameFieldsOf } from './certificate-names.ts'
 import { checkIssuance, type IssuanceRequest, type PolicyFault } from './issuance-policy.ts'
 import { type Issuer, storedCertificate } from './issuer.ts'
 import type { IssuingParts } from './issuing-parts.ts'
+import { Recovery } from './recovery.ts'
 
 /** A new certificate. */
 export interface IssuedCertificate {
@@ -149,7 +150,9 @@ export async function renewCertificate(
   const entry = parts.register.certificate(serialNumber)
   if (entry === undefined) return err('certificate_unknown')
   if (entry.revokedMs !== undefined) return err('certificate_revoked')
-  if (parts.clock.wallMs() >= entry.notAfterMs) return err('certificate_expired')
+  const isOver = parts.clock.wallMs() >= entry.notAfterMs
+  const isLapsed = () => isOver && !new Recovery(parts).covers(entry)
+  if (isLapsed()) return err('certificate_expired')
   const before = storedCertificate(entry.certificate)
   const binding = before.extensions.get(myelinOids().agentBinding)?.value
   const agent = agentNamed(entry.profile, before.publicKey, binding)
@@ -176,7 +179,7 @@ export async function renewCertificate(
   const isRevoked = () => parts.register.certificate(serialNumber)?.revokedMs !== undefined
   const basis: IssuanceBasis<CertificateFault> = {
     renews: holder,
-    confirm: () => (isRevoked() ? 'certificate_revoked' : undefined),
+    confirm: () => (isRevoked() || isLapsed() ? 'certificate_revoked' : undefined),
   }
   if (!before.extensions.has(attestationOid)) return issueCertificate(parts, request, basis)
   const policy = attestationOf(before)?.policy ?? ''

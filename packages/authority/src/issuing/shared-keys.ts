@@ -21,6 +21,10 @@ export interface SharedKeys {
     token: { readonly hash: Uint8Array; readonly expiresMs: number },
     grant: Omit<IssuanceRequest, 'publicKey'>,
   ): Promise<void>
+  /** Resolves when enough members have approved the renewal of lapsed certificates. */
+  approveRecovery(window: { readonly sinceMs: number; readonly expiresMs: number }): Promise<void>
+  /** Asks the founder's agent, which may know more than the register. */
+  isDistrusted(issuer: Issuer): Promise<boolean>
   /** Resolves with the key that signs this certificate, after the approvals that it needs. */
   keyFor(request: IssuanceRequest, issuer: Issuer): Promise<SigningKey>
 }

@@ -111,6 +111,21 @@ export class AuthorityMembers implements SharedKeys {
     await this.#approved({ kind: 'token', nonce: hexEncode(hash), expiresMs, grant })
   }
 
+  async approveRecovery({
+    sinceMs,
+    expiresMs,
+  }: {
+    sinceMs: number
+    expiresMs: number
+  }): Promise<void> {
+    await this.#approved({ kind: 'recovery', sinceMs, expiresMs })
+  }
+
+  async isDistrusted({ certificate }: Issuer): Promise<boolean> {
+    await this.#catchUp(false)
+    return this.distrusted.includes(keyFingerprint(certificate))
+  }
+
   async keyFor(request: IssuanceRequest, issuer: Issuer): Promise<SigningKey> {
     const grounds = await this.#groundsFor({ ...request, issuer: issuer.family })
     return this.#keyOf(issuer.certificate.publicKey, grounds)

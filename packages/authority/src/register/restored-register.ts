@@ -20,5 +20,7 @@ export async function renewRegister(path: string): Promise<void> {
     const newest = register.get('SELECT max(generation) AS newest FROM bundles')?.newest
     register.set('bundle floor', String(Number(newest ?? 0) + numbersSkipped))
     register.set('bundle', '')
+    // It may have been ended since.
+    register.set('recovery', '')
   })
 }

@@ -82,6 +82,7 @@ export class AuthorityServer implements AsyncDisposable {
   #enrolment: EnrolmentServer | undefined
   #desk: CredentialDesk | undefined
   #timer: Timer | undefined
+  #renewing: Promise<void> | undefined
   #isClosed = false
 
   private constructor({ authority, https }: AuthorityServerOptions) {
@@ -194,14 +195,22 @@ export class AuthorityServer implements AsyncDisposable {
   }
 
   async #maintain(): Promise<void> {
-    const { clock, log } = this.#authority.parts
+    const { clock, log, members } = this.#authority.parts
+    const failed = (error: unknown) =>
+      log.log('error', 'maintenance-failed', { error: describeError(error) })
     try {
       await this.#authority.maintain()
-      await this.#renewContext()
+      // Members may take days to approve the certificate, and lists must not wait for that.
+      this.#renewing ??= this.#renewContext()
+        .catch(failed)
+        .finally(() => {
+          this.#renewing = undefined
+        })
+      if (members === undefined) await this.#renewing
       for (const { kind, about, endsMs } of this.#authority.warnings)
         log.log('warn', kind, { about, ends: new Date(endsMs).toISOString() })
     } catch (error) {
-      log.log('error', 'maintenance-failed', { error: describeError(error) })
+      failed(error)
     }
     if (!this.#isClosed) this.#timer = clock.setTimer(maintainMs, () => void this.#maintain())
   }

@@ -99,7 +99,9 @@ async function renew(
   authority: CertificateAuthority,
   { body, message }: RouteRequest,
 ): Promise<RouteAnswer> {
-  const serialNumber = clientSerialNumber(authority, message.socket as TLSSocket)
+  const socket = message.socket as TLSSocket
+  const serialNumber =
+    clientSerialNumber(authority, socket) ?? (await recoveredSerialNumber(authority, socket))
   if (serialNumber === undefined) return refuse('client_certificate')
   const fields = readFields(body)
   if (fields === undefined) return refuse('body_malformed')
@@ -150,6 +152,19 @@ function clientSerialNumber(
   if (entry === undefined || !equalBytes(entry.certificate, encoded)) return undefined
   const isTrusted = socket.authorized || isHybridPeer(encoded, 'client', trustOf(authority))
   return isTrusted ? serialNumber : undefined
+}
+
+/** TLS has verified the possession of the key even if it has found fault with the chain. */
+async function recoveredSerialNumber(
+  authority: CertificateAuthority,
+  socket: TLSSocket,
+): Promise<Uint8Array | undefined> {
+  const shown = decodeCertificate(socket.getPeerCertificate().raw ?? emptyBytes)
+  if (!shown.ok) return undefined
+  await authority.recovery.adopt(shown.value)
+  const entry = authority.certificate(shown.value.serialNumber)
+  const isOwn = entry !== undefined && equalBytes(entry.certificate, shown.value.encoded)
+  return isOwn && authority.recovery.covers(entry) ? entry.serialNumber : undefined
 }
 
 function trustOf({ issuers, parts: { clock } }: CertificateAuthority): HybridTrust {

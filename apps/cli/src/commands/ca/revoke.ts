@@ -74,6 +74,11 @@ export const caRevoke = defineCommand({
     const held = authority.validCertificatesOf(word).map(({ serialNumber }) => serialNumber)
     const isSerial = /^[0-9a-f]{8,40}$/i.test(word)
     if (held.length === 0 && !isSerial && !existsSync(word)) {
+      if (await authority.recovery.exclude(word, reason)) {
+        const says = `the certificates of ${word} have expired, and no recovery will renew them`
+        output.result({ reason, revoked: [], excluded: word }, () => [says])
+        return 0
+      }
       const fact = `there is no valid certificate for ${JSON.stringify(word.slice(0, 80))}, and no file of this name`
       if (authority.warnings.some(({ kind }) => kind === 'list-behind'))
         throw new CliError('CLI_INPUT', `${fact}; ${unpublished}`)
