@@ -13,6 +13,8 @@ import { activatePart, warningsMax } from './limits.ts'
 export interface AuthorityWarning {
   readonly kind: /** No next generation is there, and the last sixth has begun. */
     | 'issuer-ending'
+    /** It has expired or is distrusted, and no other generation signs. */
+    | 'issuer-missing'
     /** Its leaves may outlive it, because its lifetime is less than six times theirs. */
     | 'issuer-too-short'
     /** Verifiers that require a list refuse all certificates when it expires. */
@@ -33,7 +35,19 @@ export function authorityWarnings(parts: IssuingParts): AuthorityWarning[] {
     ({ distrustedMs, certificate }) => distrustedMs === undefined && nowMs < certificate.notAfterMs,
   )
   const newest = new Map(living.map((issuer) => [issuer.family, issuer]))
+  const last = new Map(issuers.map((issuer) => [issuer.family, issuer]))
+  const hasRoot = living.some(({ isRoot }) => isRoot)
+  const missing = [...last.values()].filter(({ family, isRoot }) =>
+    isRoot ? !hasRoot : !newest.has(family),
+  )
   return [
+    ...missing.map(({ label, distrustedMs, certificate }): AuthorityWarning => {
+      return {
+        kind: 'issuer-missing',
+        about: label,
+        endsMs: distrustedMs ?? certificate.notAfterMs,
+      }
+    }),
     ...[...newest.values()].flatMap((issuer) => [...issuerWarnings(issuer, nowMs)]),
     ...living.flatMap((issuer) => [...listWarnings(parts, issuer, nowMs)]),
     ...certificateWarnings(parts, nowMs),

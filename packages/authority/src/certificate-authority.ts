@@ -18,7 +18,7 @@ import { type CertificateRequest, networkUri, type RevocationReason } from '@mye
 import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import { EvidenceDesk } from './attested/evidence-desk.ts'
 import { type AuthorityWarning, authorityWarnings } from './authority-warnings.ts'
-import { AuthorityError } from './errors.ts'
+import { AuthorityError, MembersError } from './errors.ts'
 import type { ClusterGrantsReader } from './grant-sources.ts'
 import { EnrolmentTokens } from './issuing/enrolment-tokens.ts'
 import {
@@ -43,6 +43,7 @@ import type { MemberLink } from './members/member-link.ts'
 import type { AuthorityAudit } from './ports.ts'
 import { AuditOutbox } from './register/audit-outbox.ts'
 import { CertificateRegister, type StoredCertificate } from './register/certificate-register.ts'
+import { distrustIssuer } from './revocation/distrust.ts'
 import { ListPublisher, type PublishedList } from './revocation/list-publisher.ts'
 import { OcspResponder } from './revocation/ocsp-responder.ts'
 import {
@@ -258,30 +259,18 @@ export class CertificateAuthority implements Disposable {
   /**
    * Distrusts an issuer whose key was stolen. Its successor signs from now on. Agents with the new
    * trust bundle refuse everything that it has signed. Its own certificate is revoked if the key of
-   * its issuer is available. Throws `AUTHORITY_ISSUER`.
+   * its issuer is available. The issuers below it are replaced too. If a family would be left without
+   * an issuer, `withoutSuccessor` is called first, and can throw to stop. Throws `AUTHORITY_ISSUER`.
    */
-  async distrust(label: string): Promise<void> {
-    const { register, clock, outbox } = this.parts
-    const issuer = this.issuers.byLabel(label)
-    if (issuer === undefined)
-      throw issuerError(`there is no issuer "${label}"; use a label such as europe-1`)
-    const roots = this.issuers.all().filter((one) => one.isRoot && one.distrustedMs === undefined)
-    if (issuer.isRoot && roots.length < 2)
-      throw issuerError(
-        `${label} is the only root; create another one first, which signs the new trust bundle`,
-      )
-    if (!issuer.isRoot && this.issuers.newest(issuer.family)?.label === label)
-      await this.#makeSuccessor(issuer)
-    const nowMs = Math.floor(clock.wallMs())
-    const sql = 'UPDATE issuers SET distrusted_ms = ? WHERE label = ? AND distrusted_ms IS NULL'
-    await register.write(() => {
-      if (register.run(sql, nowMs, label) > 0)
-        outbox.put({ kind: 'issuer-distrusted', issuer: label })
-    })
-    if (!issuer.isRoot)
-      await revokeCertificate(this.parts, issuer.certificate.serialNumber, 'cACompromise')
-    await this.bundles.refresh()
-    await outbox.deliver()
+  distrust(
+    label: string,
+    withoutSuccessor?: (family: string, reason: Error) => void,
+  ): Promise<void> {
+    const publish = (issuer: Issuer) => this.#publish(issuer)
+    return distrustIssuer(
+      { ...this.parts, bundles: this.bundles, publish, withoutSuccessor },
+      label,
+    )
   }
 
   /**
@@ -289,7 +278,9 @@ export class CertificateAuthority implements Disposable {
    * it every minute.
    */
   async maintain(): Promise<void> {
-    const { clock } = this.parts
+    const { clock, members } = this.parts
+    // Members need the bundle before the list that revokes their issuer. A failure comes again below.
+    if (members !== undefined) await this.bundles.refresh().catch(() => {})
     for (const issuer of await renewIssuers(this.parts)) await this.#publish(issuer)
     for (const issuer of this.issuers.all())
       if (this.lists.isDue(issuer, clock.wallMs())) await this.#publish(issuer)
@@ -301,21 +292,13 @@ export class CertificateAuthority implements Disposable {
     this.parts.register[Symbol.dispose]()
   }
 
-  /** This comes before the old issuer ends, so there is always one. */
-  async #makeSuccessor({ family, settings }: Issuer): Promise<void> {
-    try {
-      await this.#publish(await makeIssuer(this.parts, family, settings))
-    } catch (error) {
-      // If the key of the parent is not available, or another process is using it, distrusting does
-      // not wait for it.
-      if (!(error instanceof AuthorityError)) throw error
-      this.parts.log.log('warn', 'no-successor', { family, error: error.message })
-    }
-  }
-
   async #publish(issuer: Issuer): Promise<void> {
     const key = await this.issuers.keyOf(issuer.label)
     if (key !== undefined && this.parts.clock.wallMs() < issuer.certificate.notAfterMs)
-      await this.lists.publish(issuer, key)
+      await this.lists.publish(issuer, key).catch((error: unknown) => {
+        // Members may have lost the shares of an issuer that was given up for this reason.
+        const isLost = error instanceof MembersError && error.fault === 'key_unknown'
+        if (!isLost || issuer.distrustedMs === undefined) throw error
+      })
   }
 }

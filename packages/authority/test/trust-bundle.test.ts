@@ -91,7 +91,11 @@ test('a bundle is refused that is changed, or signed by whom it distrusts', asyn
   const thief = { generation: 99, issuedMs: 1, roots: both.roots.slice(1) }
   const last = await encodeTrustBundle({ ...thief, distrusted: [keyFingerprint(root)] }, [stolen])
   assert.deepEqual(decodeTrustBundle(last, anchors), { ok: false, fault: 'bundle_signature' })
-  const byOldAlone = decodeTrustBundle(authority.bundles.newest()?.text ?? '', anchors)
+  // An agent that knows only the first root needs the bundle in which that has named the second.
+  const newest = authority.bundles.newest()?.text ?? ''
+  assert.ok(decodeTrustBundle(newest, anchors).ok)
+  const withEarlier = (earlier: unknown[]) => JSON.stringify({ ...JSON.parse(newest), earlier })
+  const byOldAlone = decodeTrustBundle(withEarlier([null, JSON.parse(last)]), anchors)
   assert.deepEqual(byOldAlone, { ok: false, fault: 'bundle_signature' })
   await assert.rejects(authority.createIssuer('late', europeSettings()), /no issuer "root"/)
 })

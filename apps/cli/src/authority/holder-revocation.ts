@@ -28,6 +28,8 @@ export async function revokeWithRenewals(
     for (const [at, one] of left.entries()) outcomes.set(one, settled[at] as Outcome)
     left = authority
       .validCertificatesOf(name)
+      // The successor of a revoked issuer has its name, and is no renewal by a thief.
+      .filter(({ profile }) => profile !== 'intermediate' && profile !== 'root')
       .map(({ serialNumber }) => serialNumber)
       .filter((one) => !outcomes.keys().some((tried) => equalBytes(one, tried)))
   }

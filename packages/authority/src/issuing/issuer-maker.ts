@@ -39,11 +39,13 @@ export async function makeIssuer(
   parts: IssuingParts,
   family: string,
   settings: IssuerSettings,
+  /** The generation of the parent that signs, if not the active one. */
+  signer?: Issuer,
 ): Promise<Issuer> {
   const { issuers, register, clock } = parts
   const generation = issuers.nextGeneration(family)
   const label = `${family}-${generation}`
-  const parent = await parentOf(parts, settings)
+  const parent = await parentOf(parts, settings, signer)
   await parts.members?.approveIssuer(family, settings)
   // If two processes created the same key, one would overwrite that of the other.
   if (!(await claimWork(register, label, clock.wallMs()))) throw underway(label)
@@ -218,9 +220,10 @@ function underway(label: string): AuthorityError {
 async function parentOf(
   { issuers }: IssuingParts,
   { parent, ...settings }: IssuerSettings,
+  signer?: Issuer,
 ): Promise<Signer | undefined> {
   if (parent === undefined) return undefined
-  const issuer = issuers.active(parent)
+  const issuer = signer ?? issuers.active(parent)
   if (issuer === undefined)
     throw issuerError(`there is no issuer "${parent}" to sign it; create that first`)
   const { pathLength: above } = issuer.settings

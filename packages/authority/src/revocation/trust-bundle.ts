@@ -6,6 +6,9 @@
 //   { "payload": "<base64url of JSON>", "signatures": [{ "key": "<SHA-256 of the SPKI>", "signature": "…" }] }
 //
 // The signature covers `myelin trust bundle 1`, a zero byte and the payload's bytes.
+//
+// After a root is distrusted, "earlier" holds the last bundle that it has signed, the oldest first. So
+// an agent that was away gets from the root that it knows to the present one.
 
 import {
   base64urlDecode,
@@ -90,6 +93,40 @@ export function decodeTrustBundle(
 ): Result<TrustBundle, TrustBundleFault> {
   if (text.length > bundleTextMax) return err('bundle_too_large')
   const outer = parseFields(text)
+  const earlier: unknown[] = Array.isArray(outer?.earlier)
+    ? outer.earlier.slice(-bundleRootsMax)
+    : []
+  let known = trusted
+  for (const one of earlier) {
+    const step = judgeBundle({ ...(one as object) }, known)
+    if (step.ok) known = step.value
+  }
+  return judgeBundle(outer, known)
+}
+
+/** Adds those of the earlier bundles, given in order, that were the last ones of a distrusted root. */
+export function withHandovers(
+  text: string,
+  history: readonly string[],
+  distrusted: readonly string[],
+): string {
+  type Signed = { payload: string; signatures: { key: string }[] }
+  const all = history.map((one) => JSON.parse(one) as Signed)
+  const last = distrusted.map((root) =>
+    all.findLast((one) => one.signatures.some(({ key }) => key === root)),
+  )
+  const earlier = all
+    .filter((one) => last.includes(one))
+    .map(({ payload, signatures }) => ({ payload, signatures }))
+  return earlier.length === 0
+    ? text
+    : `${JSON.stringify({ ...parseFields(text), earlier }, null, 2)}\n`
+}
+
+function judgeBundle(
+  outer: Readonly<Record<string, unknown>> | undefined,
+  trusted: TrustBundleCheck,
+): Result<TrustBundle, TrustBundleFault> {
   const payload = typeof outer?.payload === 'string' ? base64urlDecode(outer.payload) : undefined
   const bundle = payload && readPayload(payload)
   if (outer === undefined || payload === undefined || bundle === undefined)

@@ -10,6 +10,7 @@ import {
   encodeTrustBundle,
   keyFingerprint,
   type TrustBundle,
+  withHandovers,
 } from './trust-bundle.ts'
 
 export interface StoredBundle {
@@ -48,7 +49,11 @@ export class TrustBundles {
     const floor = Number(register.setting('bundle floor') ?? 0)
     const generation = Math.max(newest?.generation ?? 0, floor) + 1
     const issuedMs = Math.floor(clock.wallMs())
-    const text = await encodeTrustBundle({ generation, issuedMs, roots, distrusted }, signers)
+    const signed = await encodeTrustBundle({ generation, issuedMs, roots, distrusted }, signers)
+    const history = register
+      .all('SELECT text FROM bundles ORDER BY generation')
+      .map((row) => String(row.text))
+    const text = withHandovers(signed, history, distrusted)
     try {
       await register.write(() => {
         register.run('INSERT INTO bundles VALUES (?, ?)', generation, text)

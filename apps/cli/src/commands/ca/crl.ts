@@ -22,10 +22,11 @@ export const caCrl = defineCommand({
   operands: { issuer: { describes: 'Label of the issuer (default root-1).', optional: true } },
   examples: ['myelin ca crl europe-1 | openssl crl -noout -text', 'myelin ca crl root-1 --new'],
   run: async ({ options, operands, environment, output }) => {
-    const { issuer: label = 'root-1' } = operands
     await using opened = await openAuthority({ options, environment })
     opened.authority.requireConfirmed()
     const { authority } = opened
+    const root = authority.issuers.all().find((one) => one.family === 'root' && !one.distrustedMs)
+    const { issuer: label = root?.label ?? 'root-1' } = operands
     const issuer = authority.issuers.byLabel(label)
     if (issuer === undefined)
       throw new CliError(

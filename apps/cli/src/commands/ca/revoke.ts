@@ -5,6 +5,7 @@ import { CliError, defineCommand, usageError } from '@myelin/command'
 import { serialNumberFrom } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority, refused } from '../../authority/authority-home.ts'
 import { revokeWithRenewals } from '../../authority/holder-revocation.ts'
+import { revokeIssuer } from '../../authority/issuer-revocation.ts'
 
 /** The reasons for which a certificate is revoked for good. */
 const reasons = [
@@ -25,7 +26,7 @@ export const caRevoke = defineCommand({
   details: [
     'The command ends when a new revocation list names the certificate. A running "myelin ca serve" sends that list at once to all agents that follow it.',
     'The name of an agent revokes all its certificates. After a renewal there are several, and a thief of the key may have renewed it too.',
-    'To distrust an issuer, give its label, such as europe-1. It signs nothing more, its own certificate is revoked, and the next trust bundle names its key.',
+    'To distrust an issuer, give its label, such as europe-1. It signs nothing more, its own certificate is revoked, and the next trust bundle names its key. A successor is created first, and the command says beforehand if that is not possible.',
   ],
   options: {
     reason: {
@@ -33,6 +34,10 @@ export const caRevoke = defineCommand({
       value: 'NAME',
       values: reasons,
       describes: `Reason: ${reasons.join(', ')}.`,
+    },
+    yes: {
+      kind: 'flag',
+      describes: 'With members: revoke a root, or an issuer that can get no successor now.',
     },
     ...authorityOptions,
   },
@@ -59,16 +64,7 @@ export const caRevoke = defineCommand({
     await using opened = await openAuthority({ options, environment })
     const { authority } = opened
     if (authority.issuers.byLabel(word) !== undefined) {
-      await authority.distrust(word)
-      const generation = authority.bundles.newest()?.generation ?? null
-      const family = authority.issuers.byLabel(word)?.family ?? word
-      const successor = authority.issuers.active(family)?.label ?? null
-      output.result({ issuer: word, generation, successor }, () => [
-        `${word} is distrusted, and trust bundle ${generation} says so`,
-        successor === null
-          ? 'no other issuer signs in its place yet'
-          : `${successor} signs from now on`,
-      ])
+      await revokeIssuer(opened, word, { options, output })
       return 0
     }
     const held = authority.validCertificatesOf(word).map(({ serialNumber }) => serialNumber)
@@ -85,7 +81,17 @@ export const caRevoke = defineCommand({
       throw new CliError('CLI_INPUT', `${fact}; list all certificates with "myelin ca show"`)
     }
     const serialNumbers = held.length > 0 ? held : [await serialNumberFrom(word)]
-    const { hexEncode } = await import('@myelin/base')
+    const { equalBytes, hexEncode } = await import('@myelin/base')
+    const named = authority.issuers
+      .all()
+      .filter(({ certificate }) =>
+        serialNumbers.some((one) => equalBytes(one, certificate.serialNumber)),
+      )
+    // Without members, the key that revokes an issuer's certificate also signs its successor.
+    if (named.length > 0 && authority.parts.members !== undefined) {
+      for (const { label } of named) await revokeIssuer(opened, label, { options, output })
+      return 0
+    }
     const revoked: { serialNumber: string; issuer: string; list: number }[] = []
     const outcomes = await revokeWithRenewals(authority, { name: word, serialNumbers, reason })
     for (const [serialNumber, outcome] of outcomes) {

@@ -1,8 +1,10 @@
 // myelin ca show: lists issuers and certificates, and warns of those that expire soon.
 
 import { defineCommand, numberOption, printable, timeLeft } from '@myelin/command'
+import { lapseTexts, memberTexts, warningText } from '../../authority/authority-advice.ts'
 import { capabilityWords } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority } from '../../authority/authority-home.ts'
+import { recoveryBackMs } from '../../authority/lapsed-holders.ts'
 
 export const caShow = defineCommand({
   name: 'ca show',
@@ -57,7 +59,14 @@ export const caShow = defineCommand({
     }))
     const { warnings, url = null, network } = authority
     const grants = (await import('@myelin/authority')).grantSourceText(authority) ?? null
-    output.result({ url, network, issuers, certificates, warnings, grants }, function* () {
+    const lapsed = authority.recovery.lapsed(nowMs - recoveryBackMs)
+    const advice = [
+      ...(await memberTexts(opened.home)),
+      ...warnings.map((warning) => warningText(authority, warning)),
+      ...lapseTexts(authority, lapsed),
+    ]
+    const document = { url, network, issuers, certificates, warnings, grants, lapsed, advice }
+    output.result(document, function* () {
       if (grants !== null) yield `capabilities are granted by ${printable(grants)}`
       const head = ['ISSUER', 'SUBJECT', 'KEY', 'MAY GRANT', 'ENDS', 'LIST', 'STATE']
       const rows = issuers.map((issuer, i) => [
@@ -88,23 +97,10 @@ export const caShow = defineCommand({
         whole: 'SERIAL',
       })
     })
-    for (const { kind, about, endsMs } of output.isJson ? [] : warnings)
-      output.note(
-        `warning: ${printable(about)} ${meaning[kind]} (expires ${timeLeft(endsMs - nowMs)})`,
-      )
+    for (const text of output.isJson ? [] : advice) output.note(`warning: ${text}`)
     return 0
   },
 })
-
-const meaning = {
-  'issuer-ending':
-    'has no successor; to create one, run "myelin ca serve" where the key of its parent is',
-  'issuer-too-short': 'is valid for less than six times as long as the certificates that it signs',
-  'list-ending': 'needs a new revocation list; create it with "myelin ca crl" where its key is',
-  'list-behind':
-    'has a revocation that no list contains yet, so peers do not know it; run "myelin ca crl" for it',
-  'certificate-ending': 'was not renewed',
-} as const
 
 function stateOf(
   issuer: {
