@@ -65,9 +65,10 @@ export class LapseCalls implements Disposable {
   /** Uses an ordinary session, unless either side refuses that for a certificate. */
   async request(to: AgentId, payload: Uint8Array, timeoutMs: number): Promise<unknown> {
     const { fabric, type } = this.#parts
+    if (!fabric.isConnected(to) && this.#linkTo(to) === undefined)
+      await this.#connect(to, timeoutMs)
     // The calls are short, and must not wait behind a transfer.
     const options = { timeoutMs, signal: timeoutSignal(timeoutMs), priority: 'high' } as const
-    if (!fabric.isConnected(to) && this.#linkTo(to) === undefined) await this.#connect(to, options)
     const link = fabric.isConnected(to) ? undefined : this.#linkTo(to)
     if (link === undefined) return (await fabric.request(to, type, payload, options)).payload
     return (await ask(link, type, payload, options, fabric.types)).payload
@@ -78,16 +79,17 @@ export class LapseCalls implements Disposable {
     for (const session of this.#links.keys()) this.#end(session)
   }
 
-  async #connect(to: AgentId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
+  /** Each handshake has the whole time, so that two of them fit on a slow link. */
+  async #connect(to: AgentId, timeoutMs: number): Promise<void> {
     try {
-      await this.#parts.fabric.connect(to, { signal })
+      await this.#parts.fabric.connect(to, { signal: timeoutSignal(timeoutMs) })
     } catch (error) {
       const isForCertificate = error instanceof MyelinError && /^SESSION_CERT/.test(error.code)
       if (!isForCertificate || !this.#parts.isParty(to)) throw error
       if (this.#linkTo(to) !== undefined) return
       const dialing =
         this.#connecting.get(to) ??
-        this.#dial(to, signal, error).finally(() => this.#connecting.delete(to))
+        this.#dial(to, timeoutSignal(timeoutMs), error).finally(() => this.#connecting.delete(to))
       this.#connecting.set(to, dialing)
       await dialing
     }
