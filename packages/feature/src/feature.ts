@@ -173,6 +173,8 @@ export interface Feature<
   /** Loads its pure protocol, which the linter tries in memory. */
   protocol?(): Promise<object>
   readonly stores?: readonly FeatureStore[]
+  /** What others lose if it ends here, as a sentence. `myelin end` says it before it acts. */
+  readonly endWarning?: string
   /** Makes a restored home safe to use. Returns what its owner still has to do, in sentences. */
   restore?(restoring: Restoring): Promise<readonly string[]> | readonly string[]
   /** If so, `createAgent` opens the feature, and fails if that does. */

@@ -27,6 +27,7 @@ export const end = defineCommand({
     const settings = await loadAgentSettings({ options, environment, mustBeSure: true })
     const stores = known?.stores ?? []
     const paths = stores.flatMap(({ path, outlivesEnd }) => (outlivesEnd ? [] : [path]))
+    if (known?.endWarning !== undefined && !output.isJson) output.note(known.endWarning)
     if (!options.yes) {
       if (known === undefined) throw usageError(unknown)
       const files = paths.length === 0 ? '' : ` and deletes ${paths.join(', ')} in ${settings.home}`

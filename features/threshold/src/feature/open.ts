@@ -54,8 +54,10 @@ export async function openMembership(
       member.approvals.forget(peer)
       const { authority } = ledger.state
       if (!authority?.charter.members.includes(peer)) return { remaining: [], unchecked: [] }
-      const note = 'its shares stay valid until you run "myelin ca reshare" without it'
-      return { remaining: [{ kind: 'authority', id: authority.id, note }], unchecked: [] }
+      const others = authority.charter.members.filter((one) => one !== peer && one !== fabric.id)
+      const command = `myelin ca reshare --members ${others.join() || 'NAMES'}`
+      const note = 'its shares are still valid'
+      return { remaining: [{ kind: 'authority', id: authority.id, note, command }], unchecked: [] }
     },
     end: () => {},
     close: () => {

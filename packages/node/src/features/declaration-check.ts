@@ -19,6 +19,7 @@ const partsWithoutOpen = [
 const featureKeys: Readonly<Record<keyof AnyFeature, true>> = {
   name: true,
   partKind: true,
+  endWarning: true,
   needs: true,
   settings: true,
   variables: true,
