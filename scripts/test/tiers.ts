@@ -79,6 +79,7 @@ export const gate: readonly string[] = Object.entries({
     'rpc-stream',
     'workflows/keeper',
   ],
+  'features/threshold/test': ['resharing'],
   'lab/test': ['link-matrix.sim'],
   'packages/logs/test': ['log'],
   'packages/mailbox/test': ['mail-store.fuzz'],
@@ -139,6 +140,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'examples/research-agent/research-agent.e2e.test.ts',
   ],
   projects: ['lab/test/projects.e2e.test.ts', 'lab/test/python-upgrade.e2e.test.ts'],
+  authority: ['features/threshold/test/second-day.e2e.test.ts'],
   proofs: ['features/scores/test/real-proof.e2e.test.ts'],
   shares: ['apps/cli/test/frameworks.e2e.test.ts', 'lab/test/tool-servers.e2e.test.ts'],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
@@ -153,7 +155,10 @@ export const solitary: readonly string[] = [
 ]
 
 /** They start so many daemons that any other file beside them makes both miss their deadlines. */
-export const exclusive: readonly string[] = ['apps/cli/test/duties.e2e.test.ts']
+export const exclusive: readonly string[] = [
+  'apps/cli/test/duties.e2e.test.ts',
+  'features/threshold/test/second-day.e2e.test.ts',
+]
 
 /** All of them, from the root of the repository, with slashes on every system. */
 export function testFiles(): readonly string[] {

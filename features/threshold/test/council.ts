@@ -44,7 +44,9 @@ export class Council implements Disposable {
   readonly clock = { ...systemClock, wallMs: () => Date.now() + this.aheadMs }
   readonly stores = new Map<string, ReturnType<typeof memoryStore>>()
   readonly charter: ReturnType<typeof charterOf>
-  founder!: Founder
+  /** The member through which the authority signs. */
+  founderName = 'ann'
+  readonly #founders = new Map<string, Founder>()
   readonly #ids = new Map<string, string>()
   readonly #members = new Map<string, Member>()
 
@@ -63,6 +65,29 @@ export class Council implements Disposable {
     for (const name of names) await council.start(name)
     await council.propose(council.charter.request)
     return council
+  }
+
+  get founder(): Founder {
+    return this.#founders.get(this.founderName) as Founder
+  }
+
+  /** Starts an agent that is no member. */
+  async add(name: string): Promise<void> {
+    this.#ids.set(name, agentIdOf(Ed25519KeyPair.generate(random).publicKey))
+    this.stores.set(name, memoryStore())
+    this.approving = [...this.approving, name]
+    await this.start(name)
+  }
+
+  /** Does what "myelin ca reshare" does at the first of these. Throws `Refusal`. */
+  async reshare(names: readonly string[], threshold?: number): Promise<void> {
+    const { changes } = this.#founders.get(names[0] as string) as Founder
+    const members = names.map((name) => this.#ids.get(name) as string)
+    const { change, isDone } = await changes.plan({ members, threshold })
+    if (isDone) return
+    await changes.propose(change)
+    await this.#approveAll()
+    await changes.run(change)
   }
 
   member(name: string): Member {
@@ -91,7 +116,7 @@ export class Council implements Disposable {
       },
     })
     this.#members.set(name, member)
-    if (name === 'ann') this.founder = new Founder(member)
+    this.#founders.set(name, new Founder(member))
   }
 
   /** Calls a member directly, past the checks of the caller's own software. */
@@ -103,14 +128,15 @@ export class Council implements Disposable {
 
   async propose(request: string) {
     await this.founder.propose(this.charter.authority, request)
-    for (const { approvals } of this.approving.map((name) => this.member(name)))
-      for (const one of approvals.waiting) await approvals.approve(one.id, one.request)
+    await this.#approveAll()
     return await this.founder.propose(this.charter.authority, request)
   }
 
   /** Calls a control method, as a command of the operator does. */
   async control(name: string, method: string, params: Json): Promise<Json> {
-    const slot = { open: async () => ({ member: this.member(name), founder: this.founder }) }
+    const slot = {
+      open: async () => ({ member: this.member(name), founder: this.#founders.get(name) }),
+    }
     return await (thresholdControl.calls as Json)[method](params, { slot })
   }
 
@@ -121,11 +147,16 @@ export class Council implements Disposable {
         assert.deepEqual(proposal.approved.length >= proposal.needed, true)
         return proposal
       }
-      return await this.control('ann', method, params)
+      return await this.control(this.founderName, method, params)
     }
     const members = { authority: this.charter.authority, call } as MemberLink
     const keys = fileKeys({ store: memoryStore(), passphrase: undefined, random })
     return CertificateAuthority.open({ path, keys, members, clock: this.clock })
+  }
+
+  async #approveAll(): Promise<void> {
+    for (const { approvals } of this.approving.map((name) => this.member(name)))
+      for (const one of approvals.waiting) await approvals.approve(one.id, one.request)
   }
 
   [Symbol.dispose](): void {

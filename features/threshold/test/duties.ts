@@ -8,6 +8,7 @@ import {
   wordOf,
 } from '@myelin/fixtures/certificates/threshold-samples'
 import { type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
+import { done } from './operators.ts'
 
 let founded = { authority: '', publicKey: '' }
 
@@ -64,9 +65,15 @@ export const uses: readonly Use[] = [
         follow: ({ bob }) =>
           until(async () => assert.doesNotMatch(await bob.ok('ca', 'members'), /signs nothing/)),
       },
-      members: { missing: 'Members cannot change. Create another authority.' },
+      members: {
+        says: '`myelin ca reshare` replaces, adds or removes members, and gives all new shares.',
+        change: ({ ann, all }) => {
+          const names = all.slice(1).map(({ name }) => name)
+          return done(ann, all.slice(1), `ca reshare --members ${names.join()}`)
+        },
+      },
       removal: {
-        says: 'Lists the authority, because the peer keeps its shares.',
+        says: 'Lists the authority, because the peer keeps its shares until `myelin ca reshare`.',
         lists: 'authority',
         hasPart: async ({ ann, last }) => {
           const { authority } = await ann.call('threshold-status', {})

@@ -114,6 +114,24 @@ for (const [profile, days, periodDays] of [
   })
 }
 
+test('an expired certificate is renewed soon after a recovery begins', async () => {
+  const clock = new VirtualClock()
+  using authority = await testAuthority({ clock })
+  const options = { ...keeperParts(clock), remote: direct(authority, 'agent') }
+  {
+    await using before = await CertificateKeeper.open(options)
+    await before.enrol('token')
+  }
+  await clock.advance(7 * dayMs)
+  await using keeper = await CertificateKeeper.open(options)
+  const isValid = () => clock.wallMs() < (keeper.current?.certificate.notAfterMs ?? 0)
+  await pass(clock, 600_000, 60_000)
+  assert.ok(!isValid())
+  await authority.recovery.open({ backMs: 8 * dayMs, forMs: dayMs })
+  await pass(clock, 90_000, 10_000)
+  await eventually(isValid)
+})
+
 test('the old certificate stays until the new one is on the disk', async () => {
   verifies('R181')
   const clock = new VirtualClock()
