@@ -1,7 +1,7 @@
 // FROST(Ed25519, SHA-512) of RFC 9591, and the key generation without a dealer of Komlo and Goldberg
 // ("FROST", 2020, figure 1). The signatures are ordinary ones of RFC 8032. Members are numbered
-// from 1. Shares move to other members by the redistribution of Desmedt and Jajodia (1997), with
-// the checks of Wong, Wang and Wing ("Verifiable Secret Redistribution for Archive Systems", 2002).
+// from 1. Shares move to other members as in Wong, Wang and Wing ("Verifiable Secret Redistribution
+// for Archive Systems", 2002).
 // What other members have sent never throws, and a fault names the member that caused it.
 
 import {
