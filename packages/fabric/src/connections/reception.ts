@@ -1,6 +1,6 @@
 // Accepts incoming connections, and refuses them if there is no room.
 
-import { equalBytes } from '@myelin/base'
+import { equalConstantTime } from '@myelin/crypto'
 import type { Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -124,7 +124,7 @@ export class Reception {
     if (this.sides.size === 0) return this.#accepting
     const authorize = (candidate: Candidate) => {
       const { token } = candidate
-      const side = token && [...this.sides].find((one) => equalBytes(one.token, token))
+      const side = token && [...this.sides].find((one) => equalConstantTime(one.token, token))
       if (side === undefined) return this.#authorize(candidate)
       for (const name of Object.keys(handlers)) Reflect.deleteProperty(handlers, name)
       Object.assign(handlers, side.handlers)
