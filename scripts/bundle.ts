@@ -7,6 +7,7 @@ import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { minifySync } from 'rolldown/utils'
 import { mainModuleOf } from './api/entry-points.ts'
 import { layWebModules } from './bundle-browser.ts'
 import { BundleMaps } from './coverage/bundle-maps.ts'
@@ -68,6 +69,7 @@ export function isContained(name: string): boolean {
 export async function bundlePackage(folder: string): Promise<readonly string[]> {
   const chunks = await bundleEntries(folder)
   const embedded = await prepareForBundlers(folder, [...chunks.keys()])
+  minifyThirdParties(folder, chunks)
   const modules = await layWebModules(folder)
   return [...chunks.values(), embedded, modules].flat()
 }
@@ -113,7 +115,25 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
   // Traces have to use the program's own copy of the API of OpenTelemetry.
   const isOutside = (name: string, importer = '') =>
     !isContained(name) || basename(importer) === 'open-telemetry.ts'
-  return await bundle(input, { folder, isOutside })
+  const groups = [{ name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ }]
+  return await bundle(input, { folder, isOutside, output: { codeSplitting: { groups } } })
+}
+
+/** Myelin's own code stays readable in stack traces. */
+function minifyThirdParties(folder: string, chunks: Chunks): void {
+  for (const [file, paths] of chunks) {
+    if (paths.length === 0 || !paths.every((path) => path.includes('node_modules'))) continue
+    const path = join(folder, file)
+    const options = {
+      module: true,
+      compress: false,
+      mangle: { keepNames: true },
+      codegen: { legalComments: 'inline' },
+    } as const
+    const { code, errors } = minifySync(file, readFileSync(path, 'utf8'), options)
+    if (errors.length > 0) throw new Error(`cannot minify ${file}: ${errors[0]?.message}`)
+    writeFileSync(path, inAscii(code))
+  }
 }
 
 function moduleName(path: string): string {
