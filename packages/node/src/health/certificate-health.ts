@@ -16,6 +16,8 @@ const refusals: Readonly<Record<string, string>> = {
   issuer_distrusted: 'its issuer is distrusted',
 }
 
+const recover = `start its authority and run "myelin ca recover" there, or ${enrolAgain}`
+
 /** The first that matches the reason of a failed renewal counts. */
 const renewalMends: readonly (readonly [RegExp, string])[] = [
   [/ does not answer \(/, 'start its authority, or check the network; the agent tries again'],
@@ -23,7 +25,8 @@ const renewalMends: readonly (readonly [RegExp, string])[] = [
     /\(evidence_(?:measurement|claim)\)/,
     `boot the software that its token names, or ${enrolAgain}`,
   ],
-  [/\(certificate_(?:unknown|expired|revoked)\)/, enrolAgain],
+  [/\(certificate_(?:unknown|revoked)\)/, enrolAgain],
+  [/\b(?:certificate_expired|client_certificate|issuer_distrusted)\b/, recover],
   [/\(grants_unreadable\)/, "check the RPC server or cluster of the authority's grants"],
   [/\(issuer_/, 'check the issuers of the authority: myelin ca show'],
 ]
@@ -79,9 +82,10 @@ async function enrolledLines(
     : isRevoked
       ? refusals.certificate_revoked
       : now.refusal
-  // An authority replaces the certificates of an issuer that it distrusts, but no revoked or expired one.
-  const isLost = nowMs >= held.certificate.notAfterMs || (refusal !== undefined && !isDistrusted)
-  const mend = isLost ? enrolAgain : renewalMend(failure, isRunning)
+  // An authority replaces the certificates of an issuer that it distrusts, but no revoked one.
+  const isLost = refusal !== undefined && !isDistrusted
+  const isOver = nowMs >= held.certificate.notAfterMs
+  const mend = isLost ? enrolAgain : isOver ? recover : renewalMend(failure, isRunning)
   const lines = [...certificateLines(chain, { nowMs, mend }), ...refusalLines(refusal, mend)]
   if (failure === undefined) return lines
   const says = `its last renewal has failed: ${failure}`
