@@ -40,7 +40,9 @@ export async function notedOf(
   name: NoteName,
   { certificate }: HeldCertificate,
 ): Promise<string | undefined> {
-  const text = Buffer.from((await store.get(name).catch(() => undefined)) ?? []).toString()
+  const text = Buffer.from(
+    (await store.get(`myelin-${name}`).catch(() => undefined)) ?? [],
+  ).toString()
   const head = `${hash('sha256', certificate.encoded)}\n`
   return text.startsWith(head) ? text.slice(head.length) : undefined
 }
@@ -52,6 +54,6 @@ async function note(
   text: string,
 ): Promise<void> {
   await store
-    .put(name, utf8Encode(`${hash('sha256', certificate.encoded)}\n${text}`))
+    .put(`myelin-${name}`, utf8Encode(`${hash('sha256', certificate.encoded)}\n${text}`))
     .catch(() => {})
 }

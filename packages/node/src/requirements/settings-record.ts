@@ -45,7 +45,7 @@ interface StoredRecord {
 }
 
 export function recordPath(home: string): string {
-  return resolve(home, 'requirements.json')
+  return resolve(home, 'myelin-requirements.json')
 }
 
 export function describeSource({ kind, name }: Source): string {

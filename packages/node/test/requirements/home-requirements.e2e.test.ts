@@ -63,7 +63,7 @@ function loaded(sources: Parameters<typeof loadConfiguration>[0]) {
 test('a home without requirements gets no record', async () => {
   const { home } = place()
   await settingsOf(home, { certificates: { revocation: 'off' } })
-  assert.equal(existsSync(join(home, 'requirements.json')), false)
+  assert.equal(existsSync(join(home, 'myelin-requirements.json')), false)
 })
 
 test('a file withdraws its requirement by an edit, but not by its absence or a typing error', async () => {
@@ -221,7 +221,7 @@ test('a damaged record starts no agent', async () => {
     '{"version":2}',
     JSON.stringify({ version: 1, home, files: [], required: unknown }),
   ]) {
-    write(text, join(home, 'requirements.json'))
+    write(text, join(home, 'myelin-requirements.json'))
     await assert.rejects(ruleOf(home), { code: 'NODE_HOME', message: /requirements\.json/ })
   }
 })
