@@ -5,9 +5,13 @@
 import { describeError, emptyBytes, hexEncode, type Logger, type Store } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, parseAgentId } from '@myelin/identity'
+import { type Certificate, decodeCertificate } from '@myelin/identity/x509'
 import { type Credentials, decodeCredentials } from '@myelin/session'
 
 const folder = 'peer-certificates/'
+
+export { folder as knownCertificatesFolder }
+
 /**
  * Number of peers whose certificates are kept. The peer that showed its certificate longest ago is
  * forgotten first.
@@ -72,6 +76,13 @@ export class KnownCertificates {
       this.#logger.log('warn', 'peer-certificate-not-kept', { reason: describeError(error) })
     })
   }
+}
+
+/** The last certificate of a peer and its issuers, unverified. Empty if the store has none that can be read. */
+export async function storedChain(store: Store, agent: string): Promise<Certificate[]> {
+  const credentials = decodeCredentials((await store.get(folder + agent)) ?? emptyBytes)
+  const chain = (credentials.ok ? (credentials.value?.chain ?? []) : []).map(decodeCertificate)
+  return chain.every((one) => one.ok) ? chain.map(({ value }) => value) : []
 }
 
 function isSame(one: Credentials | undefined, other: Credentials): boolean {

@@ -4,15 +4,18 @@ import { RecentMap } from '@myelin/base'
 import { isFipsMode } from '@myelin/crypto'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { CertifiedKey } from '@myelin/identity/x509'
+import { type CertifiedKey, decodeCertificate } from '@myelin/identity/x509'
 import type { Candidate, Credentials, Session } from '@myelin/session'
 import type { FactParts } from './peer-facts.ts'
+import type { PostQuantumPin } from './post-quantum-pins.ts'
 import {
+  type DatedKey,
   newPin,
   type PostQuantumFault,
   type PostQuantumRule,
   type ProvedKey,
   postQuantumFault,
+  replacementPin,
 } from './post-quantum-rule.ts'
 
 export interface KeyCheckParts extends FactParts {
@@ -33,6 +36,9 @@ export class PostQuantumCheck {
 
   /** Judges what a handshake has proved, and raises an alert for a fault. */
   ofSession(session: Candidate | Session): PostQuantumFault | undefined {
+    const { agent } = session.peer
+    if (this.#parts.postQuantum.pins.get(agent)?.certifiedMs !== undefined)
+      this.#replacePin(agent, this.#certifiedKey(agent))
     return this.#alerted(this.#provedBy(session), session.remoteAddress)
   }
 
@@ -52,21 +58,39 @@ export class PostQuantumCheck {
     const pinned = postQuantum.pins.get(agent)?.key
     if (pinned === undefined && postQuantum.peers === 'pin') return undefined
     const certified = this.#certifiedKey(agent)
+    this.#replacePin(agent, certified)
     const key = certified?.key ?? pinned ?? this.#unpinned.peek(agent)
     return postQuantumFault(postQuantum, { agent, key, certified })
   }
 
   /** Resolves when the pin is on disk, or holds in memory alone. Undefined if there is none to add. */
   pin(candidate: Candidate): Promise<void> | undefined {
-    const { postQuantum, log, trust, vouch } = this.#parts
+    const { postQuantum, trust, vouch } = this.#parts
     const pin = newPin(postQuantum, this.#provedBy(candidate))
     if (pin === undefined) return undefined
     const { agent, key } = pin
     // Any number of strangers may call a dark domain.
-    if (!candidate.isInitiator && trust.get(agent) === undefined && vouch?.(agent)) {
+    const isStranger = trust.get(agent) === undefined && postQuantum.pins.get(agent) === undefined
+    if (!candidate.isInitiator && isStranger && vouch?.(agent)) {
       this.#unpinned.take(agent, () => key)
       return undefined
     }
+    return this.#put(pin)
+  }
+
+  /** A certificate that others have brought ends the old key before the new one is proved. */
+  #replacePin(agent: AgentId, certified: DatedKey | undefined): void {
+    const { pins } = this.#parts.postQuantum
+    if (replacementPin(pins, agent, certified) === undefined) return
+    // Another process may have set a manual pin a moment ago.
+    pins.refresh()
+    const pin = replacementPin(pins, agent, certified)
+    if (pin !== undefined) void this.#put(pin)
+  }
+
+  #put(pin: PostQuantumPin): Promise<void> {
+    const { postQuantum, log } = this.#parts
+    const { agent, key } = pin
     return postQuantum.pins.put(pin).then(
       () => log.record({ kind: 'post-quantum-pinned', severity: 'info', agent, detail: key }),
       () => log.record({ kind: 'post-quantum-not-kept', severity: 'warning', agent }),
@@ -78,11 +102,14 @@ export class PostQuantumCheck {
   }
 
   /** A peer that shows no certificate is admitted by its last one, so the key in that one counts. */
-  #certifiedKey(agent: AgentId, shown?: Credentials): CertifiedKey | undefined {
+  #certifiedKey(agent: AgentId, shown?: Credentials): DatedKey | undefined {
     const { certificates, known } = this.#parts
     // In FIPS mode no peer is asked for a proof, so the genuine one would be refused.
     if (isFipsMode()) return undefined
-    return certificates?.peers.certifiedKey(agent, shown ?? known?.get(agent))
+    const credentials = shown ?? known?.get(agent)
+    const certified = certificates?.peers.certifiedKey(agent, credentials)
+    const leaf = certified && credentials?.chain[0] && decodeCertificate(credentials.chain[0])
+    return certified && leaf?.ok ? { ...certified, certifiedMs: leaf.value.notBeforeMs } : certified
   }
 
   #alerted(proved: ProvedKey, detail: string): PostQuantumFault | undefined {

@@ -6,7 +6,9 @@ import type { Store } from '@myelin/base'
 import { refuseInFipsMode } from '@myelin/crypto'
 import { NodeError } from '@myelin/feature'
 import { type AgentId, type DocumentForm, parseAgentId, SharedDocument } from '@myelin/identity'
-import { postQuantumPinsMax } from '../home/limits.ts'
+import { certifiedKeyOf } from '@myelin/identity/x509'
+import { postQuantumPinsMax, replacedKeysMax } from '../home/limits.ts'
+import { storedChain } from './known-certificates.ts'
 
 export interface PostQuantumPin {
   readonly agent: AgentId
@@ -14,6 +16,10 @@ export interface PostQuantumPin {
   readonly key: string
   /** `met`: taken as it came, at the first session. */
   readonly source: 'met' | 'manual' | 'certificate'
+  /** The start of the certificate that it came from, as Unix time in ms; 0 if that is not known. */
+  readonly certifiedMs?: number
+  /** The agent's earlier keys. A renewal would give one of them a newer certificate. */
+  readonly replaced?: readonly string[]
 }
 
 /** Called when the pin of an agent has changed. `isOurs` is false if another process has done it. */
@@ -36,6 +42,27 @@ export function readFingerprint(text: string): string {
   throw new NodeError('NODE_PEER', message, { kind: 'usage' })
 }
 
+/** What a pin becomes when a certificate offers another. Undefined if it stays. */
+export function certifiedPin(
+  before: PostQuantumPin,
+  offered: PostQuantumPin,
+): PostQuantumPin | undefined {
+  if (offered.source !== 'certificate' || before.source === 'manual') return undefined
+  if (before.key === offered.key)
+    return before.source === 'met' ? { ...before, ...offered } : undefined
+  // A restore demotes pins to `met`, and leaves them their date.
+  if (before.source === 'met' && before.certifiedMs === undefined) return undefined
+  const isOlder = (offered.certifiedMs ?? 0) < (before.certifiedMs ?? 0)
+  if (isOlder || before.replaced?.includes(offered.key)) return undefined
+  return withReplacedKeys(offered, before)
+}
+
+export function withReplacedKeys(pin: PostQuantumPin, before: PostQuantumPin): PostQuantumPin {
+  const keys = new Set([...(before.replaced ?? []), before.key, ...(pin.replaced ?? [])])
+  keys.delete(pin.key)
+  return keys.size === 0 ? pin : { ...pin, replaced: [...keys].slice(-replacedKeysMax) }
+}
+
 export class PostQuantumPins {
   readonly #document: SharedDocument<AgentId, PostQuantumPin>
   /** Pins that could not be stored. They hold until the process ends. */
@@ -48,7 +75,9 @@ export class PostQuantumPins {
 
   /** Throws `NODE_HOME` if the pins are damaged, because going on without them would let forgers in. */
   static async open(store: Store): Promise<PostQuantumPins> {
-    return new PostQuantumPins(await SharedDocument.open(store, postQuantumPinsForm))
+    const pins = new PostQuantumPins(await SharedDocument.open(store, postQuantumPinsForm))
+    await pins.#addDates(store)
+    return pins
   }
 
   /** Forgetting older pins instead would let a crowd remove one. */
@@ -61,11 +90,14 @@ export class PostQuantumPins {
   }
 
   get(agent: AgentId): PostQuantumPin | undefined {
-    return this.#document.entries.get(agent) ?? this.#unkept.get(agent)
+    const [stored, unkept] = [this.#document.entries.get(agent), this.#unkept.get(agent)]
+    // A full disk must not bring back a key that a certificate has replaced.
+    return (stored && unkept && certifiedPin(stored, unkept)) ?? stored ?? unkept
   }
 
   list(): PostQuantumPin[] {
-    return [...new Map([...this.#unkept, ...this.#document.entries]).values()]
+    const agents = new Set([...this.#unkept.keys(), ...this.#document.entries.keys()])
+    return [...agents].flatMap((agent) => this.get(agent) ?? [])
   }
 
   /** Adds or replaces a pin, which holds at once. Resolves when it is durable. */
@@ -100,6 +132,23 @@ export class PostQuantumPins {
     return { [Symbol.dispose]: () => void this.#watchers.delete(watcher) }
   }
 
+  /** An earlier version stored pins without a date, but it kept the last certificate of each peer. */
+  async #addDates(store: Store): Promise<void> {
+    const isUndated = (pin?: PostQuantumPin): boolean =>
+      pin?.source === 'certificate' && pin.certifiedMs === undefined
+    const dated: PostQuantumPin[] = []
+    for (const pin of this.list().filter(isUndated)) {
+      const [leaf] = await storedChain(store, pin.agent)
+      const isNamed = leaf !== undefined && certifiedKeyOf([leaf])?.key === pin.key
+      dated.push({ ...pin, certifiedMs: isNamed ? leaf.notBeforeMs : 0 })
+    }
+    if (dated.length === 0) return
+    this.refresh()
+    const unchanged = dated.filter(({ agent }) => isUndated(this.get(agent)))
+    // An agent also starts on a disk that is full.
+    await Promise.allSettled(unchanged.map((pin) => this.#document.put(pin.agent, pin)))
+  }
+
   #tell(agent: AgentId, isOurs: boolean): void {
     for (const watcher of this.#watchers) watcher(agent, isOurs)
   }
@@ -114,6 +163,9 @@ function readPins(value: unknown): [AgentId, PostQuantumPin][] {
     typeof pin?.agent === 'string' &&
     parseAgentId(pin.agent).ok &&
     isFingerprint(pin.key) &&
+    Number.isFinite(pin.certifiedMs ?? 0) &&
+    (pin.replaced === undefined ||
+      (Array.isArray(pin.replaced) && pin.replaced.every(isFingerprint))) &&
     (pin.source === 'met' || pin.source === 'manual' || pin.source === 'certificate')
   if (Array.isArray(value) && value.every(isPin)) return value.map((pin) => [pin.agent, pin])
   const message = `${postQuantumPinsForm.path} is damaged; restore the home from a backup`

@@ -10,3 +10,5 @@ export const homePathBytesMax = 480
 
 /** Peers whose post-quantum key is pinned at a first session. */
 export const postQuantumPinsMax = 100_000
+/** Replaced keys that one pin remembers. Earlier ones are refused only by the date of their certificate. */
+export const replacedKeysMax = 16

@@ -9,7 +9,7 @@ import type { PeerInfo, Traffic } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import type { AgentId, SharedDocument, TrustStore } from '@myelin/identity'
 import { homeLookMs } from '../admission/home-watch.ts'
-import type { PostQuantumPins } from '../admission/post-quantum-pins.ts'
+import { certifiedPin, type PostQuantumPins } from '../admission/post-quantum-pins.ts'
 import { removalReason } from '../admission/revoked-agents.ts'
 import { afterSendingMs } from '../agent/closing-progress.ts'
 import type { Home } from '../home/home.ts'
@@ -199,11 +199,13 @@ export class WorkerGroup implements AgentWorkers {
     await this.trust.remove(agent).finally(() => reported.splice(reported.indexOf(agent), 1))
   }
 
-  /** If two workers have met different keys, the first one holds for all. */
+  /** If two workers have met different keys, the first one holds for all, unless a certificate replaces it. */
   async #takePin({ agent, pin }: PinChange): Promise<void> {
     const before = this.#pins.get(agent)
+    const certified = before && pin && certifiedPin(before, pin)
     if (pin === undefined) await this.#pins.remove(agent)
     else if (before === undefined || pin.source === 'manual') await this.#pins.put(pin)
+    else if (certified !== undefined) await this.#pins.put(certified)
     else if (before.key !== pin.key) this.#tellAll({ kind: 'pin', agent, pin: before })
   }
 
