@@ -58,6 +58,7 @@ export {
 } from './backup/backup-format.ts'
 export { filesInUse, noteFilesInUse } from './backup/files-in-use.ts'
 export { hasPassphrase } from './backup/home-passphrase.ts'
+export { missingFiles } from './backup/named-files.ts'
 export { type RestoredFolder, type RestoreOptions, restoreFolder } from './backup/restore-folder.ts'
 export { confirmRestore } from './backup/restore-todo.ts'
 export { type SavedFolder, type SaveOptions, saveFolder } from './backup/save-folder.ts'

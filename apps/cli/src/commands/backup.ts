@@ -26,13 +26,15 @@ export const backup = defineCommand({
   examples: ['myelin backup /backups/alice', 'myelin backup /backups/ca --ca .myelin-ca'],
   run: async ({ operands, options, environment, output }) => {
     const { hasPassphrase, saveFolder } = await import('@myelin/node')
-    const source =
+    const { missing, ...source } =
       options.ca === undefined
         ? await agentSource({ options, environment })
-        : { folder: options.ca }
+        : { folder: options.ca, missing: [] }
     const passphrase = options.unencrypted ? undefined : passphraseOf(environment)
     const saved = await saveFolder({ ...source, passphrase, target: operands.folder })
     const { kind, files, left, settings, isEncrypted } = saved
+    for (const { setting, path } of missing)
+      output.note(`warning: ${setting} names ${path}, which does not exist`)
     // A scheduled job that has never needed the passphrase must not be left without backups.
     if (!isEncrypted && !options.unencrypted && (await hasPassphrase(source.folder)))
       output.note(
@@ -50,8 +52,9 @@ export const backup = defineCommand({
 
 /** The home, and the files outside of it that the settings of this call or of the last "myelin up" name. */
 async function agentSource(request: AgentRequest) {
-  const { filesInUse } = await import('@myelin/node')
+  const { filesInUse, missingFiles } = await import('@myelin/node')
   const { configuration, home, files: read } = await loadAgentSettings(request)
   const files = read.map(({ name }) => name)
-  return { folder: home, ...(await filesInUse(home, { configuration, files })) }
+  const missing = missingFiles(configuration)
+  return { folder: home, missing, ...(await filesInUse(home, { configuration, files })) }
 }

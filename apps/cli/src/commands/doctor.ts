@@ -56,6 +56,7 @@ export const doctor = define({
       judgeNode(process.versions.node),
       ...(finding === undefined ? [] : [finding]),
       ...(settings === undefined ? [] : await examineFips(settings.configuration.crypto.isFips)),
+      ...(settings === undefined ? [] : await examineFiles(settings)),
       ...(home?.findings ?? []),
       ...(settings === undefined ? [] : await examineNetwork(settings, home)),
       ...(settings === undefined
@@ -107,6 +108,16 @@ async function settingsOf(
     const mend = home === undefined ? 'myelin init' : `myelin init --home ${shellWord(home)}`
     return { finding: { about: 'home', state, says, mend } }
   }
+}
+
+async function examineFiles({ configuration }: AgentSettings): Promise<Finding[]> {
+  const { missingFiles } = await import('@myelin/node')
+  return missingFiles(configuration).map(({ setting, path }) => ({
+    about: 'settings',
+    state: 'fault',
+    says: `${setting} names ${path}, which does not exist`,
+    mend: 'put the file there, or change the setting',
+  }))
 }
 
 async function examineNetwork(

@@ -7,6 +7,7 @@ import { utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { meshKeyPath } from '../home/mesh-key-file.ts'
+import { namedFiles } from './named-files.ts'
 
 /** It is true only on this machine, so it is neither saved nor restored. */
 export const filesInUseName = 'files-in-use.json'
@@ -45,18 +46,15 @@ export async function filesInUse(home: string, inUse: SettingsInUse): Promise<Fi
 
 /** Private keys of certificates and files with passwords are left out. */
 function namedBy({ configuration, files }: SettingsInUse) {
-  const { access, audit, certificates, keys, mailbox, mesh, tls } = configuration
-  const hasMeshKey = mesh.admission === 'accept' || mesh.keyFile !== undefined
+  const { audit, mailbox, mesh } = configuration
+  const named = namedFiles(configuration)
+  // A certificate may be in one file with its key.
+  const secrets = named.flatMap(({ kind, path }) => (kind === 'secret' ? path : []))
   const settings = [
-    ...[...files, access.policyFile, access.cedarFile, keys.caFile, tls.caFile],
-    ...[
-      certificates.anchorsFile,
-      certificates.chainFile,
-      audit.rekorKeyFile,
-      audit.timestampRootFile,
-    ],
-    hasMeshKey ? meshKeyPath(mesh.keyFile) : undefined,
-  ].flatMap((path) => (path === undefined ? [] : [resolve(path)]))
+    ...files,
+    ...named.flatMap(({ kind, path }) => (kind === 'saved' && !secrets.includes(path) ? path : [])),
+    ...(mesh.admission === 'accept' ? [meshKeyPath(mesh.keyFile)] : []),
+  ].map((path) => resolve(path))
   const elsewhere: Record<string, string> = {}
   if (mailbox.file !== undefined) elsewhere['mail/mail.db'] = resolve(mailbox.file)
   if (audit.file !== undefined) elsewhere['audit/log.db'] = resolve(audit.file)
