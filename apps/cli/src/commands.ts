@@ -59,6 +59,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   'ca recover': async () => (await import('./commands/ca/recover.ts')).caRecover,
   'ca reshare': async () => (await import('./commands/ca/reshare.ts')).caReshare,
   'ca revoke': async () => (await import('./commands/ca/revoke.ts')).caRevoke,
+  'ca retire': async () => (await import('./commands/ca/retire.ts')).caRetire,
   'ca crl': async () => (await import('./commands/ca/crl.ts')).caCrl,
   'ca ocsp': async () => (await import('./commands/ca/ocsp.ts')).caOcsp,
   'ca bundle': async () => (await import('./commands/ca/bundle.ts')).caBundle,

@@ -17,6 +17,7 @@ import type { KeyProvider } from '@myelin/identity'
 import { type CertificateRequest, networkUri, type RevocationReason } from '@myelin/identity/x509'
 import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import { EvidenceDesk } from './attested/evidence-desk.ts'
+import { Measurements } from './attested/measurements.ts'
 import { type AuthorityWarning, authorityWarnings } from './authority-warnings.ts'
 import { AuthorityError, MembersError } from './errors.ts'
 import type { ClusterGrantsReader } from './grant-sources.ts'
@@ -85,6 +86,7 @@ export interface AuthorityOptions {
 /** Issues and revokes certificates. */
 export class CertificateAuthority implements Disposable {
   readonly issuers: IssuerTable
+  readonly measurements: Measurements
   readonly lists: ListPublisher
   readonly bundles: TrustBundles
   readonly ocsp: OcspResponder
@@ -100,6 +102,7 @@ export class CertificateAuthority implements Disposable {
     this.#isHeld = restoreHold(path === ':memory:' ? undefined : this.#folder, 'peers')
     this.parts = parts
     this.issuers = parts.issuers
+    this.measurements = new Measurements(parts)
     this.lists = parts.lists
     this.bundles = new TrustBundles(parts)
     this.ocsp = new OcspResponder(parts)

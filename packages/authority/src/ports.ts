@@ -26,6 +26,12 @@ export type AuthorityEvent =
       readonly reason: RevocationReason
     }
   | { readonly kind: 'issuer-distrusted'; readonly issuer: string }
+  | {
+      readonly kind: 'measurement-retired'
+      readonly measurement: string
+      readonly successors: readonly string[]
+    }
+  | { readonly kind: 'measurement-reinstated'; readonly measurement: string }
   /** The BBS key, in hexadecimal, that signs the anonymous credentials of a day since 1970. */
   | { readonly kind: 'credential-key'; readonly day: number; readonly key: string }
 

@@ -58,6 +58,12 @@ function fieldsOf(event: AuthorityEvent): Omit<AuditFields['CERTIFICATE'], 'time
     const issuer = `credentials of ${day}`
     return { event: 'issued', serial: '', issuer, subject: event.key, reason: 'BBS key' }
   }
+  if ('measurement' in event) {
+    const entry = { serial: '', issuer: 'measurements', subject: event.measurement }
+    return event.kind === 'measurement-retired'
+      ? { ...entry, event: 'revoked', reason: ['retired', ...event.successors].join(' ') }
+      : { ...entry, event: 'issued', reason: 'reinstated' }
+  }
   const { issuer } = event
   switch (event.kind) {
     case 'certificate-issued': {

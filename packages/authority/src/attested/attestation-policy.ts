@@ -7,6 +7,7 @@ import { sha256 } from '@myelin/crypto'
 import { AuthorityError } from '../errors.ts'
 import { attestationPolicyBytesMax } from '../limits.ts'
 import type { CertificateRegister } from '../register/certificate-register.ts'
+import { acceptedMeasurements, isRetired } from '../register/retired-measurements.ts'
 
 /** The evidence that enrolment and each renewal need. */
 export interface AttestationPolicy {
@@ -39,10 +40,7 @@ export async function preparePolicy(policy: AttestationPolicy): Promise<StoredPo
   const { evidenceKinds } = await import('@myelin/attestation')
   if (!evidenceKinds.includes(kind))
     throw unusable(`there is no such kind of evidence; use ${evidenceKinds.join(', ')}`)
-  if (
-    measurements.length === 0 ||
-    !measurements.every((one) => /^(?:[\da-f]{2}){32,64}$/i.test(one))
-  )
+  if (measurements.length === 0 || !measurements.every(isMeasurement))
     throw unusable('attestation needs a measurement; give 64 to 128 hexadecimal digits')
   if (allow?.includes('no-nonce'))
     throw unusable('evidence without a nonce can be copied; do not allow no-nonce')
@@ -60,7 +58,24 @@ export async function preparePolicy(policy: AttestationPolicy): Promise<StoredPo
   if (text.length > attestationPolicyBytesMax)
     throw unusable('the policy for attestation is too large; name fewer roots or keys')
   const hash = hexEncode(sha256(utf8Encode(text)))
-  return { hash, save: (register) => register.set(`attestation ${hash}`, text) }
+  const save = (register: CertificateRegister): void => {
+    const retired = measurements.find((one) => isRetired(register, one))
+    if (retired !== undefined) throw unusable(`the measurement ${retired} is retired; name another`)
+    register.set(`attestation ${hash}`, text)
+  }
+  return { hash, save }
+}
+
+export function isMeasurement(text: string): boolean {
+  return /^(?:[\da-f]{2}){32,64}$/i.test(text)
+}
+
+/** The measurements that tokens have ever named, in lower case. */
+export function namedMeasurements(register: CertificateRegister): string[] {
+  return register
+    .all("SELECT value FROM settings WHERE name GLOB 'attestation *'")
+    .flatMap(({ value }): string[] => JSON.parse(String(value)).measurements ?? [])
+    .map((one) => one.toLowerCase())
 }
 
 export function areRegisters(list: unknown): list is number[] {
@@ -73,12 +88,14 @@ export type LoadedPolicy = EvidencePolicy & {
   readonly registers: readonly number[]
 }
 
+/** Returns the policy with the successors of retired measurements in their place. */
 export function loadPolicy(register: CertificateRegister, hash: string): LoadedPolicy | undefined {
   const text = register.setting(`attestation ${hash}`)
   if (text === undefined || hexEncode(sha256(utf8Encode(text))) !== hash) return undefined
   const stored = JSON.parse(text)
   const decoded = (list?: string[]) => list?.map((one) => base64urlDecode(one))
-  return { ...stored, roots: decoded(stored.roots), keys: decoded(stored.keys) }
+  const measurements = acceptedMeasurements(register, stored.measurements)
+  return { ...stored, measurements, roots: decoded(stored.roots), keys: decoded(stored.keys) }
 }
 
 function unusable(message: string): AuthorityError {

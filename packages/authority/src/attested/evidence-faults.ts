@@ -30,6 +30,6 @@ export const evidenceFaults: Readonly<Record<AttestationFault, string>> = {
   evidence_unlocked: weak('the device is unlocked'),
   evidence_nonce: 'the evidence was made for another challenge or key; try again',
   evidence_measurement:
-    'other software was started; start the expected one, or ask for a new token',
+    'other software was started, or its measurement is retired; start an accepted one, or ask for a new token',
   evidence_claim: 'a claim has another value than the token demands; ask for a new token',
 }

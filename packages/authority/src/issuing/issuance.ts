@@ -25,6 +25,7 @@ import { urlsOf } from '../authority-urls.ts'
 import { grantOf } from '../grants.ts'
 import { clockSkewMs } from '../limits.ts'
 import { isDuplicate } from '../register/certificate-register.ts'
+import { isRetired } from '../register/retired-measurements.ts'
 import { nameFieldsOf } from './certificate-names.ts'
 import { checkIssuance, type IssuanceRequest, type PolicyFault } from './issuance-policy.ts'
 import { type Issuer, storedCertificate } from './issuer.ts'
@@ -49,6 +50,8 @@ export type IssuanceFault =
   | 'issuer_key_absent'
   /** The contract that grants capabilities cannot be read. */
   | 'grants_unreadable'
+  /** The attested measurement is retired. */
+  | 'evidence_measurement'
 
 /** Why a certificate cannot be used for a request. */
 export type CertificateFault = 'certificate_unknown' | 'certificate_expired' | 'certificate_revoked'
@@ -108,9 +111,11 @@ export async function issueCertificate<Fault extends string = never>(
   const attested = request.attestation && { attested: attestationText(request.attestation) }
   const event = { ...entry, ...attested, capabilities, serialNumber: serialText(serialNumber) }
   try {
-    const refusal = await parts.register.write((): Fault | 'issuer_unknown' | undefined => {
+    const refusal = await parts.register.write((): Fault | IssuanceFault | undefined => {
       // Evidence, grants and signing can take seconds, and any process may revoke in that time.
       if (parts.issuers.byLabel(issuer.label)?.distrustedMs !== undefined) return 'issuer_unknown'
+      if (request.attestation && isRetired(parts.register, request.attestation.measurement))
+        return 'evidence_measurement'
       const lapse = basis?.confirm(serialNumber)
       if (lapse !== undefined) return lapse
       const [issuedMs, renews] = [parts.clock.wallMs(), basis?.renews]

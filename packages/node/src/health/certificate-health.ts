@@ -23,7 +23,7 @@ const renewalMends: readonly (readonly [RegExp, string])[] = [
   [/ does not answer \(/, 'start its authority, or check the network; the agent tries again'],
   [
     /\(evidence_(?:measurement|claim)\)/,
-    `boot the software that its token names, or ${enrolAgain}`,
+    `boot the software that its authority accepts, or ${enrolAgain}`,
   ],
   [/\(certificate_(?:unknown|revoked)\)/, enrolAgain],
   [/\b(?:certificate_expired|client_certificate|issuer_distrusted)\b/, recover],

@@ -5,6 +5,7 @@ import { lapseTexts, memberTexts, warningText } from '../../authority/authority-
 import { capabilityWords } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority } from '../../authority/authority-home.ts'
 import { recoveryBackMs } from '../../authority/lapsed-holders.ts'
+import { attestedText, retirementText } from '../../authority/measurement-lines.ts'
 
 export const caShow = defineCommand({
   name: 'ca show',
@@ -56,7 +57,9 @@ export const caShow = defineCommand({
       notAfter: new Date(entry.notAfterMs).toISOString(),
       revoked: entry.revokedMs === undefined ? null : new Date(entry.revokedMs).toISOString(),
       reason: entry.reason ?? null,
+      attested: authority.measurements.attestationOf(entry) ?? null,
     }))
+    const { retired } = authority.measurements
     const { warnings, url = null, network } = authority
     const grants = (await import('@myelin/authority')).grantSourceText(authority) ?? null
     const lapsed = authority.recovery.lapsed(nowMs - recoveryBackMs)
@@ -65,9 +68,20 @@ export const caShow = defineCommand({
       ...warnings.map((warning) => warningText(authority, warning)),
       ...lapseTexts(authority, lapsed),
     ]
-    const document = { url, network, issuers, certificates, warnings, grants, lapsed, advice }
+    const document = {
+      url,
+      network,
+      issuers,
+      certificates,
+      warnings,
+      grants,
+      retired,
+      lapsed,
+      advice,
+    }
     output.result(document, function* () {
       if (grants !== null) yield `capabilities are granted by ${printable(grants)}`
+      yield* retired.map(retirementText)
       const head = ['ISSUER', 'SUBJECT', 'KEY', 'MAY GRANT', 'ENDS', 'LIST', 'STATE']
       const rows = issuers.map((issuer, i) => [
         issuer.label,
@@ -81,6 +95,7 @@ export const caShow = defineCommand({
       yield* output.table([head, ...rows], { spare: ['LIST', 'KEY'], wrap: 'MAY GRANT' })
       yield ''
       const distrusted = new Set(all.flatMap((one) => (one.distrustedMs ? one.label : [])))
+      const hasAttested = certificates.some(({ attested }) => attested !== null)
       const certificateRows = certificates.map((entry) => [
         entry.serialNumber,
         printable(entry.subject),
@@ -91,8 +106,17 @@ export const caShow = defineCommand({
           : distrusted.has(entry.issuer)
             ? 'issuer distrusted'
             : timeLeft(Date.parse(entry.notAfter) - nowMs),
+        ...(hasAttested ? [attestedText(entry.attested, retired)] : []),
       ])
-      yield* output.table([['SERIAL', 'SUBJECT', 'KIND', 'ISSUER', 'ENDS'], ...certificateRows], {
+      const columns = [
+        'SERIAL',
+        'SUBJECT',
+        'KIND',
+        'ISSUER',
+        'ENDS',
+        ...(hasAttested ? ['ATTESTED'] : []),
+      ]
+      yield* output.table([columns, ...certificateRows], {
         spare: ['KIND', 'ISSUER'],
         whole: 'SERIAL',
       })
