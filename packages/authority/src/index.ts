@@ -55,7 +55,7 @@ export {
   type RenewOptions,
   renewEnrolled,
 } from './client/enrol.ts'
-export { type HeldCertificate, loadHeld, type Trust } from './client/held-certificate.ts'
+export { type HeldCertificate, loadHeld, saveHeld, type Trust } from './client/held-certificate.ts'
 export { askOcsp, type OcspQuestion } from './client/ocsp-client.ts'
 export { ResourceFeed, type ResourceFeedOptions } from './client/resource-feed.ts'
 export { AuthorityError, type AuthorityErrorCode } from './errors.ts'

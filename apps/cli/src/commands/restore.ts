@@ -37,7 +37,7 @@ export const restore = defineCommand({
     after: {
       kind: 'text',
       value: 'DIR',
-      describes: 'The original folder. What it has revoked since the backup stays revoked.',
+      describes: 'The original folder. What it has revoked or required since the backup stays so.',
     },
     'whole-cluster': {
       kind: 'flag',
@@ -102,11 +102,7 @@ export const restore = defineCommand({
     output.result({ folder, kind, made, files, todo, trustTodo, putBack, withdrawn, start }, () => [
       `restored the ${kind} of ${made} to ${folder}`,
       ...putBack.map((path) => `the settings in ${printableReason(path)} are in place`),
-      ...(after === undefined
-        ? []
-        : [
-            `${kind === 'agent' ? 'agents' : 'certificates'} whose rights ${after} has taken since: ${withdrawn}`,
-          ]),
+      ...(after === undefined ? [] : [`rights that ${after} has taken since: ${withdrawn}`]),
       ...notes[kind],
       ...steps.map((step) => printableReason(step)),
       ...(steps.length > 0 ? [`${when}, run: ${confirming}`] : []),

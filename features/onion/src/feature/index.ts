@@ -42,8 +42,8 @@ export const onionRoutes: Feature<OnionRoutes, { onion: typeof onionSettings }, 
   settings: { onion: onionSettings },
   reservedTypes: ['onion', 'onion-peer'],
   stores: [{ path: hiddenFolder, writers: 'several', save: 'copy', restore: 'goes on' }],
-  restore: ({ names }) =>
-    names.some((name) => name.startsWith(`${hiddenFolder}/`))
+  restore: ({ names, original }) =>
+    original === undefined && names.some((name) => name.startsWith(`${hiddenFolder}/`))
       ? [
           'Peers that were hidden after the backup are called directly once; to prevent that, add their ids to the setting onion.hide before the first start.',
         ]

@@ -1,21 +1,25 @@
-// Carries over what the original home has withdrawn since the backup. It only takes rights away and
-// gives none, because that home may have been in other hands.
+// Carries over what the original home has withdrawn since the backup. It trusts no agent and gives
+// no role, because that home may have been in other hands.
 
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { describeError } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
-import { SharedDocument, TrustStore } from '@myelin/identity'
+import { SharedDocument, type TrustEntry, TrustStore } from '@myelin/identity'
 import { readDatabaseCopy } from '@myelin/storage'
-import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
+import { postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { HomeDatabase, homeDatabaseName } from '../home/home-database.ts'
 import { backupError } from './backup-format.ts'
+import { carryOverDistrust, carryOverPeerCertificates } from './later-certificates.ts'
+import type { CarriedOver, Comparison } from './later-changes.ts'
+import { carryOverPeerFiles, carryOverPins, ownKeyNotes } from './later-pins.ts'
 
-/** Resolves with the number of agents that lose rights. Throws `NODE_BACKUP`. */
-export async function carryOverRemovals(folder: string, original: string): Promise<number> {
+/** Counts each agent and each issuer once. Throws `NODE_BACKUP`. */
+export async function carryOverRemovals(folder: string, original: string): Promise<CarriedOver> {
   const { trusted, revoked, pinned } = await readOriginal(original, folder).catch((cause) => {
     const message = `cannot read ${join(original, homeDatabaseName)}: ${describeError(cause)}`
     throw backupError(`${message}; name the original home, or restore without --after`, cause)
@@ -24,28 +28,52 @@ export async function carryOverRemovals(folder: string, original: string): Promi
   const database = HomeDatabase.open(folder)
   opened.defer(() => database?.close())
   const store = { ...fileStore(folder), ...(database && { share: database.share.bind(database) }) }
-  const trust = await TrustStore.open(store)
   const changed = new Set<string>()
-  for (const entry of trust.list()) {
-    const later = trusted.get(entry.agent)
-    const roles = entry.roles.filter((role) => later?.includes(role))
-    if (later !== undefined && roles.length === entry.roles.length) continue
-    // An entry without roles may have more rights than one with a narrow role.
-    const isLeft = later !== undefined && (roles.length > 0 || later.length === 0)
-    await (isLeft ? trust.add({ ...entry, roles }) : trust.remove(entry.agent))
-    changed.add(entry.agent)
-  }
+  const homes: Comparison = { store, original: fileStore(original), changed, doubts: [] }
+  await carryOverTrust(homes, trusted)
   const blocked = await SharedDocument.open(store, revokedAgentsForm)
   for (const [agent, reason] of revoked) {
     if (blocked.entries.has(agent)) continue
     await blocked.put(agent, reason)
     changed.add(agent)
   }
-  const pins = await PostQuantumPins.open(store)
-  // A later pin only narrows who can be that agent. It replaces none, and counts as merely met.
-  for (const [agent, { key }] of pinned)
-    if (pins.get(agent) === undefined) await pins.put({ agent, key, source: 'met' })
-  return changed.size
+  await carryOverPeerCertificates(homes)
+  await carryOverPins(homes, new Map(pinned))
+  await carryOverPeerFiles(homes)
+  await carryOverDistrust(homes)
+  return { count: changed.size, doubts: homes.doubts, notes: await ownKeyNotes(homes) }
+}
+
+async function carryOverTrust(
+  { store, changed, doubts }: Comparison,
+  trusted: ReadonlyMap<string, TrustEntry>,
+): Promise<void> {
+  const trust = await TrustStore.open(store)
+  for (const entry of trust.list()) {
+    const later = trusted.get(entry.agent)
+    if (entry.roles.length === 0 && later !== undefined && later.roles.length > 0)
+      doubts.push(
+        `The original has given roles to ${entry.agent}, which has none here; check "myelin trust list".`,
+      )
+    const left = later && narrowed(entry, later)
+    if (isDeepStrictEqual(left, entry)) continue
+    await (left ? trust.add(left) : trust.remove(entry.agent))
+    changed.add(entry.agent)
+  }
+}
+
+/** What both entries allow. */
+function narrowed({ swarm, ...entry }: TrustEntry, later: TrustEntry): TrustEntry | undefined {
+  const roles = entry.roles.filter((role) => later.roles.includes(role))
+  // An entry without roles may have more rights than one with a narrow role.
+  if (roles.length === 0 && entry.roles.length > 0 && later.roles.length > 0) return undefined
+  const introducedBy = entry.introducedBy ?? later.introducedBy
+  return {
+    ...entry,
+    roles,
+    ...(swarm !== undefined && swarm === later.swarm && { swarm }),
+    ...(introducedBy !== undefined && { introducedBy }),
+  }
 }
 
 /** False only if both homes name their agents, and these differ. A lost key file does not count. */
@@ -66,10 +94,10 @@ function readOriginal(original: string, folder: string) {
       database
         .rows('SELECT text FROM entry WHERE document = ? AND text IS NOT NULL', [document])
         .map(([text]) => JSON.parse(String(text)))
-    const entries: { agent: string; roles: string[] }[] = read('trust.json').flat()
+    const entries: TrustEntry[] = read('trust.json').flat()
     return {
       pinned: [...postQuantumPinsForm.decode(read(postQuantumPinsForm.path).flat())],
-      trusted: new Map(entries.map(({ agent, roles }) => [agent, roles])),
+      trusted: new Map(entries.map((entry) => [entry.agent, entry])),
       revoked: read(revokedAgentsForm.path).flatMap((one) => [...revokedAgentsForm.decode(one)]),
     }
   })

@@ -28,7 +28,7 @@ import { BackupKey } from './backup-key.ts'
 import { copyCoded } from './file-copy.ts'
 import { filesInUseName } from './files-in-use.ts'
 import { homesOf, placeOf } from './inner-homes.ts'
-import { carryOverRemovals, mayBeSameAgent } from './later-removals.ts'
+import type { CarriedOver } from './later-changes.ts'
 import { makeFolder } from './new-folder.ts'
 import { renewEpoch, renewMailbox } from './renew-mailbox.ts'
 import { applyRestoreEffects, setAside } from './restore-effects.ts'
@@ -47,7 +47,10 @@ const tokensOfOldHomes = 'join-tokens.json'
 const trustedAgain =
   'Agents that were removed from the trust store after the backup would be trusted again, so this agent connects to no peer until you confirm the restore; check "myelin trust list".'
 const validAgain =
-  'Certificates that were revoked after the backup would be valid again, so this authority serves nothing until you confirm the restore; revoke them again with "myelin ca revoke".'
+  'Certificates that were revoked after the backup would be valid again, so this authority serves nothing until you confirm the restore; revoke them again with "myelin ca revoke", and repeat any later "myelin ca retire" or --grants.'
+const uncompared =
+  'The settings have not been compared with those of the original; compare them, or restore again.'
+const heldUntilDone = 'No peer is served until you confirm the restore.'
 const removedHome =
   'This agent was removed or replaced after the backup, and is back; remove it again if you do not want it.'
 
@@ -75,7 +78,7 @@ export interface RestoredFolder extends BackupManifest {
   readonly todo: readonly string[]
   /** The same for the trust list. Unless this is empty, peers are held back until `confirmRestore`. */
   readonly trustTodo: readonly string[]
-  /** The number of agents or certificates that have lost rights because of `after`. */
+  /** The number of agents, certificates, issuers, measurements and settings that `after` has restricted. */
   readonly withdrawn: number
   /** Files of settings that are in their places. The others are named in `todo`. */
   readonly putBack: readonly string[]
@@ -111,10 +114,21 @@ export async function restoreFolder(options: RestoreOptions): Promise<RestoredFo
   const keep = async (home: string, effects: Effects, kept: readonly SavedSetting[]) => {
     await keepTodo(home, [...effects.trustTodo, ...todoWith(effects, kept)])
   }
-  const effects = await makeFolder(folder, async (partial) => {
+  const { carryOverSettings, readOriginalSettings } = await import('./later-settings.ts')
+  // This comes first, because a saved file may be put back where the original had its own.
+  const later =
+    options.after === undefined || manifest.kind !== 'agent'
+      ? undefined
+      : await readOriginalSettings(options.after, settings)
+  let wasHeld = false
+  let effects = await makeFolder(folder, async (partial) => {
     await copyFiles(options, { manifest, key, partial })
     const effects = await renewHomes(options, manifest, partial)
-    await keep(partial, effects, settings)
+    wasHeld = restoreHold(partial, 'peers')()
+    // Settings can be compared only in their places, and the process may end before that.
+    if (later !== undefined) await hold(partial, true, options)
+    const trustTodo = [...effects.trustTodo, ...(later === undefined ? [] : [uncompared])]
+    await keep(partial, { ...effects, trustTodo }, settings)
     return effects
   }).catch((cause) => {
     if (cause instanceof NodeError && cause.code === 'NODE_BACKUP') throw cause
@@ -124,9 +138,22 @@ export async function restoreFolder(options: RestoreOptions): Promise<RestoredFo
   const places: (string | undefined)[] = []
   for (const setting of settings) places.push(await putBack(folder, setting))
   const kept = settings.filter((_, at) => places[at] === undefined)
-  if (kept.length < settings.length) await keep(folder, effects, kept)
+  if (later !== undefined) {
+    const { count, doubts, notes } = await carryOverSettings(folder, later, places)
+    effects = {
+      todo: [...effects.todo, ...notes],
+      trustTodo: [...effects.trustTodo, ...doubts.map((doubt) => `${doubt} ${heldUntilDone}`)],
+      withdrawn: effects.withdrawn + count,
+    }
+    if (!wasHeld && doubts.length === 0) await hold(folder, false, options)
+  }
+  if (later !== undefined || kept.length < settings.length) await keep(folder, effects, kept)
   const done = places.filter((place) => place !== undefined)
   return { ...manifest, ...effects, todo: todoWith(effects, kept), putBack: done }
+}
+
+function hold(home: string, isHeld: boolean, { holdsJobs }: RestoreOptions): Promise<void> {
+  return keepHolds(home, !isHeld ? [] : holdsJobs ? ['peers', 'jobs'] : ['peers'])
 }
 
 async function copyFiles(
@@ -177,14 +204,16 @@ async function renewHomes(
     const carried = original === undefined ? undefined : await carryOver(kind, folder, original)
     withdrawn += carried?.count ?? 0
     // An original whose own restore was never confirmed lacks revocations, too.
-    const isHeld = carried?.isComplete !== true || restoreHold(original, 'peers')()
+    const isHeld = carried === undefined || restoreHold(original, 'peers')()
     const isBack = original === undefined && options.after !== undefined
     const doubt = kind === 'agent' ? trustedAgain : validAgain
     if (isHeld) trustTodo.unshift(where + (isBack ? removedHome : doubt))
-    await keepHolds(folder, !isHeld ? [] : options.holdsJobs ? ['peers', 'jobs'] : ['peers'])
+    const { doubts = [], notes = [] } = carried ?? {}
+    trustTodo.unshift(...doubts.map((one) => `${where}${one} ${heldUntilDone}`))
+    await hold(folder, isHeld || doubts.length > 0, options)
     const aside = (name: string) => setAside(folder, name)
     const restoring = { folder, names, isWholeCluster, original, setAside: aside }
-    const sentences = await applyRestoreEffects(restoring, features)
+    const sentences = [...notes, ...(await applyRestoreEffects(restoring, features))]
     todo.unshift(...sentences.map((sentence) => where + sentence))
   }
   const [mail, audit] = [elsewhere['mail/mail.db'], elsewhere['audit/log.db']]
@@ -199,10 +228,13 @@ async function renewHomes(
   return { todo, trustTodo, withdrawn }
 }
 
-/** `isComplete` is false if the original has revocations that could not be taken over. */
-async function carryOver(kind: BackupManifest['kind'], folder: string, original: string) {
+async function carryOver(
+  kind: BackupManifest['kind'],
+  folder: string,
+  original: string,
+): Promise<CarriedOver> {
   if (kind === 'agent')
-    return { count: await carryOverRemovals(folder, original), isComplete: true }
+    return await (await import('./later-removals.ts')).carryOverRemovals(folder, original)
   const { carryOverRevocations } = await import('@myelin/authority/restore')
   return await carryOverRevocations(join(folder, registerName), join(original, registerName))
 }
@@ -215,6 +247,7 @@ async function originalOf(
 ): Promise<string | undefined> {
   if (after === undefined) return undefined
   const original = resolve(after, home)
+  const { mayBeSameAgent } = await import('./later-removals.ts')
   const isSame = await mayBeSameAgent(folder, original)
   if (home !== '') return isSame && existsSync(original) ? original : undefined
   if (isSame) return original
