@@ -156,7 +156,7 @@ test('a saved file that overrides a later requirement holds the restore', async 
 
 for (const [name, text] of [
   ['policy.json', '{ "roles": {} }'],
-  ['.myelin/requirements.json', '{'],
+  ['.myelin/myelin-requirements.json', '{'],
   ['unrelated', ''],
 ] as const)
   test(`a change of the file ${name} ${text ? 'holds' : 'does not hold'} the restore`, async () => {
