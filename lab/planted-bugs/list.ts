@@ -315,7 +315,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'admitted-before-durable',
     what: 'an agent is admitted before the use of its token is on disk, so the token is valid again after a crash',
-    edits: edit(`${access}/peer-judge.ts`, '    await durable\n', '    void durable\n'),
+    edits: edit(`${access}/token-use.ts`, '  await durable\n', '  void durable\n'),
     by: simulated('joining'),
   },
   {
