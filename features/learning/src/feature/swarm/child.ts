@@ -76,5 +76,8 @@ export class Child {
 /** The last line that a process printed before it ended. */
 export function reasonOf(stderr: string): string {
   const last = stderr.split('\n').at(-1) ?? ''
-  return last === '' ? '' : ` (${printable(last)})`
+  const mend = /SESSION_(?:CERTIFICATE|POST_QUANTUM_KEY)|FABRIC_FORBIDDEN/.test(last)
+    ? '; it is a new agent, which lacks what the settings require, so start without --data (or with --here 0), and run "myelin learn join --home" with an agent that has it'
+    : ''
+  return last === '' ? '' : ` (${printable(last)})${mend}`
 }
