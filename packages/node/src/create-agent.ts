@@ -68,7 +68,13 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
 
 /** The agent of a command that opens a home for one call. The home does not remember its options. */
 export async function createAgentForOneCall(options: CreateAgentOptions): Promise<NodeAgent> {
-  return await compose(await startOf(options, { isForOneCall: true }))
+  const start = await startOf(options, { isForOneCall: true })
+  return await compose(start).catch((error) => {
+    if (error?.code !== 'NODE_AUDIT' || !/another process/.test(error.message)) throw error
+    // The owner must be able to remove a peer while a program runs the agent.
+    const unmet = 'audit.mode is required, and another process has the log'
+    return compose({ ...start, options: { ...start.options, audit: {} }, unmet })
+  })
 }
 
 async function compose({

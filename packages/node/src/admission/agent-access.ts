@@ -95,7 +95,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     })
   const judge = new PeerJudge({
     isHeld: () => parts.unmet !== undefined || isHeld(),
-    ...(parts.unmet !== undefined && { held: unmetRequirement }),
+    ...(parts.unmet !== undefined && { held: unmetRequirement(parts.unmet) }),
     pins,
     postQuantum: {
       pins: await PostQuantumPins.open(home.store),

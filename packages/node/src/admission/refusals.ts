@@ -26,10 +26,9 @@ export const networkDenied: Admission = {
   detail: 'access.allow, access.deny or the policy of the caller excludes this network',
 }
 
-export const unmetRequirement: Admission = {
-  isAdmitted: false,
-  code: 'SESSION_BUSY',
-  detail: 'a command cannot apply the policyEngine or the settings of this agent; start the agent',
+export function unmetRequirement(why: string): Admission {
+  const detail = `a command cannot speak for this agent: ${why}`
+  return { isAdmitted: false, code: 'SESSION_BUSY', detail }
 }
 
 export function refusalOf(refused: Refused): Admission {

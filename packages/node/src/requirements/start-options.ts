@@ -18,7 +18,7 @@ interface StartOptions {
 
 export interface Start<Options> {
   readonly options: Options
-  /** Why the agent may work on its home, but must admit no peer. */
+  /** Why the agent may work on its home, but must admit no peer. Peers are told this. */
   readonly unmet: string | undefined
   /** Call it when the agent has accepted the options, and before it listens. */
   remember(logger: Logger): Promise<void>
@@ -67,7 +67,8 @@ export async function withRequirements<Options extends StartOptions>(
       logger.log('warn', 'requirements-not-kept', { reason: describeError(error) }),
     )
   }
-  return { options: withSettings(options, values), unmet, remember }
+  const brief = fault ? 'its settings have an error' : 'it lacks the policyEngine of its program'
+  return { options: withSettings(options, values), unmet: unmet && brief, remember }
 }
 
 function unmetOf(home: string, remembered: Requirements): string | undefined {

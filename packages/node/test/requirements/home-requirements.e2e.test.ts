@@ -193,6 +193,17 @@ test('without the policy engine of its program, an agent admits nobody', async (
   assert.equal(await ruleOf(home), 'pin')
 })
 
+test('beside a program that has the audit log, a command removes a peer and talks to none', async () => {
+  const { home } = place('audit.mode = "required"')
+  await using peer = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
+  await using program = await createAgent({ home, trust: [{ agent: peer.id }] })
+  await using command = await createAgentForOneCall({ home, logger: silentLogger })
+  await assert.rejects(command.join(await peer.invite()), /audit\.mode/)
+  await command.trust.remove(peer.id)
+  program.trust.refresh()
+  assert.equal(program.trust.get(peer.id), undefined)
+})
+
 test('a moved folder finds its policy, a copy does not share the audit log, and a lost policy is named', async () => {
   const { folder, home, file, write } = place(
     'access.policyFile = "roles.toml"\naudit = { mode = "required", file = "log.db" }',
