@@ -33,10 +33,9 @@ function visiting() {
       clock,
       logger: silentLogger,
       settings: { credentials: { visitMs: 600_000, roles: [] } },
-      core: { configuration: { certificates: {} } },
+      core: { judgeVisitor: async () => ({ isAdmitted: true }) },
       fabric: { types: new Map(), receive: note('handled'), receiveStream: note('handled') },
       guard: {
-        admits: () => true,
         required: (type: string) => Number(type.at(-1)),
         gate: () => ({ metered: () => state.isWithinRate }),
       },
