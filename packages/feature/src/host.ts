@@ -27,6 +27,8 @@ export interface FeatureJudge {
   gateOf(agent: AgentId): Gate | undefined
   /** Whether the agent is blocked, or its certificate revoked. */
   isShut(agent: AgentId): boolean
+  /** Whether the agent is refused for want of a certificate or key that a session could show. */
+  awaitsSession(agent: AgentId): boolean
 }
 
 export interface FeatureHost<Settings = object, Core = object> {

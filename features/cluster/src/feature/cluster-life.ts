@@ -195,7 +195,9 @@ export class ClusterLife {
 
 function possibleMembers({ fabric, home, judge }: FeatureHost): readonly AgentId[] {
   const known = new Set([...fabric.peers(), ...home.trust.list()].map(({ agent }) => agent))
-  return [...known].filter((one) => judge.gateOf(one)?.maySend(clusterFrameType))
+  return [...known].filter(
+    (one) => judge.gateOf(one)?.maySend(clusterFrameType) ?? judge.awaitsSession(one),
+  )
 }
 
 /** An agent that names members of Raft, and not itself, waits until one of them adds it. */

@@ -150,13 +150,12 @@ export class WorkerSearch implements Disposable {
   }
 
   #call(queues: readonly string[], unserved: readonly string[]): void {
-    const { fabric, judge, core } = this.#host
+    const { fabric, judge } = this.#host
     const mayWork = (agent: AgentId, among: readonly string[]) =>
       among.some((queue) => judge.gateOf(agent)?.maySend(workType, resourceOf(queue)))
     for (const agent of callable(this.#host)) {
       if (fabric.isConnected(agent) || this.#calling.has(agent)) continue
-      // Only a session can show whether it has the key.
-      if (!mayWork(agent, queues) && core.unmetBy(agent) !== 'post_quantum_key_missing') continue
+      if (!mayWork(agent, queues) && !judge.awaitsSession(agent)) continue
       this.#calling.add(agent)
       void fabric
         .connect(agent)

@@ -33,6 +33,7 @@ export function featureHost({ fabric, home, guard, judge, logger }: PageParts): 
     judge: {
       of: (agent) => judge.of(agent),
       gateOf: (agent) => judge.gateOf(agent),
+      awaitsSession: () => false,
       isShut: (agent) => guard.isBlocked(agent),
     },
     handle: (type, handler) => void fabric.handle(type, handler as never),

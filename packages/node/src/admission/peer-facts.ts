@@ -2,7 +2,7 @@
 // certificates and loans.
 
 import type { Clock } from '@myelin/base'
-import type { CertificateFinding, Guard, PeerFacts, Voucher } from '@myelin/guard'
+import type { CertificateFinding, Guard, Judgement, PeerFacts, Voucher } from '@myelin/guard'
 import { blockOf, isLapse } from '@myelin/guard'
 import type { AgentId, PeerRecord, TrustEntry, TrustStore } from '@myelin/identity'
 import { attestationOid } from '@myelin/identity/x509'
@@ -149,6 +149,12 @@ function judged(
   const { capabilities, expiresMs, leaf } = judgement.certificate
   const isAttested = leaf.extensions.has(attestationOid)
   return { state: 'valid', capabilities, expiresMs, ...(isAttested && { isAttested }) }
+}
+
+/** Whether a peer is refused only because it has not shown its certificate or its key yet. */
+export function isUnshown(judgement: Judgement): boolean {
+  if (judgement.isAdmitted) return false
+  return ['certificate_missing', 'post_quantum_key_missing'].includes(judgement.reason)
 }
 
 export function isRevoked(finding: CertificateFinding | undefined): boolean {

@@ -29,6 +29,7 @@ import {
   factsOf,
   isAddressedOnly,
   isRevoked,
+  isUnshown,
   storedRoles,
   withheldRoles,
 } from './peer-facts.ts'
@@ -133,6 +134,10 @@ export class PeerJudge {
     const { gate } = this.#keptOf(agent)
     if (gate !== undefined) this.#parts.audit?.withoutSession(agent, 'by way of others')
     return gate
+  }
+
+  awaitsSession(agent: AgentId): boolean {
+    return isUnshown(this.of(agent))
   }
 
   /** Explains the judgement on an agent and one message type, step by step. */
