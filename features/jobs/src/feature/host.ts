@@ -15,8 +15,8 @@ export interface JobsMesh {
 export interface JobsCore {
   readonly mesh: JobsMesh | undefined
   readonly credentials: AgentCredentials
-  /** Why an agent would be refused even if it were trusted. */
-  unmetBy(agent: AgentId): string | undefined
+  /** Whether an agent that the program names meets every requirement but trust. */
+  admitsNamed(agent: AgentId): boolean
   openTracer(): Promise<{ readonly tracer: Tracer } & AsyncDisposable>
 }
 

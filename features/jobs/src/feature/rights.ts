@@ -27,5 +27,5 @@ export function mayAnswer(
   { sender, isNamed, wasAdmitted }: Answer & { readonly sender: AgentId },
 ): boolean {
   if (!isNamed) return maySend(host, manageType)(sender, queue)
-  return wasAdmitted ? !host.judge.isShut(sender) : host.core.unmetBy(sender) === undefined
+  return wasAdmitted ? !host.judge.isShut(sender) : host.core.admitsNamed(sender)
 }

@@ -11,6 +11,8 @@ import type { PeerCertificates } from '../certificates/peer-certificates.ts'
 import type { KnownCertificates } from './known-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
 
+const unlimited = { state: 'valid', capabilities: 0xff, expiresMs: Infinity } as const
+
 export interface CertificateRule {
   readonly peers: PeerCertificates
   /** True if no agent is admitted without a certificate, not even one in the trust store. */
@@ -70,6 +72,20 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
     certifiedRoles: certificates?.roles ?? [],
     hasLoan: withLoans && guard.hasAccess(agent),
   }
+}
+
+/**
+ * The facts of an agent that needs no trust, because a program names it. It may have been away for
+ * days, so a lapsed certificate can be excused. That one proves no attestation, though.
+ */
+export function namedFacts(facts: PeerFacts, excusesLapse: boolean): PeerFacts {
+  const { certificate, certifiedRoles, withheldRoles: withheld } = facts
+  const roles = certificate.state === 'unneeded' ? [] : certifiedRoles
+  const trusted = facts.trusted ?? { by: 'manual', roles }
+  const hasLapsed = certificate.state === 'refused' && isLapse(certificate.fault)
+  const needsAttestation = trusted.roles.some((role) => withheld?.includes(role))
+  const passes = excusesLapse && hasLapsed && !needsAttestation
+  return { ...facts, trusted, certificate: passes ? unlimited : certificate }
 }
 
 /** A distrusted issuer says nothing against the holder, unlike the revocation of its own certificate. */

@@ -10,7 +10,6 @@ import {
   type Gate,
   type Grant,
   type Guard,
-  isLapse,
   type Judgement,
   judgePeer,
   type PeerFacts,
@@ -30,6 +29,7 @@ import {
   isAddressedOnly,
   isRevoked,
   isUnshown,
+  namedFacts,
   storedRoles,
   withheldRoles,
 } from './peer-facts.ts'
@@ -75,7 +75,6 @@ interface Kept {
 const keptMax = 4096
 /** Changes without an event, such as a list that expires, are noticed within this time. */
 const keptMs = 60_000
-const unlimited = { state: 'valid', capabilities: 0xff, expiresMs: Infinity } as const
 const unconfirmed: Refused = { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
 
 export class PeerJudge {
@@ -191,18 +190,19 @@ export class PeerJudge {
     }
   }
 
-  /**
-   * Why an agent that a program names would be refused even if it were trusted. It may have been away
-   * for days, so a certificate that has lapsed counts as one that allows everything.
-   */
-  unmetBy(agent: AgentId): string | undefined {
-    const facts = this.#factsOfAbsent(agent)
-    const { certificate: found } = facts
-    const certificate = found.state === 'refused' && isLapse(found.fault) ? unlimited : found
-    const roles = found.state === 'unneeded' ? [] : facts.certifiedRoles
-    const trusted = facts.trusted ?? { by: 'manual', roles }
-    const judgement = this.#judge(agent, { ...facts, trusted, certificate })
+  /** Why an agent that a program names would be refused even if it were trusted. */
+  unmetBy(agent: AgentId, excusesLapse = true): string | undefined {
+    const facts = namedFacts(this.#factsOfAbsent(agent), excusesLapse)
+    const judgement = this.#judge(agent, facts)
     return judgement.isAdmitted || facts.isSelf ? undefined : judgement.reason
+  }
+
+  /** Whether a message counts whose author the program has named. Records the admission. */
+  admitsNamed(agent: AgentId): boolean {
+    const { certificates, audit, self } = this.#parts
+    if (this.unmetBy(agent, !certificates?.isRequired) !== undefined) return false
+    if (agent !== self) audit?.withoutSession(agent, 'named by the program')
+    return true
   }
 
   /** Returns what an agent showed last, for others that ask, or undefined if that is not known. */

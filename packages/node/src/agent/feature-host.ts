@@ -92,7 +92,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     issueJoinToken: (options: JoinTokenOptions) => issueJoinToken(joining, options),
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
-    unmetBy: (peer: AgentId) => access.judge.unmetBy(peer),
+    admitsNamed: (peer: AgentId) => access.judge.admitsNamed(peer),
     judgeVisitor: access.judge.visitor.bind(access.judge),
     isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,
     openTlsFiles: async () => {
