@@ -29,6 +29,8 @@ import type { Callers } from './domain-file.ts'
 export interface DarkCore extends DomainCore {
   /** Undefined unless the agent is in a domain itself. */
   readonly isolation: Isolation | undefined
+  /** Warns once if the agent requires something of its peers that does not reach this path. */
+  warnOfAnonymous(path: string, hasKeyRule: boolean): void
 }
 
 type DarkHost = FeatureHost<object, DarkCore>
@@ -117,6 +119,8 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
       await domain[Symbol.asyncDispose]()
       throw peerFault('the agent is closed')
     }
+    const hasKeyRule = Object(options.session).postQuantumPeers !== undefined
+    core.warnOfAnonymous('the callers of a dark domain', hasKeyRule)
     this.#domains.set(name, domain)
     this.unopened.delete(name)
     return domain

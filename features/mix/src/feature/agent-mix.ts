@@ -43,6 +43,8 @@ export interface AgentMixParts
   readonly coverMs: number
   /** Replaces the delays that senders choose. */
   readonly delays: MixDelays | undefined
+  /** Called when the program begins to answer anonymous requests. */
+  onService?(): void
 }
 
 export interface MixStatus extends MixCounts {
@@ -169,6 +171,7 @@ export class AgentMix implements Disposable {
    * ask. The service `echo` is there from the start.
    */
   handle(service: string, handler: AnonymousHandler): Disposable {
+    this.#parts.onService?.()
     return this.#requests.handle(service, handler)
   }
 

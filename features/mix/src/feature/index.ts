@@ -26,7 +26,10 @@ interface Shape {
     readonly network: MixNetwork
     readonly offers: { readonly mix: boolean; readonly isStrict: boolean; readonly sphinx: boolean }
   }
-  readonly core: OnionCore & { readonly relay: MixRelay | undefined }
+  readonly core: OnionCore & {
+    readonly relay: MixRelay | undefined
+    warnOfAnonymous(path: string): void
+  }
   readonly methods: MixMethods
 }
 
@@ -99,6 +102,7 @@ async function open(host: Host): Promise<RunningMix & AllDuties> {
     recordOf: relay.recordOf,
     refusalOf: relay.quietRefusalOf,
     take: relay.takeMixed,
+    onService: () => core.warnOfAnonymous('requests through mixes'),
     relay: relay.service,
     run: { number: mesh.offer.run, isFirst: home.isNew },
   })

@@ -8,6 +8,7 @@ import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MailKeys } from '@myelin/identity'
 import type { SessionEnvironment } from '@myelin/session'
 import type { AgentAccess } from '../admission/agent-access.ts'
+import { anonymityWarning } from '../admission/anonymity-warning.ts'
 import { CarriedCredentials } from '../admission/carried-credentials.ts'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
 import type { Auditing } from '../audit/late-audit.ts'
@@ -93,6 +94,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     admitsNamed: (peer: AgentId) => access.judge.admitsNamed(peer),
+    warnOfAnonymous: anonymityWarning(configuration, logger),
     judgeVisitor: access.judge.visitor.bind(access.judge),
     isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,
     openTlsFiles: async () => {
