@@ -13,6 +13,7 @@ import {
   radioAgent,
   trust,
 } from '@myelin/fixtures/radios/radio-scene'
+import { pin, requires, withKey } from '@myelin/fixtures/rights/requirements'
 import { eventually, freePort, verifies } from '@myelin/testkit'
 
 describe('BitChat', { concurrency: true }, () => {
@@ -44,6 +45,17 @@ describe('BitChat', { concurrency: true }, () => {
     assert.ok(Buffer.from(ann.record().encoded).includes('for-friends-only'))
     const shards = Buffer.concat(air.map((frame) => frame.subarray(20)))
     assert.ok(air.length > 50 && !shards.includes('at noon') && !shards.includes('friends'))
+  })
+
+  test('mail waits for a required post-quantum key, and goes on when that is pinned', async () => {
+    const { radio } = await freeArea()
+    await using ann = await radioAgent('ann', [radio], requires.key)
+    await using ben = await radioAgent('ben', [radio], withKey)
+    await Promise.all([trust(ann, ben), trust(ben, ann)])
+    await ben.mail.send(ann.id, 'data', utf8Encode('hello'), { receipt: 'none' })
+    await eventually(() => heardOf(ann, ben)?.isAdmitted === false, onAir)
+    await pin(ann, ben)
+    assert.equal((await ann.mail.inbox().next())?.from, ben.id)
   })
 
   test('an agent whose role lacks the type bundle hands over none', async () => {
