@@ -166,6 +166,11 @@ export class AgentMesh implements AsyncDisposable {
     return this.#papers.fetch(agent)
   }
 
+  /** Does the same for every member. It is static, because programs do not need it. */
+  static introduceAll(mesh: AgentMesh): Promise<void> {
+    return mesh.#papers.fetchAll()
+  }
+
   /** The members with which this agent keeps sessions. Their number grows with the logarithm of the mesh. */
   neighbours(): AgentId[] {
     return this.#membership.neighbours()

@@ -13,6 +13,8 @@ import type { MeshRecords } from './mesh-records.ts'
 const askedMax = 4
 /** If no member had anything about an agent, it is not asked for again within this time, in ms. */
 const pauseMs = 30_000
+/** The least time between two rounds of questions to all members, in ms. */
+const roundMs = 300_000
 const rememberedMax = 4096
 
 export interface MeshPapersParts {
@@ -32,6 +34,7 @@ export class MeshPapers implements Disposable {
   readonly #parts: MeshPapersParts
   readonly #handling: Disposable
   readonly #searches = new RecentMap<AgentId, Search>(rememberedMax)
+  #nextRoundMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: MeshPapersParts) {
     this.#parts = parts
@@ -45,6 +48,19 @@ export class MeshPapers implements Disposable {
     if (before !== undefined && atMs < before.atMs + pauseMs) return before.found
     this.#searches.delete(id)
     return this.#searches.take(id, () => ({ atMs, found: this.#search(id) })).found
+  }
+
+  /** Asks about every member, also about the known ones, so that no question shows which is wanted. */
+  async fetchAll(): Promise<void> {
+    const { agent, clock, membership } = this.#parts
+    const { judge } = agent.access
+    if (clock.monotonicMs() < this.#nextRoundMs) return
+    this.#nextRoundMs = clock.monotonicMs() + roundMs
+    for (const { agent: id, state } of membership.members()) {
+      const credentials = state === 'alive' ? await this.#certificateOf(id) : undefined
+      if (credentials !== undefined && !judge.of(id).isAdmitted)
+        judge.learnCredentials(id, credentials)
+    }
   }
 
   [Symbol.dispose](): void {

@@ -64,7 +64,7 @@ export interface AgentRelay extends AsyncDisposable {
   recordOf(agent: AgentId): PeerRecord | undefined
   /** Says why mail for an agent may not leave by way of others. */
   refusalOf(agent: AgentId): string | undefined
-  /** The same without a question to others, which would show whom this agent writes to. */
+  /** The same without a question that would show whom this agent writes to. */
   quietRefusalOf(agent: AgentId): string | undefined
   /**
    * Accepts encrypted mail into this agent's mailbox, whichever peer has brought it. Returns the
@@ -122,7 +122,10 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     const changed = (id: AgentId): void => agent.fabric.mailbox.pathsChanged(id)
     return opened.use(new RecipientCheck({ judge, clock, search, changed }))
   }
-  const quiet = recipients(async () => {})
+  const quiet = recipients(async (id) => {
+    if (agent.mesh?.member(id)?.state !== 'alive' || !judge.awaitsSession(id)) return
+    await (await import('../mesh/agent-mesh.ts')).AgentMesh.introduceAll(agent.mesh)
+  })
   const inMesh = recipients(async (id) => await agent.mesh?.introduce(id))
   const { refusalOf } = recipients(async (id) => {
     const theirs = records

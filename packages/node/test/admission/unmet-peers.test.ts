@@ -3,14 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { emptyBytes, type Logger } from '@myelin/base'
 import { type AgentOptions, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { memberCall } from '@myelin/fixtures/rights/call-features'
 import { pin, requires, testedRole, withKey } from '@myelin/fixtures/rights/requirements'
 import { befriend, policy, trust } from '@myelin/fixtures/rights/scene'
 import type { NodeAgent } from '@myelin/node'
-import { eventually, Simulation } from '@myelin/testkit'
+import { Simulation } from '@myelin/testkit'
 
 const slow = { tags: ['slow'] }
 const withinMs = 120_000
@@ -93,18 +92,11 @@ for (const sender of ['ann', 'ben'])
   })
 
 test('a group message waits for the key of its author', slow, async (t) => {
-  const { simulation, hub, ann, ben } = await relayed(t, requires.knownKey)
-  // Groups compute in other threads, for which the simulation does not wait.
-  const until = (holds: () => boolean | Promise<boolean>) =>
-    eventually(() => simulation.advance(200).then(holds))
-  const done = async <Value>(work: Promise<Value>) => {
-    await until(() => Promise.race([work.then(() => true), setImmediate(false)]))
-    return await work
-  }
+  const { simulation, hub, ann, ben, done, until } = await relayed(t, requires.knownKey)
   const group = await done(hub.groups.create('team', {}))
   const enter = async ({ id, groups }: NodeAgent) => {
     await done(group.invite(id))
-    await until(async () => (await groups.invitations()).length > 0)
+    await simulation.advance(2000)
     return await done(groups.join('team'))
   }
   const [anns, bens] = [await enter(ann), await enter(ben)]
@@ -222,6 +214,9 @@ for (const [what, required] of Object.entries(provable)) {
     await until(() => heard.includes('topic'))
     const { ann, ben } = strangers()
     ben.handle('data', () => void heard.push('mail'))
+    // A search for his record would open a session with Ben.
+    ann.relay?.records.learn(ben.record())
+    ann.learn({ agent: ben.id, addresses: ben.addresses, record: ben.record() })
     await done(ann.send(ben.id, 'data', emptyBytes, { receipt: 'none', path: 'mix' }))
     await until(() => heard.includes('mail'))
   })
