@@ -64,7 +64,7 @@ class Router implements AsyncDisposable {
     const { src, dest, body } = message
     const node = this.#nodes.get(dest)
     if (node === undefined) this.#calls.get(body.in_reply_to ?? 0)?.(body)
-    else if (!names.includes(src) || !this.#random.chance(0.1))
+    else if (node.stdin.writable && (!names.includes(src) || !this.#random.chance(0.1)))
       node.stdin.write(`${JSON.stringify(message)}\n`)
   }
 }
