@@ -48,7 +48,10 @@ test('a wrong command line is one line that names fault and mend, and exit code 
   const faults = [
     [['verison'], 'unknown command "verison"; did you mean "version"; see "myelin help"'],
     [['qqqqqqqq'], 'unknown command "qqqqqqqq"; see "myelin help"'],
-    [['config'], 'config needs a second word: check, reload, show; see "myelin config --help"'],
+    [
+      ['config'],
+      'config needs a second word: check, forget, reload, show; see "myelin config --help"',
+    ],
     [['--jsno'], 'unknown option "--jsno"; see "myelin help"'],
     [
       ['version', '--jsno'],
