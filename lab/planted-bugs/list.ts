@@ -66,7 +66,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'judged-once',
     what: 'messages through relays and the mesh are judged by the rights that their author had at first',
-    edits: edit(`${access}/peer-judge.ts`, 'before?.revision === guard.revision', 'true'),
+    edits: edit(`${access}/judgement-cache.ts`, 'before?.revision === guard.revision', 'true'),
     by: {
       test: 'packages/node/test/admission/histories.e2e.test.ts',
       title: 'whatever happens to the rights of a peer, it is heard as a small model says',

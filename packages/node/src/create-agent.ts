@@ -213,7 +213,7 @@ function fabricParts(
         candidate,
         isFull || (isNew(candidate) && agent().fabric.shedding.refusesStranger()),
       ),
-    gateOfAbsent: (id) => home.trust.get(id) && judge.gateOf(id),
+    gateOfAbsent: (id) => home.trust.get(id) && judge.gateOfRecipient(id),
     isStillAdmitted: (session) => judge.review(session) === undefined,
     takeToken: (id, token) => judge.takeToken(id, token),
     log,

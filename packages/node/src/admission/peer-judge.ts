@@ -1,9 +1,8 @@
 // Judges every peer in the same way (docs/guides/permissions.md): whether it gets a session, whether
 // messages that others bring from it count, and whether it may stay. All callers use `judgePeer` of
-// guard. This file gathers the facts, caches decisions until something changes, and records each
-// decision once.
+// guard. This file gathers the facts for it.
 
-import { type Clock, RecentMap, type Result } from '@myelin/base'
+import type { Clock, Result } from '@myelin/base'
 import type { Expulsion } from '@myelin/fabric'
 import {
   blockOf,
@@ -21,6 +20,7 @@ import type { CertifiedKey } from '@myelin/identity/x509'
 import type { Admission, Candidate, Credentials, Session } from '@myelin/session'
 import type { AdmissionAudit } from './admission-audit.ts'
 import type { HybridPins } from './hybrid-pins.ts'
+import { JudgementCache } from './judgement-cache.ts'
 import { explainPeer, type PeerExplanation } from './peer-explanation.ts'
 import {
   certificateOf,
@@ -61,29 +61,18 @@ interface ShownCertificate {
   readonly postQuantumKey?: CertifiedKey | undefined
 }
 
-/** Judges an agent that is not present and can show nothing. */
-interface Kept {
-  readonly judgement: Judgement
-  readonly revision: number
-  readonly isUnrecorded: boolean | undefined
-  /** The clock can be set back. */
-  readonly fromMs: number
-  readonly untilMs: number
-  readonly gate: Gate | undefined
-}
-
-const keptMax = 4096
-/** Changes without an event, such as a list that expires, are noticed within this time. */
-const keptMs = 60_000
 const unconfirmed: Refused = { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
 
 export class PeerJudge {
   readonly #parts: PeerJudgeParts
   readonly #keys: PostQuantumCheck
-  readonly #kept = new RecentMap<AgentId, Kept>(keptMax)
+  readonly #kept: JudgementCache
 
   constructor(parts: PeerJudgeParts) {
     this.#parts = parts
+    this.#kept = new JudgementCache(parts, (agent) =>
+      this.#judge(agent, this.#factsOfAbsent(agent)),
+    )
     this.#keys = new PostQuantumCheck(parts)
   }
 
@@ -122,7 +111,7 @@ export class PeerJudge {
 
   /** Judges an agent by what is known of it, for messages that others bring from it. */
   of(agent: AgentId): Judgement {
-    return this.#keptOf(agent).judgement
+    return this.#kept.of(agent).judgement
   }
 
   /**
@@ -130,9 +119,16 @@ export class PeerJudge {
    * get no session.
    */
   gateOf(agent: AgentId): Gate | undefined {
-    const { gate } = this.#keptOf(agent)
+    const { gate } = this.#kept.of(agent)
     if (gate !== undefined) this.#parts.audit?.withoutSession(agent, 'by way of others')
     return gate
+  }
+
+  /** Mail also leaves for an agent whose certificate has lapsed, so its roles still have to limit it. */
+  gateOfRecipient(agent: AgentId): Gate | undefined {
+    if (this.of(agent).isAdmitted) return this.gateOf(agent)
+    const named = judgePeer(namedFacts(this.#factsOfAbsent(agent), true))
+    return named.isAdmitted ? this.#parts.guard.gate(agent, named) : undefined
   }
 
   awaitsSession(agent: AgentId): boolean {
@@ -289,32 +285,6 @@ export class PeerJudge {
   /** The roles that the trust store gives a peer now; undefined if it has no entry. */
   storedRoles(agent: AgentId): readonly string[] | undefined {
     return storedRoles(this.#parts, agent)
-  }
-
-  #keptOf(agent: AgentId): Kept {
-    const { guard, clock } = this.#parts
-    const nowMs = clock.wallMs()
-    const before = this.#kept.peek(agent)
-    const isCurrent =
-      before?.revision === guard.revision && nowMs >= before.fromMs && nowMs < before.untilMs
-    const isUnrecorded = this.#parts.audit?.refuses(agent)
-    if (isCurrent && before.isUnrecorded === isUnrecorded) return before
-    const judgement = this.#judge(agent, this.#factsOfAbsent(agent))
-    if (!judgement.isAdmitted) this.#refuse(agent, judgement, before?.judgement)
-    // Collecting the facts may have added an entry to the trust store. That is not a change.
-    const { revision } = guard
-    const { expiresMs = Number.POSITIVE_INFINITY } = judgement.isAdmitted ? judgement : {}
-    const untilMs = Math.min(nowMs + keptMs, expiresMs)
-    const gate = judgement.isAdmitted ? guard.gate(agent, judgement) : undefined
-    const kept = { judgement, revision, isUnrecorded, fromMs: nowMs, untilMs, gate }
-    this.#kept.delete(agent)
-    return this.#kept.take(agent, () => kept)
-  }
-
-  #refuse(agent: AgentId, { step, reason }: Refused, before: Judgement | undefined): void {
-    if (before?.isAdmitted === false && before.reason === reason) return
-    const detail = `by way of others: ${step}`
-    this.#parts.log.record({ kind: 'author-refused', severity: 'warning', agent, reason, detail })
   }
 
   /** Decides on an agent that no session has shown. */

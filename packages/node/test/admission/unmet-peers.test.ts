@@ -112,6 +112,14 @@ test('a group message waits for the key of its author', slow, async (t) => {
   await until(() => authors.includes(ben.id))
 })
 
+test('the role of a recipient holds after its certificate has lapsed', async (t) => {
+  const scene = await relayed(t, requires.certificate, { lifetimeMs })
+  await scene.meet()
+  await scene.done(trust(scene.ann, scene.ben.id, ['observer']))
+  await scene.simulation.advance(2 * lifetimeMs)
+  await assert.rejects(scene.mail(scene.ann, scene.ben), { code: 'FABRIC_FORBIDDEN' })
+})
+
 for (const [what, required, isServed] of [
   ['only a certificate', requires.certificate, true],
   ['the consent of an engine', requires.engine, false],

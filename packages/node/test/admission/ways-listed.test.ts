@@ -38,6 +38,7 @@ const common = [
   'fabric/src/fabric.ts',
   // It asks only what may leave.
   'fabric/src/messages/early.ts',
+  'node/src/admission/judgement-cache.ts',
   'node/src/admission/peer-judge.ts',
   // It asks only which topics a peer may be told of.
   'node/src/agent/services.ts',
