@@ -64,6 +64,18 @@ export class Approvals {
     await this.#ledger.durable()
   }
 
+  /** Forgets the requests and approvals of all recoveries. */
+  endRecovery(): void {
+    const { approvals } = this.#ledger.state
+    for (const { id, request } of this.#waiting.values())
+      if (request.kind === 'recovery') this.#waiting.delete(id)
+    for (const [id, { request }] of Object.entries(approvals)) {
+      if (request.kind !== 'recovery') continue
+      delete approvals[id]
+      this.#ledger.changed()
+    }
+  }
+
   /** Forgets all requests that wait. */
   clear(): void {
     this.#waiting.clear()

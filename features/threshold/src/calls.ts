@@ -77,6 +77,8 @@ interface Calls {
   /** The two rounds of a signature. */
   commit: [Grounds & { round: string; key: string; message: string }, Omit<Commitment, 'member'>]
   sign: [{ round: string; commitments: readonly Commitment[] }, { share: string }]
+  /** Withdraws all approvals of recoveries. */
+  'end-recovery': [object, object]
   /** `isRestored`: the member may have forgotten some of what it has signed. */
   news: [object, MemberNews & { isRestored?: boolean | undefined }]
 }
@@ -116,6 +118,7 @@ const callForm = byKind<Call>({
   commit: { ...inRound, key: hash, message: base64, ...groundsChecks },
   sign: { ...inRound, commitments: listOf(commitment, membersMax) },
   news: about,
+  'end-recovery': about,
   receive: { ...inRound, change: hash, dealers: listOf(agentId, membersMax) },
   subshares: { ...inRound, change: hash },
   standing: { ...about, settles: checks.flag },
@@ -146,6 +149,7 @@ const answerForms: { readonly [Kind in CallKind]: Check<AnswerOf<Kind>> } = {
   propose: shape({ isApproved: checks.flag, canDeal: optional(checks.flag) }),
   deal,
   share: shape({}),
+  'end-recovery': shape({}),
   finish: shape({ publicKey: base64 }),
   secret: shape({ secret: point }),
   commit: shape({ hiding: point, binding: point }),

@@ -55,6 +55,16 @@ export class Founder {
     }
   }
 
+  /** Resolves with the names of the members that may still approve a recovery. */
+  async endRecovery({ members }: Charter): Promise<string[]> {
+    const { parts, ask } = this.#member
+    const failures: Failures = new Map()
+    await this.#firstOf(members, { needed: members.length, failures }, (agent) =>
+      ask(agent, { kind: 'end-recovery' }),
+    )
+    return members.filter((agent) => failures.has(agent)).map(parts.nameOf)
+  }
+
   /** Resolves with the SubjectPublicKeyInfo, when each member has its share on its disk. */
   async generate({ members }: Charter, label: string, request?: string): Promise<string> {
     const round = this.#newRound()

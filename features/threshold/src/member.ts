@@ -180,6 +180,11 @@ export class Member implements Disposable {
     insist(call.sharing === ledger.state.authority?.sharing?.digest, 'members_changed')
     if (call.kind === 'news')
       return { ...newsOf(ledger, clock.wallMs()), isRestored: ledger.state.isRestored }
+    if (call.kind === 'end-recovery') {
+      insist(caller === 1, 'not_founder')
+      this.approvals.endRecovery()
+      return {}
+    }
     const { round } = call
     if (call.kind === 'secret')
       return { secret: this.#generations.get(round).secretFor(caller, call.digest) }

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { CertificateAuthority } from '@myelin/authority'
 import { renewalStatement } from '@myelin/authority/members'
 import { entryFor, rootList, rootSettings } from '@myelin/fixtures/certificates/threshold-samples'
 import { MemoryKey, publicKeyFrom } from '@myelin/identity'
@@ -206,9 +207,8 @@ test('an issuer of which too few shares are left is given up and replaced', slow
   assert.equal(authority.issuers.active('europe')?.label, 'europe-2')
 })
 
-test('members renew under a lapsed issuer only while they approve a recovery', slow, async () => {
-  using council = await Council.open()
-  using authority = await council.openAuthority()
+/** Issues a certificate under an issuer of six days, and returns its renewal. */
+async function renewalAt(authority: CertificateAuthority) {
   using holder = MemoryKey.generate('ed25519')
   const { publicKey } = holder
   await authority.createIssuer('root', rootSettings)
@@ -222,7 +222,38 @@ test('members renew under a lapsed issuer only while they approve a recovery', s
   assert.ok(issued.ok)
   const { serialNumber, encoded: renews } = issued.value.certificate
   const grounds = { renews, proof: await holder.sign(renewalStatement(renews, publicKey)) }
-  const renew = () => authority.renew(serialNumber, { publicKey, grounds })
+  return () => authority.renew(serialNumber, { publicKey, grounds })
+}
+
+test('a closed recovery renews nothing, and its approvals end', slow, async () => {
+  using council = await Council.open()
+  using authority = await council.openAuthority()
+  const renew = await renewalAt(authority)
+  const approving = () =>
+    ['ann', 'bob', 'cem'].filter((name) =>
+      JSON.stringify(council.member(name).parts.ledger.state.approvals).includes('recovery'),
+    )
+  await authority.recovery.open({ backMs: dayMs, forMs: dayMs })
+  await authority.distrust('europe-1')
+  assert.ok((await renew()).ok)
+  assert.equal((await council.send('bob', 'cem', { kind: 'end-recovery' })).fault, 'not_founder')
+  council.carry = without('cem')
+  assert.equal(await authority.recovery.end(), 'cem did not confirm the end')
+  await council.start('bob')
+  assert.deepEqual(approving(), ['cem'])
+  council.carry = without()
+  await council.propose(
+    JSON.stringify({ kind: 'recovery', sinceMs: 0, expiresMs: Date.now() + dayMs }),
+  )
+  assert.deepEqual(await renew(), { ok: false, fault: 'issuer_distrusted' })
+  assert.equal(await authority.recovery.end(), undefined)
+  assert.deepEqual(approving(), [])
+})
+
+test('members renew under a lapsed issuer only while they approve a recovery', slow, async () => {
+  using council = await Council.open()
+  using authority = await council.openAuthority()
+  const renew = await renewalAt(authority)
   council.aheadMs = 40 * dayMs
   await authority.maintain()
   assert.deepEqual(authority.warnings, [])

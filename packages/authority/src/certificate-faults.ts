@@ -37,6 +37,7 @@ export const certificateFaults: Readonly<Record<AuthorityFault, string>> = {
   certificate_expired:
     'the certificate has expired; issue a new one, or allow its renewal with "myelin ca recover"',
   certificate_revoked: 'the certificate is revoked; issue a new one',
+  issuer_distrusted: 'its issuer is revoked; allow its renewal with "myelin ca recover"',
   renewal_same_key: 'a new certificate needs a new key; generate one',
   agent_mismatch: 'the old certificate belongs to another agent; issue a new one',
 }

@@ -85,6 +85,10 @@ const calls: MethodCalls<ThresholdMethods, Call & { readonly running: Membership
     orRefusal(async () => ({
       signature: await founder.sign(await currentCharter(member, authority), wanted),
     })),
+  'threshold-end-recovery': ({ authority }, { running: { founder, member } }) =>
+    orRefusal(async () => ({
+      unconfirmed: await founder.endRecovery(await currentCharter(member, authority)),
+    })),
   'threshold-news': ({ authority, isFresh }, { running: { member } }) =>
     orRefusal(async () => {
       member.charterOf(authority)
@@ -130,6 +134,7 @@ export const thresholdControl: FeatureControl<ThresholdMethods, Call> = {
       request: checks.optional(checks.text(requestBytesMax)),
     },
     'threshold-sign': { authority: hash, key: hash, message: base64, ...groundsChecks },
+    'threshold-end-recovery': { authority: hash },
     'threshold-news': { authority: hash, isFresh: checks.flag },
     'threshold-plan': {
       members: checks.listOf(agentId, membersMax),

@@ -68,6 +68,8 @@ export type RenewalFault =
   | 'renewal_same_key'
   /** The old certificate belongs to another agent. */
   | 'agent_mismatch'
+  /** In an authority with members, the holders of a distrusted issuer renew only during a recovery. */
+  | 'issuer_distrusted'
 
 /** What a certificate rests on, which may be gone by the time that it is signed. */
 interface IssuanceBasis<Fault> {
@@ -158,6 +160,13 @@ export async function renewCertificate(
   const isOver = parts.clock.wallMs() >= entry.notAfterMs
   const isLapsed = () => isOver && !new Recovery(parts).covers(entry)
   if (isLapsed()) return err('certificate_expired')
+  // Members may still have the approval of a closed recovery. Without grounds, they are asked anew.
+  const needsRecovery = () =>
+    parts.members !== undefined &&
+    grounds !== undefined &&
+    parts.issuers.byLabel(entry.issuer)?.distrustedMs !== undefined &&
+    new Recovery(parts).window === undefined
+  if (needsRecovery()) return err('issuer_distrusted')
   const before = storedCertificate(entry.certificate)
   const binding = before.extensions.get(myelinOids().agentBinding)?.value
   const agent = agentNamed(entry.profile, before.publicKey, binding)
@@ -182,9 +191,12 @@ export async function renewCertificate(
   }
   const holder = serialText(serialNumber)
   const isRevoked = () => parts.register.certificate(serialNumber)?.revokedMs !== undefined
-  const basis: IssuanceBasis<CertificateFault> = {
+  const basis: IssuanceBasis<RenewalFault> = {
     renews: holder,
-    confirm: () => (isRevoked() || isLapsed() ? 'certificate_revoked' : undefined),
+    confirm: () => {
+      if (isRevoked() || isLapsed()) return 'certificate_revoked'
+      return needsRecovery() ? 'issuer_distrusted' : undefined
+    },
   }
   if (!before.extensions.has(attestationOid)) return issueCertificate(parts, request, basis)
   const policy = attestationOf(before)?.policy ?? ''

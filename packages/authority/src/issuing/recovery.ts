@@ -58,9 +58,14 @@ export class Recovery {
     return window
   }
 
-  async end(): Promise<void> {
-    const { register } = this.#parts
-    await register.write(() => register.set('recovery', ''))
+  /** Closes the recovery here in any case. Resolves with the reason if members may still approve it. */
+  async end(): Promise<string | undefined> {
+    const { register, members } = this.#parts
+    await register.write(() => {
+      register.set('recovery', '')
+      register.set('recovery asked', '')
+    })
+    return await members?.endRecovery()
   }
 
   /** Whether a certificate may be renewed although it has lapsed. */

@@ -23,6 +23,8 @@ export interface SharedKeys {
   ): Promise<void>
   /** Resolves when enough members have approved the renewal of lapsed certificates. */
   approveRecovery(window: { readonly sinceMs: number; readonly expiresMs: number }): Promise<void>
+  /** Withdraws these approvals. Resolves with the reason if a member has not confirmed that. */
+  endRecovery(): Promise<string | undefined>
   /** Asks the founder's agent, which may know more than the register. */
   isDistrusted(issuer: Issuer): Promise<boolean>
   /** Resolves with the key that signs this certificate, after the approvals that it needs. */

@@ -121,6 +121,18 @@ export class AuthorityMembers implements SharedKeys {
     await this.#approved({ kind: 'recovery', sinceMs, expiresMs })
   }
 
+  async endRecovery(): Promise<string | undefined> {
+    try {
+      const { unconfirmed } = await callMembers(this.#link, 'threshold-end-recovery', {})
+      return unconfirmed.length > 0
+        ? `${unconfirmed.join(', ')} did not confirm the end`
+        : undefined
+    } catch (error) {
+      if (error instanceof MembersError) return error.message
+      throw error
+    }
+  }
+
   async isDistrusted({ certificate }: Issuer): Promise<boolean> {
     await this.#catchUp(false)
     return this.distrusted.includes(keyFingerprint(certificate))

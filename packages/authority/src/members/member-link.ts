@@ -143,6 +143,8 @@ export interface MemberMethods {
     Grounds & { readonly key: string; readonly message: string },
     { readonly signature: string }
   >
+  /** Withdraws all approvals of recoveries. The result names the members that may still have one. */
+  readonly 'threshold-end-recovery': Call<object, { readonly unconfirmed: readonly string[] }>
   /** With `isFresh`, the agent asks the other members first. */
   readonly 'threshold-news': Call<{ readonly isFresh: boolean }, MemberNews>
 }

@@ -52,6 +52,7 @@ const statuses: Partial<Record<EnrolmentRefusal, number>> = {
   certificate_unknown: 403,
   certificate_revoked: 403,
   certificate_expired: 403,
+  issuer_distrusted: 403,
   issuer_unknown: 503,
   issuer_key_absent: 503,
   grants_unreadable: 503,

@@ -1,6 +1,6 @@
 // myelin ca recover: lets holders renew certificates that have expired, or whose issuer is revoked.
 
-import { defineCommand, durationOption, usageError } from '@myelin/command'
+import { defineCommand, durationOption, printable, usageError } from '@myelin/command'
 import { authorityOptions, authorityWords, openAuthority } from '../../authority/authority-home.ts'
 import { leafLifetimeMsMax } from '../../authority/authority-subject.ts'
 import { holdersText, recoveryBackMs } from '../../authority/lapsed-holders.ts'
@@ -41,8 +41,18 @@ export const caRecover = defineCommand({
     await using opened = await openAuthority({ options, environment, output, signal })
     const { authority } = opened
     if (options.end) {
-      await authority.recovery.end()
-      output.result({ expires: null }, () => ['expired certificates are not renewed any more'])
+      const unconfirmed = await authority.recovery.end()
+      output.result({ expires: null, unconfirmed }, function* () {
+        yield 'expired certificates are not renewed any more'
+        if (authority.parts.members === undefined) return
+        yield 'neither are those of a revoked issuer'
+        if (unconfirmed === undefined)
+          yield 'all members have dropped their approvals of the recovery'
+      })
+      if (unconfirmed !== undefined && !output.isJson)
+        output.note(
+          `warning: members may still have their approvals of the recovery (${printable(unconfirmed)}); repeat this command when they run, or run "myelin ca approve ID --withdraw" there`,
+        )
       return 0
     }
     authority.requireConfirmed()
