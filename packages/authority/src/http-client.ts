@@ -61,7 +61,11 @@ export function askHttp(url: string, options: HttpRequestOptions = {}): Promise<
     const judge = async (socket: TLSSocket) => {
       if (await isTrusted?.(socket).catch(() => false)) request.end(body)
       else
-        request.destroy(new Error(`its certificate is not trusted: ${socket.authorizationError}`))
+        request.destroy(
+          new Error(
+            `its certificate is not trusted: ${socket.authorizationError ?? 'no trusted issuer has signed it'}`,
+          ),
+        )
     }
   })
 }

@@ -103,6 +103,8 @@ export const requestMsMax = 10_000
 
 /** How often a running server checks lists, issuers and its own certificate. */
 export const maintainMs = minuteMs
+/** How soon the server repeats work that has failed. */
+export const serverBackoff = { firstMs: 1000, maxMs: maintainMs, jitter: 0.5 }
 /**
  * Certificates are renewed at half of their lifetime, up to this part of it earlier or later, so
  * that not all agents come at once.

@@ -270,7 +270,7 @@ export class CertificateKeeper implements AsyncDisposable {
     try {
       const { signal } = this.#closing
       const renewal = { current: held, currentKey: held.key, key, agent, attester, clock, signal }
-      const renewed = await this.#remote.renew(renewal)
+      const renewed = await this.#remote.renew({ ...renewal, distrusted: state.trust.distrusted })
       await this.#replace((latest = state) => ({
         held: { ...renewed, roots: latest.held.roots, key },
         trust: latest.trust,

@@ -27,7 +27,7 @@ import { askWithEvidence } from '../attested/evidence-client.ts'
 import { evidenceFaults } from '../attested/evidence-faults.ts'
 import { AuthorityError } from '../errors.ts'
 import { askHttp, fieldsOf, type HttpAnswer, type HttpRequestOptions } from '../http-client.ts'
-import { isHybridPeer } from '../hybrid-peers.ts'
+import { isHybridPeer, pathOf } from '../hybrid-peers.ts'
 import { decodeEnrolmentToken } from '../issuing/enrolment-token.ts'
 import { pemOf } from '../issuing/issuer-table.ts'
 import { bodyBytesMax, issuersMax } from '../limits.ts'
@@ -97,6 +97,8 @@ export interface RenewOptions {
   readonly current: Enrolled
   /** The key of the present certificate, which authenticates the agent. */
   readonly currentKey: MemoryKey
+  /** The distrusted keys of the trust bundle. A server whose chain has one is refused. */
+  readonly distrusted?: readonly string[] | undefined
   readonly key: SigningKey
   readonly agent?: AgentBindingSigner | undefined
   readonly clock: Pick<Clock, 'wallMs'>
@@ -110,12 +112,12 @@ export interface RenewOptions {
  * `AUTHORITY_REMOTE`.
  */
 export async function renewEnrolled(options: RenewOptions): Promise<Enrolled> {
-  const { current, currentKey, key, agent, clock } = options
+  const { current, currentKey, key, agent, clock, distrusted } = options
   const statement = renewalStatement(current.certificate.encoded, key.publicKey)
   const proof = base64urlEncode(await currentKey.sign(statement))
   const fields = { request: await requestFor(key, agent), proof }
   const tls = tlsOf(current, currentKey)
-  const expected = { key, clock, url: current.url, roots: current.roots }
+  const expected = { key, clock, url: current.url, roots: current.roots, distrusted }
   return accept(await ask('/renew', { ...options, fields, tls }, expected), expected)
 }
 
@@ -192,15 +194,26 @@ function post(path: string, options: HttpRequestOptions, expected: Expected): Pr
     tls: { ...options.tls, ca: pemOf(readable), rejectUnauthorized: false },
     // Without a root of ours, Node.js has used the public ones, which count for nothing here.
     isTrusted: async (socket) =>
-      (readable.length > 0 && socket.authorized) ||
+      (readable.length > 0 && socket.authorized && avoidsDistrusted(socket, expected)) ||
       (await isHybridServer(socket, expected, options.signal)),
   })
+}
+
+/** The server chooses what it shows, so this takes a verified path, and no mere look at the keys. */
+function avoidsDistrusted(socket: TLSSocket, expected: Expected): boolean {
+  if (!expected.distrusted?.length) return true
+  const leaf = socket.getPeerCertificate(true)
+  const shown = new Set<Uint8Array>()
+  // A root is its own issuer.
+  for (let one = leaf.issuerCertificate; one && !shown.has(one.raw); one = one.issuerCertificate)
+    shown.add(one.raw)
+  return pathOf(leaf.raw, 'server', { ...expected, issuers: [...shown] }).length > 0
 }
 
 /** The list of issuers may come from anybody: only a chain to a known root makes one count. */
 async function isHybridServer(
   socket: TLSSocket,
-  { url, clock, roots }: Expected,
+  { url, clock, roots, distrusted }: Expected,
   signal: AbortSignal | undefined,
 ): Promise<boolean> {
   const certificate = socket.getPeerCertificate()
@@ -209,10 +222,11 @@ async function isHybridServer(
   const { body } = await askHttp(`${url}/issuers`, { tls: { rejectUnauthorized: false }, signal })
   const listed = decodePem('CERTIFICATE', utf8Decode(body) ?? '', issuersMax)
   const issuers = listed.ok ? listed.value : []
-  return isHybridPeer(certificate.raw, 'server', { clock, roots, issuers })
+  return isHybridPeer(certificate.raw, 'server', { clock, roots, issuers, distrusted })
 }
 
 interface Expected {
+  readonly distrusted?: readonly string[] | undefined
   readonly key: SigningKey
   readonly clock: Pick<Clock, 'wallMs'>
   readonly url: string

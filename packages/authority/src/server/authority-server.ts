@@ -21,11 +21,12 @@ import {
 } from '../limits.ts'
 import { ChangeWatch } from '../register/change-watch.ts'
 import { authorityMetrics } from './authority-metrics.ts'
+import { ContextRenewal } from './context-renewal.ts'
 import { enrolmentRoutes } from './enrolment-routes.ts'
 import { publicRoutes } from './public-routes.ts'
 import { RequestRates } from './request-rates.ts'
 import { handlerOf, type Routes, type StatusCounts } from './routes.ts'
-import { makeServerContext } from './server-context.ts'
+import { makeServerContext, type ServerContext } from './server-context.ts'
 
 /** An address to listen on. */
 export interface ListenAddress {
@@ -45,14 +46,6 @@ interface Site {
   /** The rate limit for the requests of one address. */
   readonly rate: Rate
   readonly tls?: ServerOptions
-}
-
-interface EnrolmentServer {
-  readonly server: TlsServer
-  readonly names: readonly GeneralName[]
-  readonly renewMs: number
-  /** The label of the issuer that has signed its certificate. */
-  readonly issuer: string
 }
 
 /** Options of the server. */
@@ -79,10 +72,9 @@ export class AuthorityServer implements AsyncDisposable {
   readonly #counts: StatusCounts = new Map()
   /** The names of all addresses together, because one name may lead to all of them. */
   readonly #names: readonly string[]
-  #enrolment: EnrolmentServer | undefined
+  #renewal: ContextRenewal | undefined
   #desk: CredentialDesk | undefined
   #timer: Timer | undefined
-  #renewing: Promise<void> | undefined
   #isClosed = false
 
   private constructor({ authority, https }: AuthorityServerOptions) {
@@ -128,6 +120,7 @@ export class AuthorityServer implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
+    this.#renewal?.[Symbol.dispose]()
     this.#watch[Symbol.dispose]()
     await Promise.all(this.#servers.map((server) => server[Symbol.asyncDispose]()))
     await this.#desk?.[Symbol.asyncDispose]()
@@ -152,7 +145,7 @@ export class AuthorityServer implements AsyncDisposable {
 
   async #openEnrolment(address: EnrolmentAddress): Promise<void> {
     const routes = enrolmentRoutes(this.#authority, this.#desk)
-    const { context, renewMs, issuer } = await makeServerContext(this.#authority, address.names)
+    const { context, ...served } = await makeServerContext(this.#authority, address.names)
     // TLS itself refuses no client: one with a join token has no certificate, and one with an
     // invalid certificate gets an explanation. There are no TLS tickets, so a client shows its
     // certificate each time.
@@ -163,17 +156,10 @@ export class AuthorityServer implements AsyncDisposable {
       ...context,
     }
     const { server } = await this.#listen(address, { routes, rate: enrolmentRate, tls })
-    this.#enrolment = { server: server as TlsServer, names: address.names, renewMs, issuer }
-  }
-
-  async #renewContext(): Promise<void> {
-    const known = this.#enrolment
-    const { issuers, parts } = this.#authority
-    const isTrusted = known && issuers.byLabel(known.issuer)?.distrustedMs === undefined
-    if (known === undefined || (isTrusted && parts.clock.wallMs() < known.renewMs)) return
-    const { context, renewMs, issuer } = await makeServerContext(this.#authority, known.names)
-    known.server.setSecureContext({ ...context, secureOptions: constants.SSL_OP_NO_TICKET })
-    this.#enrolment = { ...known, renewMs, issuer }
+    const use = (next: ServerContext) =>
+      (server as TlsServer).setSecureContext({ ...next, secureOptions: tls.secureOptions })
+    const parts = { authority: this.#authority, names: address.names, use }
+    this.#renewal = new ContextRenewal(parts, served)
   }
 
   async #listen({ host, port }: ListenAddress, { routes, rate, tls }: Site): Promise<HttpServer> {
@@ -195,22 +181,13 @@ export class AuthorityServer implements AsyncDisposable {
   }
 
   async #maintain(): Promise<void> {
-    const { clock, log, members } = this.#authority.parts
-    const failed = (error: unknown) =>
-      log.log('error', 'maintenance-failed', { error: describeError(error) })
+    const { clock, log } = this.#authority.parts
     try {
       await this.#authority.maintain()
-      // Members may take days to approve the certificate, and lists must not wait for that.
-      this.#renewing ??= this.#renewContext()
-        .catch(failed)
-        .finally(() => {
-          this.#renewing = undefined
-        })
-      if (members === undefined) await this.#renewing
       for (const { kind, about, endsMs } of this.#authority.warnings)
         log.log('warn', kind, { about, ends: new Date(endsMs).toISOString() })
     } catch (error) {
-      failed(error)
+      log.log('error', 'maintenance-failed', { error: describeError(error) })
     }
     if (!this.#isClosed) this.#timer = clock.setTimer(maintainMs, () => void this.#maintain())
   }
