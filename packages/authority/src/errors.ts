@@ -27,6 +27,11 @@ export class MembersError extends AuthorityError {
   }
 }
 
+/** Whether the same call may succeed when more members are ready. */
+export function lacksMembers(error: unknown): error is MembersError {
+  return error instanceof MembersError && error.kind === 'recoverable'
+}
+
 /** The error for what an authority with members cannot do. */
 export function membersUnsupported(what: string): MembersError {
   const says = `${what} cannot be combined with an authority that has members; leave it out, or use an authority without --members`

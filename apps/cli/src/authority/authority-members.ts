@@ -123,6 +123,8 @@ export function linkTo({ authority, home }: Place, { output, signal }: Waiter): 
       const { callAgent } = await import('@myelin/node/control/call')
       return await callAgent(home, method, params as never)
     },
+    waitsForMembers: (reason) =>
+      output?.note(`nothing can be signed yet, so the server waits: ${printable(reason)}`),
     waits: ({ id, needed, approved, waiting, absent = [] }) => {
       const mend = 'start the agent, or replace a lost member with "myelin ca reshare"'
       if (absent.length > 0) output?.note(`no answer from ${printable(absent.join(', '))}; ${mend}`)

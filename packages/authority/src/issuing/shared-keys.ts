@@ -14,6 +14,8 @@ export interface SharedKeys {
   inStep<Value>(work: () => Promise<Value>): Promise<Value>
   /** The same for work that anyone can ask for. Undefined if the members are busy, or refuse. */
   answer<Value>(work: () => Promise<Value>): Promise<Value | undefined>
+  /** Repeats work while members are absent, if the link to them allows waiting. */
+  whenPresent<Value>(work: (isRepeated: boolean) => Promise<Value>): Promise<Value>
   /** Resolves when all members have approved the family. */
   approveIssuer(family: string, settings: IssuerSettings): Promise<void>
   /** Resolves when enough members have approved the token with this hash. */

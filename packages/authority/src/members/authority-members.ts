@@ -1,17 +1,17 @@
 // The keys of an authority that members share (docs/guides/threshold-authority.md). The members do
 // not believe the authority: each reads what it is asked to sign, and wants grounds for it.
 
-import { base64urlDecode, base64urlEncode, hexDecode, hexEncode } from '@myelin/base'
+import { base64urlDecode, base64urlEncode, hexDecode, hexEncode, sleep } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { KeyProvider, SigningKey } from '@myelin/identity'
 import { encodeGeneralName, type RevokedEntry } from '@myelin/identity/x509'
 import { type AuthorityParts, serialText } from '../authority-parts.ts'
-import { MembersError, membersUnsupported } from '../errors.ts'
+import { lacksMembers, MembersError, membersUnsupported } from '../errors.ts'
 import type { IssuanceRequest } from '../issuing/issuance-policy.ts'
 import type { Issuer, IssuerSettings } from '../issuing/issuer.ts'
 import { IssuerTable } from '../issuing/issuer-table.ts'
 import type { SharedKeys } from '../issuing/shared-keys.ts'
-import { approvalWaitMs, sharedAnswersMax, staleAttemptsMax } from '../limits.ts'
+import { approvalWaitMs, serverBackoff, sharedAnswersMax, staleAttemptsMax } from '../limits.ts'
 import { keyFingerprint } from '../revocation/trust-bundle.ts'
 import { awaitApproval, callMembers } from './member-calls.ts'
 import type { Grant, Grounds, MemberLink, MemberNews, MemberRequest } from './member-link.ts'
@@ -89,6 +89,20 @@ export class AuthorityMembers implements SharedKeys {
       throw error
     } finally {
       this.#answers -= 1
+    }
+  }
+
+  async whenPresent<Value>(work: (isRepeated: boolean) => Promise<Value>): Promise<Value> {
+    let told = ''
+    for (;;) {
+      try {
+        return await work(told !== '')
+      } catch (error) {
+        if (!lacksMembers(error) || this.#link.waitsForMembers === undefined) throw error
+        if (told !== error.message) this.#link.waitsForMembers(error.message)
+        told = error.message
+      }
+      await sleep(this.#parts.clock, serverBackoff.firstMs, this.#link.signal)
     }
   }
 

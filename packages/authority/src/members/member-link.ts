@@ -159,6 +159,8 @@ export interface MemberLink {
   ): Promise<MemberMethods[Method]['result']>
   /** Called when a request begins to wait for approvals, and when these change. */
   waits?(proposal: Proposal): void
+  /** If this is given, a server that starts waits for absent members, and calls it with each new reason. */
+  waitsForMembers?(reason: string): void
   /** Ends the wait for approvals. */
   readonly signal?: AbortSignal | undefined
 }

@@ -4,19 +4,20 @@
 import { constants } from 'node:crypto'
 import type { ServerOptions, Server as TlsServer } from 'node:https'
 import { hostname } from 'node:os'
-import { describeError, openMetricsType, type Rate, type Timer } from '@myelin/base'
+import { backoffMs, describeError, openMetricsType, type Rate, type Timer } from '@myelin/base'
 import { type HttpServer, serveHttp } from '@myelin/base/http'
 import type { GeneralName } from '@myelin/identity/x509'
 import type { CredentialDesk } from '../anonymous/credential-desk.ts'
 import { hostsOf } from '../authority-urls.ts'
 import type { CertificateAuthority } from '../certificate-authority.ts'
-import { AuthorityError } from '../errors.ts'
+import { AuthorityError, lacksMembers } from '../errors.ts'
 import {
   connectionsMax,
   enrolmentRate,
   maintainMs,
   publicRate,
   requestMsMax,
+  serverBackoff,
   waitMsMax,
 } from '../limits.ts'
 import { ChangeWatch } from '../register/change-watch.ts'
@@ -145,7 +146,13 @@ export class AuthorityServer implements AsyncDisposable {
 
   async #openEnrolment(address: EnrolmentAddress): Promise<void> {
     const routes = enrolmentRoutes(this.#authority, this.#desk)
-    const { context, ...served } = await makeServerContext(this.#authority, address.names)
+    const make = async (isRepeated = false) => {
+      // The issuer may need a successor first. The regular maintenance logs the failures.
+      if (isRepeated) await this.#authority.maintain().catch(() => {})
+      return await makeServerContext(this.#authority, address.names)
+    }
+    const { context, ...served } = await (this.#authority.parts.members?.whenPresent(make) ??
+      make())
     // TLS itself refuses no client: one with a join token has no certificate, and one with an
     // invalid certificate gets an explanation. There are no TLS tickets, so a client shows its
     // certificate each time.
@@ -180,16 +187,20 @@ export class AuthorityServer implements AsyncDisposable {
     return server
   }
 
-  async #maintain(): Promise<void> {
-    const { clock, log } = this.#authority.parts
+  async #maintain(failures = 0): Promise<void> {
+    const { clock, log, random } = this.#authority.parts
+    let next = 0
     try {
       await this.#authority.maintain()
       for (const { kind, about, endsMs } of this.#authority.warnings)
         log.log('warn', kind, { about, ends: new Date(endsMs).toISOString() })
     } catch (error) {
       log.log('error', 'maintenance-failed', { error: describeError(error) })
+      // Members that start with the server are there in a moment, and the lists may have expired.
+      if (lacksMembers(error)) next = failures + 1
     }
-    if (!this.#isClosed) this.#timer = clock.setTimer(maintainMs, () => void this.#maintain())
+    const waitMs = next === 0 ? maintainMs : backoffMs(next, random, serverBackoff)
+    if (!this.#isClosed) this.#timer = clock.setTimer(waitMs, () => void this.#maintain(next))
   }
 }
 
