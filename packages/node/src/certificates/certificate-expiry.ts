@@ -20,6 +20,8 @@ const lookMs = hourMs
 /** A certificate of one day causes warnings in its last third, and one of several years in its last month. */
 const warningMsMax = 30 * dayMs
 const warningPart = 1 / 3
+/** Authorities backdate certificates by this much, which does not count for the time of renewal. */
+const backdatedMs = 5 * 60_000
 
 /** Runs until disposed. */
 export function watchExpiry({ certificates, clock, logger, metrics }: ExpiryParts): Disposable {
@@ -56,7 +58,9 @@ export function isNearItsEnd(
   { notBeforeMs, notAfterMs }: Pick<Certificate, 'notBeforeMs' | 'notAfterMs'>,
   nowMs: number,
 ): boolean {
-  return notAfterMs - nowMs <= Math.min(warningMsMax, (notAfterMs - notBeforeMs) * warningPart)
+  const validMs = notAfterMs - notBeforeMs
+  const lifetimeMs = validMs > backdatedMs ? validMs - backdatedMs : validMs
+  return notAfterMs - nowMs <= Math.min(warningMsMax, lifetimeMs * warningPart)
 }
 
 /** Read once for each set of certificates. */

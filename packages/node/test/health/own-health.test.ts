@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { clockSkewMs } from '@myelin/authority/members'
 import { type Clock, silentLogger as logger, ownVersion } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import type { Certificate } from '@myelin/identity/x509'
@@ -114,4 +115,14 @@ test('a chain is as good as the certificate in it that ends first', () => {
       ({ state, figures }) => [state, Number(figures?.remaining_seconds) / 86_400],
     )
   assert.deepEqual([at(1), at(88), at(91)], [[['ok', 89]], [['warning', 2]], [['fault', -1]]])
+})
+
+test('a backdated certificate causes a warning only when its renewal is overdue', () => {
+  for (const notAfterMs of [30_000, 90_000, 600_000, 86_400_000]) {
+    const one = { subject: { attributes: [] }, notBeforeMs: -clockSkewMs, notAfterMs }
+    const stateAt = (part: number) =>
+      certificateLines([one as unknown as Certificate], { nowMs: part * notAfterMs, mend: '' })[0]
+        ?.state
+    assert.deepEqual([0, 0.6, 0.7].map(stateAt), ['ok', 'ok', 'warning'])
+  }
 })
