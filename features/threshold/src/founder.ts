@@ -52,6 +52,7 @@ export class Founder {
       approved: approved.map(parts.nameOf),
       waiting: waiting.map(parts.nameOf),
       absent: absent.map(parts.nameOf),
+      lacksQuorum: members.length - absent.length < threshold,
     }
   }
 

@@ -31,3 +31,8 @@ export const changeMs = 2 * subsharesMs
 /** The longest lifetimes of certificates that members sign. */
 export const leafLifetimeMsMax = 825 * dayMs
 export const issuerLifetimeMsMax = 30 * 365 * dayMs
+/** How long a health report waits for members, and how long a failed probe counts, in ms. */
+export const probeMs = 1000
+export const probeKeptMs = 5000
+/** Probes repeat a handshake that a certificate has failed at growing intervals, because many raise an alarm. */
+export const refusedProbeMsMax = 120_000

@@ -1,8 +1,11 @@
 // Why a member does not do something. Only the fixed word travels between members.
 
+/** Below the threshold, the members cannot be changed either. */
+export const quorumAdvice = 'start more members, or restore a lost one from its backup'
+
 const advice = {
   member_absent:
-    'a member does not answer; start its agent and check that it trusts the others, or replace a lost one with "myelin ca reshare"',
+    'a member does not answer; start its agent and check that it trusts the others; a threshold of members can replace a lost one with "myelin ca reshare"',
   member_busy: 'a member has too much to do; try again',
   member_restored: 'a restored member has to hear from the others first; see "myelin ca members"',
   member_unknown: 'the caller is no member of this authority',

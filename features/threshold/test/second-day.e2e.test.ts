@@ -10,7 +10,7 @@ import { after, test } from 'node:test'
 import { fileStore } from '@myelin/base/system'
 import { encodeSpki } from '@myelin/crypto'
 import { entryFor } from '@myelin/fixtures/certificates/threshold-samples'
-import { Machine } from '@myelin/fixtures/duties'
+import { Machine, until } from '@myelin/fixtures/duties'
 import { publicKeyOf, type SigningKey } from '@myelin/identity'
 import {
   decodeCertificate,
@@ -76,10 +76,15 @@ step('all renew their expired certificates', async () => {
   const { stderr } = await ann.run('ca', 'show')
   assert.match(stderr, /cem does not answer.*ca reshare.*lab-9 have lapsed.*ca recover/s)
   assert.ok(survivors.every((one) => certificateOf(one).notAfterMs < Date.now()))
+  const doctor = async (at: Machine) => (await at.run('doctor')).stdout
+  await until(async () =>
+    assert.match(await doctor(ann), /member bob runs, but its certificate.*\n.*ca recover/),
+  )
   await ann.ok('ca', 'revoke', 'cem')
   await done(ann, [bob], 'ca recover')
   await renewed(survivors, 'europe-1')
-  await ann.ok('ca', 'recover', '--end')
+  await until(async () => assert.doesNotMatch(await doctor(ann), /member bob/))
+  assert.match((await ann.run('ca', 'recover', '--end')).stderr, /cem did not confirm/)
 })
 
 step('dia replaces cem, and all get certificates of another issuer', async () => {

@@ -117,6 +117,15 @@ test('three agents run an authority of which none has the keys', {
 
   await t.test('the founder alone signs nothing', async () => {
     await cem.kill()
+    await until(async () =>
+      assert.match((await ann.run('doctor')).stdout, /fault +threshold +nothing can be signed/),
+    )
+    const shown = await ann.run('ca', 'show')
+    assert.match(shown.stdout, /europe-1.*cannot sign/)
+    assert.match(shown.stderr, /nothing can be signed.*start 1 of bob, cem/)
+    assert.doesNotMatch(shown.stderr + (await ann.ok('ca', 'members')), /reshare/)
+    await using waiting = ann.start('ca', 'issue', 'lab-10')
+    await waiting.line(/no answer from bob, cem; nothing can be signed/)
     await refused(ann, 'ca crl europe-1 --new', /bob: member_absent, cem: member_absent/)
     await refused(ann, 'ca revoke lab-8', /recorded, but peers do not know.*member_absent/s)
     await refused(ann, 'ca revoke lab-8', /recorded, but peers do not know/)
@@ -129,6 +138,7 @@ test('three agents run an authority of which none has the keys', {
       [true, true],
     )
     assert.match(JSON.stringify(warnings), /list-behind/)
+    assert.doesNotMatch(waiting.lines.join(), /approve|reshare/)
   })
 
   await t.test('a restored member catches up, and signs again', async () => {

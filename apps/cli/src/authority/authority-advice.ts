@@ -52,16 +52,27 @@ export function* lapseTexts(
 }
 
 /** Asks the members, if the authority has any. */
-export async function memberTexts(folder: string): Promise<string[]> {
+export async function memberAdvice(folder: string): Promise<{ canSign: boolean; texts: string[] }> {
   const place = await readPlace(folder)
-  if (place === undefined) return []
+  if (place === undefined) return { canSign: true, texts: [] }
   const { callAgent } = await import('@myelin/node/control/call')
   const status = await callAgent(place.home, 'threshold-status', {}).catch(() => undefined)
   if (status?.authority?.id !== place.authority)
-    return [
-      `no member answers in ${printable(place.home)}, so nothing can be signed; start that agent, or if it is lost, run "myelin ca reshare" at another member`,
-    ]
-  const { members, isChanging } = status.authority
+    return {
+      canSign: false,
+      texts: [
+        `no member answers in ${printable(place.home)}, so nothing can be signed; start that agent, or if it is lost, run "myelin ca reshare" at another member`,
+      ],
+    }
+  const { members, threshold, isChanging, isRestored } = status.authority
+  const lacking = members.filter(({ answers, isOutdated }) => !answers || isOutdated)
+  const ready = members.length - lacking.length
+  if (ready < threshold) {
+    const names = printable(lacking.map(({ name }) => name).join(', '))
+    const fact = `nothing can be signed: it takes ${threshold} members, and only ${ready} can be reached with current shares`
+    const mend = `start ${threshold - ready} of ${names}, or restore a lost one from its newest backup`
+    return { canSign: false, texts: [`${fact}; ${mend}`] }
+  }
   const texts = members.flatMap(({ name, answers, isOutdated }) => {
     const who = `the member ${printable(name)}`
     if (isOutdated) return `${who} has no current shares; run "myelin ca reshare" at another one`
@@ -71,5 +82,9 @@ export async function memberTexts(folder: string): Promise<string[]> {
   })
   if (isChanging)
     texts.push('a change of the members is not finished; run "myelin ca reshare" again')
-  return texts
+  if (isRestored)
+    texts.push(
+      'nothing can be signed until the restored founder has heard from the others; see "myelin ca members"',
+    )
+  return { canSign: !isRestored && !members[0]?.isOutdated, texts }
 }

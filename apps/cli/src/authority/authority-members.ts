@@ -125,10 +125,16 @@ export function linkTo({ authority, home }: Place, { output, signal }: Waiter): 
     },
     waitsForMembers: (reason) =>
       output?.note(`nothing can be signed yet, so the server waits: ${printable(reason)}`),
-    waits: ({ id, needed, approved, waiting, absent = [] }) => {
-      const mend = 'start the agent, or replace a lost member with "myelin ca reshare"'
+    waits: ({ id, needed, approved, waiting, absent = [], lacksQuorum }) => {
+      const mend = lacksQuorum
+        ? 'nothing can be signed, so this waits until you start more members, or restore a lost one from its backup'
+        : 'start the agent, or replace a lost member with "myelin ca reshare --members NAMES"'
       if (absent.length > 0) output?.note(`no answer from ${printable(absent.join(', '))}; ${mend}`)
-      const who = `${needed - approved.length} of ${printable(waiting.join(', '))}`
+      // Those that do not answer may have approved long ago.
+      const asked = waiting.filter((name) => !absent.includes(name))
+      if (asked.length === 0) return
+      const count = Math.min(needed - approved.length, asked.length)
+      const who = `${count} of ${printable(asked.join(', '))}`
       output?.note(
         `waiting for ${who} to read "myelin ca members" and run: myelin ca approve ${id}`,
       )

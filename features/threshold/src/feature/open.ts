@@ -8,6 +8,7 @@ import { Ledger, markRestored } from '../ledger.ts'
 import { revocationsMax } from '../limits.ts'
 import { Member } from '../member.ts'
 import { callType } from '../names.ts'
+import { Reachability } from './reachability.ts'
 
 export interface Membership {
   readonly member: Member
@@ -46,10 +47,11 @@ export async function openMembership(
     },
   })
   const membership = { member, founder: new Founder(member) }
+  const reachability = new Reachability(member, host)
   host.handle<Uint8Array>(callType, ({ from, payload }) => member.answer(from, payload))
   return {
     ...membership,
-    health: () => healthOf(membership, host),
+    health: () => healthOf(membership, reachability),
     forgetPeer: async (peer) => {
       member.approvals.forget(peer)
       const { authority } = ledger.state
@@ -74,8 +76,11 @@ export async function restore({ folder }: Restoring): Promise<readonly string[]>
   ]
 }
 
-function healthOf({ member, founder }: Membership, { judge }: FeatureHost): HealthLine[] {
-  const { ledger, nameOf, self } = member.parts
+async function healthOf(
+  { member, founder }: Membership,
+  reachability: Reachability,
+): Promise<HealthLine[]> {
+  const { ledger, nameOf } = member.parts
   const { authority, keys, revocations, isRestored, pending, isUnconfirmed } = ledger.state
   const lines: HealthLine[] = []
   const warn = (check: string, says: string) =>
@@ -89,18 +94,7 @@ function healthOf({ member, founder }: Membership, { judge }: FeatureHost): Heal
   if (isRestored) warn('restored', 'this member was restored, and has not heard from the others')
   if (pending || isUnconfirmed) warn('change', 'a change of the members is not finished')
   if (member.isOutdated) warn('change', 'the shares here are from before a change of the members')
-  for (const agent of members.filter((one) => one !== self)) {
-    const judged = judge.of(agent as AgentId)
-    if (judged.isAdmitted) continue
-    const why =
-      judged.step === 'certificate'
-        ? `has no valid certificate (${judged.reason})`
-        : 'is not trusted here'
-    warn('members', `the member ${nameOf(agent)} ${why}`)
-  }
-  for (const agent of member.absent)
-    if (members.includes(agent))
-      warn('members', `the member ${nameOf(agent)} did not answer the last call`)
+  lines.push(...(await reachability.lines(authority.charter)))
   for (const [agent, fault] of founder.troubles)
     if (members.includes(agent))
       warn('members', `the last signature with ${nameOf(agent)} has failed: ${fault}`)

@@ -91,6 +91,8 @@ export interface Proposal {
   readonly waiting: readonly string[]
   /** Those of `waiting` that do not answer, and so have not been asked. */
   readonly absent?: readonly string[]
+  /** Fewer members than the threshold answer, so they can neither sign nor be replaced. */
+  readonly lacksQuorum?: boolean
 }
 
 /** Why the members have not done something: a fixed word, and a sentence that names them. */

@@ -1,7 +1,7 @@
 // myelin ca show: lists issuers and certificates, and warns of those that expire soon.
 
 import { defineCommand, numberOption, printable, timeLeft } from '@myelin/command'
-import { lapseTexts, memberTexts, warningText } from '../../authority/authority-advice.ts'
+import { lapseTexts, memberAdvice, warningText } from '../../authority/authority-advice.ts'
 import { capabilityWords } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority } from '../../authority/authority-home.ts'
 import { recoveryBackMs } from '../../authority/lapsed-holders.ts'
@@ -31,6 +31,7 @@ export const caShow = defineCommand({
     const { nameText } = await import('@myelin/identity/x509')
     const { capabilityText } = await import('@myelin/identity')
     const { hexEncode } = await import('@myelin/base')
+    const { canSign, texts } = await memberAdvice(opened.home)
     const nowMs = Date.now()
     const all = authority.issuers.all()
     const keys = await Promise.all(all.map(({ label }) => authority.issuers.hasKey(label)))
@@ -41,11 +42,10 @@ export const caShow = defineCommand({
       isKeyHere: keys[i] === true,
       capabilities: capabilityText(issuer.ceiling),
       notAfter: new Date(issuer.certificate.notAfterMs).toISOString(),
-      state: stateOf(
-        issuer,
-        keys[i] ? authority.issuers.active(issuer.family)?.label : undefined,
+      state: stateOf(issuer, keys[i] ? authority.issuers.active(issuer.family)?.label : undefined, {
         nowMs,
-      ),
+        canSign,
+      }),
       list: authority.lists.newest(issuer.label)?.number ?? null,
     }))
     const certificates = authority.certificates(limit, options.issuer).map((entry) => ({
@@ -64,7 +64,7 @@ export const caShow = defineCommand({
     const grants = (await import('@myelin/authority')).grantSourceText(authority) ?? null
     const lapsed = authority.recovery.lapsed(nowMs - recoveryBackMs)
     const advice = [
-      ...(await memberTexts(opened.home)),
+      ...texts,
       ...warnings.map((warning) => warningText(authority, warning)),
       ...lapseTexts(authority, lapsed),
     ]
@@ -133,9 +133,10 @@ function stateOf(
     readonly certificate: { readonly notAfterMs: number }
   },
   active: string | undefined,
-  nowMs: number,
+  { nowMs, canSign }: { readonly nowMs: number; readonly canSign: boolean },
 ): string {
   if (issuer.distrustedMs !== undefined) return 'distrusted'
   if (nowMs >= issuer.certificate.notAfterMs) return 'ended'
-  return issuer.label === active ? 'signs' : 'valid'
+  if (issuer.label !== active) return 'valid'
+  return canSign ? 'signs' : 'cannot sign'
 }

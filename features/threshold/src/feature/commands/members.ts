@@ -1,6 +1,7 @@
 // myelin ca members: shows the authority of which this agent is a member, and what waits for approval.
 
 import { agentOptions, alignColumns, defineCommand, printable } from '@myelin/command'
+import { quorumAdvice } from '../../refusal.ts'
 import type { MemberStatus, ThresholdMethods } from '../control.ts'
 import { requestLines } from './request-lines.ts'
 
@@ -38,7 +39,10 @@ function authorityLines({ authority }: MemberStatus): string[] {
   if (authority === undefined) return ['this agent is no member of an authority']
   const { id, threshold, members, keys, revocations, isRestored, isChanging } = authority
   const held = 'signs nothing until more members answer, or you add --resume'
-  const replace = 'name all other members from now on: myelin ca reshare --members NAMES'
+  const lacksQuorum = members.filter(({ answers }) => answers).length < threshold
+  const absence = lacksQuorum
+    ? ['too few answer', `nothing can be signed; ${quorumAdvice}`]
+    : ['if one is lost', 'name all other members from now on: myelin ca reshare --members NAMES']
   const renew =
     'run "myelin ca reshare" at a member with current ones; one that has left runs "myelin end threshold"'
   return alignColumns([
@@ -53,7 +57,7 @@ function authorityLines({ authority }: MemberStatus): string[] {
     ...(isChanging
       ? [['unfinished', 'a change of the members; run "myelin ca reshare" again']]
       : []),
-    ...(members.some(({ answers }) => !answers) ? [['if one is lost', replace]] : []),
+    ...(members.some(({ answers }) => !answers) ? [absence] : []),
     ...(members.some(({ isOutdated }) => isOutdated) ? [['for new shares', renew]] : []),
   ])
 }
