@@ -3,16 +3,19 @@
 /** Below the threshold, the members cannot be changed either. */
 export const quorumAdvice = 'start more members, or restore a lost one from its backup'
 
+const joinAdvice =
+  'each member has to reach each other one; run "myelin invite" at one and "myelin join" at the other, then repeat this command'
+
 const advice = {
   member_absent:
-    'a member does not answer; start its agent and check that it trusts the others; a threshold of members can replace a lost one with "myelin ca reshare"',
+    'a member does not answer; start its agent and check that it trusts the others; a threshold of members can replace a lost one with "myelin ca reshare --members NAMES"',
   member_busy: 'a member has too much to do; try again',
   member_restored: 'a restored member has to hear from the others first; see "myelin ca members"',
   member_unknown: 'the caller is no member of this authority',
   members_changed:
-    'a member has shares from before a change of the members; run "myelin ca reshare" at a member with current ones',
+    'a member has shares from before a change of the members; run "myelin ca reshare --members NAMES" at a member with current ones',
   change_unfinished:
-    'a change of the members is not finished; start all of them, and run "myelin ca reshare" again',
+    'a change of the members is not finished; start all of them, and run "myelin ca reshare --members NAMES" again',
   shares_too_few:
     'fewer members than the threshold can pass on their shares; start or restore another one, and see "myelin ca members" there',
   key_lost:
@@ -60,9 +63,13 @@ export class Refusal extends Error {
   /** The id of the agent that has caused it, in the view of the member that refuses. */
   readonly blames: string | undefined
 
-  constructor(fault: Fault | (string & {}), details: { blames?: string; says?: string } = {}) {
+  constructor(
+    fault: Fault | (string & {}),
+    details: { blames?: string; says?: string; mend?: string | undefined } = {},
+  ) {
     const known = Object.hasOwn(advice, fault) ? advice[fault as Fault] : 'a member has refused'
-    super(details.says === undefined ? known : `${known} (${details.says})`)
+    const { says, mend = known } = details
+    super(says === undefined ? mend : `${mend} (${says})`)
     this.fault = fault
     this.blames = details.blames
   }
@@ -83,7 +90,12 @@ export function refusalOfAll(
     faults.find((one) => one !== 'member_absent') ??
     'member_absent'
   const lines = Array.from(failures, ([agent, { fault, blames }]) => {
+    if (fault === 'member_absent' && blames !== undefined)
+      return `${nameOf(agent)} cannot reach ${nameOf(blames)}`
     return `${nameOf(agent)}: ${fault}${blames === undefined ? '' : ` of ${nameOf(blames)}`}`
   })
-  return new Refusal(fault, { says: lines.sort().join(', ') })
+  const isBetweenOthers =
+    fault === 'member_absent' && failures.values().every(({ blames }) => blames !== undefined)
+  const mend = isBetweenOthers && failures.size > 0 ? joinAdvice : undefined
+  return new Refusal(fault, { says: lines.sort().join(', '), mend })
 }

@@ -183,7 +183,7 @@ function describeGrant(grant: Grant): string[][] {
     }),
     ['profile', `${profile}, signed by ${issuer}`],
     ['may', rightsOf(capabilities)],
-    ['valid for', hoursOf(lifetimeMs ?? certificateProfiles[profile].lifetimeMs)],
+    ['valid for', lifetimeText(lifetimeMs ?? certificateProfiles[profile].lifetimeMs)],
   ]
 }
 
@@ -193,16 +193,17 @@ function describeSettings(settings: SharedSettings): string[][] {
     ['subject', JSON.stringify(subject)],
     ['signed by', parent ?? 'itself'],
     ['may grant', rightsOf(capabilities)],
-    ['valid for', hoursOf(lifetimeMs)],
+    ['valid for', lifetimeText(lifetimeMs)],
     ['path length', String(pathLength ?? 'any')],
     ['policy', JSON.stringify(policy)],
   ]
 }
 
-function hoursOf(ms: number): string {
-  const hours = ms / 3_600_000
-  if (hours < 1) return `${Math.ceil(ms / 60_000)}m`
-  return hours > 48 ? `${Math.ceil(hours / 24)}d` : `${Number(hours.toFixed(3))}h`
+/** Never rounds, because operators compare it with what was asked for. */
+function lifetimeText(ms: number): string {
+  if (ms > 2 * 86_400_000 && ms % 86_400_000 === 0) return `${ms / 86_400_000}d`
+  if (ms % 3_600_000 === 0) return `${ms / 3_600_000}h`
+  return ms % 60_000 === 0 ? `${ms / 60_000}m` : `${ms / 1000}s`
 }
 
 /** The mask is shown too, because it may have bits without a name. */

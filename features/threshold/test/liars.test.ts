@@ -492,7 +492,10 @@ test('failed generations leave no pile of keys, and block no new authority', slo
   council.carry = (passage) =>
     [passage.from, passage.to].includes('ann') ? carry(passage) : Promise.reject(new Error('away'))
   for (const _ of [1, 2])
-    await assert.rejects(council.founder.generate(charter, 'root-1'), /bob: member_absent of cem/)
+    await assert.rejects(
+      council.founder.generate(charter, 'root-1'),
+      /myelin invite.*myelin join.*bob cannot reach cem/,
+    )
   assert.equal(keys(), 1)
   council.carry = carry
   const next = charterOf(charter.members, 2)

@@ -74,7 +74,7 @@ step('all renew their expired certificates', async () => {
   }
   await ann.start(...serve.split(' ')).line(/enrolment, renewal/)
   const { stderr } = await ann.run('ca', 'show')
-  assert.match(stderr, /cem does not answer.*ca reshare.*lab-9 have lapsed.*ca recover/s)
+  assert.match(stderr, /cem does not answer.*ca reshare --members.*lab-9 have lapsed.*ca recover/s)
   assert.ok(survivors.every((one) => certificateOf(one).notAfterMs < Date.now()))
   const doctor = async (at: Machine) => (await at.run('doctor')).stdout
   await until(async () =>

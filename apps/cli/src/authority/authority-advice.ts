@@ -29,7 +29,7 @@ export function warningText(
 function successorStep({ issuers, parts }: CertificateAuthority, label: string): string {
   const { family, isRoot, settings } = issuers.byLabel(label) ?? {}
   if (parts.members !== undefined)
-    return '"myelin ca serve" creates one when all members run and have approved it; replace a lost member with "myelin ca reshare"'
+    return '"myelin ca serve" creates one when all members run and have approved it; replace a lost member with "myelin ca reshare --members NAMES"'
   if (!isRoot && settings?.parent === undefined)
     return `request one with "myelin ca intermediate ${family} --request"`
   return 'to create one, run "myelin ca serve" where the key of its parent is'
@@ -61,7 +61,7 @@ export async function memberAdvice(folder: string): Promise<{ canSign: boolean; 
     return {
       canSign: false,
       texts: [
-        `no member answers in ${printable(place.home)}, so nothing can be signed; start that agent, or if it is lost, run "myelin ca reshare" at another member`,
+        `no member answers in ${printable(place.home)}, so nothing can be signed; start that agent, or if it is lost, run "myelin ca reshare --members NAMES" at another member`,
       ],
     }
   const { members, threshold, isChanging, isRestored } = status.authority
@@ -75,13 +75,16 @@ export async function memberAdvice(folder: string): Promise<{ canSign: boolean; 
   }
   const texts = members.flatMap(({ name, answers, isOutdated }) => {
     const who = `the member ${printable(name)}`
-    if (isOutdated) return `${who} has no current shares; run "myelin ca reshare" at another one`
+    if (isOutdated)
+      return `${who} has no current shares; run "myelin ca reshare --members NAMES" at another one`
     return answers
       ? []
-      : `${who} does not answer, so no issuer can be created; start it, or replace it with "myelin ca reshare"`
+      : `${who} does not answer, so no issuer can be created; start it, or replace it with "myelin ca reshare --members NAMES"`
   })
   if (isChanging)
-    texts.push('a change of the members is not finished; run "myelin ca reshare" again')
+    texts.push(
+      'a change of the members is not finished; run "myelin ca reshare --members NAMES" again',
+    )
   if (isRestored)
     texts.push(
       'nothing can be signed until the restored founder has heard from the others; see "myelin ca members"',

@@ -18,7 +18,7 @@ export const threshold: Feature<
     { path: keyName, opensFeature: false, writers: 'several', save: 'copy', restore: 'goes on' },
   ],
   endWarning:
-    'Without these shares their authority can create no issuer, and below its threshold it never signs again. Take a member out with "myelin ca reshare" first.',
+    'Without these shares their authority can create no issuer, and below its threshold it never signs again. Take a member out with "myelin ca reshare --members NAMES" first.',
   restore: async (restoring) =>
     restoring.names.includes(ledgerName) ? (await import('./open.ts')).restore(restoring) : [],
   open: async (host) => (await import('./open.ts')).openMembership(host),

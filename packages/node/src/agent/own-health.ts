@@ -7,7 +7,7 @@ import type { AgentCore } from '../core.ts'
 import type { FeatureHealth } from '../features/agent-features.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
 import { runningCertificate } from '../health/certificate-health.ts'
-import { counted, deadLetterLine, diskLine, spanText } from '../health/health-lines.ts'
+import { counted, deadLetterLine, diskLine, reachMend, spanText } from '../health/health-lines.ts'
 import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { peersOf } from './agent-peers.ts'
@@ -88,7 +88,7 @@ function peerLines(core: AgentCore, { clock }: AgentState): FeatureHealth[] {
     ...line,
     state: 'warning',
     says: `${nameOf(core, agent)} has not been reached for ${spanText(forMs)}: ${reason}${others(at, away.length)}`,
-    mend: `start that agent, or see which addresses were tried: myelin explain ${agent}`,
+    mend: reachMend(agent, reason),
   }))
 }
 

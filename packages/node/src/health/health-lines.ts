@@ -70,6 +70,16 @@ export function certificateLines(
   return [{ ...line, state: 'fault', says: expired, mend }]
 }
 
+/** `reason` is why the last call has failed. A peer that takes part in a handshake is running. */
+export function reachMend(agent: string, reason = ''): string {
+  const explain = `myelin explain ${agent}`
+  if (/\bSESSION_CERT/.test(reason))
+    return 'that agent runs, but a certificate was refused at the last attempt; to see whose, run here and there: myelin doctor'
+  if (/\bSESSION_NOT_TRUSTED/.test(reason))
+    return `that agent runs, but one does not trust the other; use "myelin invite" and "myelin join", or see: ${explain}`
+  return `start that agent, or see which addresses were tried: ${explain}`
+}
+
 export function deadLetterLine(count: number): FeatureHealth {
   const line = { about: 'mail', check: 'dead-letters', figures: { dead_letters: count } }
   if (count === 0) return { ...line, state: 'ok', says: 'no dead letters' }

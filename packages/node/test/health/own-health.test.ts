@@ -11,7 +11,7 @@ import { systemClock } from '@myelin/base/system'
 import type { Certificate } from '@myelin/identity/x509'
 import { createAgent, localControl, type NodeAgent, restingHealth } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { certificateLines } from '../../src/health/health-lines.ts'
+import { certificateLines, reachMend } from '../../src/health/health-lines.ts'
 
 function folder(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'myelin-health-'))
@@ -125,4 +125,10 @@ test('a backdated certificate causes a warning only when its renewal is overdue'
         ?.state
     assert.deepEqual([0, 0.6, 0.7].map(stateAt), ['ok', 'ok', 'warning'])
   }
+})
+
+test('the advice for a refused handshake is not to start the peer', () => {
+  for (const code of ['SESSION_CERTIFICATE', 'SESSION_CERTIFICATE_EXPIRED', 'SESSION_NOT_TRUSTED'])
+    assert.match(reachMend('ann', `${code}: refused`), /^that agent runs/)
+  assert.match(reachMend('ann', 'connect ECONNREFUSED'), /^start that agent/)
 })

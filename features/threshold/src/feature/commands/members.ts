@@ -44,7 +44,7 @@ function authorityLines({ authority }: MemberStatus): string[] {
     ? ['too few answer', `nothing can be signed; ${quorumAdvice}`]
     : ['if one is lost', 'name all other members from now on: myelin ca reshare --members NAMES']
   const renew =
-    'run "myelin ca reshare" at a member with current ones; one that has left runs "myelin end threshold"'
+    'run "myelin ca reshare --members NAMES" at a member with current ones; one that has left runs "myelin end threshold"'
   return alignColumns([
     ['authority', `${id}, in which ${threshold} of ${members.length} sign together`],
     ...members.map(({ name, answers, isOutdated }, at) => [
@@ -55,7 +55,7 @@ function authorityLines({ authority }: MemberStatus): string[] {
     ['revocations', String(revocations)],
     ...(isRestored ? [['restored', held]] : []),
     ...(isChanging
-      ? [['unfinished', 'a change of the members; run "myelin ca reshare" again']]
+      ? [['unfinished', 'a change of the members; run "myelin ca reshare --members NAMES" again']]
       : []),
     ...(members.some(({ answers }) => !answers) ? [absence] : []),
     ...(members.some(({ isOutdated }) => isOutdated) ? [['for new shares', renew]] : []),
