@@ -127,6 +127,8 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'integrations/libp2p/src/agent-key.ts': 'public keys',
   'integrations/libp2p/src/hybrid-noise.ts': 'peer ids',
   'integrations/libp2p/src/peer-key.ts': 'public keys',
+  'packages/node/src/backup/later-certificates.ts': 'certificates',
+  'packages/node/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
   'packages/node/src/health/certificate-health.ts': 'certificates',
   'packages/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
   'features/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
