@@ -173,8 +173,11 @@ test('a recorded resumption is worth nothing: its ticket is spent', async () => 
   verifies('R136')
   const { alice, bob } = two()
   await session(alice, bob)
-  const { middle } = await session(alice, bob)
-  const [hello, confirmation] = middle.seen.toResponder
+  // A confirmation is ciphertext. Its first byte can name a handshake by chance, but none above 127.
+  const record = async () => (await session(alice, bob)).middle.seen.toResponder
+  let recorded = await record()
+  while ((recorded[1]?.payload[0] as number) < 128) recorded = await record()
+  const [hello, confirmation] = recorded
   const replay = await Interceptor.between()
   const accepting = outcomeOf(
     acceptSession(replay.far, bob.environment, { handlers: bob.handlers }),
@@ -183,10 +186,9 @@ test('a recorded resumption is worth nothing: its ticket is spent', async () => 
   await until(() => replay.seen.toInitiator.length > 0)
   assert.deepEqual(replay.seen.toInitiator[0]?.payload, declined)
   // Asking once more is a breach, and so is a confirmation without an accept: taken for a hello, it names no
-  // pattern, or by chance one that is not hybrid.
+  // pattern.
   replay.inject('toResponder', confirmation?.bytes as Uint8Array)
-  const codes = ['SESSION_HANDSHAKE_MALFORMED', 'SESSION_HYBRID_REQUIRED']
-  assert.ok(codes.includes(codeOf(await accepting)))
+  assert.equal(codeOf(await accepting), 'SESSION_HANDSHAKE_MALFORMED')
 })
 
 test('who was declined must not ask to resume again on the same connection', async () => {
