@@ -8,6 +8,8 @@ import type { NodeAgent } from '@myelin/node'
 
 const three = ['ann', 'bob', 'cem']
 
+type Member = 'leader' | 'follower'
+
 export async function found(
   scene: Scene,
   names: string[],
@@ -41,6 +43,17 @@ async function valueAt({ cluster }: NodeAgent, key: string): Promise<Uint8Array>
 const valuesAt = (agent: NodeAgent, keys: string[]) =>
   Promise.all(keys.map((key) => valueAt(agent, key)))
 
+function manyValues(writer: Member, reader: Member) {
+  return async (scene: Scene): Promise<void> => {
+    const cluster = await found(scene, three)
+    await scene.carry(async (payload, receive) => {
+      const keys = await putAll(cluster[writer], split(payload, 20_000))
+      for (const value of await valuesAt(cluster[reader], keys)) receive(value)
+    })
+    await cluster.requireNoElection()
+  }
+}
+
 export const transfers: Transfers = [
   {
     name: 'cluster-value',
@@ -56,31 +69,12 @@ export const transfers: Transfers = [
       await requireNoElection()
     },
   },
-  {
-    name: 'cluster-values',
-    feature: 'cluster',
-    copies: 2,
-    async run(scene) {
-      const { leader, follower, requireNoElection } = await found(scene, three)
-      await scene.carry(async (payload, receive) => {
-        const keys = await putAll(leader, split(payload, 20_000))
-        for (const value of await valuesAt(follower, keys)) receive(value)
-      })
-      await requireNoElection()
-    },
-  },
+  { name: 'cluster-values', feature: 'cluster', copies: 2, run: manyValues('leader', 'follower') },
   {
     name: 'cluster-forwarded',
     feature: 'cluster',
     copies: 3,
-    async run(scene) {
-      const { leader, follower, requireNoElection } = await found(scene, three)
-      await scene.carry(async (payload, receive) => {
-        const keys = await putAll(follower, split(payload, 20_000))
-        for (const value of await valuesAt(leader, keys)) receive(value)
-      })
-      await requireNoElection()
-    },
+    run: manyValues('follower', 'leader'),
   },
   {
     name: 'cluster-snapshot',
