@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { AuthorityServer, CertificateAuthority, enrol } from '@myelin/authority'
+import { AuthorityServer, CertificateAuthority, enrol, keyFingerprint } from '@myelin/authority'
 import { askCredential, decodeCredential, encodeCredential } from '@myelin/authority/anonymous'
 import { hexEncode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
@@ -93,4 +93,12 @@ test('a provider without Ed25519 is refused when the server starts', async () =>
   using authority = await CertificateAuthority.open({ path: ':memory:', keys })
   const starting = AuthorityServer.start({ authority, issuesCredentials: true })
   await assert.rejects(starting, /provider tpm cannot make; leave out --credentials/)
+})
+
+test('no credential is asked of a server whose issuer is distrusted', async () => {
+  await using at = await scene()
+  const { held } = await at.member('ann', [])
+  const issuer = at.authority.issuers.byLabel('europe-1')?.certificate ?? assert.fail()
+  const request = { day: at.today, clock: at.clock, signal, distrusted: [keyFingerprint(issuer)] }
+  await assert.rejects(askCredential(held, request), /no trusted issuer has signed it/)
 })

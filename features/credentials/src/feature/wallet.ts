@@ -175,7 +175,7 @@ export class Wallet implements AsyncDisposable {
 
   async #ask(day: number): Promise<Credential> {
     const { home, clock } = this.#host
-    const held = (await loadHeld(home.store))?.held
+    const { held, trust } = (await loadHeld(home.store)) ?? {}
     if (held === undefined) {
       const message =
         'a credential comes from the authority at which the agent has enrolled; run: myelin enrol TOKEN'
@@ -183,7 +183,8 @@ export class Wallet implements AsyncDisposable {
     }
     using _key = held.key
     await this.#scheme.load()
-    const credential = await askCredential(held, { day, clock, signal: this.#closing.signal })
+    const request = { day, clock, signal: this.#closing.signal, distrusted: trust?.distrusted }
+    const credential = await askCredential(held, request)
     if (await this.#isSigned(credential)) return credential
     const message = 'the credential of the authority has a wrong signature; tell its operator'
     throw new CredentialError('CREDENTIAL_KEY', message, { kind: 'protocol' })

@@ -8,13 +8,21 @@ import { AuthorityError } from '../errors.ts'
 import { fieldsOf } from '../http-client.ts'
 import { credentialFaults, decodeCredential } from './credential-messages.ts'
 
+interface CredentialRequest {
+  readonly day: number
+  readonly clock: Pick<Clock, 'wallMs'>
+  readonly signal: AbortSignal
+  /** The distrusted keys of the trust bundle. A server whose chain has one is refused. */
+  readonly distrusted?: readonly string[] | undefined
+}
+
 /** Throws `AUTHORITY_REMOTE`. The caller checks the signature. */
 export async function askCredential(
   held: HeldCertificate,
-  { day, clock, signal }: { day: number; clock: Pick<Clock, 'wallMs'>; signal: AbortSignal },
+  { day, clock, signal, distrusted }: CredentialRequest,
 ): Promise<Credential> {
   const body = JSON.stringify({ day })
-  const answer = await postAsHolder('/credential', held, { body, clock, signal })
+  const answer = await postAsHolder('/credential', held, { body, clock, signal, distrusted })
   const fields = fieldsOf(answer)
   const credential = answer.status === 201 ? decodeCredential(fields) : undefined
   if (credential?.day === day) return credential

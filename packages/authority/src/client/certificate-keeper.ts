@@ -156,14 +156,22 @@ export class CertificateKeeper implements AsyncDisposable {
     const key = this.#asked?.token === token ? this.#asked.key : this.#newKey()
     this.#asked = { token, key }
     const { signal } = this.#closing
-    const enrolled = await this.#remote.enrol({ token, key, agent, attester, clock, signal })
+    const distrustedBy = (state?: HeldState) => state?.trust.distrusted ?? []
+    const enrolment = { token, key, agent, attester, clock, signal }
+    const enrolled = await this.#remote.enrol({
+      ...enrolment,
+      distrusted: distrustedBy(this.#state),
+    })
     this.#asked = undefined
     const roots = enrolled.roots.flatMap((bytes) => {
       const root = decodeCertificate(bytes)
       return root.ok ? root.value : []
     })
-    const trust = { generation: 0, roots, distrusted: [] }
-    await this.#replace(() => ({ held: { ...enrolled, key }, trust }))
+    // A revoked issuer stays revoked until the next trust bundle, which may be slow to come.
+    await this.#replace((latest) => ({
+      held: { ...enrolled, key },
+      trust: { generation: 0, roots, distrusted: distrustedBy(latest) },
+    }))
     return { ...enrolled, key }
   }
 

@@ -58,6 +58,8 @@ export interface EnrolOptions {
   readonly key: SigningKey
   /** The agent that will own the certificate, if the key is not the agent's own. */
   readonly agent?: AgentBindingSigner | undefined
+  /** The distrusted keys of an earlier enrolment. A server whose chain has one gets no token. */
+  readonly distrusted?: readonly string[] | undefined
   readonly clock: Pick<Clock, 'wallMs'>
   readonly signal?: AbortSignal | undefined
   /** Gives evidence of trusted hardware, if the authority demands it. */
@@ -68,6 +70,7 @@ const enrolRules: OptionRules<EnrolOptions> = {
   token: is.text,
   key: is.object,
   agent: is.object,
+  distrusted: guarantee(is.list),
   clock: is.object,
   signal: is.signal,
   attester: guarantee(is.callback),
@@ -79,7 +82,7 @@ const enrolRules: OptionRules<EnrolOptions> = {
  */
 export async function enrol(options: EnrolOptions): Promise<Enrolled> {
   checkOptions('enrol', options, enrolRules)
-  const { token, key, agent, clock, signal } = options
+  const { token, key, agent, clock, signal, distrusted } = options
   const decoded = decodeEnrolmentToken(token.trim())
   if (!decoded.ok)
     throw remote(`the text is not a join token (${decoded.fault}); copy it completely`)
@@ -88,7 +91,7 @@ export async function enrol(options: EnrolOptions): Promise<Enrolled> {
   const root = await fetchRoot(url, fingerprint, signal)
   const request = await requestFor(key, agent)
   const fields = { token: base64urlEncode(secret), request }
-  const expected = { key, clock, url, roots: [root] }
+  const expected = { key, clock, url, roots: [root], distrusted }
   return accept(await ask('/enrol', { ...options, fields }, expected), expected)
 }
 
@@ -125,9 +128,13 @@ export async function renewEnrolled(options: RenewOptions): Promise<Enrolled> {
 export function postAsHolder(
   path: string,
   held: Enrolled & { readonly key: MemoryKey },
-  { clock, ...options }: Pick<HttpRequestOptions, 'body' | 'signal'> & Pick<Expected, 'clock'>,
+  {
+    clock,
+    distrusted,
+    ...options
+  }: Pick<HttpRequestOptions, 'body' | 'signal'> & Pick<Expected, 'clock' | 'distrusted'>,
 ): Promise<HttpAnswer> {
-  return post(path, { ...options, tls: tlsOf(held, held.key) }, { ...held, clock })
+  return post(path, { ...options, tls: tlsOf(held, held.key) }, { ...held, clock, distrusted })
 }
 
 function tlsOf({ chain }: Enrolled, key: MemoryKey) {
