@@ -167,6 +167,16 @@ function judged(
   return { state: 'valid', capabilities, expiresMs, ...(isAttested && { isAttested }) }
 }
 
+/** The start of a certificate, as Unix time in ms. Undefined unless it is valid. */
+export function validSinceMs(
+  { certificates }: FactParts,
+  agent: AgentId,
+  credentials: Credentials | undefined,
+): number | undefined {
+  const judgement = credentials && certificates?.peers.judge(agent, credentials)
+  return judgement?.isValid ? judgement.certificate.leaf.notBeforeMs : undefined
+}
+
 /** Whether a peer is refused only because it has not shown its certificate or its key yet. */
 export function isUnshown(judgement: Judgement): boolean {
   if (judgement.isAdmitted) return false

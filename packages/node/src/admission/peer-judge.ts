@@ -31,6 +31,7 @@ import {
   isUnshown,
   namedFacts,
   storedRoles,
+  validSinceMs,
   withheldRoles,
 } from './peer-facts.ts'
 import { PostQuantumCheck } from './post-quantum-check.ts'
@@ -206,11 +207,15 @@ export class PeerJudge {
     return this.#parts.known?.get(agent)
   }
 
-  /** Accepts a certificate of an agent that another peer has brought. Returns false if it is not valid. */
+  /**
+   * Accepts a certificate of an agent that another peer has brought. Returns false if it is not valid.
+   * Anyone can replay an earlier one, so that does not replace a later one that is valid.
+   */
   learnCredentials(agent: AgentId, credentials: Credentials): boolean {
-    const { certificates } = this.#parts
-    if (certificates?.peers.judge(agent, credentials).isValid !== true) return false
-    this.#remember(agent, credentials)
+    const startMs = validSinceMs(this.#parts, agent, credentials)
+    if (startMs === undefined) return false
+    const knownMs = validSinceMs(this.#parts, agent, this.credentialsOf(agent))
+    if (knownMs === undefined || knownMs <= startMs) this.#remember(agent, credentials)
     return true
   }
 

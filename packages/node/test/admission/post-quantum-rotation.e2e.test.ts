@@ -101,8 +101,10 @@ test('a certificate that others bring replaces the pin, and ends the old session
   assert.equal(judge.of(keys.agent).isAdmitted, true)
   await eventually(() => bob.peers().length === 0)
   judge.learnCredentials(keys.agent, old.credentials)
-  assert.equal(judge.of(keys.agent).isAdmitted, false)
+  assert.equal(judge.of(keys.agent).isAdmitted, true, 'a replay holds back the mail of the agent')
+  assert.deepEqual(judge.credentialsOf(keys.agent), next.credentials)
   assert.equal(pinsOf(bob).get(keys.agent)?.key, next.key)
+  await assert.rejects(old.meet(bob), refusal)
 })
 
 test('a pin that one worker replaces holds for the others, and in the home', async () => {
