@@ -1,6 +1,6 @@
 // Anonymous credentials as a feature of an agent.
 
-import type { Feature } from '@myelin/feature'
+import type { Feature, HealthLine } from '@myelin/feature'
 import { onionRoutes } from '@myelin/onion/feature'
 import type { CredentialMethods } from './control.ts'
 import type { OpenCredentials } from './open.ts'
@@ -20,6 +20,13 @@ interface Shape {
   readonly methods: CredentialMethods
 }
 
+const offInFipsMode: HealthLine = {
+  check: 'visitors',
+  state: 'fault',
+  says: 'credentials.accept is set, but FIPS mode has no anonymous credentials, so no visitor is admitted',
+  mend: 'remove credentials.accept, or use an ordinary agent for visitors',
+}
+
 export const credentials: Feature<OpenCredentials, CredentialSettings, Shape> = {
   name: 'credentials',
   needs: [onionRoutes],
@@ -28,7 +35,9 @@ export const credentials: Feature<OpenCredentials, CredentialSettings, Shape> = 
   stores: [{ path: walletName, writers: 'several', save: 'copy', restore: 'goes on' }],
   forOneCall: ({ credentials }) => ({ credentials: { ...credentials, accept: [] } }),
   isConfigured: ({ settings }) => settings.credentials.accept.length > 0,
-  attach: (_host, slot) => ({
+  attach: ({ core, settings }, slot) => ({
+    ...(core.configuration.crypto?.isFips === true &&
+      settings.credentials.accept.length > 0 && { health: async () => [offInFipsMode] }),
     network: {
       credentials: {
         fetch: async () => (await slot.open()).fetch(),

@@ -22,6 +22,7 @@ export interface CredentialCore {
   ): Promise<Judgement>
   readonly configuration: {
     readonly session: { readonly postQuantumPeers: string }
+    readonly crypto?: { readonly isFips: boolean }
     readonly mesh: { readonly isOn: boolean }
     readonly certificates: {
       readonly organizations: readonly string[]

@@ -166,6 +166,13 @@ test('every other feature is refused by name', async () => {
   await assert.rejects(fipsAgent({ random: {} as Random }), /random bytes come from the provider/)
 })
 
+test('an agent that is to accept visitors reports that it admits none', async () => {
+  await using agent = await fipsAgent({ credentials: { accept: ['weight-sync'] } })
+  const [line] = await agent.features.health()
+  assert.equal(line?.state, 'fault')
+  assert.match(line.says, /credentials\.accept .* FIPS mode/)
+})
+
 test('no algorithm computes beside the provider', () => {
   const key = new Uint8Array(32).fill(1)
   const nonce = key.subarray(20)
