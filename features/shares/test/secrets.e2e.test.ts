@@ -1,6 +1,7 @@
 // The secrets that the product writes stay out of transfers, wherever they lie.
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -58,6 +59,27 @@ test('keys and tokens stay under any name, and texts about them are sent', async
   write('manual', 'myelin-mesh-… MYELIN_PASSPHRASE="$WORD" {"format": "myelin-agent-key"}')
   write('agent.key', 'of another program')
   assert.deepEqual((await list('.')).sent, ['p', 'p/agent.key', 'p/manual'])
+})
+
+test('keys and tokens are found anywhere in a long text or a tar archive', async (t) => {
+  const { at, write, list } = project(t)
+  const meshKey = MeshKey.generate(systemRandom).toText()
+  const lines = (bytes: number) => Buffer.alloc(bytes, 'info myelin-job-work done\n')
+  const [kib, mib] = [1024, 1024 * 1024]
+  // Across the end of the start, across that of the first piece, and at the very end.
+  for (const bytes of [256 * kib - 20, 4 * mib + 224 * kib - 20, 9 * mib])
+    write(`log ${bytes}`, Buffer.concat([lines(bytes), Buffer.from(` ${meshKey}`)]))
+  write('powershell', Buffer.from(`\ufeff${lines(mib)} ${meshKey}\r\n`, 'utf16le'))
+  write('../work/data', randomBytes(mib))
+  write('../work/sample.pem', MemoryKey.generate('ecdsa-p256').exportPem())
+  await (await createAgent({ home: at('../work/home') })).close()
+  const tar = (name: string, ...members: string[]) =>
+    execFileSync('tar', ['-cf', at(name), '-C', at('../work'), ...members])
+  tar('project.tar', 'data', 'home')
+  tar('image.tar', 'data', 'sample.pem')
+  write('plain log', lines(9 * mib))
+  assert.deepEqual((await list('.')).sent, ['p', 'p/image.tar', 'p/plain log'])
+  await assert.rejects(list('project.tar'), /holds a key of Myelin/)
 })
 
 test('files that settings name stay, and so do their copies', async (t) => {

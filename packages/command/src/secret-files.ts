@@ -6,23 +6,34 @@ import { hash } from 'node:crypto'
 import * as fs from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 
-/** How much of the start of a file is searched, in bytes. */
+/** How much of the start of every file is searched, in bytes. */
 const searchedBytes = 256 * 1024
+/** The rest of a text is read in pieces, and searched wherever it has the marker. */
+const pieceBytes = 4 * 1024 * 1024
+const marker = 'myelin-'
+/** No secret reaches further from its marker. */
+const nearBytes = 8 * 1024
 
 /** Other programs use these names too, so it takes two to make a home. */
 const homeNames = ['agent.key', 'static.key', 'mail.key', 'home.db', 'trust.json']
 const authorityNames = ['keys', 'keys.json', 'members.json', 'root.pem']
 
+type SecretForm = readonly [what: string, ...forms: RegExp[]]
+
 /** Each needs the secret itself, so code and manuals that only name a format do not match. */
-const secretForms: readonly (readonly [what: string, ...forms: RegExp[]])[] = [
+const markedForms: readonly SecretForm[] = [
   [
     'a key of Myelin',
     /"format\\?"\s{0,9}:\s{0,9}\\?"myelin-(?:[a-z]{1,20}-keys?|tpm-object|backup)\\?"/,
     /"(?:secrets?|private)\\?"\s{0,9}:\s{0,9}\\?"[\w+/-]{40}/,
   ],
-  ['a private key', /-----BEGIN PRIVATE KEY-----(?:\s|\\[rn]){1,80}[A-Za-z0-9+/]{40}/],
   ['a mesh key', /myelin-mesh-[\w-]{40}/],
   ['a token of Myelin', /myelin-(?:(?:join|ca|team)-[\w-]{60}|mcp-[\w-]{43})/],
+]
+/** The others count only at the start of a file: most images of containers and corpora of code have a sample key. */
+const secretForms: readonly SecretForm[] = [
+  ...markedForms,
+  ['a private key', /-----BEGIN PRIVATE KEY-----(?:\s|\\[rn]){1,80}[A-Za-z0-9+/]{40}/],
   ['a passphrase or PIN', /MYELIN_(?:PASSPHRASE|PIN)(?:=["']?|"?: "| = ["'])(?![$<{."'`\\])[!-~]/],
   ['the password of a proxy', /^(?:https?|all)_proxy="[^\s"$]{1,512}@/im],
 ]
@@ -76,7 +87,7 @@ export class SecretFiles {
     const text = textOf(file)
     this.#noteSettings(file, text)
     if (basename(file) === 'jobs.key') this.#noteSecret(text)
-    const what = secretForms.find(([, ...forms]) => forms.every((form) => form.test(text)))?.[0]
+    const what = secretIn(text, secretForms)
     const digest = digestOf(text)
     return () =>
       what ?? (this.#namedDigests.has(digest) ? 'a key or password of an agent' : undefined)
@@ -117,6 +128,48 @@ export function secretOfFile(path: string): string | undefined {
   return what && `it holds ${what}`
 }
 
+/**
+ * Says which key or token lies behind the start of a long text or a tar archive, such as one in a log.
+ * Other files, such as weights, are not read any further. Throws if the file cannot be read.
+ */
+export async function secretAfterStart(
+  { path, bytes }: { readonly path: string; readonly bytes: number },
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (bytes <= searchedBytes || isOpenInSqlite(path)) return undefined
+  await using file = await fs.promises.open(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
+  const read = async (room: Buffer, at: number) =>
+    room.subarray(0, (await file.read(room, 0, room.length, at)).bytesRead)
+  const start = await read(Buffer.allocUnsafe(nearBytes), 0)
+  const encoding = markedEncoding(start)
+  const isTar = start.toString('latin1', 257, 262) === 'ustar'
+  if (encoding === undefined && !isTar && start.includes(0)) return undefined
+  const room = Buffer.allocUnsafe(Math.min(bytes, pieceBytes))
+  const overlapBytes = 4 * nearBytes
+  for (let at = searchedBytes - overlapBytes; at < bytes; at += pieceBytes - overlapBytes) {
+    signal.throwIfAborted()
+    const piece = await read(room, at)
+    const what = secretAtMarkers(
+      encoding ? Buffer.from(new TextDecoder(encoding).decode(piece)) : piece,
+    )
+    if (what !== undefined) return what
+  }
+  return undefined
+}
+
+function secretAtMarkers(piece: Buffer): string | undefined {
+  for (let at = piece.indexOf(marker); at >= 0; at = piece.indexOf(marker, at + nearBytes)) {
+    const near = piece.toString('latin1', Math.max(0, at - nearBytes), at + 2 * nearBytes)
+    const what = secretIn(near, markedForms)
+    if (what !== undefined) return what
+  }
+  return undefined
+}
+
+function secretIn(text: string, forms: readonly SecretForm[]): string | undefined {
+  return forms.find(([, ...parts]) => parts.every((part) => part.test(text)))?.[0]
+}
+
 /** A daemon notes in its home from which files it has read its settings. */
 function notedSettings(home: string): string[] {
   try {
@@ -142,17 +195,25 @@ function textOrNothing(path: string): string {
 function textOf(path: string): string {
   fs.accessSync(path, fs.constants.R_OK)
   const { size } = fs.statSync(path)
-  // Closing a file ends all locks of this process on it, so files that SQLite may hold stay closed.
-  if (size === 0 || fs.existsSync(`${path.replace(/-shm$/, '')}-wal`)) return ''
+  if (size === 0 || isOpenInSqlite(path)) return ''
   const file = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
   try {
     const room = Buffer.allocUnsafe(Math.min(size, searchedBytes))
     const bytes = room.subarray(0, fs.readSync(file, room))
-    // Windows PowerShell redirects output as UTF-16.
-    const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
+    const encoding = markedEncoding(bytes)
     if (encoding !== undefined) return new TextDecoder(encoding).decode(bytes)
     return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
   } finally {
     fs.closeSync(file)
   }
+}
+
+/** Closing a file ends all locks of this process on it, so files that SQLite may hold stay closed. */
+function isOpenInSqlite(path: string): boolean {
+  return fs.existsSync(`${path.replace(/-shm$/, '')}-wal`)
+}
+
+/** Windows PowerShell redirects output as UTF-16, with a byte order mark. */
+function markedEncoding(start: Buffer): string | undefined {
+  return { fffe: 'utf-16le', feff: 'utf-16be' }[start.toString('hex', 0, 2)]
 }

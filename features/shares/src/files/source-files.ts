@@ -4,7 +4,7 @@ import type { BigIntStats } from 'node:fs'
 import { lstat, readdir, realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { printableReason } from '@myelin/command'
-import { SecretFiles, type SecretOwner } from '@myelin/command/secret-files'
+import { SecretFiles, type SecretOwner, secretAfterStart } from '@myelin/command/secret-files'
 import { ShareError } from '../errors.ts'
 import { entriesMax } from '../limits.ts'
 import { digestOf, type Entry, type Manifest, tooManyEntries } from './manifest.ts'
@@ -39,6 +39,11 @@ export async function listSource({
   const secrets = new SecretFiles(owner)
   const found: (SourceEntry & { readonly secret?: () => string | undefined })[] = []
   const skipped: Source['skipped'][number][] = []
+  const search = async (path: string, bytes: number) => {
+    const inStart = secrets.ofFile(path)
+    const inRest = await secretAfterStart({ path, bytes }, signal)
+    return () => inStart() ?? inRest
+  }
   const add = async (local: string, path: string, above: readonly string[]): Promise<unknown> => {
     signal.throwIfAborted()
     const refuse = (why: string) => refuseToSend(local, why)
@@ -62,10 +67,11 @@ export async function listSource({
     // The modes of Windows do not say who can read.
     const mode = process.platform === 'win32' ? undefined : Number(stats.mode & 0o777n)
     if (stats.isFile()) {
-      const secret = await Promise.resolve(real)
-        .then((file) => secrets.ofFile(file))
-        .catch(unreadable)
       const [bytes, isProgram] = [Number(stats.size), (stats.mode & 0o100n) !== 0n]
+      const secret = await search(real, bytes).catch((error) => {
+        signal.throwIfAborted()
+        return unreadable(error)
+      })
       return found.push({ path, bytes, isProgram, mode, local, stamp: stampOf(stats), secret })
     }
     if (stats.isSymbolicLink())
