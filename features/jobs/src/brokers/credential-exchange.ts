@@ -37,6 +37,8 @@ const meetMs = 5000
 const advice: Readonly<Record<string, string>> = {
   not_trusted: '; invite it, or enrol both agents and set certificates.admission',
   post_quantum_key_missing: '; connect the two agents once, or run "myelin trust pin"',
+  post_quantum_key_unknown:
+    '; run "myelin trust pin", or let a post-quantum authority certify its key',
 }
 
 type Kind = 'certificate' | 'list'

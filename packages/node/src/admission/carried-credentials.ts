@@ -6,6 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import { decodeCertificate } from '@myelin/identity/x509'
 import { decodeCredentials } from '@myelin/session'
 import { AgentCertificates } from '../certificates/agent-certificates.ts'
+import { unshownKeyFaults } from './peer-facts.ts'
 import type { PeerJudge } from './peer-judge.ts'
 
 /** A revocation list begins with this tag of DER. A trust bundle is text. */
@@ -79,7 +80,7 @@ export class CarriedCredentials {
   }
 
   async meet(agent: AgentId): Promise<void> {
-    if (this.refusalOf(agent) !== 'post_quantum_key_missing') return
+    if (!unshownKeyFaults.includes(this.refusalOf(agent) ?? '')) return
     await this.#fabric.connect(agent).catch(() => {})
   }
 

@@ -13,6 +13,12 @@ import type { MeshTrust } from './mesh-trust.ts'
 
 const unlimited = { state: 'valid', capabilities: 0xff, expiresMs: Infinity } as const
 
+/** A session may end these, because it brings a key or a certificate that names one. */
+export const unshownKeyFaults: readonly string[] = [
+  'post_quantum_key_missing',
+  'post_quantum_key_unknown',
+]
+
 export interface CertificateRule {
   readonly peers: PeerCertificates
   /** True if no agent is admitted without a certificate, not even one in the trust store. */
@@ -180,7 +186,7 @@ export function validSinceMs(
 /** Whether a peer is refused only because it has not shown its certificate or its key yet. */
 export function isUnshown(judgement: Judgement): boolean {
   if (judgement.isAdmitted) return false
-  return ['certificate_missing', 'post_quantum_key_missing'].includes(judgement.reason)
+  return ['certificate_missing', ...unshownKeyFaults].includes(judgement.reason)
 }
 
 export function isRevoked(finding: CertificateFinding | undefined): boolean {

@@ -60,6 +60,9 @@ export class PostQuantumCheck {
     const certified = this.#certifiedKey(agent)
     this.#replacePin(agent, certified)
     const key = certified?.key ?? pinned ?? this.#unpinned.peek(agent)
+    // A session gets this answer too, unless it brings a post-quantum certificate.
+    if (key === undefined && postQuantum.peers === 'require-known')
+      return 'post_quantum_key_unknown'
     return postQuantumFault(postQuantum, { agent, key, certified })
   }
 
