@@ -48,6 +48,24 @@ test('explain --as names the step that refuses a peer', slow, async (t) => {
   assert.match(stdout, /^identity +passed .*^block +refused +removed.*^role +open/ms)
 })
 
+test('explain --from judges the network as a connection does', slow, async (t) => {
+  const { alice } = await pair(t)
+  await stop(alice)
+  const ask = (...words: string[]) =>
+    alice.run('explain', '--set', 'access.deny=["192.0.2.0/24"]', '--as', 'bob', 'data', ...words)
+  for (const [words, code, block] of [
+    [[], 0, /^block +passed .*--from ADDRESS/ms],
+    [['--from', '198.51.100.1'], 0, /^block +passed .*network may connect/ms],
+    [['--from', '192.0.2.7'], 1, /^block +refused +network_denied/m],
+    [['--from', '::ffff:192.0.2.7'], 1, /^block +refused +network_denied/m],
+  ] as const) {
+    const answer = await ask(...words)
+    assert.match(answer.stdout, block, answer.stderr)
+    assert.equal(answer.code, code)
+  }
+  assert.match((await ask('--from', 'example.org')).stderr, /must be an IP address/)
+})
+
 test('expired mail is a dead letter, which can be deleted or tried again', slow, async (t) => {
   const { alice, bob } = await pair(t)
   const { agent } = await bob.json('status')

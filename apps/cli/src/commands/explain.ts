@@ -1,5 +1,6 @@
 // myelin explain: shows how mail and sessions reach a peer, or what a peer may send to this agent, and why.
 
+import { isIP } from 'node:net'
 import {
   agentNaming,
   agentOptions,
@@ -7,6 +8,7 @@ import {
   defineCommand,
   printable,
   printableReason,
+  usageError,
   wrapText,
 } from '@myelin/command'
 import type { PunchOutcome, PunchWay, RouteCost } from '@myelin/fabric'
@@ -27,24 +29,43 @@ export const explain = defineCommand({
       value: 'PEER',
       describes: 'Show whether this peer (id or name) may send the message type TO to this agent.',
     },
+    from: {
+      kind: 'text',
+      value: 'ADDRESS',
+      describes: 'With --as, the IP address from which that peer connects.',
+    },
   },
   operands: {
     to: { describes: 'Agent id, name or address with /p2p/. With --as, a message type.' },
   },
   examples: ['myelin explain bob', 'myelin explain --as bob neural-update'],
   run: async ({ operands, options, environment, output, signal }) => {
+    const origin = originOf(options)
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
-    if (options.as !== undefined)
-      return await explainRights(control, { agent: options.as, type: operands.to }, output, signal)
+    if (options.as !== undefined) {
+      const question = { agent: options.as, type: operands.to, ...origin }
+      return await explainRights(control, question, output, signal)
+    }
     await explainWay(control, operands.to, output, signal)
     return 0
   },
 })
 
+function originOf(options: {
+  readonly as?: string | undefined
+  readonly from?: string | undefined
+}) {
+  if (options.from === undefined) return {}
+  if (options.as === undefined) throw usageError('--from needs --as PEER')
+  const version = isIP(options.from)
+  if (version === 0) throw usageError('--from must be an IP address, such as 192.0.2.7')
+  return { from: `/ip${version}/${options.from}/tcp/0` }
+}
+
 async function explainRights(
   control: AgentControl,
-  question: { readonly agent: string; readonly type: string },
+  question: { readonly agent: string; readonly type: string; readonly from?: string },
   output: CommandContext['output'],
   signal: AbortSignal,
 ): Promise<number> {

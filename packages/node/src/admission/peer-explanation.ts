@@ -31,18 +31,24 @@ export interface ExplainedFacts {
   readonly type: string
   readonly facts: PeerFacts
   readonly judgement: Judgement
+  /** The address that the judgement has considered. */
+  readonly from?: string | undefined
 }
 
 export function explainPeer(
-  guard: Pick<Guard, 'explain' | 'permits'>,
-  { agent, type, facts, judgement }: ExplainedFacts,
+  guard: Pick<Guard, 'explain' | 'permits' | 'rules'>,
+  { agent, type, facts, judgement, from }: ExplainedFacts,
 ): PeerExplanation {
+  const passed = (step: JudgementStep, standing?: Standing): ExplainedStep => {
+    const reason = step === 'block' ? blockWords(guard, from) : wordsOf(step, facts, standing)
+    return { step, outcome: 'passed', reason }
+  }
   if (!judgement.isAdmitted) {
     const last = judgementSteps.indexOf(judgement.step)
     const steps = judgementSteps.map((step, i): ExplainedStep => {
       if (i > last) return { step, outcome: 'open', reason: '' }
       if (i === last) return { step, outcome: 'refused', reason: judgement.reason }
-      return { step, outcome: 'passed', reason: wordsOf(step, facts) }
+      return passed(step)
     })
     return { agent, type, isAllowed: false, steps }
   }
@@ -50,7 +56,7 @@ export function explainPeer(
   const steps = judgementSteps.map((step): ExplainedStep => {
     if (step === 'role') return byRole(guard, judgement, type)
     if (step === 'loan') return byLoan(guard, judgement, type, isAllowed)
-    return { step, outcome: 'passed', reason: wordsOf(step, facts, judgement) }
+    return passed(step, judgement)
   })
   return { agent, type, isAllowed, steps }
 }
@@ -78,6 +84,14 @@ function byLoan(
     : { step: 'loan', outcome: 'refused', reason: 'No agent lends it the rights that it lacks.' }
 }
 
+function blockWords({ rules }: Pick<Guard, 'rules'>, from: string | undefined): string {
+  const { allow, deny } = rules.networks
+  if (allow.length + deny.length === 0) return 'It is not blocked.'
+  return from === undefined
+    ? 'It is not blocked. Its connections are also judged by their network; add --from ADDRESS to see how.'
+    : 'It is not blocked, and its network may connect.'
+}
+
 const vouchers: Readonly<Record<Voucher, string>> = {
   manual: 'An operator trusts it',
   configuration: 'The configuration names it',
@@ -94,7 +108,6 @@ function wordsOf(step: JudgementStep, facts: PeerFacts, standing?: Standing): st
   const { certificate } = facts
   if (step === 'identity')
     return 'It has proved its key. The name that it gives itself does not count.'
-  if (step === 'block') return 'It is not blocked.'
   if (step === 'engine') return 'No policy engine objects.'
   if (step === 'trust') {
     const by = standing?.by ?? facts.trusted?.by ?? 'certificate'

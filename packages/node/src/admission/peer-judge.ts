@@ -136,15 +136,12 @@ export class PeerJudge {
     return isUnshown(this.of(agent))
   }
 
-  /** Explains the judgement on an agent and one message type, step by step. */
-  explain(agent: AgentId, type: string): PeerExplanation {
+  /** Explains the judgement on an agent and one message type, step by step. `from` is the multiaddr of its connection. */
+  explain(agent: AgentId, type: string, from?: string): PeerExplanation {
     const facts = this.#factsOfAbsent(agent)
-    return explainPeer(this.#parts.guard, {
-      agent,
-      type,
-      facts,
-      judgement: this.isHeld ? unconfirmed : this.of(agent),
-    })
+    const judged = () => (from === undefined ? this.of(agent) : this.#judgeAt(from, agent, facts))
+    const judgement = this.isHeld ? unconfirmed : judged()
+    return explainPeer(this.#parts.guard, { agent, type, facts, judgement, from })
   }
 
   /** Judges an agent whose certificate another protocol has just verified. */
@@ -153,7 +150,7 @@ export class PeerJudge {
     { postQuantumKey, ...certificate }: ShownCertificate,
     remoteAddress = '',
   ): Judgement {
-    const { guard, audit } = this.#parts
+    const { audit } = this.#parts
     if (this.#parts.isHeld()) return unconfirmed
     const shown = { state: 'valid', ...certificate } as const
     const facts = {
@@ -162,9 +159,7 @@ export class PeerJudge {
       withheldRoles: withheldRoles(this.#parts, shown),
       keyFault: this.#keys.withoutProof(agent, postQuantumKey, remoteAddress),
     }
-    const isDenied = remoteAddress !== '' && !guard.mayStay(agent, remoteAddress)
-    const block = facts.block ?? (isDenied ? 'network_denied' : undefined)
-    const judgement = this.#judge(agent, { ...facts, block }, remoteAddress)
+    const judgement = this.#judgeAt(remoteAddress, agent, facts)
     if (judgement.isAdmitted) audit?.withoutSession(agent, 'by its certificate in TLS')
     return judgement
   }
@@ -297,6 +292,13 @@ export class PeerJudge {
     const { guard, recordOf } = this.#parts
     const who = { peer, name: recordOf(peer)?.name ?? '', remoteAddress, isInitiator: false }
     return judgePeer(facts, (grant) => guard.admits({ ...who, ...rightsOf(grant) }))
+  }
+
+  /** The same for one with a connection, whose network counts too. */
+  #judgeAt(remoteAddress: string, agent: AgentId, facts: PeerFacts): Judgement {
+    const isDenied = remoteAddress !== '' && !this.#parts.guard.mayStay(agent, remoteAddress)
+    const block = facts.block ?? (isDenied ? 'network_denied' : undefined)
+    return this.#judge(agent, { ...facts, block }, remoteAddress)
   }
 
   /** Lenders are judged without rights that were lent to them, because loans on loans would never end. */

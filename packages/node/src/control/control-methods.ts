@@ -93,10 +93,10 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   restraints: (_params, { agent }) => ({
     restraints: agent.security.access.guard.restraints.list(),
   }),
-  judge: ({ agent: written, type }, { agent }) => {
+  judge: ({ agent: written, type, from }, { agent }) => {
     const id = anyAgent(agent, written)
     if (id === undefined) throw peerFault(`no agent is called ${quoted(written)}; use its agent id`)
-    return agent.security.access.judge.explain(id, type)
+    return agent.security.access.judge.explain(id, type, from)
   },
   lift: async ({ agent: written }, { agent }) => {
     const { restraints } = agent.security.access.guard

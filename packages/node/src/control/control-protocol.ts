@@ -233,7 +233,8 @@ export interface OwnMethods extends MailMethods, ListenMethods, AnycastMethods {
   }
   /** Explains whether a peer may send a message type to this agent, and which step of the judgement decides. */
   judge: {
-    params: { readonly agent: string; readonly type: string }
+    /** `from` is the multiaddr from which the peer connects. */
+    params: { readonly agent: string; readonly type: string; readonly from?: string }
     result: PeerExplanation
   }
   lift: {

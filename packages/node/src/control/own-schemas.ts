@@ -69,7 +69,7 @@ export const ownSchemas: MethodSchemas<OwnMethods> = {
   'trust-pin': { agent: text, key: text },
   'trust-remove': { agent: text, keepMemberships: optional(flag) },
   restraints: {},
-  judge: { agent: text, type: text },
+  judge: { agent: text, type: text, from: optional(text) },
   lift: { agent: text },
   send: {
     ...message,
