@@ -66,6 +66,15 @@ test('explain --from judges the network as a connection does', slow, async (t) =
   assert.match((await ask('--from', 'example.org')).stderr, /must be an IP address/)
 })
 
+test('the advice to listen names the home, so that it starts the same agent', slow, async (t) => {
+  const { alice } = await pair(t)
+  const { home } = await alice.json('status')
+  for (const command of ['doctor', 'invite']) {
+    const { stdout, stderr } = await alice.run(command, '--home', home)
+    assert.ok(`${stdout}${stderr}`.includes(`myelin up --home ${home} --listen`), command)
+  }
+})
+
 test('expired mail is a dead letter, which can be deleted or tried again', slow, async (t) => {
   const { alice, bob } = await pair(t)
   const { agent } = await bob.json('status')

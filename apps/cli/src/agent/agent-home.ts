@@ -116,6 +116,11 @@ export function homeOption({ home, isOfFolder }: AgentSettings): string {
   return isOfFolder === true ? '' : ` --home ${shellWord(home)}`
 }
 
+/** The command that starts the same agent, for an advice. */
+export function upCommand(settings: AgentSettings): string {
+  return `myelin up${settings.isOfMachine === true ? ' --mesh' : ''}${homeOption(settings)}`
+}
+
 /** MYELIN_PASSPHRASE. An empty value counts as not set. */
 export function passphraseOf(
   environment: Readonly<Record<string, string | undefined>>,

@@ -5,7 +5,12 @@ import { networkInterfaces } from 'node:os'
 import { MyelinError, shellWord } from '@myelin/base'
 import { agentOptions, copiedText, type DefineCommand, defineCommand } from '@myelin/command'
 import { builtInFeatures } from '@myelin/node/features'
-import { type AgentRequest, type AgentSettings, loadAgentSettings } from '../agent/agent-home.ts'
+import {
+  type AgentRequest,
+  type AgentSettings,
+  loadAgentSettings,
+  upCommand,
+} from '../agent/agent-home.ts'
 import type { Finding } from '../doctor/finding.ts'
 import { findingLines, verdictLine } from '../doctor/finding-lines.ts'
 import { examineFips } from '../doctor/fips.ts'
@@ -138,7 +143,9 @@ async function examineNetwork(
   )
   const numbers = [...new Set(fixed.map(({ port }) => port))]
   const nat = home?.nat === undefined ? [] : [judgeNat(home.nat)]
-  const reach = examineHidden(settings, status?.addresses) ?? [judgeReach(places, hostsOf())]
+  const reach = examineHidden(settings, status?.addresses) ?? [
+    judgeReach(places, hostsOf(), upCommand(settings)),
+  ]
   return [...ports, ...reach, ...nat, await examineFirewall(numbers)]
 }
 

@@ -2,7 +2,7 @@
 
 import { agentOptions, CliError, defineCommand, durationOption } from '@myelin/command'
 import { openAgentControl } from '../agent/agent-control.ts'
-import { type AgentSettings, loadAgentSettings } from '../agent/agent-home.ts'
+import { type AgentSettings, loadAgentSettings, upCommand } from '../agent/agent-home.ts'
 import { listOrWithdraw, openTokenOptions } from '../open-tokens.ts'
 
 const lifetimeMsMax = 30 * 86_400_000
@@ -83,7 +83,7 @@ export const invite = defineCommand({
         output.note(
           'Only agents on this machine can use it. For others, add --address, or let this agent listen on its network:',
         )
-        output.note('  myelin up --listen /ip4/0.0.0.0/tcp/4001')
+        output.note(`  ${upCommand(settings)} --listen /ip4/0.0.0.0/tcp/4001`)
       }
       output.note(`To take it back, use --withdraw ${id}.`)
       output.note('On the other machine, run "myelin join -" and paste the token.')

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describeError, MyelinError, shellWord } from '@myelin/base'
 import type { Control, ControlStatus } from '@myelin/node'
-import { type AgentSettings, homeOption } from '../agent/agent-home.ts'
+import { type AgentSettings, upCommand } from '../agent/agent-home.ts'
 import type { Finding } from './finding.ts'
 
 /** A running daemon answers at once, or after the 2 s that a feature has for its report. */
@@ -46,7 +46,7 @@ export async function askAgent(settings: AgentSettings): Promise<AgentReport> {
   const says = isStale
     ? 'not running; it was killed and left its socket, which the next start replaces'
     : 'not running'
-  const mend = `myelin up${settings.isOfMachine === true ? ' --mesh' : ''}${homeOption(settings)}`
+  const mend = upCommand(settings)
   const finding = { about, state: isStale ? 'warning' : 'ok', says, mend } as const
   const lines = (await resting()).map((line) =>
     line.mend === 'myelin up' ? { ...line, mend } : line,

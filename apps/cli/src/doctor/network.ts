@@ -27,8 +27,6 @@ const local = networks(
   'fe80::/10',
 )
 
-const openMend = 'myelin up --listen /ip4/0.0.0.0/tcp/4001'
-
 /**
  * Judges an agent that hides behind a web site or in a dark domain, to which a plain port must never be advised.
  * Undefined for any other. `addresses` are those of the running agent, or else of its settings.
@@ -55,9 +53,17 @@ export function judgeHiddenReach(
   return { about, state: 'ok', says: `the agent listens behind the web site at ${place}` }
 }
 
-/** `places` are the addresses on which the agent listens or will listen, and `hosts` the addresses of the machine. */
-export function judgeReach(places: readonly Place[], hosts: readonly string[]): Finding {
+/**
+ * `places` are the addresses on which the agent listens or will listen, and `hosts` the addresses of the machine.
+ * `up` is the command that starts this agent.
+ */
+export function judgeReach(
+  places: readonly Place[],
+  hosts: readonly string[],
+  up = 'myelin up',
+): Finding {
   const about = 'reach'
+  const openMend = `${up} --listen /ip4/0.0.0.0/tcp/4001`
   if (places.length === 0) {
     const says =
       'the agent does not listen: it can connect to others, but they cannot connect to it'
