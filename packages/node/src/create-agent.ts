@@ -155,6 +155,7 @@ async function compose({
     isolation,
     create: createAgent,
     hasOwnStore: options.store !== undefined,
+    hasOwnEngine: options.policyEngine !== undefined,
   }
   // From here on the agent closes what was opened.
   const agent: ConfiguredAgent = new ConfiguredAgent(parts, state, opened.move())

@@ -29,8 +29,8 @@ import type { Callers } from './domain-file.ts'
 export interface DarkCore extends DomainCore {
   /** Undefined unless the agent is in a domain itself. */
   readonly isolation: Isolation | undefined
-  /** Warns once if the agent requires something of its peers that does not reach this path. */
-  warnOfAnonymous(path: string, hasKeyRule: boolean): void
+  /** Throws if the owner refuses anonymous paths, and warns once of requirements that do not reach this one. */
+  checkAnonymousPath(path: string, hasKeyRule: boolean): void
 }
 
 type DarkHost = FeatureHost<object, DarkCore>
@@ -97,6 +97,8 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
     if (name === undefined)
       throw peerFault(`"${options.name}" cannot be the name of a domain; use ${agentNameRule}`)
     if (this.#domains.has(name)) throw peerFault(`the domain "${name}" is open already`)
+    const hasKeyRule = Object(options.session).postQuantumPeers !== undefined
+    core.checkAnonymousPath('the callers of a dark domain', hasKeyRule)
     const folder = home === undefined ? undefined : domainFolder(home, name)
     if (folder !== undefined) {
       const fault = await fileNameFault(folder, name)
@@ -119,8 +121,6 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
       await domain[Symbol.asyncDispose]()
       throw peerFault('the agent is closed')
     }
-    const hasKeyRule = Object(options.session).postQuantumPeers !== undefined
-    core.warnOfAnonymous('the callers of a dark domain', hasKeyRule)
     this.#domains.set(name, domain)
     this.unopened.delete(name)
     return domain

@@ -43,7 +43,7 @@ export interface AgentMixParts
   readonly coverMs: number
   /** Replaces the delays that senders choose. */
   readonly delays: MixDelays | undefined
-  /** Called when the program begins to answer anonymous requests. */
+  /** Called before the program begins to answer anonymous requests. It may refuse by throwing. */
   onService?(): void
 }
 

@@ -28,7 +28,7 @@ interface Shape {
   }
   readonly core: OnionCore & {
     readonly relay: MixRelay | undefined
-    warnOfAnonymous(path: string): void
+    checkAnonymousPath(path: string): void
   }
   readonly methods: MixMethods
 }
@@ -102,7 +102,7 @@ async function open(host: Host): Promise<RunningMix & AllDuties> {
     recordOf: relay.recordOf,
     refusalOf: relay.quietRefusalOf,
     take: relay.takeMixed,
-    onService: () => core.warnOfAnonymous('requests through mixes'),
+    onService: () => core.checkAnonymousPath('requests through mixes'),
     relay: relay.service,
     run: { number: mesh.offer.run, isFirst: home.isNew },
   })

@@ -8,7 +8,7 @@ import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MailKeys } from '@myelin/identity'
 import type { SessionEnvironment } from '@myelin/session'
 import type { AgentAccess } from '../admission/agent-access.ts'
-import { anonymityWarning } from '../admission/anonymity-warning.ts'
+import { anonymousPathCheck } from '../admission/anonymous-paths.ts'
 import { CarriedCredentials } from '../admission/carried-credentials.ts'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
 import type { Auditing } from '../audit/late-audit.ts'
@@ -58,6 +58,8 @@ export interface AgentState {
   create(options: CreateAgentOptions): Promise<AgentMembers>
   /** Whether the program keeps the files of the home in a store of its own. */
   readonly hasOwnStore: boolean
+  /** Whether the program has given a `policyEngine`. */
+  readonly hasOwnEngine: boolean
 }
 
 /** The mesh and the relay are there before any configured feature opens, but not yet for `attach`. */
@@ -94,7 +96,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     admitsNamed: (peer: AgentId) => access.judge.admitsNamed(peer),
-    warnOfAnonymous: anonymityWarning(configuration, logger),
+    checkAnonymousPath: anonymousPathCheck({ ...state, guard: access.guard }),
     judgeVisitor: access.judge.visitor.bind(access.judge),
     isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,
     openTlsFiles: async () => {

@@ -233,6 +233,9 @@ for (const [what, required] of Object.entries(provable)) {
 for (const [required, named] of [
   [requires.key, 'session.postQuantumPeers'],
   [requires.certificate, 'certificates.admission'],
+  [requires.attestation, 'certificates.attestedRoles'],
+  [requires.engine, 'policyEngine'],
+  [requires.network, 'access.deny'],
   [{}, undefined],
 ] as const)
   test(`anonymous services warn once each of ${named ?? 'nothing, if nothing is required'}`, async (t) => {
@@ -249,3 +252,12 @@ for (const [required, named] of [
     await done(network.dark.open({ name: 'shop' }))
     assert.deepEqual(warned, named ? [named, named] : [])
   })
+
+test('an owner can refuse anonymous services', async (t) => {
+  const { boot } = await world(t)
+  const ann = await boot('ann', { access: { anonymousPaths: 'refuse' }, mesh })
+  const refusal = { code: 'NODE_CONFIGURATION', message: /access\.anonymousPaths is "refuse"/ }
+  assert.throws(() => ann.network.mix?.handle('one', (payload) => payload), refusal)
+  await assert.rejects(ann.network.dark.open({ name: 'shop' }), refusal)
+  assert.deepEqual(ann.network.dark.domains, [])
+})

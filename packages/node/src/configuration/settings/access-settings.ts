@@ -2,6 +2,7 @@
 
 import { kib, mib } from '@myelin/base'
 import {
+  choice,
   flag,
   group,
   hour,
@@ -38,6 +39,10 @@ export const accessSettings = group('Permissions; see docs/guides/permissions.md
   balancers: texts(
     'Networks of load balancers that pass on the address of their clients (PROXY protocol, version 2).',
     { default: [], form: networkForm, itemsMax: 256 },
+  ),
+  anonymousPaths: choice(
+    'Whether programs may answer requests through mixes and open dark domains, which no requirement of this agent reaches.',
+    { choices: ['allow', 'refuse'], default: 'allow' },
   ),
 })
 
