@@ -53,5 +53,7 @@ test('an agent that enrols again gives such a server no token, and still distrus
     withinMs: maintainMs / 2,
     everyMs: 250,
   })
-  assert.deepEqual((await loadHeld(store))?.trust.distrusted, distrusted)
+  const { trust } = (await loadHeld(store)) ?? assert.fail()
+  assert.deepEqual(trust.distrusted, distrusted)
+  assert.equal(trust.generation, 2, 'an earlier bundle would count as new')
 })

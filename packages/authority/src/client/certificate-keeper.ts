@@ -30,7 +30,11 @@ import {
   retryMsMax,
   retryMsMin,
 } from '../limits.ts'
-import { decodeTrustBundle, keyFingerprint } from '../revocation/trust-bundle.ts'
+import {
+  certificateFingerprint,
+  decodeTrustBundle,
+  keyFingerprint,
+} from '../revocation/trust-bundle.ts'
 import {
   type Enrolled,
   type EnrolOptions,
@@ -156,22 +160,20 @@ export class CertificateKeeper implements AsyncDisposable {
     const key = this.#asked?.token === token ? this.#asked.key : this.#newKey()
     this.#asked = { token, key }
     const { signal } = this.#closing
-    const distrustedBy = (state?: HeldState) => state?.trust.distrusted ?? []
     const enrolment = { token, key, agent, attester, clock, signal }
-    const enrolled = await this.#remote.enrol({
-      ...enrolment,
-      distrusted: distrustedBy(this.#state),
-    })
+    const enrolled = await this.#remote.enrol({ ...enrolment, distrusted: this.trust?.distrusted })
     this.#asked = undefined
     const roots = enrolled.roots.flatMap((bytes) => {
       const root = decodeCertificate(bytes)
       return root.ok ? root.value : []
     })
-    // A revoked issuer stays revoked until the next trust bundle, which may be slow to come.
-    await this.#replace((latest) => ({
-      held: { ...enrolled, key },
-      trust: { generation: 0, roots, distrusted: distrustedBy(latest) },
-    }))
+    const held = { ...enrolled, key }
+    // The same authority's bundle stays, or an earlier one could bring back a revoked issuer.
+    await this.#replace((latest) =>
+      latest !== undefined && roots.every((root) => isAmong(latest.trust.roots, root))
+        ? { held: { ...held, roots: latest.held.roots }, trust: latest.trust }
+        : { held, trust: { generation: 0, roots, distrusted: latest?.trust.distrusted ?? [] } },
+    )
     return { ...enrolled, key }
   }
 
@@ -381,4 +383,8 @@ function listUrlsIn(bytes: Uint8Array): readonly string[] {
 
 function iso(ms: number): string {
   return new Date(ms).toISOString()
+}
+
+function isAmong(roots: readonly Certificate[], root: Certificate): boolean {
+  return roots.map(certificateFingerprint).includes(certificateFingerprint(root))
 }
