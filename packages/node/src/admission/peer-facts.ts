@@ -5,7 +5,7 @@ import type { Clock } from '@myelin/base'
 import type { CertificateFinding, Guard, Judgement, PeerFacts, Voucher } from '@myelin/guard'
 import { blockOf, isLapse } from '@myelin/guard'
 import type { AgentId, PeerRecord, TrustEntry, TrustStore } from '@myelin/identity'
-import { attestationOid } from '@myelin/identity/x509'
+import { attestationOid, decodeCertificate } from '@myelin/identity/x509'
 import type { Credentials } from '@myelin/session'
 import type { PeerCertificates } from '../certificates/peer-certificates.ts'
 import type { KnownCertificates } from './known-certificates.ts'
@@ -173,14 +173,17 @@ function judged(
   return { state: 'valid', capabilities, expiresMs, ...(isAttested && { isAttested }) }
 }
 
-/** The start of a certificate, as Unix time in ms. Undefined unless it is valid. */
-export function validSinceMs(
-  { certificates }: FactParts,
+/** What the known certificate of an agent says, if it counts and begins after this time (Unix time in ms). */
+export function laterCertificate(
+  parts: FactParts,
   agent: AgentId,
-  credentials: Credentials | undefined,
-): number | undefined {
-  const judgement = credentials && certificates?.peers.judge(agent, credentials)
-  return judgement?.isValid ? judgement.certificate.leaf.notBeforeMs : undefined
+  afterMs: number,
+): CertificateFinding | undefined {
+  const encoded = parts.known?.get(agent)?.chain[0]
+  const leaf = encoded && decodeCertificate(encoded)
+  if (!leaf?.ok || leaf.value.notBeforeMs <= afterMs) return undefined
+  const finding = certificateOf(parts, { agent, isPresent: false })
+  return finding.state === 'valid' || isOver(finding) ? finding : undefined
 }
 
 /** Whether a peer is refused only because it has not shown its certificate or its key yet. */

@@ -29,9 +29,9 @@ import {
   isAddressedOnly,
   isRevoked,
   isUnshown,
+  laterCertificate,
   namedFacts,
   storedRoles,
-  validSinceMs,
   withheldRoles,
 } from './peer-facts.ts'
 import { PostQuantumCheck } from './post-quantum-check.ts'
@@ -203,14 +203,15 @@ export class PeerJudge {
   }
 
   /**
-   * Accepts a certificate of an agent that another peer has brought. Returns false if it is not valid.
-   * Anyone can replay an earlier one, so that does not replace a later one that is valid.
+   * Accepts a certificate of an agent that another peer has brought. Returns false unless the agent then has a valid one.
+   * Anyone can replay an earlier one, so that replaces no later one, even if that is revoked or has expired.
    */
   learnCredentials(agent: AgentId, credentials: Credentials): boolean {
-    const startMs = validSinceMs(this.#parts, agent, credentials)
-    if (startMs === undefined) return false
-    const knownMs = validSinceMs(this.#parts, agent, this.credentialsOf(agent))
-    if (knownMs === undefined || knownMs <= startMs) this.#remember(agent, credentials)
+    const judged = this.#parts.certificates?.peers.judge(agent, credentials)
+    if (judged?.isValid !== true) return false
+    const later = laterCertificate(this.#parts, agent, judged.certificate.leaf.notBeforeMs)
+    if (later !== undefined) return later.state === 'valid'
+    this.#remember(agent, credentials)
     return true
   }
 

@@ -48,7 +48,11 @@ async function scene() {
       await using agent = await start(bob)
       await agent.connect(bob.addresses[0] ?? '')
     }
-    return { key, store, start, meet, credentials: credentialsOf(issued.value.chain) }
+    const revokeAt = async ({ certificates }: NodeAgent) => {
+      const list = await by.authority.revoke(issued.value.certificate.serialNumber, 'keyCompromise')
+      assert.ok(list.ok && certificates.verifier?.updateCrl(list.value.encoded).ok)
+    }
+    return { key, store, start, meet, revokeAt, credentials: credentialsOf(issued.value.chain) }
   }
   const options = {
     home: join(folder.path, 'bob'),
@@ -105,6 +109,17 @@ test('a certificate that others bring replaces the pin, and ends the old session
   assert.deepEqual(judge.credentialsOf(keys.agent), next.credentials)
   assert.equal(pinsOf(bob).get(keys.agent)?.key, next.key)
   await assert.rejects(old.meet(bob), refusal)
+})
+
+test('an earlier certificate that others bring does not lift the revocation of a later one', async () => {
+  await using at = await scene()
+  const [old, next] = [await at.alice(), await at.alice()]
+  await using bob = await createAgent(at.options)
+  const { judge } = bob.security.access
+  assert.ok(judge.learnCredentials(keys.agent, next.credentials))
+  await next.revokeAt(bob)
+  assert.equal(judge.learnCredentials(keys.agent, old.credentials), false)
+  assert.ok(judge.isShut(keys.agent))
 })
 
 test('a pin that one worker replaces holds for the others, and in the home', async () => {
