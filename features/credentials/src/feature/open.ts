@@ -26,6 +26,13 @@ import { Reception } from './reception.ts'
 import { beginVisit, requireGranted, type VisitParts, visitOver } from './visit.ts'
 import { Wallet } from './wallet.ts'
 
+const keyRequired: HealthLine = {
+  check: 'visitors',
+  state: 'fault',
+  says: 'no visitor is admitted, because none can prove the key that session.postQuantumPeers requires',
+  mend: 'remove credentials.accept, or use another agent for visitors',
+}
+
 export class OpenCredentials implements AgentCredentials {
   readonly parts: VisitParts
   readonly #visits = new Set<Session>()
@@ -95,6 +102,12 @@ export class OpenCredentials implements AgentCredentials {
   }
 
   health(): readonly HealthLine[] {
+    const { postQuantumPeers } = this.parts.host.core.configuration.session
+    const isShut = this.#reception !== undefined && postQuantumPeers !== 'pin'
+    return [...this.#walletHealth(), ...(isShut ? [keyRequired] : [])]
+  }
+
+  #walletHealth(): readonly HealthLine[] {
     const { wallet } = this.parts
     const { failure } = wallet
     const [check, mend] = ['credential', 'myelin credential']

@@ -169,9 +169,10 @@ const temporary = {
   full: 'it has too many visitors; try again later',
 }
 
+const keyRequired = 'it sets session.postQuantumPeers, and a visitor can prove no post-quantum key'
 const refusals: Readonly<Record<string, string>> = {
   audit_unavailable: temporary.unrecorded,
-  post_quantum_key_missing:
-    'it sets session.postQuantumPeers, and a visitor can prove no post-quantum key',
+  post_quantum_key_missing: keyRequired,
+  post_quantum_key_unknown: keyRequired,
   restore_unconfirmed: temporary.held,
 }
