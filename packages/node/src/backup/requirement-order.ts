@@ -18,6 +18,7 @@ const allowList: Order = (value, other) =>
 
 const orders: Readonly<Record<string, Order>> = {
   'access.allow': allowList,
+  'access.anonymousPaths': ascending(undefined, 'refuse'),
   'access.deny': denyList,
   'audit.mode': (value, other) => other === undefined || value === 'required',
   'certificates.admission': ascending('accept', 'require'),

@@ -141,6 +141,18 @@ test('a later requirement is carried over, and a later relaxation is not', async
   assert.deepEqual([session.postQuantumPeers, access.deny], ['require', ['192.0.2.0/24']])
 })
 
+test('a later refusal of anonymous paths is carried over', async () => {
+  const at = machines()
+  await at.run()
+  await at.save()
+  at.write('myelin.toml', '[access]\nanonymousPaths = "refuse"\n')
+  await at.run()
+  const { withdrawn, isHeld } = await at.restore()
+  assert.deepEqual([withdrawn, isHeld], [1, false])
+  await using agent = await createAgent({ home: at.folder })
+  assert.equal(agent.configuration.access.anonymousPaths, 'refuse')
+})
+
 test('a saved file that overrides a later requirement holds the restore', async () => {
   const at = machines()
   at.write('myelin.toml', peersAre('require'))

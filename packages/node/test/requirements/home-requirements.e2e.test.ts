@@ -66,6 +66,15 @@ test('a home without requirements gets no record', async () => {
   assert.equal(existsSync(join(home, 'myelin-requirements.json')), false)
 })
 
+test('a home goes on refusing anonymous paths when another program starts it', async () => {
+  const { home } = place()
+  await withArguments(['owner.js'], () =>
+    settingsOf(home, { access: { anonymousPaths: 'refuse' } }),
+  )
+  const { access } = await withArguments(['other.js'], () => settingsOf(home))
+  assert.equal(access.anonymousPaths, 'refuse')
+})
+
 test('a file withdraws its requirement by an edit, but not by its absence or a typing error', async () => {
   const { home, file, write } = place(strict)
   assert.equal(await ruleOf(home), 'require')
