@@ -13,7 +13,7 @@ export async function domainHealth(domain: CarriedDomain): Promise<readonly Heal
 
 export function unopenedHealth(name: string, reason: string): HealthLine {
   const says = `the domain ${name} could not be opened: ${reason}`
-  const mend = `remove the cause, then run: myelin dark create ${shellWord(name)}`
+  const mend = `remove the cause, then run "myelin dark create ${shellWord(name)}"; or delete the domain for good: myelin dark remove ${shellWord(name)}`
   return { check: 'domain', state: 'fault', says, mend }
 }
 
