@@ -49,7 +49,9 @@ export async function askAgent(settings: AgentSettings): Promise<AgentReport> {
   const mend = upCommand(settings)
   const finding = { about, state: isStale ? 'warning' : 'ok', says, mend } as const
   const lines = (await resting()).map((line) =>
-    line.mend === 'myelin up' ? { ...line, mend } : line,
+    line.mend?.endsWith('myelin up')
+      ? { ...line, mend: line.mend.replace('myelin up', () => mend) }
+      : line,
   )
   return { presence: 'stopped', finding, status: undefined, lines }
 }
