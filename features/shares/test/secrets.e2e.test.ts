@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
+import { runningAuthority } from '@myelin/fixtures/certificates/running-authority'
 import { MemoryKey, MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { listSource, type SourceTerms } from '../src/files/source-files.ts'
@@ -76,6 +77,14 @@ test('keys and tokens are found anywhere in a long text or a tar archive', async
   const tar = (name: string, ...members: string[]) =>
     execFileSync('tar', ['-cf', at(name), '-C', at('../work'), ...members])
   tar('project.tar', 'data', 'home')
+  tar('old.tar', '--format=v7', 'data', 'home')
+  {
+    await using ca = await runningAuthority()
+    await using agent = await createAgent({ home: at('../work/home') })
+    await agent.security.certificates.enrol(await ca.token('bob'))
+  }
+  tar('certificate.tar', 'data', 'home/certificate.json')
+  write('truncated log', Buffer.concat([Buffer.alloc(mib), Buffer.from(meshKey)]))
   tar('image.tar', 'data', 'sample.pem')
   write('plain log', lines(9 * mib))
   assert.deepEqual((await list('.')).sent, ['p', 'p/image.tar', 'p/plain log'])

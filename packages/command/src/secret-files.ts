@@ -8,9 +8,11 @@ import { basename, dirname, join, resolve } from 'node:path'
 
 /** How much of the start of every file is searched, in bytes. */
 const searchedBytes = 256 * 1024
-/** The rest of a text is read in pieces, and searched wherever it has the marker. */
+/** The rest of a text is read in pieces, and searched wherever it has a marker. */
 const pieceBytes = 4 * 1024 * 1024
-const marker = 'myelin-'
+const markers = ['myelin-', '"distrusted"']
+/** The size of a header in a tar archive. */
+const headBytes = 512
 /** No secret reaches further from its marker. */
 const nearBytes = 8 * 1024
 
@@ -26,6 +28,10 @@ const markedForms: readonly SecretForm[] = [
     'a key of Myelin',
     /"format\\?"\s{0,9}:\s{0,9}\\?"myelin-(?:[a-z]{1,20}-keys?|tpm-object|backup)\\?"/,
     /"(?:secrets?|private)\\?"\s{0,9}:\s{0,9}\\?"[\w+/-]{40}/,
+  ],
+  [
+    'the key of a certificate',
+    /"distrusted": \[[^\]]{0,8192}\],\s{0,9}"key": "-----BEGIN PRIVATE KEY-----\\n[A-Za-z0-9+/]{40}/,
   ],
   ['a mesh key', /myelin-mesh-[\w-]{40}/],
   ['a token of Myelin', /myelin-(?:(?:join|ca|team)-[\w-]{60}|mcp-[\w-]{43})/],
@@ -140,10 +146,10 @@ export async function secretAfterStart(
   await using file = await fs.promises.open(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
   const read = async (room: Buffer, at: number) =>
     room.subarray(0, (await file.read(room, 0, room.length, at)).bytesRead)
-  const start = await read(Buffer.allocUnsafe(nearBytes), 0)
+  const start = await read(Buffer.allocUnsafe(headBytes), 0)
   const encoding = markedEncoding(start)
   const isTar = start.toString('latin1', 257, 262) === 'ustar'
-  if (encoding === undefined && !isTar && start.includes(0)) return undefined
+  if (encoding === undefined && !isTar && start.some(isBinary)) return undefined
   const room = Buffer.allocUnsafe(Math.min(bytes, pieceBytes))
   const overlapBytes = 4 * nearBytes
   for (let at = searchedBytes - overlapBytes; at < bytes; at += pieceBytes - overlapBytes) {
@@ -158,12 +164,18 @@ export async function secretAfterStart(
 }
 
 function secretAtMarkers(piece: Buffer): string | undefined {
-  for (let at = piece.indexOf(marker); at >= 0; at = piece.indexOf(marker, at + nearBytes)) {
-    const near = piece.toString('latin1', Math.max(0, at - nearBytes), at + 2 * nearBytes)
-    const what = secretIn(near, markedForms)
-    if (what !== undefined) return what
-  }
+  for (const marker of markers)
+    for (let at = piece.indexOf(marker); at >= 0; at = piece.indexOf(marker, at + nearBytes)) {
+      const near = piece.toString('latin1', Math.max(0, at - nearBytes), at + 2 * nearBytes)
+      const what = secretIn(near, markedForms)
+      if (what !== undefined) return what
+    }
   return undefined
+}
+
+/** Logs have the controls of a terminal, and zeros where they were truncated. Old tar headers are text and zeros. */
+function isBinary(byte: number): boolean {
+  return byte > 0 && byte < 32 && !'\x07\b\t\n\v\f\r\x1b'.includes(String.fromCharCode(byte))
 }
 
 function secretIn(text: string, forms: readonly SecretForm[]): string | undefined {
