@@ -23,6 +23,7 @@ const linkRules = ['follow', 'skip'] as const
 const nameByDefault = 'inbox'
 /** The time between two lines of progress for a reader that is no terminal, in ms. */
 const noteMs = 2000
+const searching = 'searching the files for secrets, and calling the peer'
 
 export const fileReceive = define({
   name: 'file receive',
@@ -100,7 +101,10 @@ export const fileSend = define({
         : watchForDaemon(await host.socketOf(options), () => {
             mustMove = true
           })
+      const listing = clock.setTimer(noteMs, () => output.note(searching))
+      using _listing = { [Symbol.dispose]: () => listing.cancel() }
       for await (const step of await agent.follow('share-send', params, signal)) {
+        if (step.event !== 'resolved') listing.cancel()
         // While the receiver is away, its name could lead to another agent.
         if (step.event === 'resolved') params.peer = step.peer
         else yield step
