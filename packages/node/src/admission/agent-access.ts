@@ -23,7 +23,13 @@ import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { fileState } from '../configuration/file-state.ts'
 import type { Home } from '../home/home.ts'
-import { checkAttestedRoles, engineOf, rulesOf, rulesOfFile } from './access-rules.ts'
+import {
+  checkAttestedRoles,
+  engineOf,
+  rulesOf,
+  rulesOfFile,
+  warnOfReplacedNetworks,
+} from './access-rules.ts'
 import { HybridPins } from './hybrid-pins.ts'
 import { KnownCertificates } from './known-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
@@ -69,6 +75,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   const seen = path === undefined ? '' : await fileState(path)
   const rules = path === undefined ? base : await rulesOfFile(path, base)
   checkAttestedRoles(configuration, rules.policy)
+  warnOfReplacedNetworks(base, rules, logger)
   const watching: { anomalies?: AnomalyWatch } = {}
   const guard = new Guard({
     ...rules,
@@ -121,7 +128,10 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
         areVerified: certificates !== undefined,
       }),
   })
-  const adopt = (changed: Rules) => guard.replaceRules(changed)
+  const adopt = (changed: Rules) => {
+    warnOfReplacedNetworks(base, changed, logger)
+    guard.replaceRules(changed)
+  }
   const reload =
     path === undefined
       ? undefined

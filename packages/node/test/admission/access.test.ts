@@ -81,6 +81,24 @@ test('a changed policy file takes effect on open sessions, and a broken one chan
   await rm(folder, { recursive: true })
 })
 
+for (const [networks, replaced] of [
+  ['deny = ["203.0.113.0/24"]', 'access.deny'],
+  ['allow = []', 'access.allow'],
+  ['allow = ["198.51.100.0/24", "203.0.113.0/24"]', 'access.allow'],
+  ['deny = ["203.0.113.0/24", "192.0.2.0/24"]', undefined],
+] as const)
+  test(`a policy file with ${networks} is said to replace ${replaced ?? 'nothing'}`, async (t) => {
+    const folder = await mkdtemp(join(tmpdir(), 'myelin-policy-'))
+    t.after(() => rm(folder, { recursive: true }))
+    const policyFile = join(folder, 'policy.toml')
+    await writeFile(policyFile, `[networks]\n${networks}\n`)
+    const { logger, next } = listener()
+    const warned = next('requirement-not-applied')
+    const access = { policyFile, allow: ['198.51.100.0/24'], deny: ['192.0.2.0/24'] }
+    await using _agent = await createAgent({ logger, access })
+    assert.equal((await Promise.race([warned, undefined]))?.settings, replaced)
+  })
+
 test('an agent does not start with a broken policy file', async () => {
   const access = { policyFile: '/nowhere/policy.toml' }
   await assert.rejects(createAgent({ access }), {
