@@ -81,9 +81,14 @@ async function explainRights(
       ],
       { wrap: 'WHY' },
     )
+    if (steps.some(({ reason }) => reason === 'network_denied'))
+      yield* wrapText(networkDenied, output.columns ?? Number.POSITIVE_INFINITY)
   })
   return isAllowed ? 0 : 1
 }
+
+const networkDenied =
+  'The address is in access.deny or missing from access.allow. A list under [networks] in the policy file replaces that setting.'
 
 async function explainWay(
   control: AgentControl,
