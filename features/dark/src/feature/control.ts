@@ -17,7 +17,11 @@ interface Call {
 const calls: MethodCalls<DarkMethods, Call> = {
   'dark-create': async (options, call) =>
     describe(await (call.service ?? darkOf(call)).open(options)),
-  'dark-list': (_params, call) => ({ domains: darkOf(call).domains.map(describe) }),
+  'dark-list': (_params, call) => {
+    const { domains, unopened } = darkOf(call)
+    const closed = [...unopened].map(([name, reason]) => ({ name, reason }))
+    return { domains: domains.map(describe), ...(closed.length > 0 && { closed }) }
+  },
   'dark-resolve': async ({ address }, call) => await darkOf(call).resolve(address),
   'dark-invite': async ({ name, caller }, call) => ({
     address: await domainOf(call, name).invite(caller),
@@ -59,6 +63,8 @@ function darkOf({ slot }: Call): AgentDark {
 function domainOf(call: Call, name: string): DarkDomain<DomainAgent> {
   const found = darkOf(call).domains.find((domain) => domain.name === name)
   if (found !== undefined) return found
+  const reason = darkOf(call).unopened.get(name)
+  if (reason !== undefined) throw peerFault(`the domain ${quoted(name)} is closed: ${reason}`)
   const mend = 'list the domains of this agent with: myelin dark list'
   throw peerFault(`there is no domain ${quoted(name)}; ${mend}`)
 }

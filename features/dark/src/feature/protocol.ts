@@ -37,7 +37,11 @@ export interface DarkMethods {
   }
   'dark-list': {
     params: Record<never, never>
-    result: { readonly domains: readonly ControlDarkDomain[] }
+    result: {
+      readonly domains: readonly ControlDarkDomain[]
+      /** Stored domains that could not be opened, if there are any. */
+      readonly closed?: readonly { readonly name: string; readonly reason: string }[]
+    }
   }
   'dark-resolve': { params: { readonly address: string }; result: DarkResolution }
   /** The address contains a key that is good for this caller only. */

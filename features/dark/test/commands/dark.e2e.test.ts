@@ -86,3 +86,31 @@ test('a domain is called by name, survives a lost agent, and only its caller kno
   await lost?.exit
   assert.match(await ask(), /hello/)
 })
+
+test('a stored domain that the owner refuses is listed as closed, until it is removed', {
+  tags: ['slow'],
+}, async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'myelin-dark-'))
+  t.after(() => rm(folder, { recursive: true, force: true }))
+  const keyFile = join(folder, 'mesh.key')
+  await writeFile(keyFile, MeshKey.generate(systemRandom).toText(), { mode: 0o600 })
+  const home = ['--home', join(folder, 'ann')]
+  const run = (...words: string[]) => runMyelin([...words, ...home], { cwd: folder })
+  const up = (anonymousPaths: string) => {
+    const settings = ['discovery.use=["static"]', `access.anonymousPaths=${anonymousPaths}`]
+    const words = ['up', '--mesh-key', keyFile, ...home, '--listen', '/ip4/127.0.0.1/tcp/0']
+    return startMyelin([...words, ...settings.flatMap((one) => ['--set', one])], { cwd: folder })
+  }
+  {
+    await using agent = up('allow')
+    await agent.line(/^address /)
+    await run('dark', 'create', 'shop')
+  }
+  await using agent = up('refuse')
+  await agent.line(/^address /)
+  assert.match((await run('dark', 'list')).stdout, /^shop is closed: .*anonymousPaths[^\n]*\n$/)
+  assert.match((await run('dark', 'invite', 'shop', 'ben')).stderr, /"shop" is closed/)
+  assert.match((await run('status')).stdout, /myelin dark remove shop/)
+  assert.equal((await run('dark', 'remove', 'shop')).code, 0)
+  assert.deepEqual(JSON.parse((await run('dark', 'list', '--json')).stdout), { domains: [] })
+})

@@ -1,6 +1,6 @@
 // myelin dark list: the dark domains of this agent.
 
-import { agentOptions, defineCommand, printable } from '@myelin/command'
+import { agentOptions, defineCommand, printable, printableReason } from '@myelin/command'
 import type { DarkMethods } from '../protocol.ts'
 
 export const darkList = defineCommand({
@@ -12,8 +12,11 @@ export const darkList = defineCommand({
     await using control = await host.openDaemon<DarkMethods>(options)
     const found = await control.call('dark-list', {}, signal)
     output.result(found, function* () {
+      for (const { name, reason } of found.closed ?? [])
+        yield `${printable(name)} is closed: ${printableReason(reason)}`
       if (found.domains.length === 0) {
-        yield 'this agent has no dark domain; create one with: myelin dark create NAME'
+        if (found.closed === undefined)
+          yield 'this agent has no dark domain; create one with: myelin dark create NAME'
         return
       }
       const rows = found.domains.map((domain) => [
