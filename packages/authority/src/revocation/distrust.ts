@@ -44,7 +44,7 @@ async function handOver(parts: DistrustParts, root: Issuer): Promise<void> {
   if (!survivors(parts, root).some(({ isRoot }) => isRoot)) {
     if (parts.members === undefined)
       throw issuerError(
-        `${root.label} is the only root; create another one first, which signs the new trust bundle`,
+        `${root.label} is the only root, so no other can sign the new trust bundle; create a second one with createIssuer of the library, or start anew with "myelin ca init --ca FOLDER" and enrol the agents there`,
       )
     await parts.publish(await makeIssuer(parts, root.family, root.settings))
   }
