@@ -140,7 +140,7 @@ export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> =
   SESSION_BUSY:
     'the peer takes no session for now: it is full, or waits after a restore; try again later',
   SESSION_CERTIFICATE:
-    'the peer does not accept the certificate; use one from an authority that it trusts',
+    'this agent or the peer lacks a certificate that the other accepts; the log of the one that refuses says why',
   SESSION_CERTIFICATE_EXPIRED: 'the certificate has expired; renew it',
   SESSION_CERTIFICATE_REVOKED: 'the certificate was revoked by its authority',
   SESSION_POST_QUANTUM_PROOF: 'the proof of a post-quantum key is not valid',
