@@ -172,6 +172,7 @@ class StoredMessage implements Deliverable {
   readonly priority: InboxMail['priority']
   readonly #end: GivenMail['end']
   #reason: ReceiptReason | undefined
+  #delayMs: number | undefined
   #isReleased = false
 
   constructor({ mail, end }: GivenMail) {
@@ -186,8 +187,9 @@ class StoredMessage implements Deliverable {
     return false
   }
 
-  postpone(): void {
+  postpone(delayMs?: number): void {
     this.#reason ??= 'full'
+    this.#delayMs = delayMs
   }
 
   fail(code: number): boolean {
@@ -198,6 +200,6 @@ class StoredMessage implements Deliverable {
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
-    this.#end(this.#reason)
+    this.#end(this.#reason, this.#delayMs)
   }
 }

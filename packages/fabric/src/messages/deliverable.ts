@@ -25,7 +25,7 @@ export interface Deliverable
   /** Only a request whose caller can cancel it, or go away, has this. */
   readonly served?: Caller | undefined
   /** Has the message delivered again, without counting this attempt. */
-  postpone?(): void
+  postpone?(delayMs?: number): void
   /** The sender learns the outcome although the message is no request. */
   readonly isAcknowledged?: boolean
   /** The source of the message limits how many there are at once, and keeps their order. */

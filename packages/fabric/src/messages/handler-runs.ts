@@ -22,6 +22,10 @@ import { isStreamOfValues, sendValues } from './streamed-answer.ts'
 
 /** The result of a handler whose answer has been streamed. */
 const answered = Symbol()
+/** How long mail waits whose handler has found the disk full. */
+const diskFullWaitMs = 10_000
+const sqliteFull = 13
+const causesMax = 8
 
 /** Counts messages by outcome. */
 export interface DispatchCounts {
@@ -155,6 +159,9 @@ export class HandlerRuns {
       answerFailure(message, 'FABRIC_HANDLER_FAILED', closingText)
     } else {
       this.failed(message.type, input.from, error)
+      // A program decides for itself what a full disk means.
+      if (isFeatureType(this.#parts.types, message.type) && isDiskFull(error))
+        message.postpone?.(diskFullWaitMs)
       answerFailure(message, 'FABRIC_HANDLER_FAILED')
     }
     this.#end(message, input)
@@ -182,4 +189,11 @@ export class HandlerRuns {
     const isExpected = error instanceof MyelinError && isFeatureType(types, type)
     logger.log('error', 'handler-failed', { type, from, reason, ...(!isExpected && { stack }) })
   }
+}
+
+function isDiskFull(error: unknown, causes = causesMax): boolean {
+  if (!(error instanceof Error)) return false
+  const { code, errcode } = error as { readonly code?: unknown; readonly errcode?: unknown }
+  if (code === 'ENOSPC' || code === 'EDQUOT' || errcode === sqliteFull) return true
+  return causes > 0 && isDiskFull(error.cause, causes - 1)
 }
