@@ -66,19 +66,34 @@ function socketOf(stream: Stream, events: MessageEvents, remoteAddress: string):
     send: (bytes) => {
       // A stream that has just broken reports it with its own event.
       if (!isOpen() || stream.writeStatus !== 'writable') return
-      if (bytes.length > 0) stream.send(bytes)
-      else stream.close().catch(() => {})
+      if (bytes.length === 0) stream.close().catch(() => {})
+      else
+        unlessClosed(
+          () => stream.send(bytes),
+          (error) => stream.abort(error),
+        )
     },
     watchBuffer: () => {},
     pause: () => {
       if (isReadable()) stream.pause()
     },
     resume: () => {
-      if (isReadable()) stream.resume()
+      // What has arrived is still read, so the stream is left to end by itself.
+      if (isReadable()) unlessClosed(() => stream.resume())
     },
     close: () => {},
     terminate: () => stream.abort(new Error('the session closed the stream')),
     defer: (callback) => setImmediate(callback),
+  }
+}
+
+/** The muxer throws if it has to send a frame after its connection has closed, before the stream hears of that. */
+function unlessClosed(act: () => void, onClosed?: (error: Error) => void): void {
+  try {
+    act()
+  } catch (error) {
+    if (!(error instanceof Error && error.name === 'StreamStateError')) throw error
+    onClosed?.(error)
   }
 }
 
