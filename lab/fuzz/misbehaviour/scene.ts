@@ -184,10 +184,10 @@ export class Scene implements AsyncDisposable {
   }
 
   async #connect(): Promise<void> {
-    for (const { id, addresses } of Object.values(this.cast)) {
+    for (const { id, name, addresses } of Object.values(this.cast)) {
       if (this.agent.trust.get(id) === undefined) continue
       this.agent.sessions.learn({ agent: id, addresses: [...addresses] })
-      await inTheEnd('a session', () => this.agent.sessions.ping(id))
+      await inTheEnd(`a session with ${name}`, () => this.agent.sessions.ping(id))
     }
   }
 
