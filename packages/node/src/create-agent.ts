@@ -22,6 +22,7 @@ import { checkFipsMode } from './agent/fips-start.ts'
 import type { NodeAgent } from './agent/node-agent.ts'
 import { startAgent } from './agent/start-agent.ts'
 import { avoidingHoles } from './agent/tunnel-route.ts'
+import { isAuditInUse } from './audit/late-audit.ts'
 import { explicitValue } from './configuration/defaults.ts'
 import type { ConfiguredLogger } from './configuration/log-setup.ts'
 import { openOwnControl } from './control/own-control.ts'
@@ -63,26 +64,25 @@ export function createAgent<const Features extends readonly AnyFeature[]>(
  */
 export function createAgent(options?: CreateAgentOptions): Promise<NodeAgent>
 export async function createAgent(options: CreateAgentOptions = {}): Promise<NodeAgent> {
-  return await compose(await startOf(options))
+  return await compose(await startOf(options), { waitsForAudit: true })
 }
 
 /** The agent of a command that opens a home for one call. The home does not remember its options. */
 export async function createAgentForOneCall(options: CreateAgentOptions): Promise<NodeAgent> {
   const start = await startOf(options, { isForOneCall: true })
   return await compose(start).catch((error) => {
-    if (error?.code !== 'NODE_AUDIT' || !/another process/.test(error.message)) throw error
+    if (!isAuditInUse(error)) throw error
     // The owner must be able to remove a peer while a program runs the agent.
     const unmet = 'audit.mode is required, and another process has the log'
     return compose({ ...start, options: { ...start.options, audit: {} }, unmet })
   })
 }
 
-async function compose({
-  options,
-  unmet,
-  remember,
-}: Start<CreateAgentOptions>): Promise<NodeAgent> {
-  const settings = { ...configurationOf(options), unmet }
+async function compose(
+  { options, unmet, remember }: Start<CreateAgentOptions>,
+  { waitsForAudit = false } = {},
+): Promise<NodeAgent> {
+  const settings = { ...configurationOf(options), unmet, waitsForAudit }
   const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()

@@ -36,6 +36,8 @@ export interface Creation extends ReturnType<typeof configurationOf> {
   readonly options: CreateAgentOptions
   /** A requirement of the home that this start cannot meet. */
   readonly unmet: string | undefined
+  /** Whether to wait a moment for a required audit log that another process has. */
+  readonly waitsForAudit: boolean
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -81,7 +83,7 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   if (meshTrust !== undefined) opened.use(meshTrust)
   const types = builtInMessageTypes()
   const { keys, store } = home
-  const audit = await openAgentAudit({ configuration, keys, store, clock, random, logger, log })
+  const audit = await openAgentAudit({ ...creation, keys, store })
   opened.defer(() => audit?.close())
   const access = await openAgentAccess({
     configuration,

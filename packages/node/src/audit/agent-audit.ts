@@ -4,7 +4,8 @@
 
 import { join, resolve } from 'node:path'
 import { httpWitness, logOriginOf, originName, SqliteAuditStore } from '@myelin/audit'
-import { describeError, emptyBytes, type Random, type Timer } from '@myelin/base'
+import { describeError, emptyBytes, type Random, sleep, type Timer } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
 import { encodeSpki } from '@myelin/crypto'
 import type { RecordedEvent, SecurityLog } from '@myelin/guard'
 import {
@@ -21,9 +22,18 @@ import type { AgentId, SigningKey } from '@myelin/identity'
 import { attributeOf, decodeCertificate } from '@myelin/identity/x509'
 import type { Admission, Candidate } from '@myelin/session'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { type AuditAnchors, type AuditHost, type Auditing, LateAudit } from './late-audit.ts'
+import {
+  type AuditAnchors,
+  type AuditHost,
+  type Auditing,
+  isAuditInUse,
+  LateAudit,
+} from './late-audit.ts'
 
 const hourMs = 3_600_000
+/** A command that opens the home for one call has the log for about a second, or longer on a busy machine. */
+const inUseWaitMs = 5000
+const inUseLookMs = 250
 
 interface CertificateNames {
   readonly certificateCn?: string | undefined
@@ -34,6 +44,7 @@ export interface AgentAuditParts extends AuditHost {
   readonly keys: LogOwner
   readonly random: Random
   readonly log: SecurityLog
+  readonly waitsForAudit: boolean
 }
 
 /** The file of an agent's audit log. Undefined for an agent without a home, whose log is in memory. */
@@ -70,16 +81,29 @@ export function agentSigningKey(keys: LogOwner): SigningKey {
 export async function openAgentAudit(parts: AgentAuditParts): Promise<Auditing | undefined> {
   const { configuration, clock, logger } = parts
   if (configuration.audit.mode === 'off') return undefined
+  if (configuration.audit.mode === 'required') return await openWhenFree(parts)
   try {
     return await openAudit(parts)
   } catch (error) {
-    if (configuration.audit.mode === 'required') throw error
     logger.log('error', 'audit-stopped', { reason: describeError(error) })
     return new LateAudit(clock, async () => {
       const audit = await openAudit(parts)
       logger.log('info', 'audit-resumed')
       return audit
     })
+  }
+}
+
+/** The other process runs in real time, whatever clock this agent has. */
+async function openWhenFree(parts: AgentAuditParts): Promise<AgentAudit> {
+  for (let waitedMs = 0; ; waitedMs += inUseLookMs) {
+    try {
+      return await openAudit(parts)
+    } catch (error) {
+      if (!parts.waitsForAudit || !isAuditInUse(error) || waitedMs >= inUseWaitMs) throw error
+    }
+    if (waitedMs === 0) parts.logger.log('info', 'audit-in-use', { waitMs: inUseWaitMs })
+    await sleep(systemClock, inUseLookMs)
   }
 }
 

@@ -43,6 +43,11 @@ export interface Auditing {
   close(): Promise<void>
 }
 
+export function isAuditInUse(error: unknown): boolean {
+  const { code, message } = Object(error)
+  return code === 'NODE_AUDIT' && /another process/.test(message)
+}
+
 export class LateAudit implements Auditing {
   readonly #clock: Clock
   readonly #open: () => Promise<Auditing>

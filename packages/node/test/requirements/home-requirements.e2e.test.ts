@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { silentLogger } from '@myelin/base'
+import { type Logger, silentLogger } from '@myelin/base'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import {
   type CreateAgentOptions,
@@ -211,6 +211,17 @@ test('beside a program that has the audit log, a command removes a peer and talk
   await command.trust.remove(peer.id)
   program.trust.refresh()
   assert.equal(program.trust.get(peer.id), undefined)
+})
+
+test('an agent starts although a command has its audit log for a moment', async () => {
+  const { home } = place('audit.mode = "required"')
+  const command = await createAgentForOneCall({ home, logger: silentLogger })
+  const logger: Logger = {
+    log: (_level, event) => void (event === 'audit-in-use' && command.close()),
+    child: () => logger,
+  }
+  await using agent = await createAgent({ home, logger }).finally(() => command.close())
+  assert.ok(agent.security.auditLog)
 })
 
 test('a moved folder finds its policy, a copy does not share the audit log, and a lost policy is named', async () => {
