@@ -169,6 +169,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#core?.liveness.isHeldBack ?? false
   }
 
+  takeExpectedBytes(): number {
+    return this.#core?.streams.takeExpectedBytes() ?? 0
+  }
+
   get deliveredBytes(): number {
     return this.#core?.deliveredBytes ?? this.stats.bytesSent
   }

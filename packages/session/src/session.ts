@@ -93,6 +93,9 @@ export interface Session extends AsyncDisposable {
   /** Size of the largest message that the peer accepts, in bytes. */
   readonly peerMessageBytesMax: number
 
+  /** For the agent: what has come on expected streams since the last call, without its framing. */
+  takeExpectedBytes?(): number
+
   /**
    * Sends a message. Returns false if the queue is above its high-water mark: the message was
    * accepted, but wait for the `drain` handler before you change `payload` or send the

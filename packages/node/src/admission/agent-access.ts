@@ -65,6 +65,8 @@ export interface AccessParts {
 }
 
 const sampleMs = 1000
+/** Frames and records add less than this to the bytes of a stream. */
+const framingFactor = 1.1
 
 /** Throws `NODE_CONFIGURATION` if the policy file has errors. */
 export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> {
@@ -351,9 +353,10 @@ export class AgentAccess {
       this.#sent.set(agent, { messages, bytes, isResting })
       // A new session counts from nothing.
       const isNew = messages < before.messages
+      const expected = Math.ceil(framingFactor * (session.takeExpectedBytes?.() ?? 0))
       this.anomalies.sent(agent, {
         messages: isNew ? messages : messages - before.messages,
-        bytes: isNew ? bytes : Math.max(0, bytes - before.bytes),
+        bytes: Math.max(0, bytes - (isNew ? 0 : before.bytes) - expected),
       })
     }
     for (const agent of this.#sent.keys()) if (!sessions.has(agent)) this.#sent.delete(agent)

@@ -26,12 +26,16 @@ export interface StreamHost {
   sendReceipt(stream: SessionStream): void
   /** Called when both directions have ended. */
   finished(stream: SessionStream): void
+  /** Called for bytes of the peer that this side has asked for. */
+  expected(bytes: number): void
   /** Returns the window for the received bytes. */
   window(): AdaptiveWindow
 }
 
 // There is one chunk per frame, with at least one byte. The flow control limits the bytes.
 const chunksMax = dataWindowBytes
+/** What a sender gets back for its bytes, as credit and acknowledgements, stays below this share. */
+const returnedShare = 1 / 64
 
 /** A stream of bytes in both directions within a session. */
 export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable {
@@ -58,6 +62,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Whether this side has opened the stream, and nothing of the peer's handler has come yet. */
   #isUnanswered: boolean
   #isHandled = false
+  #isExpected: boolean
   /** Whether the program has used a call that reports the outcome. */
   #isWatched = false
   #readable: ReadableStream<Uint8Array> | undefined
@@ -77,6 +82,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.type = type
     this.isOpening = isOpening
     this.#isUnanswered = isOpening
+    this.#isExpected = isOpening
     this.#disposal = new StreamDisposal(this, isOpening)
     this.#receiveCredit = new ReceiveCredit(host.window())
     this.#inbox = new AsyncQueue(chunksMax, (chunk) => {
@@ -145,6 +151,14 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   async drained(): Promise<void> {
     while (this.#queuedBytes >= streamHighWaterBytes) await this.#change()
     if (this.#outcome.failure !== undefined || this.#outcome.stopCode) this.#report()
+  }
+
+  /**
+   * Says that you have asked for what the peer sends here, so it raises no alarm of unusual traffic.
+   * That holds from the start for a stream that you have opened.
+   */
+  expect(): void {
+    this.#isExpected = true
   }
 
   /** Ends the sending direction. What is queued is still sent. */
@@ -345,6 +359,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
       rest -= part.length
     }
     this.#sendCredit.use(bytes)
+    if (this.#isExpected) this.#host.expected(returnedShare * bytes)
     const wasFull = this.#queuedBytes >= streamHighWaterBytes
     this.#queuedBytes -= bytes
     if (wasFull && this.#queuedBytes < streamHighWaterBytes) this.#wake()
@@ -378,6 +393,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     // Nothing may follow the end of a direction, whether it was a fin or a reset.
     if (this.#isReceiveDone) return 'SESSION_PROTOCOL'
     if (!this.#receiveCredit.receive(payload.length)) return 'SESSION_FLOW_CONTROL'
+    if (this.#isExpected) this.#host.expected(payload.length)
     if (payload.length > 0) this.#inbox.push(payload)
     this.answered()
     if (isLast) {

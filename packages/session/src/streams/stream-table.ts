@@ -57,6 +57,7 @@ export class StreamTable implements StreamHost {
   readonly #held: SessionStream[] = []
   #nextId: number
   #opened = 0
+  #expectedBytes = 0
   /** How many streams the peer has allowed so far, in total. */
   #openLimit = 0
   #peerHighestId = -1
@@ -238,7 +239,17 @@ export class StreamTable implements StreamHost {
     if (stream?.hasOutput === true) this.#enqueue(stream)
   }
 
+  takeExpectedBytes(): number {
+    const bytes = this.#expectedBytes
+    this.#expectedBytes = 0
+    return bytes
+  }
+
   // The following methods are called by the streams.
+
+  expected(bytes: number): void {
+    this.#expectedBytes += bytes
+  }
 
   ready(stream: SessionStream): void {
     this.#enqueue(stream)
