@@ -17,6 +17,7 @@ import type { Agent } from '../agent.ts'
 import type { PeerTarget } from '../connections/address-book.ts'
 import { FabricError } from '../errors.ts'
 import { taskWaitMs } from '../limits.ts'
+import { stayInTouch } from './stay-in-touch.ts'
 
 /** How a coordinator refuses a worker for good. Other refusals pass, such as that of a coordinator that stands by. */
 export const notAccepted = 'this coordinator does not accept this worker'
@@ -80,29 +81,54 @@ export interface WorkLoopOptions {
   readonly signal: AbortSignal
   /** The pauses between attempts to reach the coordinator. */
   readonly backoff?: BackoffOptions
+  /** Called after each failure, with the time since the first one. It does not count while `work` runs. */
+  readonly onAway?: (awayMs: number) => void
 }
 
 /**
  * Works until the signal aborts: connects, registers and takes tasks. After a failure it waits and
- * connects again. Rejects with `FABRIC_HANDLER_REFUSED` if the coordinator does not accept this worker.
+ * connects again, also while `work` runs. Rejects with `FABRIC_HANDLER_REFUSED` if the coordinator does not accept this worker.
  */
 export async function workLoop(options: WorkLoopOptions): Promise<void> {
   const { agent, clock, random, logger, signal } = options
+  const register = async (until: AbortSignal): Promise<CoordinatorClient> => {
+    const client = await connectCoordinator(agent, options.coordinator, until)
+    await client.registerAgent(options.metadata)
+    return client
+  }
+  let awaySinceMs: number | undefined
+  const takeTasks = async (client: CoordinatorClient): Promise<void> => {
+    let dismissal: TaskAssignment | undefined
+    awaySinceMs = undefined
+    try {
+      while (!signal.aborted) {
+        const task = await client.requestTaskAssignment(signal)
+        if (task === undefined) continue
+        const contact = stayInTouch(client.coordinator, { ...options, register })
+        try {
+          await options.work(task, client)
+        } finally {
+          dismissal = contact.end()
+        }
+      }
+    } catch (error) {
+      if (dismissal !== undefined && !signal.aborted) await options.work(dismissal, client)
+      throw error
+    }
+  }
   let failures = 0
   while (!signal.aborted) {
     try {
-      const client = await connectCoordinator(agent, options.coordinator, signal)
-      await client.registerAgent(options.metadata)
+      const client = await register(signal)
       failures = 0
-      while (!signal.aborted) {
-        const task = await client.requestTaskAssignment(signal)
-        if (task !== undefined) await options.work(task, client)
-      }
+      await takeTasks(client)
     } catch (error) {
       if (signal.aborted) return
       const isRefused = error instanceof FabricError && error.code === 'FABRIC_HANDLER_REFUSED'
       if (isRefused && error.message.includes(notAccepted)) throw error
       failures += 1
+      awaySinceMs ??= clock.monotonicMs()
+      options.onAway?.(clock.monotonicMs() - awaySinceMs)
       const delayMs = backoffMs(failures, random, options.backoff)
       logger.log('info', 'coordinator-lost', {
         reason: describeError(error),

@@ -4,7 +4,8 @@
 //
 // On the wire there are `coordination` requests with the actions `register` (answered with
 // `registered`) and `request-task` (answered with a task-assignment, or with `no-task` after a
-// while). Results arrive as any type that the application handles.
+// while). Results arrive as any type that the application handles. A worker that is busy keeps a
+// request with `still-working` open, so that its session is in use and it notices a loss at once.
 
 import { type Clock, emptyBytes, type Logger, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -14,6 +15,7 @@ import { Refusal } from '../errors.ts'
 import { taskWaitMs, workerMetadataBytesMax, workersMax } from '../limits.ts'
 import { type Received, reply } from '../messages/message.ts'
 import { notAccepted } from './coordinator-client.ts'
+import { HeldRequests } from './held-requests.ts'
 import { type BoardCounts, type ReportVerdict, TaskBoard } from './task-board.ts'
 
 /** A registered worker. */
@@ -39,6 +41,8 @@ export interface CoordinatorOptions {
   readonly logger: Logger
   /** How long a worker's request waits for a task before the worker is told to ask again, in ms. */
   readonly taskWaitMs?: number
+  /** How often a task is given out before it has failed for good. The default is 5. */
+  readonly attemptsMax?: number
   /** Decides which workers may register. By default all may. A text refuses the worker with that reason. */
   readonly mayRegister?: (worker: AgentId, metadata: Uint8Array) => boolean | string
   /** Decides whether a worker that asks may get a task now. By default all may. */
@@ -54,11 +58,6 @@ export interface CoordinatorOptions {
   readonly onEvent?: (event: CoordinatorEvent) => void
 }
 
-interface WaitingWorker {
-  readonly resolve: (task: TaskAssignment | undefined) => void
-  readonly timer: Timer
-}
-
 interface Dismissal {
   readonly task: TaskAssignment
   readonly told: Set<AgentId>
@@ -68,9 +67,10 @@ interface Dismissal {
 /** Distributes tasks to workers and keeps track of them. */
 export class Coordinator implements Disposable {
   readonly #options: CoordinatorOptions
-  readonly #board = new TaskBoard()
+  readonly #board: TaskBoard
   readonly #workers = new Map<AgentId, WorkerInfo>()
-  readonly #waiting = new Map<AgentId, WaitingWorker>()
+  readonly #waiting: HeldRequests
+  readonly #working: HeldRequests
   readonly #resources = new DisposableStack()
   #settled = Promise.withResolvers<void>()
   #expiry: Timer | undefined
@@ -78,7 +78,10 @@ export class Coordinator implements Disposable {
 
   constructor(options: CoordinatorOptions) {
     this.#options = options
-    const { agent } = options
+    const { agent, clock, taskWaitMs: waitMs = taskWaitMs } = options
+    this.#board = new TaskBoard(options)
+    this.#waiting = this.#resources.use(new HeldRequests(clock, waitMs))
+    this.#working = this.#resources.use(new HeldRequests(clock, waitMs))
     this.#resources.use(agent.handle('coordination', (message) => this.#coordinate(message)))
     this.#resources.use(
       agent.watchPeers((event) => {
@@ -159,6 +162,7 @@ export class Coordinator implements Disposable {
     return new Promise((resolve) => {
       this.#dismissal = { task, told: new Set(), resolve }
       this.#distribute()
+      for (const worker of this.#working.workers) this.#working.release(worker, task)
       this.#check()
     })
   }
@@ -176,11 +180,6 @@ export class Coordinator implements Disposable {
 
   [Symbol.dispose](): void {
     this.#expiry?.cancel()
-    for (const waiting of this.#waiting.values()) {
-      waiting.timer.cancel()
-      waiting.resolve(undefined)
-    }
-    this.#waiting.clear()
     this.#resources.dispose()
   }
 
@@ -191,14 +190,24 @@ export class Coordinator implements Disposable {
     }
     const answer = this.#options.answer?.(from, payload)
     if (answer !== undefined) return answer
+    if (payload.action === 'still-working') return await this.#stayInTouch(from)
     if (payload.action !== 'request-task')
       throw new Refusal('unknown action; this coordinator knows register and request-task')
     if (!this.#workers.has(from))
       throw new Refusal('this worker is not registered; send register first')
-    const task = this.#assign(from) ?? (await this.#wait(from))
+    const task = this.#assign(from) ?? (await this.#waiting.hold(from))
     return task !== undefined && (await this.#mayLeave(from, task))
       ? reply('task-assignment', task)
       : { action: 'no-task', body: emptyBytes }
+  }
+
+  /** A busy worker hears of the last task, since the coordinator may be gone when it asks for one. */
+  async #stayInTouch(worker: AgentId): Promise<unknown> {
+    if (!this.has(worker)) return { action: 'not-registered', body: emptyBytes }
+    const last = this.#dismissal?.task ?? (await this.#working.hold(worker))
+    return last === undefined
+      ? { action: 'go-on', body: emptyBytes }
+      : reply('task-assignment', last)
   }
 
   async #mayLeave(worker: AgentId, task: TaskAssignment): Promise<boolean> {
@@ -248,35 +257,18 @@ export class Coordinator implements Disposable {
     return task
   }
 
-  #wait(worker: AgentId): Promise<TaskAssignment | undefined> {
-    // A worker has one open request: a second one answers the first with "ask again".
-    this.#release(worker, undefined)
-    return new Promise((resolve) => {
-      const delayMs = this.#options.taskWaitMs ?? taskWaitMs
-      const timer = this.#options.clock.setTimer(delayMs, () => this.#release(worker, undefined))
-      this.#waiting.set(worker, { resolve, timer })
-    })
-  }
-
-  #release(worker: AgentId, task: TaskAssignment | undefined): void {
-    const waiting = this.#waiting.get(worker)
-    if (waiting === undefined) return
-    this.#waiting.delete(worker)
-    waiting.timer.cancel()
-    waiting.resolve(task)
-  }
-
   #distribute(): void {
-    for (const worker of [...this.#waiting.keys()]) {
+    for (const worker of this.#waiting.workers) {
       if (!this.#workers.has(worker) || !this.#mayTake(worker)) continue
       const task = this.#assign(worker)
-      if (task !== undefined) this.#release(worker, task)
+      if (task !== undefined) this.#waiting.release(worker, task)
       else if (this.#board.counts.pending === 0) return
     }
   }
 
   #lost(worker: AgentId): void {
-    this.#release(worker, undefined)
+    this.#waiting.release(worker)
+    this.#working.release(worker)
     if (!this.#workers.delete(worker)) return
     const freed = this.#board.workerLost(worker)
     this.#options.onEvent?.({ kind: 'worker-lost', worker, freed })
