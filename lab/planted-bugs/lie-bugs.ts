@@ -142,9 +142,9 @@ export const plantedLieBugs: readonly PlantedBug[] = [
     what: 'one worker moves a model in spite of a robust rule',
     edits: [
       edit(
-        'learning/src/own-model/model-steps.ts',
-        'new ModelAverage(model, this.#plan.rule)',
-        'new ModelAverage(model, undefined)',
+        'learning/src/own-model/global-model.ts',
+        'this.#plan = { rule, strategy,',
+        'this.#plan = { strategy,',
       ),
     ],
     by: { finding: 'has moved the model', training: 'own-model' },

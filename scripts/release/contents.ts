@@ -7,6 +7,7 @@ export const threads: Readonly<Record<string, string>> = {
   'bbs-thread': 'integrations/bbs/src/bbs-thread.ts',
   'ckks-thread': 'features/inference/src/ckks-thread.ts',
   'mix-thread': 'features/mix/src/feature/mix-thread.ts',
+  'model-thread': 'features/learning/src/own-model/model-thread.ts',
   'score-thread': 'features/scores/src/proving/score-thread.ts',
   'token-thread': 'integrations/keystore/src/pkcs11/token-thread.ts',
   worker: 'packages/node/src/workers/worker.ts',
@@ -18,6 +19,7 @@ export const commandThreads: readonly string[] = [
   'bbs-thread',
   'ckks-thread',
   'mix-thread',
+  'model-thread',
   'score-thread',
   'token-thread',
 ]

@@ -144,6 +144,7 @@ export {
   modelToFile,
 } from './own-model/model.ts'
 export { modelCheckpointPath } from './own-model/model-checkpoint.ts'
+export type { ModelCompression } from './own-model/model-compression.ts'
 export { runModelCoordinator } from './own-model/model-coordinator.ts'
 export type {
   ModelCoordinatorOptions,
@@ -154,7 +155,8 @@ export type {
   ModelRound,
   RoundGaps,
 } from './own-model/model-events.ts'
-export { type ModelTask, type ModelWorkerOptions, runModelWorker } from './own-model/model-work.ts'
+export { runModelWorker } from './own-model/model-work.ts'
+export type { ModelTask, ModelWorkerOptions } from './own-model/model-worker-options.ts'
 export type { WorkerDemands } from './own-model/update-guard.ts'
 export type { StageOptions, StageWeights } from './pipeline/dense-stage.ts'
 export { localStage } from './pipeline/local-stage.ts'

@@ -74,9 +74,22 @@ export const repeatsPerWorkerMax = 2
 /** Deadlines follow the slowest worker, but not further than this, in ms. */
 export const roundDeadlineMsMax = 3_600_000
 export const modelDeadlineMsMax = 24 * 3_600_000
-/** The most weights of your own model. Their mean takes 8 bytes for each. */
-export const modelWeightsMax = 250_000_000
-/** A file of weights up to this size travels in one message, and a larger one in pieces. */
+/** How long a round waits for a lost worker at most, unless the plan has a deadline. */
+export const modelReturnMsMax = 3_600_000
+/** The most weights of your own model. As 32-bit floats they fit the largest file that Node.js reads at once. */
+export const modelWeightsMax = 500_000_000
+export const modelFileBytesMax = 2 ** 31 - 1
+/** A file of weights up to this size travels in its message, and a larger one in a stream. */
+export const modelInlineBytesMax = 64 * 1024
+/** Beyond this size, a coordinator keeps updates on disk and computes in a thread. */
+export const modelSmallBytesMax = 4 * mib
+/** How often a worker may begin one task anew, each time after it was started again. */
+export const taskStartsMax = 5
+/** The most values that a program gives a round, and the most characters of a name and of a text. */
+export const roundValuesMax = 32
+export const valueNameLengthMax = 48
+export const valueLengthMax = 256
+/** For a peer without streams of weights, a file up to this size travels in one message, and a larger one in pieces. */
 export const modelMessageBytesMax = 16 * mib - 64 * 1024
 export const modelPieceBytes = 4 * mib
 /** The most names of metrics that one worker adds to a training of your own model, and that all of them add. */

@@ -18,6 +18,7 @@ export class ScriptedWorkers {
       this.#handlers.set(type, handler)
       return { [Symbol.dispose]: () => this.#handlers.delete(type) }
     },
+    handleStream: () => ({ [Symbol.dispose]: () => {} }),
     watchPeers: (watcher: Watcher) => {
       this.#watchers.add(watcher)
       return { [Symbol.dispose]: () => this.#watchers.delete(watcher) }

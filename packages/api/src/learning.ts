@@ -87,6 +87,7 @@ export {
   type MemberFault,
   type MemberOptions,
   type Model,
+  type ModelCompression,
   type ModelCoordinatorOptions,
   type ModelEvent,
   type ModelFault,

@@ -7,7 +7,7 @@
 import { err, ok, type Result } from '@myelin/base'
 
 /** The number of values that share a scale. */
-const blockValues = 128
+export const blockValues = 128
 
 /** How many bits a value may have. */
 export type LevelBits = 1 | 4 | 8
@@ -59,11 +59,11 @@ function topOf(bits: LevelBits): number {
   return 2 ** (bits - 1) - 1
 }
 
-function blocksOf(length: number): number {
+export function blocksOf(length: number): number {
   return Math.ceil(length / blockValues)
 }
 
-function bytesFor(length: number, bits: LevelBits): number {
+export function bytesFor(length: number, bits: LevelBits): number {
   return 4 * blocksOf(length) + Math.ceil((length * bits) / 8)
 }
 

@@ -22,6 +22,7 @@ import type { PrivacyBudget } from '../privacy/ledger.ts'
 import { ReceiptChecker } from '../receipts/receipt-checker.ts'
 import type { WorkerEvent } from '../rounds/events.ts'
 import { farewellKind } from '../rounds/farewell.ts'
+import { identityOf, KeptResults } from '../rounds/kept-results.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import { TaskAccount } from '../task-account.ts'
 import { encodeSum, sumEncoding } from './noisy-updates.ts'
@@ -143,6 +144,7 @@ async function work(
       onRefusal: tellRefusal,
     })
   const feedback = new ErrorFeedback()
+  const kept = new KeptResults<TaskAnswer>(clock)
   const connect: WorkerAgent['connect'] = async (_, how) => {
     const target = typeof coordinator === 'string' ? coordinator : coordinator()
     const peer = await agent.connect(target, how)
@@ -159,7 +161,7 @@ async function work(
     ...(backoff === undefined ? {} : { backoff }),
     work: async (task, client) => {
       if (task.kind === farewellKind) return onEvent?.({ kind: 'training-ended' })
-      const tools = { ...options, trainer, receipts, feedback }
+      const tools = { ...options, trainer, receipts, feedback, kept }
       await sendUpdate(task, client.coordinator, tools).catch((error) => {
         if (error instanceof LearningError) tellRefusal(error.message)
         throw error
@@ -184,15 +186,17 @@ function membersOf(agent: WorkerAgent): Pick<WorkerAgent, 'request' | 'send'> {
 
 /** Does one task, and sends the coordinator the new weights. */
 async function sendUpdate(
-  { taskId, round, parameters, body }: TaskAssignment,
+  task: TaskAssignment,
   coordinator: AgentId,
   options: SwarmWorkerOptions & {
     readonly trainer: ShardTrainer
     readonly receipts: ReceiptChecker | undefined
     readonly feedback: ErrorFeedback
+    readonly kept: KeptResults<TaskAnswer>
   },
 ): Promise<void> {
-  const { agent, clock, onEvent, signal, trainer, privacy } = options
+  const { taskId, round, parameters, body } = task
+  const { agent, clock, onEvent, signal, trainer, privacy, kept } = options
   const isHalved = typeof parameters.upload === 'string' && !isGradientTask(parameters)
   if (privacy?.isRequired === true && !(isHalved && options.secondServer !== undefined)) {
     const message = `task ${taskId} would show the coordinator this worker's update`
@@ -201,9 +205,13 @@ async function sendUpdate(
   onEvent?.({ kind: 'task-started', taskId })
   const startedMs = clock.monotonicMs()
   const received = { taskId, parameters, body, coordinator, signal }
-  const { measured, confirm, ...encoded } = isGradientTask(parameters)
-    ? await gradientUpdate(received, trainer)
-    : await trainedUpdate(received, options)
+  const identity = identityOf(task)
+  const compute = () =>
+    isGradientTask(parameters)
+      ? gradientUpdate(received, trainer)
+      : trainedUpdate(received, options)
+  const { measured, confirm, ...encoded } =
+    kept.find(identity)?.value ?? (await kept.make('train', identity, compute))
   const neuralUpdate = { model: swarmModel, taskId, round, ...encoded }
   const [[length = 0] = []] = encoded.shapes
   // A correction may follow the weights.

@@ -1,17 +1,33 @@
 // The coordinator's side of a masked step: notes which workers hold a result, and takes them through one secure
 // aggregation. Workers may drop out of it, as long as a quorum and at least three stay.
 
-import { type Clock, emptyBytes, err, type Random, type Result, utf8Decode } from '@myelin/base'
+import {
+  type Clock,
+  emptyBytes,
+  err,
+  type Random,
+  type Result,
+  type Timer,
+  utf8Decode,
+} from '@myelin/base'
 import { ed25519PublicBytes } from '@myelin/crypto'
 import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
-import { aggregationMembersMin, trainingMetricsMax, workerMetricsMax } from '../limits.ts'
+import {
+  aggregationMembersMin,
+  modelDeadlineMsMax,
+  trainingMetricsMax,
+  workerMetricsMax,
+} from '../limits.ts'
+import { returnMs } from '../rounds/deadline.ts'
 import { aggregationOf, collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
 import { aggregationActions } from '../secure-aggregation/messages.ts'
 import { encodeSubject, hidingActions } from './hiding.ts'
 import { ModelPieces } from './model-pieces.ts'
 import type { ModelStep, StepKind } from './model-step.ts'
+import type { UploadTerms } from './model-transfers.ts'
+import type { ArrivingFile } from './transfer/arriving-file.ts'
 
 const answerMsMin = 60_000
 /** A masked vector gets the time that it needs on a line of 100 kB/s. */
@@ -31,6 +47,9 @@ export interface MaskedSumParts {
   readonly length: number
   readonly width: number
   readonly names: readonly string[]
+  readonly gatherMs: number
+  /** What a worker has sent in a stream. */
+  readonly takeUpload: (worker: AgentId) => ArrivingFile | undefined
 }
 
 interface Asked {
@@ -38,6 +57,8 @@ interface Asked {
   readonly take: SumQuestion['take']
   /** With a reason, the worker has dropped out. */
   readonly end: (reason?: string) => void
+  /** Gives the worker its whole time again, or the time to come back if it is away. */
+  readonly wait: () => void
 }
 
 /** The results that the workers keep for a sum. */
@@ -108,13 +129,29 @@ export class MaskedSum {
       return { action: 'too-late', body: emptyBytes }
     if (action === 'put-piece') return this.#pieces.answer(worker, question)
     if (action === hidingActions.answer) {
-      const taken = asked.take(this.#pieces.take(worker, new Uint8Array(body)))
+      const streamed = body.length === 0 ? this.#parts.takeUpload(worker)?.stored : undefined
+      const taken = asked.take(
+        streamed instanceof Uint8Array ? streamed : this.#pieces.take(worker, new Uint8Array(body)),
+      )
       asked.end(taken.ok ? undefined : `has sent what cannot be summed (${taken.fault})`)
     } else {
       const reason = utf8Decode(body.subarray(0, reasonBytesMax))?.replace(/\p{C}/gu, ' ')
       asked.end(`has left the sum: ${reason ?? 'see its output'}`)
     }
     return { action: 'accepted', body: emptyBytes }
+  }
+
+  uploadOf(worker: AgentId, taskId: string): UploadTerms | undefined {
+    const terms = { bytesMax: this.#pieces.bytesMax, base: emptyBytes, folderFor: () => undefined }
+    return this.taskOf(worker) === taskId ? terms : undefined
+  }
+
+  advanced(worker: AgentId): void {
+    this.#asked.get(worker)?.wait()
+  }
+
+  lost(worker: AgentId): void {
+    this.#asked.get(worker)?.wait()
   }
 
   drop(worker: AgentId, reason: string): void {
@@ -125,13 +162,12 @@ export class MaskedSum {
     const { coordinator, clock, signal, round, length, width } = this.#parts
     const isTooFew = step === 'attendance' && this.#summed.size < aggregationMembersMin
     if (signal.aborted || isTooFew) return false
-    if (!coordinator.has(worker)) return this.#leaveOut(worker, 'has left')
     this.#tasks += 1
     const taskId = `round-${round}-sum-${this.#tasks}`
     const waitMs = answerMsMin + (step === 'task' ? (4 * length * width) / bytesPerMsMin : 0)
     const { promise, resolve } = Promise.withResolvers<boolean>()
     const end = (reason?: string) => {
-      timer.cancel()
+      timer?.cancel()
       this.#asked.delete(worker)
       this.#pieces.forget(worker)
       if (reason === undefined) coordinator.report(worker, taskId)
@@ -140,12 +176,26 @@ export class MaskedSum {
       resolve(reason === undefined || this.#leaveOut(worker, reason))
     }
     const late = `has not answered within ${Math.round(waitMs / 1000)} s`
-    const timer = clock.setTimer(waitMs, () => end(late))
+    const awayMs = returnMs('spare', this.#parts.step.usualMs, this.#parts.gatherMs)
+    const endMs = clock.monotonicMs() + modelDeadlineMsMax
+    let timer: Timer | undefined
+    const wait = () => {
+      const wasHere = coordinator.has(worker)
+      const expire = () => {
+        if (!coordinator.has(worker)) end('has left')
+        else if (wasHere || clock.monotonicMs() >= endMs) end(late)
+        else wait()
+      }
+      timer?.cancel()
+      const leftMs = endMs - clock.monotonicMs()
+      timer = clock.setTimer(Math.min(leftMs, wasHere ? waitMs : awayMs), expire)
+    }
+    wait()
     const takeAnswer = (answer: Uint8Array) => {
       if (step === 'terms') this.#keys.set(worker, answer.slice(0, ed25519PublicBytes))
       return take(answer)
     }
-    this.#asked.set(worker, { taskId, take: takeAnswer, end })
+    this.#asked.set(worker, { taskId, take: takeAnswer, end, wait })
     const kind = aggregationActions[step]
     coordinator.submit([{ taskId, kind, round, parameters: {}, body }], worker)
     return promise

@@ -1,12 +1,10 @@
 // The state of a training between two rounds: the weights as a safetensors file, which has the results of the
-// rounds among its texts. So the checkpoint is also the file that a user takes away.
+// rounds and the places of the workers among its texts. So the checkpoint is also the file that a user takes away.
 
 import type { Logger, Store } from '@myelin/base'
-import {
-  decodeSafetensors,
-  encodeSafetensors,
-  safetensorsMetadata,
-} from '../tensors/safetensors.ts'
+import type { Member } from '../rounds/roster.ts'
+import { decodeSafetensors, safetensorsMetadata } from '../tensors/safetensors.ts'
+import type { GlobalModel } from './global-model.ts'
 import { isMetric } from './metric-means.ts'
 import { differenceOf, type Tensors } from './model.ts'
 import type { ModelRound } from './model-events.ts'
@@ -15,14 +13,22 @@ import type { ModelRound } from './model-events.ts'
 export const modelCheckpointPath = 'model.safetensors'
 
 const roundsKey = 'myelin.rounds'
+const workersKey = 'myelin.workers'
+
+interface Progress {
+  readonly rounds: readonly ModelRound[]
+  /** Earlier versions have stored none. */
+  readonly members: readonly Member[]
+}
 
 export async function saveModel(
   store: Store,
-  tensors: Tensors,
-  rounds: readonly ModelRound[],
+  model: GlobalModel,
+  { rounds, members }: Progress,
 ): Promise<void> {
-  const metadata = { format: 'pt', [roundsKey]: JSON.stringify(rounds) }
-  await store.put(modelCheckpointPath, encodeSafetensors(Object.fromEntries(tensors), metadata))
+  const workers = JSON.stringify(members.map(({ agent, tookMs }) => ({ agent, tookMs })))
+  const metadata = { format: 'pt', [roundsKey]: JSON.stringify(rounds), [workersKey]: workers }
+  await store.put(modelCheckpointPath, await model.encode(metadata))
 }
 
 /** Resolves to undefined if there is no checkpoint of a model with these tensors. */
@@ -30,11 +36,11 @@ export async function loadModel(
   store: Store,
   first: Tensors,
   logger?: Logger,
-): Promise<{ readonly tensors: Tensors; readonly rounds: readonly ModelRound[] } | undefined> {
+): Promise<(Progress & { readonly tensors: Tensors }) | undefined> {
   const file = await store.get(modelCheckpointPath)
   if (file === undefined) return undefined
   const weights = decodeSafetensors(file)
-  const text = safetensorsMetadata(file)[roundsKey]
+  const { [roundsKey]: text, [workersKey]: workers = '[]' } = safetensorsMetadata(file)
   if (!weights.ok || text === undefined) return undefined
   if (differenceOf(weights.value, first) !== undefined) return undefined
   const rounds = (JSON.parse(text) as ModelRound[]).map((result) => {
@@ -43,5 +49,5 @@ export async function loadModel(
     if (usable.length < all.length) logger?.log('warn', 'metric-skipped', { round: result.round })
     return { ...result, metrics: Object.fromEntries(usable) }
   })
-  return { tensors: weights.value, rounds }
+  return { tensors: weights.value, rounds, members: JSON.parse(workers) }
 }

@@ -2,15 +2,16 @@
 // steps. In the first one, every worker trains the weights on its own data, and the coordinator averages them. In
 // the second one, every worker measures the new weights. The coordinator needs neither data nor a model.
 
-import { ok, type Result, sleep } from '@myelin/base'
+import { err, ok, type Result, sleep, withDeadline } from '@myelin/base'
 import { demand, LearningError } from '../errors.ts'
 import { aggregationMembersMin } from '../limits.ts'
-import { demandDefences } from '../rounds/defences.ts'
+import { returnMs } from '../rounds/deadline.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
+import type { TaskParameters } from '../rounds/events.ts'
 import { dismissWorkers } from '../rounds/farewell.ts'
 import { gather } from '../rounds/gather.ts'
-import { ServerOptimiser } from '../sessions/server-optimiser.ts'
 import { TaskAccount } from '../task-account.ts'
+import { GlobalModel } from './global-model.ts'
 import { modelDelta } from './hiding.ts'
 import { modelOf, type Tensors, tensorsOf } from './model.ts'
 import { loadModel, saveModel } from './model-checkpoint.ts'
@@ -20,11 +21,11 @@ import type {
   ModelOutcome,
   ModelRound,
 } from './model-events.ts'
-import { withUsableVariances } from './model-statistics.ts'
+import { checkPlan } from './model-plan.ts'
 import type { ModelStep } from './model-step.ts'
-import { ModelSteps } from './model-steps.ts'
-import { checkTies, withTies } from './model-ties.ts'
-import { ModelWorkers } from './model-workers.ts'
+import { ModelSteps, type Trained } from './model-steps.ts'
+import { ModelWorkers, type RoundInput } from './model-workers.ts'
+import { valueParameters } from './round-values.ts'
 
 const gatherMsDefault = 60_000
 /** The first worker may take so many times as long, since a person has to bring it a token. */
@@ -40,38 +41,56 @@ const attemptsMax = 3
  * `myelin.swarm.work` in Python. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable update, or no worker.
  */
 export async function runModelCoordinator(options: ModelCoordinatorOptions): Promise<ModelOutcome> {
-  demandDefences('model', options.plan, options.random)
-  using training = new ModelTraining(options)
+  const { model, ...rest } = options
+  const { tensors, ...outcome } = await trainModel(
+    rest,
+    new GlobalModel(tensorsOf(model), rest.plan),
+  )
+  return { model: modelOf(tensors), ...outcome }
+}
+
+type TrainingOptions = Omit<ModelCoordinatorOptions, 'model'>
+type Outcome = Omit<ModelOutcome, 'model'> & { readonly tensors: Tensors }
+
+/** The same without further copies of the weights. It disposes of the model. */
+export async function trainModel(options: TrainingOptions, model: GlobalModel): Promise<Outcome> {
+  checkPlan(options.plan, model.tensors, options.random)
+  await using training = new ModelTraining(options, model)
   return await training.run()
 }
 
-class ModelTraining implements RoundTask<ModelRound>, Disposable {
-  readonly #options: ModelCoordinatorOptions
+class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
+  readonly #options: TrainingOptions
   readonly #workers: ModelWorkers
   readonly #steps: ModelSteps
-  readonly #optimiser: ServerOptimiser | undefined
   readonly #gatherMs: number
   readonly #traffic: ReturnType<typeof trafficMeter>
-  readonly #tell = (event: ModelEvent): void => this.#options.onEvent?.(event)
+  readonly #model: GlobalModel
   #account: TaskAccount | undefined
   /** Why workers have given no update in the last attempt. */
   #reasons: readonly string[] = []
-  #model: Tensors
   #rounds: readonly ModelRound[] = []
+  #values: { readonly round: number; readonly values: TaskParameters } | undefined
+  #hasLostChanges = false
 
-  constructor(options: ModelCoordinatorOptions) {
-    const { plan, model, gatherMs = gatherMsDefault } = options
+  constructor(options: TrainingOptions, model: GlobalModel) {
+    const { plan, folder, gatherMs = gatherMsDefault } = options
     this.#options = options
     this.#gatherMs = gatherMs
     this.#traffic = trafficMeter(options.agent)
-    this.#model = tensorsOf(model)
-    checkTies(plan.ties ?? [], this.#model)
-    this.#optimiser = plan.strategy && new ServerOptimiser({ strategy: plan.strategy })
-    this.#workers = new ModelWorkers({ ...options, gatherMs }, this.#model)
-    this.#steps = new ModelSteps(this.#workers, plan)
+    this.#model = model
+    const onEvent = this.#tell
+    this.#workers = new ModelWorkers({ ...options, gatherMs, onEvent }, model.file.length)
+    this.#steps = new ModelSteps(this.#workers, plan, folder)
   }
 
-  async run(): Promise<ModelOutcome> {
+  readonly #tell = (event: ModelEvent): void => {
+    if (event.kind === 'changes-lost' && this.#hasLostChanges) return
+    this.#hasLostChanges ||= event.kind === 'changes-lost'
+    this.#options.onEvent?.(event)
+  }
+
+  async run(): Promise<Outcome> {
     const { coordinator, roster } = this.#workers
     const { clock, signal, plan } = this.#options
     try {
@@ -85,11 +104,11 @@ class ModelTraining implements RoundTask<ModelRound>, Disposable {
       throw error
     }
     await dismissWorkers(coordinator, this.done(), { clock, signal })
-    return { model: modelOf(this.#model), rounds: this.#rounds, rejected: roster.rejected }
+    return { tensors: this.#model.tensors, rounds: this.#rounds, rejected: roster.rejected }
   }
 
-  [Symbol.dispose](): void {
-    this.#workers[Symbol.dispose]()
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.#workers, this.#model].map((one) => one[Symbol.asyncDispose]()))
   }
 
   done(): number {
@@ -97,15 +116,17 @@ class ModelTraining implements RoundTask<ModelRound>, Disposable {
   }
 
   async load(): Promise<boolean> {
-    const saved = await loadModel(this.#options.store, this.#model, this.#options.logger)
-    if (saved !== undefined) [this.#model, this.#rounds] = [saved.tensors, saved.rounds]
+    const saved = await loadModel(this.#options.store, this.#model.tensors, this.#options.logger)
+    await this.#model.open(saved?.tensors)
+    this.#rounds = saved?.rounds ?? []
+    this.#workers.roster.restore(saved?.members ?? [])
     return saved !== undefined
   }
 
   async begin(isResumed: boolean): Promise<void> {
     const { plan, store } = this.#options
     // The process may have ended before the last results were heard.
-    for (const round of this.#rounds) this.announce(round)
+    for (const round of this.#rounds) await this.announce(round)
     if (plan.privacy !== undefined) {
       const { epsilon, noise } = plan.privacy
       this.#account = await TaskAccount.open({ epsilon, delta: modelDelta }, store)
@@ -118,7 +139,7 @@ class ModelTraining implements RoundTask<ModelRound>, Disposable {
     if (isResumed) return
     const first = await this.#measure(0)
     await this.save()
-    this.announce(first)
+    await this.announce(first)
   }
 
   ready(): Promise<void> {
@@ -143,13 +164,11 @@ class ModelTraining implements RoundTask<ModelRound>, Disposable {
   }
 
   async train({ round, keepPayment }: RoundAttempt): Promise<Result<ModelRound, string>> {
-    const { privacy, ties = [] } = this.#options.plan
-    const { step, average } = await this.#steps.train(round, this.#model, keepPayment)
-    this.#reasons = [...step.reasons.values()]
-    if (!average.ok) return average
-    const mean = average.value.finish(this.#optimiser)
-    this.#model = privacy ? withTies(withUsableVariances(mean, this.#model), ties) : mean
-    return ok(await this.#measure(round, step))
+    const trained = await this.#steps.train(await this.#inputOf(round), keepPayment)
+    this.#reasons = [...trained.step.reasons.values()]
+    return trained.fault === undefined
+      ? ok(await this.#measure(round, trained))
+      : err(trained.fault)
   }
 
   giveUp({ round, attempt }: RoundAttempt, fault: string): Error | undefined {
@@ -158,45 +177,76 @@ class ModelTraining implements RoundTask<ModelRound>, Disposable {
   }
 
   save(): Promise<void> {
-    return saveModel(this.#options.store, this.#model, this.#rounds)
+    const { members } = this.#workers.roster
+    return saveModel(this.#options.store, this.#model, { rounds: this.#rounds, members })
   }
 
-  announce(result: ModelRound): void {
+  async announce(result: ModelRound): Promise<void> {
+    const weights = () => {
+      const mend = `the weights of round ${result.round} are gone; take them before onRound ends`
+      demand(isCurrent, 'LEARNING_OPTION_INVALID', mend)
+      return modelOf(this.#model.tensors)
+    }
+    let isCurrent = result.round === this.done()
+    if (isCurrent) await this.#options.onRound?.(result, weights)
+    isCurrent = false
     this.#tell({ kind: 'model-measured', ...result })
+  }
+
+  /** A round that is repeated keeps its values. */
+  async #inputOf(round: number): Promise<RoundInput> {
+    const { valuesFor = () => ({}), clock, signal } = this.#options
+    const asked = Math.max(1, round)
+    if (this.#values?.round !== asked) {
+      const given = Promise.resolve(valuesFor(asked, this.#rounds))
+      const values = await withDeadline(given, { clock, signal, what: 'the values of a round' })
+      this.#values = { round: asked, values: valueParameters(values) }
+    }
+    return { round, model: this.#model, values: this.#values.values }
   }
 
   /** Waits for the workers, as long as further ones come. By default, the fewest of a round are enough. */
   async #gather(patience: number, wanted?: number): Promise<void> {
     const { roster } = this.#workers
-    const least = this.#options.plan.isPrivate === true ? aggregationMembersMin : 1
+    const { isPrivate, quorum = 1, deadlineMs = 0 } = this.#options.plan
+    const least = Math.max(quorum, isPrivate === true ? aggregationMembersMin : 1)
+    const workMs = Math.max(0, ...roster.members.map(({ tookMs }) => tookMs?.train ?? 0))
     const absences = () => roster.members.flatMap(({ absence }) => absence ?? [])
     const count = () => roster.present.length
     const isOver = (workers: number) =>
       workers < least && absences().length > 0 && absences().every(({ kind }) => kind === 'stopped')
-    const [waitMs, nextMs] = [patience * this.#gatherMs, this.#gatherMs]
+    const waitMs = Math.max(deadlineMs, returnMs('needed', workMs, patience * this.#gatherMs))
+    // After a restart, a worker that is not back yet may have hours of work.
+    const isMissed = absences().length > 0
+    const nextMs = Math.max(this.#gatherMs, isMissed ? returnMs('spare', workMs, 0) : 0)
     const terms = { count, wanted: wanted ?? least, least, waitMs, nextMs, isOver }
     const workers = await gather({ ...this.#options, tell: this.#tell }, terms)
     if (workers >= Math.min(least, terms.wanted)) return
-    const what = workers === 0 ? 'no worker is there' : 'a private round needs three workers'
+    const lack =
+      least === quorum
+        ? `the quorum needs ${quorum} workers`
+        : 'a private round needs three workers'
+    const what = workers === 0 ? 'no worker is there' : lack
     const reasons = absences().map(({ reason }) => reason)
     throw failure(what, reasons)
   }
 
   /** Has the weights measured. Round 0 has not trained. */
-  async #measure(round: number, trained?: ModelStep): Promise<ModelRound> {
+  async #measure(round: number, { step: trained, loss }: Partial<Trained> = {}) {
     const lack = ({ counted, partial }: ModelStep) =>
       Math.max(
         0,
         this.#workers.roster.size - [...counted].filter((one) => !partial.has(one)).length,
       )
     const updates = trained === undefined ? 0 : lack(trained)
-    const { step: measured, metrics } = await this.#steps.measure(round, this.#model)
+    const { step: measured, metrics } = await this.#steps.measure(await this.#inputOf(round))
     const reasons = Object.fromEntries([...(measured?.reasons ?? []), ...(trained?.reasons ?? [])])
     const missing = { updates, measurements: measured === undefined ? 0 : lack(measured), reasons }
     const result: ModelRound = {
       round,
       updates: trained?.counted.size ?? 0,
       metrics,
+      ...(loss !== undefined && { loss }),
       ...this.#traffic(),
       ...(missing.updates + missing.measurements > 0 && { missing }),
       ...this.spent(),

@@ -7,6 +7,7 @@ import type { RobustRule } from '../robust/rules.ts'
 import type { SwarmEvent, TaskParameters } from '../rounds/events.ts'
 import type { Strategy } from '../sessions/server-optimiser.ts'
 import type { Model } from './model.ts'
+import type { ModelCompression } from './model-compression.ts'
 
 /** The plan of a training whose workers have a model and data of their own. */
 export interface ModelPlan {
@@ -16,6 +17,12 @@ export interface ModelPlan {
   readonly rounds: number
   /** Sent to the workers with each task, such as the number of epochs. */
   readonly parameters?: TaskParameters
+  /** The fewest updates with which a round counts. With fewer, the training fails. The default is 1. */
+  readonly quorum?: number
+  /** How long the workers have to train or to evaluate, in ms. By default, that follows from their pace. */
+  readonly deadlineMs?: number
+  /** Lets workers send their change with fewer bits. It excludes `isPrivate` and `privacy`. */
+  readonly compression?: ModelCompression
   /** How updates are combined, if not by their mean. */
   readonly rule?: RobustRule
   /** What becomes of the mean of a round, if it is not simply the next weights. */
@@ -59,6 +66,8 @@ export interface ModelRound {
   readonly updates: number
   /** What the workers have measured with the new weights, on average: `loss`, `accuracy` or others. */
   readonly metrics: Readonly<Record<string, number>>
+  /** The mean of the losses that came with the updates. A training that hides its updates has none. */
+  readonly loss?: number
   /** The bytes that the coordinator has sent and received. */
   readonly bytes: number
   /** The messages that the coordinator has sent and received. */
@@ -75,6 +84,16 @@ export type ModelEvent =
   | ({ readonly kind: 'model-measured' } & ModelRound)
   /** A round still waits for this worker. */
   | { readonly kind: 'worker-silent'; readonly worker: AgentId; readonly seconds: number }
+  /** So much of a file has gone down to a worker, or come up from it. Short transfers are not reported. */
+  | {
+      readonly kind: 'transfer'
+      readonly worker: AgentId
+      readonly direction: 'down' | 'up'
+      readonly bytes: number
+      readonly total: number
+    }
+  /** Most changes of a worker are too small for the type of this tensor, and are lost. It is said once. */
+  | { readonly kind: 'changes-lost'; readonly tensor: string; readonly type: string }
 
 /** The result of a training. */
 export interface ModelOutcome {
@@ -99,6 +118,15 @@ export interface ModelCoordinatorOptions {
   readonly model: Model
   /** How long the training waits for a further worker once one is there, in ms. The default is a minute. */
   readonly gatherMs?: number
+  /** Where large updates lie until their round ends. The default is the system's temporary folder. */
+  readonly folder?: string
+  /** Gives the values that the tasks of a round carry, such as a learning rate. Round 0 has those of round 1. */
+  readonly valuesFor?: (
+    round: number,
+    earlier: readonly ModelRound[],
+  ) => TaskParameters | Promise<TaskParameters>
+  /** Called when a round is stored. The training waits for it, and until then `weights` gives those of that round. */
+  readonly onRound?: (result: ModelRound, weights: () => Model) => void | Promise<void>
   /** Stops the training when it aborts. */
   readonly signal: AbortSignal
   /** Called for each event of the training. */

@@ -1,4 +1,5 @@
-// Weights that do not fit one message travel in pieces, as `coordination` requests whose `term` is a place in the file.
+// For workers without streams, weights that do not fit one message travel in pieces, as `coordination` requests whose
+// `term` is a place in the file.
 //
 //   get-piece   is answered with `piece` and the bytes from that place. The task has the parameter `modelBytes`.
 //   put-piece   carries the next bytes of an update, and is answered with `stored`. The update itself has the rest.
@@ -16,13 +17,13 @@ export const pieceActions: readonly string[] = ['get-piece', 'put-piece']
 /** The pieces of one step. */
 export class ModelPieces {
   readonly #file: Uint8Array
-  readonly #bytesMax: number
+  readonly bytesMax: number
   readonly #uploads = new Map<AgentId, { readonly pieces: Uint8Array[]; bytes: number }>()
 
   constructor(file: Uint8Array, weights: number) {
     this.#file = file
     // A worker may send each weight as a double, and write a longer header.
-    this.#bytesMax = file.length + 8 * weights + modelPieceBytes
+    this.bytesMax = file.length + 8 * weights + modelPieceBytes
   }
 
   answer(worker: AgentId, { action, term: at = 0, body }: Coordination): Coordination {
@@ -32,7 +33,7 @@ export class ModelPieces {
     const upload = this.#uploads.get(worker)
     if (upload?.bytes !== at || body.length < modelPieceBytes / 64)
       throw new Refusal('send the pieces in their order, each with 64 KiB or more')
-    if (at + body.length > this.#bytesMax)
+    if (at + body.length > this.bytesMax)
       throw new Refusal('the update is far larger than the model; send only its tensors')
     upload.pieces.push(new Uint8Array(body))
     upload.bytes += body.length
@@ -46,7 +47,6 @@ export class ModelPieces {
     return upload === undefined ? end : concatBytes(...upload.pieces, end)
   }
 
-  /** A worker that gets its task again begins anew. */
   forget(worker: AgentId): void {
     this.#uploads.delete(worker)
   }

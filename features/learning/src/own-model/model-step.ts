@@ -1,19 +1,17 @@
 // One step of a round, in which each worker gets a task of its own. No other worker could do it, so the step waits a
 // while for one that is lost or late, and then ends without it.
 
-import { type Clock, emptyBytes, withDeadline } from '@myelin/base'
+import { type Clock, withDeadline } from '@myelin/base'
 import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { modelDeadlineMsMax, modelMessageBytesMax } from '../limits.ts'
-import { deadlineMs } from '../rounds/deadline.ts'
-import type { TaskParameters } from '../rounds/events.ts'
+import { modelDeadlineMsMax } from '../limits.ts'
+import { deadlineMs, returnMs } from '../rounds/deadline.ts'
 import type { Member, Roster } from '../rounds/roster.ts'
 import type { WholeTask } from './hiding.ts'
 
-const lookMs = 250
+/** The longer a step lasts, the more seldom it looks at its workers. */
+const looks = { minMs: 250, maxMs: 10_000, share: 0.01 }
 const namesLengthMax = 200
-/** How long the others wait for a worker whose connection is lost. */
-const returnMsMax = 10_000
 /** The user hears of a silent worker after this time at the latest, and again whenever the silence has doubled. */
 const silentMsMax = 300_000
 
@@ -24,12 +22,14 @@ export interface ModelStepParts {
   readonly roster: Roster
   readonly clock: Clock
   readonly signal: AbortSignal
-  readonly kind: StepKind
-  readonly round: number
-  /** The weights as a safetensors file. */
-  readonly file: Uint8Array
-  readonly parameters: TaskParameters | undefined
-  /** How long to wait if all workers are lost. */
+  /** What the tasks of all workers have in common. Its body is the file of the weights. */
+  readonly task: WholeTask & { readonly kind: StepKind }
+  /** How a worker gets the weights: in the body, or by parameters that name them. */
+  readonly weightsFor: (worker: AgentId) => Pick<WholeTask, 'body' | 'parameters'>
+  /** Until so many results are there, no worker is late. */
+  readonly quorum: number
+  readonly deadlineMs: number | undefined
+  /** How long to wait at least for a lost worker that the quorum needs. */
   readonly gatherMs: number
   readonly onSilence: (worker: AgentId, seconds: number) => void
 }
@@ -37,7 +37,9 @@ export interface ModelStepParts {
 interface Turn {
   readonly member: Member
   readonly taskId: string
-  readonly startedMs: number
+  startedMs: number
+  /** When it began, or when its weights last moved. */
+  movedMs: number
   seenMs: number
   /** After how long its silence is told next. */
   silentMs: number
@@ -47,6 +49,9 @@ interface Turn {
 export class ModelStep {
   readonly #parts: ModelStepParts
   readonly #turns = new Map<AgentId, Turn>()
+  readonly #startedMs: number
+  /** What the tasks that count have taken. */
+  readonly #timesMs: number[] = []
   /** The workers whose result counts. */
   readonly counted = new Set<AgentId>()
   /** Those whose measurement lacks a metric. */
@@ -56,33 +61,37 @@ export class ModelStep {
 
   constructor(parts: ModelStepParts) {
     this.#parts = parts
+    this.#startedMs = parts.clock.monotonicMs()
   }
 
-  /** What the tasks of all workers have in common. */
   get task(): WholeTask {
-    const { kind, round, parameters = {}, file } = this.#parts
-    return { kind, round, parameters, body: file }
+    return this.#parts.task
+  }
+
+  /** The median of what the workers have needed so far. */
+  get usualMs(): number {
+    return this.#timesMs.toSorted((a, b) => a - b)[this.#timesMs.length >> 1] ?? 0
   }
 
   /** Gives a worker its task, also one that comes while the step is under way. */
   include(member: Member): void {
     if (this.#turns.has(member.agent)) return
-    const { coordinator, roster, clock, kind, round, file } = this.#parts
+    const { coordinator, roster, clock, task, weightsFor } = this.#parts
+    const { kind, round } = task
     const taskId = `round-${round}-${kind}-${this.#turns.size + 1}`
     const nowMs = clock.monotonicMs()
     this.#turns.set(member.agent, {
       member,
       taskId,
       startedMs: nowMs,
+      movedMs: nowMs,
       seenMs: nowMs,
       silentMs: Math.min(silentMsMax, deadlineMs('model', member.tookMs?.[kind])),
       isOver: false,
     })
     const shard = { shardIndex: roster.members.indexOf(member), shardCount: roster.size }
-    const isLarge = file.length > modelMessageBytesMax
-    const size = isLarge && { modelBytes: file.length }
-    const parameters = { ...this.#parts.parameters, ...shard, ...size }
-    const body = isLarge ? emptyBytes : file
+    const { body, parameters: names } = weightsFor(member.agent)
+    const parameters = { ...task.parameters, ...shard, ...names }
     coordinator.submit([{ taskId, kind, round, parameters, body }], member.agent)
   }
 
@@ -93,15 +102,28 @@ export class ModelStep {
     return this.#parts.coordinator.verdictOn(worker, turn.taskId) === 'accepted'
   }
 
+  /** A worker whose transfer advances is not late. */
+  advanced(worker: AgentId): void {
+    const turn = this.#turns.get(worker)
+    if (turn !== undefined) turn.movedMs = this.#parts.clock.monotonicMs()
+  }
+
+  /** A worker that sends a kept result says how long that has taken, which this coordinator may not have seen. */
+  hasWorked(worker: AgentId, tookMs: number): void {
+    const turn = this.#turns.get(worker)
+    const sinceMs = this.#parts.clock.monotonicMs() - Math.min(modelDeadlineMsMax / 2, tookMs)
+    if (turn !== undefined && sinceMs < turn.startedMs) turn.startedMs = sinceMs
+  }
+
   /** Ends the turn of a worker. With a reason, it has given no result. */
   end(worker: AgentId, reason?: string): void {
-    const { coordinator, clock, kind } = this.#parts
+    const { coordinator } = this.#parts
     const turn = this.#turns.get(worker)
     if (turn === undefined || turn.isOver) return
     turn.isOver = true
     if (reason === undefined) {
       this.counted.add(worker)
-      turn.member.tookMs = { ...turn.member.tookMs, [kind]: clock.monotonicMs() - turn.startedMs }
+      this.#timesMs.push(this.#noteTime(turn))
       coordinator.report(worker, turn.taskId)
     } else {
       this.reasons.set(worker, reason)
@@ -124,38 +146,61 @@ export class ModelStep {
     const { coordinator, roster, clock, signal } = this.#parts
     for (const member of roster.present) this.include(member)
     while (coordinator.counts.pending + coordinator.counts.assigned > 0) {
-      const options = { clock, signal, timeoutMs: lookMs, what: 'the round' }
+      const shareMs = looks.share * (clock.monotonicMs() - this.#startedMs)
+      const timeoutMs = Math.min(looks.maxMs, Math.max(looks.minMs, shareMs))
+      const options = { clock, signal, timeoutMs, what: 'the round' }
       await withDeadline(coordinator.settled(), options).catch(() => signal.throwIfAborted())
       for (const turn of this.#turns.values()) if (!turn.isOver) this.#look(turn)
     }
-    for (const worker of this.#turns.keys()) this.end(worker, 'has lost its connection too often')
     for (const { agent, absence } of roster.members)
       if (absence !== undefined && !this.#turns.has(agent)) this.reasons.set(agent, absence.reason)
   }
 
   #look(turn: Turn): void {
-    const { roster, clock, kind, gatherMs } = this.#parts
+    const { clock, deadlineMs: givenMs } = this.#parts
     const { member, startedMs } = turn
     const nowMs = clock.monotonicMs()
+    const isOverdue = givenMs !== undefined && nowMs - this.#startedMs >= givenMs
     if (member.absence !== undefined) {
-      const isAlone = this.counted.size === 0 && roster.present.length === 0
-      const waitMs = isAlone ? gatherMs : Math.min(gatherMs, returnMsMax)
-      if (nowMs - turn.seenMs >= waitMs) this.end(member.agent, member.absence.reason)
+      if (isOverdue || this.#isGone(turn, nowMs)) this.end(member.agent, member.absence.reason)
       return
     }
     turn.seenMs = nowMs
-    // While no worker has answered, none is late: the task is long.
-    const dueMs =
-      this.counted.size === 0 ? modelDeadlineMsMax : deadlineMs('model', member.tookMs?.[kind])
-    if (nowMs - startedMs < dueMs) {
+    const missedMs = isOverdue ? givenMs : givenMs === undefined && this.#missedMs(turn, nowMs)
+    if (missedMs === false) {
       if (nowMs - startedMs < turn.silentMs) return
       turn.silentMs = 2 * (nowMs - startedMs)
       this.#parts.onSilence(member.agent, Math.round((nowMs - startedMs) / 1000))
       return
     }
-    member.tookMs = { ...member.tookMs, [kind]: nowMs - startedMs }
-    const reason = `has not answered within ${Math.round(dueMs / 1000)} s`
+    this.#noteTime(turn)
+    const reason = `has not answered within ${Math.round(missedMs / 1000)} s`
     member.absence = { kind: 'late', reason }
     this.end(member.agent, reason)
+  }
+
+  /** The time that a worker has exceeded, if it has. */
+  #missedMs({ member, startedMs, movedMs }: Turn, nowMs: number): number | false {
+    if (nowMs - startedMs >= modelDeadlineMsMax) return modelDeadlineMsMax
+    if (this.counted.size < this.#parts.quorum) return false
+    const dueMs = deadlineMs('model', member.tookMs?.[this.#parts.task.kind], this.usualMs)
+    return nowMs - movedMs >= dueMs && dueMs
+  }
+
+  /** To wait for a lost worker costs nothing while others work, and after that it has to be worth its work. */
+  #isGone({ member, startedMs, seenMs }: Turn, nowMs: number): boolean {
+    const { task, quorum, gatherMs, deadlineMs: givenMs } = this.#parts
+    const isWorking = (turn: Turn) => !turn.isOver && turn.member.absence === undefined
+    if (this.#turns.values().some(isWorking)) return false
+    const isNeeded = this.counted.size < quorum
+    if (isNeeded && givenMs !== undefined) return false
+    const workMs = Math.max(seenMs - startedMs, member.tookMs?.[task.kind] ?? 0, this.usualMs)
+    return nowMs - seenMs >= returnMs(isNeeded ? 'needed' : 'spare', workMs, gatherMs)
+  }
+
+  #noteTime({ member, startedMs }: Turn): number {
+    const tookMs = this.#parts.clock.monotonicMs() - startedMs
+    member.tookMs = { ...member.tookMs, [this.#parts.task.kind]: tookMs }
+    return tookMs
   }
 }

@@ -1,61 +1,74 @@
 // The two steps of a round, in plain sight or as masked sums.
 
-import { err, ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { aggregationMembersMin } from '../limits.ts'
 import { fromFixedPoint } from '../secure-aggregation/fixed-point.ts'
 import { changeWidth, metricWidth } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
-import { countOf, type Tensors, theTensor } from './model.ts'
-import { ModelAverage } from './model-average.ts'
+import { countOf, theTensor } from './model.ts'
 import { changeFromWords, withChange } from './model-change.ts'
 import type { ModelPlan } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
-import type { ModelWorkers } from './model-workers.ts'
+import type { ModelWorkers, RoundInput } from './model-workers.ts'
+import { RoundUpdates } from './round-updates.ts'
 
 export interface Trained {
   readonly step: ModelStep
-  /** The fault completes "round 3 …". */
-  readonly average: Result<ModelAverage, string>
+  /** Why the model has stayed as it was. It completes "round 3 …". */
+  readonly fault?: string
+  readonly loss?: number | undefined
 }
 
 export class ModelSteps {
   readonly #workers: ModelWorkers
   readonly #plan: ModelPlan
+  readonly #folder: string | undefined
   readonly #means = new MetricMeans()
 
-  constructor(workers: ModelWorkers, plan: ModelPlan) {
+  constructor(workers: ModelWorkers, plan: ModelPlan, folder: string | undefined) {
     this.#workers = workers
     this.#plan = plan
+    this.#folder = folder
   }
 
-  async train(round: number, model: Tensors, keepPayment: () => void): Promise<Trained> {
-    if (this.#plan.isPrivate === true) return await this.#trainMasked(round, model, keepPayment)
-    const average = new ModelAverage(model, this.#plan.rule)
-    const step = await this.#workers.step(round, model, average)
-    return { step, average: average.updates === 0 ? err('gave no usable update') : ok(average) }
+  /** Moves the model on, unless the result has a fault. */
+  async train(input: RoundInput, keepPayment: () => void): Promise<Trained> {
+    if (this.#plan.isPrivate === true) return await this.#trainMasked(input, keepPayment)
+    await using updates = new RoundUpdates(this.#folder)
+    const step = await this.#workers.step(input, updates)
+    const fault = step.counted.size === 0 ? 'gave no usable update' : this.#lackOf(step)
+    if (fault !== undefined) return { step, fault }
+    await input.model.combine(updates.counted)
+    return { step, loss: updates.loss }
   }
 
   /** With a budget there is no step, since a measurement would have no noise. */
-  async measure(round: number, model: Tensors) {
+  async measure(input: RoundInput) {
     if (this.#plan.privacy !== undefined) return { step: undefined, metrics: {} }
-    if (this.#plan.isPrivate === true) return await this.#measureMasked(round, model)
-    const step = await this.#workers.step(round, model, this.#means)
+    if (this.#plan.isPrivate === true) return await this.#measureMasked(input)
+    const step = await this.#workers.step(input, this.#means)
     return { step, metrics: this.#means.finish() }
   }
 
-  async #trainMasked(round: number, model: Tensors, keepPayment: () => void) {
-    const step = await this.#workers.step(round, model, new HeldResults('train'))
-    const tooFew = { step, average: err('has too few updates for a masked sum') }
-    if (step.counted.size < aggregationMembersMin) {
+  #lackOf({ counted: { size } }: ModelStep): string | undefined {
+    const { quorum = 1 } = this.#plan
+    return size < quorum ? `has only ${size} of the ${quorum} updates of its quorum` : undefined
+  }
+
+  async #trainMasked(input: RoundInput, keepPayment: () => void): Promise<Trained> {
+    const model = input.model.tensors
+    const step = await this.#workers.step(input, new HeldResults('train'))
+    const tooFew = { step, fault: 'has too few updates for a masked sum' }
+    const lack = step.counted.size < aggregationMembersMin ? tooFew.fault : this.#lackOf(step)
+    if (lack !== undefined) {
       keepPayment()
-      return tooFew
+      return { step, fault: lack }
     }
     const { privacy: budget } = this.#plan
     const weights = countOf(model)
     const sum = await this.#workers.sum(step, weights + 1, changeWidth(weights))
-    const spoiled = (how: string) => ({ step, average: err(`gave a spoiled sum (${how})`) })
+    const spoiled = (how: string) => ({ step, fault: `gave a spoiled sum (${how})` })
     if (!sum.ok) return sum.fault === 'members_too_few' ? tooFew : spoiled(sum.fault)
     const change = changeFromWords(sum.value, model)
     const examples = change.at(-1)!
@@ -66,14 +79,15 @@ export class ModelSteps {
     // Only noise can carry an honest mean beyond the range of its type.
     if (beyond !== undefined && budget === undefined)
       return spoiled(`${theTensor(beyond)} is beyond its type`)
-    const average = new ModelAverage(model, undefined)
-    average.add(tensors, 1)
-    return { step, average: ok(average) }
+    const fault = this.#lackOf(step)
+    if (fault !== undefined) return { step, fault }
+    await input.model.combine([{ update: tensors, examples: 1 }])
+    return { step }
   }
 
-  async #measureMasked(round: number, model: Tensors) {
+  async #measureMasked(input: RoundInput) {
     const held = new HeldResults('evaluate')
-    const step = await this.#workers.step(round, model, held)
+    const step = await this.#workers.step(input, held)
     const { names } = held
     if (names.length === 0) return { step, metrics: {} }
     const sum = await this.#workers.sum(step, 2 * names.length, metricWidth, names)

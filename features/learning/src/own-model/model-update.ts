@@ -21,33 +21,54 @@ export interface UpdateRefusal {
   readonly detail: string
 }
 
+export type UpdateHead = Pick<NeuralUpdate, 'model' | 'kind' | 'encoding' | 'examples'>
+
 export function readUpdate(
-  { model: name, kind, encoding, data, examples }: Omit<NeuralUpdate, 'round' | 'shapes'>,
+  { data, ...head }: UpdateHead & Pick<NeuralUpdate, 'data'>,
   model: Tensors,
-  {
-    examplesMax = Number.MAX_SAFE_INTEGER,
-    weightMax = Number.POSITIVE_INFINITY,
-  }: Partial<ModelPlan>,
+  plan: Partial<ModelPlan>,
 ): { readonly tensors: Tensors } | UpdateRefusal {
+  const refusal = faultOfHead(head, plan)
+  if (refusal !== undefined) return refusal
+  const read = decodeSafetensors(data)
+  if (!read.ok) return unreadable(read.fault)
+  const difference = differenceOf(read.value, model)
+  if (difference !== undefined) return { reason: 'model_tensors_differ', detail: difference }
+  // The mean of no rows is NaN, and such an update does not count anyway.
+  if (head.examples === 0) return { tensors: read.value }
+  for (const [name, before] of model) {
+    const fault = faultOfValues(name, read.value.get(name)!, before, plan)
+    if (fault !== undefined) return fault
+  }
+  return { tensors: read.value }
+}
+
+export function faultOfHead(
+  { model: name, kind, encoding, examples }: UpdateHead,
+  { examplesMax = Number.MAX_SAFE_INTEGER }: Partial<ModelPlan>,
+): UpdateRefusal | undefined {
   if (name !== ownModel || kind !== 'weights' || encoding !== modelEncoding) {
     const reason = 'the update is of another kind or for another model'
     return { reason, detail: `${reason}; send the tensors by their names` }
   }
-  if (!(Number.isInteger(examples) && examples >= 0 && examples <= examplesMax)) {
-    const detail = `the update claims ${examples} examples, and the most is ${examplesMax}`
-    return { reason: 'update_examples_invalid', detail }
-  }
-  const read = decodeSafetensors(data)
-  if (!read.ok) return { reason: read.fault, detail: `the update cannot be read (${read.fault})` }
-  const difference = differenceOf(read.value, model)
-  if (difference !== undefined) return { reason: 'model_tensors_differ', detail: difference }
-  // The mean of no rows is NaN, and such an update does not count anyway.
-  if (examples === 0) return { tensors: read.value }
-  for (const [name, before] of model) {
-    const fault = faultOf(read.value.get(name)!, before, weightMax)
-    if (fault !== undefined) return { ...fault, detail: `${theTensor(name)} ${fault.detail}` }
-  }
-  return { tensors: read.value }
+  if (Number.isInteger(examples) && examples >= 0 && examples <= examplesMax) return undefined
+  const detail = `the update claims ${examples} examples, and the most is ${examplesMax}`
+  return { reason: 'update_examples_invalid', detail }
+}
+
+export function unreadable(fault: string): UpdateRefusal {
+  return { reason: fault, detail: `the update cannot be read (${fault})` }
+}
+
+/** Looks at a tensor, or at a piece of one, beside the same values of the model. */
+export function faultOfValues(
+  name: string,
+  tensor: Tensor,
+  before: Tensor,
+  { weightMax = Number.POSITIVE_INFINITY }: Partial<ModelPlan>,
+): UpdateRefusal | undefined {
+  const fault = faultOf(tensor, before, weightMax)
+  return fault && { ...fault, detail: `${theTensor(name)} ${fault.detail}` }
 }
 
 function faultOf(tensor: Tensor, before: Tensor, weightMax: number): UpdateRefusal | undefined {

@@ -38,12 +38,18 @@ export type ModelFault =
 
 /** Reads a safetensors file. Its tensors may have any type, and infinities, as masks do, but no NaN. */
 export function modelFromFile(bytes: Uint8Array): Result<Model, ModelFault> {
+  const read = tensorsFromFile(bytes)
+  return read.ok ? ok(modelOf(read.value)) : read
+}
+
+/** The same without a copy: the tensors share the memory of the file. */
+export function tensorsFromFile(bytes: Uint8Array): Result<Tensors, ModelFault> {
   const read = decodeSafetensors(bytes)
   if (!read.ok) return read
   const count = countOf(read.value)
   if (count === 0 || count > modelWeightsMax) return err('model_size_wrong')
-  const model = modelOf(read.value)
-  return model.weights.includes(Number.NaN) ? err('model_not_finite') : ok(model)
+  const hasNaN = (tensor: Tensor) => (valuesOf(tensor) as Float32Array).includes(Number.NaN)
+  return read.value.values().some(hasNaN) ? err('model_not_finite') : read
 }
 
 /** Returns the model as a safetensors file. */
@@ -59,6 +65,7 @@ export function countOf(tensors: Tensors): number {
   return tensors.values().reduce((sum, tensor) => sum + sizeOf(tensor), 0)
 }
 
+/** The result has memory of its own. */
 export function modelOf(tensors: Tensors): Model {
   const weights = new Float32Array(countOf(tensors))
   let at = 0
@@ -67,7 +74,10 @@ export function modelOf(tensors: Tensors): Model {
     at += sizeOf(tensor)
   }
   const shapes = new Map([...tensors].map(([name, { shape }]) => [name, shape]))
-  const exact = new Map([...tensors].filter(([, { type }]) => type !== 'F32'))
+  const others = [...tensors].filter(([, { type }]) => type !== 'F32')
+  const exact = new Map(
+    others.map(([name, one]) => [name, { ...one, data: new Uint8Array(one.data) }]),
+  )
   return { shapes, weights, ...(exact.size > 0 && { exact }) }
 }
 
@@ -90,7 +100,10 @@ export function tensorsOf({ shapes, weights, exact }: Model): Tensors {
 }
 
 /** Says how the names or shapes of tensors differ from those of the model, if they do. */
-export function differenceOf(tensors: Tensors, model: Tensors): string | undefined {
+export function differenceOf(
+  tensors: ReadonlyMap<string, Pick<Tensor, 'shape'>>,
+  model: Tensors,
+): string | undefined {
   for (const [name, { shape }] of model) {
     const found = tensors.get(name)?.shape
     if (found === undefined) return `${theTensor(name)} is missing`

@@ -49,6 +49,17 @@ export class Roster<Known extends Member = Member> {
     return member
   }
 
+  /** Gives the members of an earlier start their places again, also if they are not back yet. */
+  restore(earlier: readonly Known[]): void {
+    const here = this.members.splice(0)
+    for (const member of earlier) {
+      const back = here.find(({ agent }) => agent === member.agent)
+      const absence = { kind: 'left', reason: 'has left' } as const
+      this.members.push(back ? Object.assign(back, member) : { ...member, absence })
+    }
+    for (const member of here) this.admit(member, ({ absence }) => absence !== undefined)
+  }
+
   refuse(agent: AgentId, reason: string): void {
     this.rejected += 1
     this.refusals.set(agent, reason)

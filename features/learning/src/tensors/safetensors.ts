@@ -42,11 +42,31 @@ const headerBytesMax = 100_000_000
 const lengthBytes = 8
 const metadataKey = '__metadata__'
 
+/** Where a tensor lies in its file. */
+export interface TensorPlace extends Omit<Tensor, 'data'> {
+  readonly at: number
+  readonly bytes: number
+}
+
+/** What the header of a file says. */
+export interface Layout {
+  readonly places: ReadonlyMap<string, TensorPlace>
+  readonly metadata: Readonly<Record<string, string>>
+}
+
 /** Returns a file with these tensors, in their order. */
 export function encodeSafetensors(
   tensors: Readonly<Record<string, Tensor>>,
   metadata: Readonly<Record<string, string>> = {},
 ): Uint8Array {
+  return concatBytes(...safetensorsParts(tensors, metadata))
+}
+
+/** The bytes of such a file, without a copy of the values. */
+export function safetensorsParts(
+  tensors: Readonly<Record<string, Tensor>>,
+  metadata: Readonly<Record<string, string>> = {},
+): Uint8Array[] {
   const header: Record<string, unknown> = {}
   if (Object.keys(metadata).length > 0) header[metadataKey] = metadata
   let end = 0
@@ -59,40 +79,55 @@ export function encodeSafetensors(
   const json = utf8Encode(text.padEnd(text.length + ((8 - (utf8Encode(text).length % 8)) % 8)))
   const length = new Uint8Array(lengthBytes)
   new DataView(length.buffer).setBigUint64(0, BigInt(json.length), true)
-  return concatBytes(length, json, ...Object.values(tensors).map(({ data }) => data))
+  return [length, json, ...Object.values(tensors).map(({ data }) => data)]
 }
 
 /** Reads a file. The values are views of its bytes. */
 export function decodeSafetensors(
   bytes: Uint8Array,
 ): Result<ReadonlyMap<string, Tensor>, SafetensorsFault> {
-  if (bytes.length < lengthBytes) return err('tensors_truncated')
-  const length = new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0, true)
+  const layout = layoutOf(bytes)
+  if (!layout.ok) return layout
+  const tensors = new Map<string, Tensor>()
+  for (const [name, { type, shape, at, bytes: length }] of layout.value.places)
+    tensors.set(name, { type, shape, data: bytes.subarray(at, at + length) })
+  return ok(tensors)
+}
+
+export function layoutOf(file: Uint8Array): Result<Layout, SafetensorsFault> {
+  return readLayout(file.length, (at, length) => file.subarray(at, at + length))
+}
+
+/** Reads only the header of a file of this size. */
+export function readLayout(
+  size: number,
+  read: (at: number, length: number) => Uint8Array,
+): Result<Layout, SafetensorsFault> {
+  if (size < lengthBytes) return err('tensors_truncated')
+  const { buffer, byteOffset } = read(0, lengthBytes)
+  const length = new DataView(buffer, byteOffset).getBigUint64(0, true)
   if (length > headerBytesMax) return err('tensors_header_malformed')
   const valuesAt = lengthBytes + Number(length)
-  if (valuesAt > bytes.length) return err('tensors_truncated')
-  const header = readHeader(bytes.subarray(lengthBytes, valuesAt))
+  if (valuesAt > size) return err('tensors_truncated')
+  const header = readHeader(read(lengthBytes, Number(length)))
   if (header === undefined) return err('tensors_header_malformed')
-  const values = bytes.subarray(valuesAt)
-  const tensors = new Map<string, Tensor>()
-  const places: (readonly [number, number])[] = []
+  const places = new Map<string, TensorPlace>()
   for (const [name, entry] of Object.entries(header)) {
     if (name === metadataKey) continue
-    const read = readEntry(entry, values)
-    if (!read.ok) return read
-    tensors.set(name, read.value.tensor)
-    places.push(read.value.place)
+    const place = readEntry(entry, valuesAt, size)
+    if (!place.ok) return place
+    places.set(name, place.value)
   }
-  return coversAll(places, values.length) ? ok(tensors) : err('tensors_place_wrong')
+  if (!coversAll([...places.values()], valuesAt, size)) return err('tensors_place_wrong')
+  const texts = Object.entries(Object(header[metadataKey]))
+  const metadata = Object.fromEntries(texts.filter(([, text]) => typeof text === 'string'))
+  return ok({ places, metadata: metadata as Record<string, string> })
 }
 
 /** Returns the texts that a file has beside its tensors; none if there is something else in their place. */
 export function safetensorsMetadata(bytes: Uint8Array): Readonly<Record<string, string>> {
-  if (!decodeSafetensors(bytes).ok) return {}
-  const length = Number(new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0, true))
-  const found = readHeader(bytes.subarray(lengthBytes, lengthBytes + length))?.[metadataKey]
-  const texts = Object.entries(Object(found)).filter(([, text]) => typeof text === 'string')
-  return Object.fromEntries(texts) as Record<string, string>
+  const layout = layoutOf(bytes)
+  return layout.ok ? layout.value.metadata : {}
 }
 
 function readHeader(bytes: Uint8Array): Readonly<Record<string, unknown>> | undefined {
@@ -107,11 +142,9 @@ function readHeader(bytes: Uint8Array): Readonly<Record<string, unknown>> | unde
 
 function readEntry(
   entry: unknown,
-  values: Uint8Array,
-): Result<
-  { readonly tensor: Tensor; readonly place: readonly [number, number] },
-  SafetensorsFault
-> {
+  valuesAt: number,
+  size: number,
+): Result<TensorPlace, SafetensorsFault> {
   const { dtype, shape, data_offsets: place } = Object(entry) as Record<string, unknown>
   if (!areCounts(shape) || !areCounts(place) || place.length !== 2)
     return err('tensors_header_malformed')
@@ -120,9 +153,9 @@ function readEntry(
   const type = dtype as TensorType
   const [start, end] = place as readonly [number, number]
   const bytes = shape.reduce((product, one) => product * one, tensorTypes[type])
-  if (end > values.length) return err('tensors_truncated')
+  if (valuesAt + end > size) return err('tensors_truncated')
   if (end - start !== bytes) return err('tensors_place_wrong')
-  return ok({ tensor: { type, shape, data: values.subarray(start, end) }, place: [start, end] })
+  return ok({ type, shape, at: valuesAt + start, bytes })
 }
 
 function areCounts(value: unknown): value is readonly number[] {
@@ -130,11 +163,11 @@ function areCounts(value: unknown): value is readonly number[] {
 }
 
 /** Values that overlap, or bytes that belong to none, could hide something. */
-function coversAll(places: (readonly [number, number])[], length: number): boolean {
-  let end = 0
-  for (const [from, to] of places.sort(([a, b], [c, d]) => a - c || b - d)) {
-    if (from !== end) return false
-    end = to
+function coversAll(places: TensorPlace[], valuesAt: number, size: number): boolean {
+  let end = valuesAt
+  for (const { at, bytes } of places.sort((a, b) => a.at - b.at || a.bytes - b.bytes)) {
+    if (at !== end) return false
+    end += bytes
   }
-  return end === length
+  return end === size
 }

@@ -7,6 +7,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from . import tensors
+from ._compression import BITS, METADATA_KEY, Compressor
+from ._frames import Buffer
+from ._weight_streams import joined
 from .digits import shard
 from .privacy import Privacy
 
@@ -17,6 +20,7 @@ _MODEL = "digits-mlp"
 # The names of a model that only the workers know, and of the form of its weights.
 _OWN_MODEL = "own"
 _ENCODING = "safetensors"
+_VALUE = "value."
 
 
 @dataclass(frozen=True)
@@ -34,7 +38,15 @@ class Task:
     parameters: dict[str, Any]
     """``epochs``, ``batchSize``, ``learningRate``, ``momentum``, ``seed`` and more."""
     tensors: dict[str, np.ndarray] = field(default_factory=dict)
-    """The weights of a model of your own by their names. They share the memory of the message."""
+    """The weights of a model of your own by their names. They are a copy, which you may change."""
+    progress: Callable[[float], None] = field(default=lambda share: None, repr=False, compare=False)
+    """Tells the coordinator which share of the task is done, from 0 to 1. Any thread may call it."""
+
+    @property
+    def values(self) -> dict[str, Any]:
+        """What the coordinator's program has chosen for this round, such as a learning rate."""
+        own = {name: value for name, value in self.parameters.items() if name.startswith(_VALUE)}
+        return {name.removeprefix(_VALUE): value for name, value in own.items()}
 
     @property
     def privacy(self) -> Privacy | None:
@@ -83,12 +95,13 @@ Train = Callable[[Task], "Update | Awaitable[Update]"]
 Evaluate = Callable[[Task], "Measurement | Awaitable[Measurement]"]
 
 
-def read_task(assignment: dict[str, Any]) -> Task:
+def read_task(assignment: dict[str, Any], body: Buffer, progress: Callable[[float], None]) -> Task:
     import numpy as np
 
-    parameters, body = assignment["parameters"], assignment["body"]
+    # Workers without streams are in the same masked sum, and have no hash among their parameters.
+    parameters = {name: value for name, value in assignment["parameters"].items() if name != "modelHash"}
     shape = tuple(int(units) for units in parameters["shape"].split("-")) if "shape" in parameters else ()
-    named = {} if shape else tensors.unpack(body)
+    named = {} if shape else tensors.unpack(joined([body]))
     return Task(
         id=assignment["task_id"],
         round=assignment["round"],
@@ -97,6 +110,7 @@ def read_task(assignment: dict[str, Any]) -> Task:
         shard=(int(parameters["shardIndex"]), int(parameters["shardCount"])),
         parameters=parameters,
         tensors=named,
+        progress=progress,
     )
 
 
@@ -110,11 +124,25 @@ def _without_aliases(weights: Mapping[str, Any], task: Task) -> dict[str, Any]:
     return {name: one for name, one in weights.items() if name in task.tensors or identity(one) not in known}
 
 
-def write_update(update: Update, task: Task) -> dict[str, Any]:
+def write_update(
+    update: Update, task: Task, base: Buffer, compressor: Compressor | None
+) -> tuple[dict[str, Any], Buffer, Callable[[], None]]:
+    """Returns the fields of the message, a copy of the weights, and what to call if the update has counted."""
     import numpy as np
 
-    if isinstance(update.weights, Mapping):
-        data = tensors.pack(_without_aliases(dict(update.weights), task))
-        return {"model": _OWN_MODEL, "encoding": _ENCODING, "shapes": [], "data": data}
-    weights = np.ascontiguousarray(update.weights, "<f4").reshape(-1)
-    return {"model": _MODEL, "shapes": [[weights.size]], "data": weights.tobytes()}
+    fields = {"round": task.round, "kind": "weights", "examples": int(update.examples)}
+    if not isinstance(update.weights, Mapping):
+        flat = np.ascontiguousarray(update.weights, "<f4").reshape(-1)
+        return {**fields, "model": _MODEL, "shapes": [[flat.size]]}, flat.tobytes(), _nothing
+    weights, metadata = _without_aliases(dict(update.weights), task), None
+    confirm: Callable[[], None] = _nothing
+    compression = task.parameters.get("compression")
+    if compressor is not None and compression in BITS:
+        weights, confirm = compressor.compress(weights, tensors.unpack(base), BITS[compression])
+        metadata = {METADATA_KEY: compression}
+    file = joined(tensors._pieces(weights, metadata))
+    return {**fields, "model": _OWN_MODEL, "encoding": _ENCODING, "shapes": []}, file, confirm
+
+
+def _nothing() -> None:
+    pass

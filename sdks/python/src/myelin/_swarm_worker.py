@@ -4,15 +4,23 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import hashlib
 import inspect
+import json
 import math
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+import time
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from . import _pieces
+from ._compression import Compressor
+from ._frames import Buffer
 from ._guard import Guard, GuardError
+from ._pieces import SECONDS, printable
+from ._swarm_contact import is_passing
 from ._swarm_tasks import Evaluate, Measurement, Task, Train, read_task, write_update
+from ._weight_streams import Outgoing, WeightStreams, off_loop
 from .errors import MyelinError
 
 if TYPE_CHECKING:
@@ -21,8 +29,7 @@ if TYPE_CHECKING:
 # The bounds of ``clip`` and ``noise``, as in the workers in TypeScript.
 _CLIP_MIN = 1e-6
 _NOISE_MAX = 1e6
-# Tells the coordinator that this worker knows pieces, masks and noise, and stops when it is refused.
-_REGISTRATION = {"action": "register", "body": bytes([3])}
+_PROGRESS_SECONDS = 1
 # Parameters of tasks that need an answer of another kind.
 _typescript_only = {
     "upload": "splits updates between two servers",
@@ -31,23 +38,42 @@ _typescript_only = {
 }
 
 
-@dataclass(frozen=True)
-class Worker:
-    agent: Agent
-    coordinator: str
-    train: Train
-    evaluate: Evaluate | None
-    hides_examples: bool
-    guard: Guard = field(default_factory=Guard)
+# Takes the id of a task, and returns what the coordinator says to the result.
+_Send = Callable[[str], Awaitable[str]]
 
-    async def register(self) -> None:
-        try:
-            await self.agent.request(self.coordinator, "coordination", _REGISTRATION)
-        except MyelinError as error:
-            is_passing = "try again later" in error.message or "standing by" in error.message
-            if error.code != "FABRIC_HANDLER_REFUSED" or is_passing:
-                raise
-            raise MyelinError(error.code, error.message, "usage") from error
+
+@dataclass(frozen=True)
+class _Kept:
+    identity: bytes
+    send: _Send
+    seconds: float
+
+
+class Worker:
+    """Computes a result once, and sends it as often as the coordinator asks for it. It does that if the result
+    was lost with a connection, or with a coordinator that has started again."""
+
+    def __init__(
+        self,
+        agent: Agent,
+        coordinator: str,
+        train: Train,
+        evaluate: Evaluate | None,
+        hides_examples: bool,
+        guard: Guard | None = None,
+    ) -> None:
+        self.agent, self.coordinator = agent, coordinator
+        self.train, self.evaluate, self.hides_examples = train, evaluate, hides_examples
+        self.guard = guard or Guard()
+        self._streams = WeightStreams(agent, coordinator)
+        self._compressor = Compressor()
+        self._kept: dict[str, _Kept] = {}
+        self._computed = 0.0
+
+    @property
+    def advanced(self) -> float:
+        """When a computation has last ended or weights have last moved, on the monotonic clock."""
+        return max(self._computed, self._streams.advanced)
 
     async def work_on(self, assignment: dict[str, Any]) -> str | None:
         """Returns what the coordinator says to the result. None if the training has ended."""
@@ -58,28 +84,49 @@ class Worker:
         try:
             return await self._do(assignment)
         except Exception as error:
-            if not isinstance(error, MyelinError) or error.kind != "recoverable":
+            if not is_passing(error):
                 # The round need not wait. The text of the error stays here, since it may quote the data.
                 detail = error.message[:200] if isinstance(error, GuardError) else type(error).__name__
-                status = {"state": "failed", "task_id": assignment["task_id"], "detail": detail}
                 with contextlib.suppress(MyelinError):
-                    await self._tell(status)
+                    await self._tell(assignment["task_id"], "failed", detail=detail)
             raise
 
     async def _do(self, assignment: dict[str, Any]) -> str:
-        kind = assignment["kind"]
-        if kind.startswith("aggregation-"):
-            step = await self.guard.call(
-                "answer", assignment["body"], kind=kind, coordinator=self.coordinator
-            )
-            await self._release(*step)
-            return ""
-        size = assignment["parameters"].get("modelBytes")
-        body = assignment["body"] if size is None else await _pieces.fetch(self.agent, self.coordinator, size)
+        kind, task_id, parameters = assignment["kind"], assignment["task_id"], assignment["parameters"]
+        # Weights in pieces have no name, so only they themselves tell whether the task is known.
+        is_named = "modelBytes" not in parameters or "modelHash" in parameters
+        body = assignment["body"] if is_named else await self._streams.fetch(assignment)
         if body is None:
             return "too-late"
+        identity = _identity(assignment, body)
+        for kept in self._kept.values():
+            if kept.identity == identity:
+                await self._tell(task_id, "busy", progress=1.0, metrics={"seconds": kept.seconds})
+                return await kept.send(task_id)
+        is_step = kind.startswith("aggregation-")
+        if is_named and not is_step and (body := await self._streams.fetch(assignment)) is None:
+            return "too-late"
+        # The guard holds one result for a masked sum, and that goes into one sum only.
+        if kind == "aggregation-task":
+            self._kept.pop("held", None)
+        own = "evaluate" if kind == "evaluate" else "train"
+        slot = "answer" if is_step else "held" if "isMasked" in parameters else own
+        self._kept.pop(slot, None)
+        started = time.monotonic()
+        send = await (self._answer(kind, body) if is_step else self._compute(assignment, body))
+        self._computed = time.monotonic()
+        self._kept[slot] = _Kept(identity, send, self._computed - started)
+        verdict = await send(task_id)
+        return "" if is_step else verdict
+
+    async def _answer(self, kind: str, body: Buffer) -> _Send:
+        action, data = await self.guard.call("answer", body, kind=kind, coordinator=self.coordinator)
+        return await self._releaser(action, data)
+
+    async def _compute(self, assignment: dict[str, Any], body: Buffer) -> _Send:
+        kind, progress = assignment["kind"], self._reporter(assignment["task_id"])
         try:
-            task = read_task({**assignment, "body": body})
+            task = await off_loop(len(body), lambda: read_task(assignment, body, progress))
         except (AttributeError, KeyError, OverflowError, TypeError, ValueError) as error:
             raise MyelinError(
                 "LEARNING_TASK_INVALID", f"a task cannot be read: {error!r}", "recoverable"
@@ -90,41 +137,53 @@ class Worker:
             await self.guard.call("begin", body, kind=kind, round=task.round, parameters=task.parameters)
         if kind == "evaluate":
             return await self._measure(task, is_guarded)
-        await self._tell({"state": "busy", "task_id": task.id, "progress": 0.0})
+        await self._tell(task.id, "busy", progress=0.0)
         update = await _call(self.train, task)
-        message: dict[str, Any] = {
-            "task_id": task.id,
-            "round": task.round,
-            "kind": "weights",
-            "examples": int(update.examples),
-            **write_update(update, task),
-        }
+        compressor = None if is_guarded else self._compressor
+        fields, data, confirm = await off_loop(
+            len(body), lambda: write_update(update, task, body, compressor)
+        )
         if is_guarded:
-            action, data = await self.guard.call("update", message["data"], examples=message["examples"])
+            action, data = await self.guard.call("update", data, examples=fields["examples"])
             if action != "update":
-                return await self._release(action, data)
-            message |= {"data": data, "examples": 1}
+                return await self._releaser(action, data)
+            fields["examples"] = 1
         # A loss says something about the examples.
         elif update.loss is not None and task.privacy is None and math.isfinite(update.loss):
-            message["loss"] = float(update.loss)
-        rest = await _pieces.send_ahead(self.agent, self.coordinator, message["data"])
-        if rest is None:
-            return "too-late"
-        message["data"] = rest
-        answer = await self.agent.request(self.coordinator, "neural-update", message, timeout=_pieces.SECONDS)
-        if answer.value["action"] == "rejected" and answer.value["body"]:
-            reason = f"the update of round {task.round} was refused: {_text(answer.value['body'])}"
-            raise MyelinError("LEARNING_WEIGHTS_INVALID", reason, "usage")
-        return str(answer.value["action"])
+            fields["loss"] = float(update.loss)
+        is_named = "encoding" in fields
+        outgoing = await off_loop(len(data), partial(self._streams.prepare, data, is_update=is_named))
+        return partial(self._send_update, fields, outgoing, confirm)
 
-    async def _release(self, action: str, body: bytes) -> str:
-        """Sends what the guard has made."""
-        rest = await _pieces.send_ahead(self.agent, self.coordinator, body)
+    async def _send_update(
+        self, fields: dict[str, Any], outgoing: Outgoing, confirm: Callable[[], None], task_id: str
+    ) -> str:
+        rest = await self._streams.send_ahead(task_id, outgoing)
         if rest is None:
             return "too-late"
-        message = {"action": action, "body": rest}
-        answer = await self.agent.request(self.coordinator, "coordination", message, timeout=_pieces.SECONDS)
-        return str(answer.value["action"])
+        message = {**fields, "task_id": task_id, "data": rest}
+        answer = (await self.agent.request(self.coordinator, "neural-update", message, timeout=SECONDS)).value
+        if answer["action"] == "rejected" and answer["body"]:
+            reason = f"the update of round {fields['round']} was refused: {_text(answer['body'])}"
+            raise MyelinError("LEARNING_WEIGHTS_INVALID", reason, "usage")
+        if answer["action"] in ("accepted", "duplicate"):
+            confirm()
+        return str(answer["action"])
+
+    async def _releaser(self, action: str, body: Buffer) -> _Send:
+        """Sends what the guard has made."""
+        prepare = partial(self._streams.prepare, body, is_update=False)
+        outgoing = await off_loop(len(body), prepare) if action == "answer" else Outgoing(memoryview(body))
+
+        async def send(task_id: str) -> str:
+            rest = await self._streams.send_ahead(task_id, outgoing)
+            if rest is None:
+                return "too-late"
+            message = {"action": action, "body": rest}
+            answer = await self.agent.request(self.coordinator, "coordination", message, timeout=SECONDS)
+            return str(answer.value["action"])
+
+        return send
 
     def _require_able(self, task: Task) -> None:
         """A result without the noise, or in plain sight, would break what the others were promised."""
@@ -142,29 +201,64 @@ class Worker:
         if reason is not None:
             raise MyelinError("LEARNING_TASK_INVALID", reason, "usage")
 
-    async def _measure(self, task: Task, is_guarded: bool) -> str:
+    async def _measure(self, task: Task, is_guarded: bool) -> _Send:
         # A measurement has no noise, so there is none where examples are hidden.
         evaluate = self.evaluate if task.privacy is None else None
         found = Measurement(1, {}) if evaluate is None else await _call(evaluate, task)
         metrics = {name: float(value) for name, value in found.metrics.items() if math.isfinite(value)}
         unusable = [name for name in found.metrics if name not in metrics]
+        deliver: Callable[[str], Awaitable[Any]]
         if is_guarded:
             metrics.pop("examples", None)
             named = metrics | dict.fromkeys(unusable)
             held = await self.guard.call("measure", metrics=named, examples=float(found.examples))
-            await self._release(*held)
-            return "measured"
-        metrics["examples"] = float(found.examples)
-        status = {"state": "done", "task_id": task.id, "progress": 1.0, "metrics": metrics}
-        await self._tell({**status, "detail": ", ".join(unusable)[:200]} if unusable else status)
-        return "measured"
+            deliver = await self._releaser(*held)
+        else:
+            metrics["examples"] = float(found.examples)
+            detail = {"detail": ", ".join(unusable)[:200]} if unusable else {}
+            deliver = partial(self._tell, state="done", progress=1.0, metrics=metrics, **detail)
 
-    async def _tell(self, status: dict[str, Any]) -> None:
-        await self.agent.send(self.coordinator, "status-update", status)
+        async def send(task_id: str) -> str:
+            await deliver(task_id)
+            return "measured"
+
+        return send
+
+    def _reporter(self, task_id: str) -> Callable[[float], None]:
+        loop, told = asyncio.get_running_loop(), -math.inf
+
+        async def tell(share: float) -> None:
+            with contextlib.suppress(MyelinError):
+                await self._tell(task_id, "busy", progress=share)
+
+        def report(share: float) -> None:
+            nonlocal told
+            if (
+                time.monotonic() - told >= _PROGRESS_SECONDS
+                and not math.isnan(share)
+                and not loop.is_closed()
+            ):
+                told = time.monotonic()
+                asyncio.run_coroutine_threadsafe(tell(max(0.0, min(1.0, float(share)))), loop)
+
+        return report
+
+    async def _tell(self, task_id: str, state: str, **fields: Any) -> None:
+        await self.agent.send(
+            self.coordinator, "status-update", {"state": state, "task_id": task_id, **fields}
+        )
+
+
+def _identity(assignment: dict[str, Any], body: Buffer) -> bytes:
+    """What makes two tasks the same. Their ids do not, since a coordinator that starts again has new ones."""
+    described = json.dumps([assignment[name] for name in ("kind", "round", "parameters")], sort_keys=True)
+    digest = hashlib.sha256(described.encode())
+    digest.update(body)
+    return digest.digest()
 
 
 def _text(body: bytes) -> str:
-    return "".join(sign if sign.isprintable() else " " for sign in str(body[:2000], "utf-8", "replace"))
+    return printable(str(body[:2000], "utf-8", "replace"))
 
 
 def _is_budget_usable(parameters: Mapping[str, Any]) -> bool:

@@ -66,7 +66,7 @@ class _Client:
 
     def train(self, task: Task) -> Update:
         content = self._ask("train", task)
-        _, examples = _metrics_of(content)
+        metrics, examples = _metrics_of(content)
         (arrays,) = content.array_records.values()
         weights = {name: array.numpy() for name, array in arrays.items()}
         # An app that works with a list of arrays numbers them.
@@ -74,7 +74,7 @@ class _Client:
             str(at) for at in range(len(task.tensors))
         ]:
             weights = dict(zip(task.tensors, weights.values(), strict=True))
-        return Update(weights, examples)
+        return Update(weights, examples, metrics.get("train_loss", metrics.get("loss")))
 
     def evaluate(self, task: Task) -> Measurement:
         try:
@@ -94,7 +94,7 @@ class _Client:
             index, count = task.shard
             self._context.node_config = {"partition-id": index, "num-partitions": count, **self._config}
         arrays = ArrayRecord({name: Array(value) for name, value in task.tensors.items()})
-        config = ConfigRecord({"server-round": task.round, **task.parameters, **self._config})
+        config = ConfigRecord({"server-round": task.round, **task.parameters, **self._config, **task.values})
         content = RecordDict({"arrays": arrays, "config": config})
         answer = self._app(Message(content, dst_node_id=_NODE, message_type=kind), self._context)
         if answer.has_error():

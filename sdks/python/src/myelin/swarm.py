@@ -17,6 +17,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from ._guard import Guard
+from ._swarm_contact import Contact, is_passing, retry_seconds
 from ._swarm_tasks import Evaluate, Measurement, Task, Train, Update
 from ._swarm_worker import Worker
 from .digits import read_idx
@@ -29,9 +30,7 @@ __all__ = ["Measurement", "Task", "Update", "read_idx", "work"]
 
 log = logging.getLogger("myelin")
 
-# The coordinator answers after 20 seconds if there is no task.
-_TASK_SECONDS = 60
-_RETRY_SECONDS_MAX = 2.0
+_WARNING_SECONDS = 30
 
 
 async def work(
@@ -52,7 +51,8 @@ async def work(
     cancelled. ``train`` and ``evaluate`` run in a thread unless they are coroutine functions.
 
     Raises :class:`MyelinError` with the reason if an update is refused, if the training fails, or if the
-    coordinator is away for ``patience`` seconds.
+    coordinator is away for ``patience`` seconds while the worker waits for it. A task goes on meanwhile,
+    and its result is kept.
 
     With ``hides_examples``, you say that ``train`` does what ``Task.privacy`` asks for. Without it, a
     training of ``myelin swarm`` with a privacy budget is refused.
@@ -84,33 +84,34 @@ async def _join(agent: Agent, token: str) -> str:
 
 
 async def _serve(worker: Worker, on_verdict: Callable[[str], None], patience: float) -> None:
-    agent, coordinator = worker.agent, worker.coordinator
-    failures, away_since = 0, 0.0
+    contact = Contact(worker.agent, worker.coordinator)
+    failures, away_since, is_warned = 0, 0.0, False
     while True:
         try:
-            await worker.register()
+            await contact.register()
             while True:
-                question = {"action": "request-task", "body": b""}
-                answer = await agent.request(coordinator, "coordination", question, timeout=_TASK_SECONDS)
-                if answer.type != "task-assignment":
-                    failures = 0
-                    continue
-                verdict = await worker.work_on(answer.value)
+                assignment, verdict = await contact.next_task(), None
+                if assignment is not None:
+                    with contact.while_busy():
+                        if (verdict := await worker.work_on(assignment)) is None:
+                            return
                 failures = 0
-                if verdict is None:
-                    return
                 if verdict:
                     on_verdict(verdict)
         except AgentGone:
             raise
         except MyelinError as error:
-            if error.kind != "recoverable":
+            if not is_passing(error):
                 raise
-            if failures == 0:
-                away_since = time.monotonic()
-            if time.monotonic() - away_since >= patience:
+            if contact.dismissal is not None and await worker.work_on(contact.dismissal) is None:
+                return
+            if failures == 0 or worker.advanced > away_since:
+                failures, away_since, is_warned = 0, time.monotonic(), False
+            away = time.monotonic() - away_since
+            if away >= patience:
                 message = f"the coordinator has been away for {patience:g} s: {error.message}"
                 raise MyelinError("LEARNING_SWARM_FAILED", message) from error
             failures += 1
-            log.info("the coordinator is away: %s", error)
-            await asyncio.sleep(min(0.1 * 2 ** min(failures, 10), _RETRY_SECONDS_MAX))
+            is_news, is_warned = away >= _WARNING_SECONDS and not is_warned, away >= _WARNING_SECONDS
+            log.log(logging.WARNING if is_news else logging.INFO, "the coordinator is away: %s", error)
+            await asyncio.sleep(retry_seconds(failures))

@@ -14,19 +14,26 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import filecmp
+import inspect
 import json
 import logging
 import tempfile
-from collections.abc import AsyncIterator, Mapping
-from dataclasses import dataclass, field
+import weakref
+from collections import deque
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from . import _runtime, tensors
+from . import _runtime
+from ._training_files import RoundFiles, WeightsFile, shapes_of, write_first
+from ._training_results import Progress, Round, progress_of, round_of
 from .errors import MyelinError
 
 if TYPE_CHECKING:
     import numpy as np
+
+__all__ = ["Progress", "Round", "Training"]
 
 log = logging.getLogger("myelin")
 
@@ -36,23 +43,8 @@ _FIRST = "first.safetensors"
 _LINE_BYTES_MAX = 1 << 28
 _END_SECONDS = 10
 
-
-@dataclass(frozen=True)
-class Round:
-    """What the workers have measured after a round. Round 0 is before the first one."""
-
-    round: int
-    updates: int
-    """How many workers have contributed."""
-    metrics: dict[str, float]
-    missing: int = 0
-    """How many workers have given no update."""
-    unmeasured: int = 0
-    """How many workers have given no measurement, or one with a metric such as NaN."""
-    reasons: dict[str, str] = field(default_factory=dict)
-    """Why, by the id of the agent, for each of them that has ever joined."""
-    epsilon: float | None = None
-    """What has been spent of the privacy budget, if there is one."""
+_Values = Mapping[str, Any]
+_ValuesFor = Callable[[int, Round | None], _Values | Awaitable[_Values]]
 
 
 class Training:
@@ -61,6 +53,10 @@ class Training:
     ``weights`` are NumPy arrays or PyTorch tensors by name. With ``home``, the training is kept in that
     folder, and goes on from there after a stop; it then gives the earlier rounds first. ``options`` are those
     of the command, such as ``average="median"``, ``private=True`` or ``epsilon=8``.
+
+    A round counts with ``quorum`` updates or more, and its workers have ``deadline`` seconds for a task. Each
+    task carries ``values``, in which a list has one value for each round. A function in their place gets the
+    number of a round and the result before it, and the round waits for what it returns.
 
     An error of the training is raised as :class:`MyelinError` by the loop over its rounds, or else at the end
     of the block."""
@@ -73,26 +69,34 @@ class Training:
         rounds: int = 10,
         home: str | Path | None = None,
         listen: str | None = None,
+        deadline: int | None = None,
+        quorum: int | None = None,
+        values: _Values | _ValuesFor | None = None,
+        on_progress: Callable[[Progress], object] | None = None,
         **options: str | float | bool | None,
     ) -> None:
         self.tokens: list[str] = []
-        packed = tensors.pack(weights, _ties(weights))
-        self._shapes = _shapes(packed)
         # NumPy knows bfloat16 only through another package, whose type the caller then has.
         self._types = {name: one.dtype for name, one in weights.items() if hasattr(one, "astype")}
         self._scratch = tempfile.TemporaryDirectory(prefix="myelin-training-")
         self._home = Path(home or Path(self._scratch.name) / "training")
+        self._checkpoint = WeightsFile(self._home / _MODEL, self._types)
         self._first = Path(self._scratch.name) / _FIRST
-        self._first.write_bytes(packed)
-        self._options = {"agents": workers, "rounds": rounds, "tokens": workers, "listen": listen, **options}
+        write_first(self._first, weights)
+        self._files = RoundFiles(self._types)
+        self._values, self._on_progress = values, on_progress
+        self._options = {"agents": workers, "rounds": rounds, "tokens": workers, "listen": listen}
+        self._options |= {"wait": deadline, "min_agents": quorum, **options}
         self._process: asyncio.subprocess.Process | None = None
         self._reader: asyncio.Task[None] | None = None
-        self._rounds: list[Round] = []
-        self._given = 0
+        self._ungiven: deque[Round] = deque()
+        self._last: Round | None = None
+        self._round = 0
+        # The result that a loop is at, for as long as that loop exists.
+        self._current: weakref.WeakKeyDictionary[object, Round] = weakref.WeakKeyDictionary()
         self._news = asyncio.Event()
         self._error: Exception | None = None
         self._is_error_raised = False
-        self._result: bytes | None = None
 
     async def __aenter__(self) -> Training:
         try:
@@ -119,28 +123,37 @@ class Training:
         if unheard is not None and kind is None:
             raise unheard
 
-    async def __aiter__(self) -> AsyncIterator[Round]:
-        while self._given < len(self._rounds) or await self._wait():
-            if self._given < len(self._rounds):
-                self._given += 1
-                yield self._rounds[self._given - 1]
+    def __aiter__(self) -> AsyncIterator[Round]:
+        async def results() -> AsyncIterator[Round]:
+            while self._ungiven or await self._wait():
+                if self._ungiven:
+                    self._current[loop()] = self._ungiven[0]
+                    yield self._ungiven.popleft()
+                    self._current.pop(loop(), None)
+
+        made = results()
+        loop = weakref.ref(made)
+        return made
 
     def weights(self) -> dict[str, np.ndarray]:
-        """The weights after the last finished round, also after the block. A bfloat16 of PyTorch, which NumPy
-        lacks, comes as a 32-bit float with the same value."""
-        file = self._result or self._checkpoint()
-        if file is None:
+        """The weights after the last finished round, also after the block. Inside a loop over the results,
+        they are those of its present result. A bfloat16 of PyTorch, which NumPy lacks, comes as a 32-bit
+        float with the same value."""
+        for result in self._current.values():
+            if result._file is not None:
+                return result.weights()
+        if not self._checkpoint.path.exists():
             raise MyelinError("CLI_INPUT", "no round has ended yet; wait for the first result", "usage")
-        arrays = tensors.unpack(file)
-        return {name: array.astype(self._types.get(name, array.dtype)) for name, array in arrays.items()}
-
-    def _checkpoint(self) -> bytes | None:
-        path = self._home / _MODEL
-        return path.read_bytes() if path.exists() else None
+        return self._checkpoint.read()
 
     def _words(self) -> list[str]:
         words = ["learn", "start", "--json", "--attached"]
         words += ["--home", str(self._home), "--model", self._model()]
+        words += ["--keep-rounds", str(self._files.folder)]
+        if callable(self._values):
+            words.append("--ask-values")
+        else:
+            words += [f"--value={name}={_json(value)}" for name, value in (self._values or {}).items()]
         for name, value in self._options.items():
             if value is not None and value is not False:
                 words += [f"--{name.replace('_', '-')}", *([] if value is True else [str(value)])]
@@ -151,10 +164,10 @@ class Training:
         copy = self._home / _FIRST
         if not copy.exists():
             return str(self._first)
-        if _shapes(copy.read_bytes()) != self._shapes:
+        if shapes_of(copy) != shapes_of(self._first):
             message = f"the training in {self._home} has other tensors; name another folder as home"
             raise MyelinError("CLI_HOME", message, "usage")
-        if copy.read_bytes() != self._first.read_bytes():
+        if not filecmp.cmp(copy, self._first, shallow=False):
             log.warning(
                 "the training in %s goes on from its stored weights, not from the given ones; "
                 "to begin with these, name another folder as home",
@@ -183,25 +196,44 @@ class Training:
         text = b""
         async for part in process.stdout:
             text += part
-            # An error has several lines.
-            with contextlib.suppress(ValueError):
-                self._hear(json.loads(text))
-                text = b""
+            try:
+                line, text = json.loads(text), b""
+            except ValueError:
+                # An error has several lines.
+                continue
+            try:
+                await self._hear(line, process)
+            except Exception as error:
+                # A function of the program has failed.
+                self._error = self._error or error
+                with contextlib.suppress(ProcessLookupError):
+                    process.terminate()
+            self._news.set()
         if await process.wait() != 0 and self._error is None:
             message = "the training has ended early; see the standard error"
             self._error = MyelinError("CLI_SWARM", message, "usage")
 
-    def _hear(self, line: dict[str, Any]) -> None:
+    async def _hear(self, line: dict[str, Any], process: asyncio.subprocess.Process) -> None:
         event = line.get("swarm", {})
         if "error" in line:
-            self._error = MyelinError(line["error"]["code"], line["error"]["message"], "usage")
+            self._error = self._error or MyelinError(line["error"]["code"], line["error"]["message"], "usage")
+        elif line.get("event") == "values-wanted" and callable(self._values) and process.stdin is not None:
+            values = self._values(line["round"], self._last)
+            values = await values if inspect.isawaitable(values) else values
+            process.stdin.write(f"{_json(dict(values))}\n".encode())
         elif line.get("event") == "token":
             self.tokens.append(line["token"])
         elif event.get("kind") == "model-measured":
-            gaps = event.get("missing", {"updates": 0, "measurements": 0, "reasons": {}})
-            lacks = gaps["updates"], gaps["measurements"], gaps["reasons"], event.get("epsilon")
-            self._rounds.append(Round(event["round"], event["updates"], event["metrics"], *lacks))
-        self._news.set()
+            self._last = round_of(event, self._files.take(event["round"]))
+            self._ungiven.append(self._last)
+        elif event.get("kind") == "round-started":
+            self._round = event["round"]
+            log.info("round %d of %d begins", event["round"], event["rounds"])
+        elif event.get("kind") == "changes-lost":
+            mend = "give the first weights as 32-bit floats"
+            log.warning("most changes of %r are too small for %s; %s", event["tensor"], event["type"], mend)
+        elif self._on_progress is not None and (progress := progress_of(event, self._round)) is not None:
+            self._on_progress(progress)
 
     async def _close(self) -> None:
         process = self._process
@@ -213,23 +245,12 @@ class Training:
                 with contextlib.suppress(ProcessLookupError):
                     process.kill()
                 await process.wait()
-                self._result = self._checkpoint()
+                self._current.clear()
+                self._checkpoint = self._files.keep(self._checkpoint)
         finally:
             self._scratch.cleanup()
 
 
-def _ties(weights: Mapping[str, Any]) -> dict[str, str]:
-    """The metadata that names the tensors which are one weight, so that noise does not part them."""
-    names: dict[object, list[str]] = {}
-    for name, one in weights.items():
-        if hasattr(one, "data_ptr"):
-            place = (one.device, one.data_ptr(), one.dtype, tuple(one.shape), one.stride())
-            names.setdefault(place, []).append(name)
-        elif getattr(one, "ndim", 0) > 0 and hasattr(one, "ctypes"):
-            names.setdefault((one.ctypes.data, one.dtype, one.shape, one.strides), []).append(name)
-    ties = [tied for tied in names.values() if len(tied) > 1]
-    return {"myelin.ties": json.dumps(ties)} if ties else {}
-
-
-def _shapes(file: bytes | bytearray) -> dict[str, tuple[int, ...]]:
-    return {name: array.shape for name, array in tensors.unpack(file).items()}
+def _json(value: Any) -> str:
+    """Numbers of NumPy and PyTorch become plain ones."""
+    return json.dumps(value, allow_nan=False, default=lambda other: other.tolist())

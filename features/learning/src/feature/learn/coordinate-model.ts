@@ -1,9 +1,11 @@
 // Coordinates the training of a user's own model, for which programs in other languages work.
 
-import { existsSync } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { mib } from '@myelin/base'
 import { CliError, tellingStop } from '@myelin/command'
+import { modelWeightsMax } from '../../limits.ts'
 import type { ModelPlan } from '../../own-model/model-events.ts'
 import type { TrainingHost } from '../host.ts'
 import {
@@ -11,6 +13,7 @@ import {
   openCoordinator,
   whatStays,
 } from '../swarm/coordinate-training.ts'
+import type { Steered } from './steering.ts'
 import type { TrainingLine } from './training-record.ts'
 
 const firstName = 'first.safetensors'
@@ -19,7 +22,7 @@ export interface ModelTrainingOptions extends CoordinatorOptions {
   readonly home: string
   /** The file with the first weights. */
   readonly model: string
-  readonly plan: ModelPlan
+  readonly steered: Steered
 }
 
 interface ModelTrainingParts {
@@ -33,36 +36,83 @@ export async function coordinateModel(
   options: ModelTrainingOptions,
   { host, say, note, signal }: ModelTrainingParts,
 ): Promise<void> {
-  const [{ fileStore, systemClock, systemRandom, writeFileAtomic }, { runModelCoordinator }] =
-    await Promise.all([import('@myelin/base/system'), import('../../index.ts')])
-  const { home } = options
-  // The folder has a copy of the first weights, because their file may be gone at a restart.
-  const copy = join(home, firstName)
-  const file = await readFile(existsSync(copy) ? copy : options.model).catch((cause: Error) => {
-    throw new CliError('CLI_INPUT', `cannot read ${options.model}: ${cause.message}`, { cause })
-  })
-  const named = existsSync(copy) ? await readFile(options.model).catch(() => file) : file
-  if (!named.equals(file))
-    note(
-      `${options.model} has changed, but the training goes on from its stored weights; to begin anew, name another folder with --home`,
-    )
-  const model = await readModel(options.model, file)
-  const plan = await withStatedTies(options.plan, options.model, file)
+  const [{ fileStore, systemClock, systemRandom, writeFileAtomic }, { trainModel }] =
+    await Promise.all([
+      import('@myelin/base/system'),
+      import('../../own-model/model-coordinator.ts'),
+    ])
+  const { home, steered } = options
+  const first = await readFirst(options, note)
   using _lock = (await import('../training-folder.ts')).lockTraining(home)
+  const { plan, model } = first
   await using agent = await openCoordinator(options, { host, members: plan.workers, say })
-  if (!existsSync(copy)) await writeFileAtomic(copy, file)
-  const training = runModelCoordinator({
-    agent,
-    plan,
+  if (first.unstored !== undefined) await writeFileAtomic(join(home, firstName), first.unstored)
+  first.unstored = undefined
+  const training = trainModel(
+    {
+      ...steered.hooks,
+      agent,
+      plan,
+      signal,
+      clock: systemClock,
+      random: systemRandom,
+      logger: await host.stderrLogger(),
+      store: fileStore(home),
+      folder: home,
+      onEvent: (swarm) => say({ event: 'swarm', swarm }),
+    },
     model,
-    signal,
-    clock: systemClock,
-    random: systemRandom,
-    logger: await host.stderrLogger(),
-    store: fileStore(home),
-    onEvent: (swarm) => say({ event: 'swarm', swarm }),
-  })
+  )
   await tellingStop(training, whatStays(home))
+}
+
+/** The folder has a copy of the first weights, because their file may be gone at a restart. `unstored` is for that copy. */
+async function readFirst(options: ModelTrainingOptions, note: ModelTrainingParts['note']) {
+  const [{ tensorsFromFile }, { GlobalModel }, { checkPlan }, { systemRandom }] = await Promise.all(
+    [
+      import('../../own-model/model.ts'),
+      import('../../own-model/global-model.ts'),
+      import('../../own-model/model-plan.ts'),
+      import('@myelin/base/system'),
+    ],
+  )
+  const { model: path, home } = options
+  const copy = join(home, firstName)
+  const isStored = existsSync(copy)
+  const file = await readFile(isStored ? copy : path).catch((cause: Error) => {
+    throw new CliError('CLI_INPUT', `cannot read ${path}: ${cause.message}`, { cause })
+  })
+  if (isStored && (await differs(path, file)))
+    note(
+      `${path} has changed, but the training goes on from its stored weights; to begin anew, name another folder with --home`,
+    )
+  const tensors = tensorsFromFile(file)
+  if (!tensors.ok) {
+    const most = modelWeightsMax.toLocaleString('en')
+    const mend = `save it with safetensors, without NaN, and with at most ${most} weights`
+    throw new CliError('CLI_INPUT', `${path} is not a usable model (${tensors.fault}); ${mend}`)
+  }
+  const plan = await withStatedTies(options.steered.plan, path, file)
+  checkPlan(plan, tensors.value, systemRandom)
+  return {
+    plan,
+    model: new GlobalModel(tensors.value, plan),
+    unstored: isStored ? undefined : file,
+  }
+}
+
+/** A file that cannot be read does not differ. */
+async function differs(path: string, file: Buffer): Promise<boolean> {
+  let at = 0
+  try {
+    for await (const chunk of createReadStream(path, { highWaterMark: mib })) {
+      if (!file.subarray(at, at + chunk.length).equals(chunk)) return true
+      at += chunk.length
+    }
+  } catch {
+    return false
+  }
+  return at < file.length
 }
 
 /** The file names its tied tensors in its metadata, so they outlast a restart with its copy. */
@@ -75,12 +125,4 @@ async function withStatedTies(plan: ModelPlan, path: string, file: Uint8Array): 
     const message = `"myelin.ties" in the metadata of ${path} is not JSON; write it as [["a", "b"]]`
     throw new CliError('CLI_INPUT', message, { cause })
   }
-}
-
-async function readModel(path: string, bytes: Uint8Array) {
-  const { modelFromFile } = await import('../../index.ts')
-  const model = modelFromFile(bytes)
-  if (model.ok) return model.value
-  const mend = 'save it with safetensors, without NaN, and with at most 250,000,000 weights'
-  throw new CliError('CLI_INPUT', `${path} is not a usable model (${model.fault}); ${mend}`)
 }

@@ -17,6 +17,7 @@ import { coordinateModel } from './coordinate-model.ts'
 import { isOwnModel, type LearnOptionValues, modelPlanOf, trainingValues } from './learn-options.ts'
 import { withModelPrivacy } from './model-privacy.ts'
 import { gapNotes } from './round-gaps.ts'
+import { type ProgramLink, type Steering, steer } from './steering.ts'
 import {
   enter,
   heartbeatMs,
@@ -47,6 +48,9 @@ export interface LastingTrainingOptions {
   readonly waitMs?: number | undefined
   /** With how many sites it goes on. */
   readonly sitesMin?: number | undefined
+  /** Only for your own model. */
+  readonly steering: Steering | undefined
+  readonly program: ProgramLink
   readonly listen: readonly string[]
   readonly output: Output
   readonly signal: AbortSignal
@@ -91,6 +95,7 @@ export class LastingTraining {
       startedMs: before?.startedMs ?? now,
       listen,
       options: given,
+      ...(options.steering && { steering: options.steering }),
       rounds: plan.rounds,
       wanted: plan.workers,
       results: before?.results ?? [],
@@ -136,8 +141,10 @@ export class LastingTraining {
       else if (isOwnModel(given.model)) {
         const plan = await withModelPrivacy(modelPlanOf(given), given)
         const note = (text: string) => this.#note(text)
+        const { steering, program, output } = this.#options
+        using steered = await steer(plan, steering, { ...program, home, output })
         await coordinateModel(
-          { ...coordinator, ...noMesh, model: given.model, plan },
+          { ...coordinator, ...noMesh, model: given.model, steered },
           { ...parts, note },
         )
       } else {

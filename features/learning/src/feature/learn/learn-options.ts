@@ -2,6 +2,7 @@
 
 import { type OptionSpecs, usageError } from '@myelin/command'
 import type { ModelPlan } from '../../own-model/model-events.ts'
+import { choiceOf } from '../swarm/privacy-options.ts'
 import {
   ruleOf,
   strategyNameOf,
@@ -67,11 +68,7 @@ export function trainingValues(given: LearnOptionValues, save: string): Training
 }
 
 /** Options that the workers of your own model cannot follow, because the coordinator does not know the model. */
-const foreign = [
-  'compress',
-  'data',
-  'examples',
-] as const satisfies readonly (keyof LearnOptionValues)[]
+const foreign = ['data', 'examples'] as const satisfies readonly (keyof LearnOptionValues)[]
 
 /** Whether `--model` names a file with weights, and not one of our networks. */
 export function isOwnModel(model: string | undefined): model is string {
@@ -90,7 +87,9 @@ export function modelPlanOf(given: LearnOptionValues): ModelPlan {
   const isForWorkers = strategy === 'fedprox' || strategy === 'scaffold' || strategy === 'fedbuff'
   if (isForWorkers)
     throw usageError(`--strategy ${strategy} does not work with your own model; leave it out`)
+  const compression = compressionOf(given)
   return {
+    ...(compression && { compression }),
     workers: wholeNumber('agents', given.agents ?? agentsByDefault, 1, 256) ?? 1,
     rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,
     parameters: { ...(epochs !== undefined && { epochs }), ...(seed !== undefined && { seed }) },
@@ -98,4 +97,11 @@ export function modelPlanOf(given: LearnOptionValues): ModelPlan {
     ...boundsOf(given),
     ...(strategy !== 'fedavg' && { strategy }),
   }
+}
+
+function compressionOf(given: LearnOptionValues): ModelPlan['compression'] {
+  if (given.compress === undefined) return undefined
+  const hiding = given.private ? '--private' : given.epsilon && '--epsilon'
+  if (hiding) throw usageError(`--compress does not work with ${hiding}; leave one of them out`)
+  return choiceOf('compress', given.compress, ['8-bit', '4-bit', 'sign'] as const)
 }

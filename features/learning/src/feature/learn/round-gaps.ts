@@ -15,6 +15,11 @@ export function gapNotes(record: TrainingRecord, line: TrainingLine): string[] {
     const minutes = Math.round(swarm.seconds / 60)
     return [`${printable(name, 60)} has had its task for ${minutes} min; the round waits for it`]
   }
+  if (swarm.kind === 'changes-lost') {
+    const tensor = JSON.stringify(printable(swarm.tensor, 200))
+    const mend = 'give the first weights as 32-bit floats'
+    return [`most changes of ${tensor} are too small for ${swarm.type}, and are lost; ${mend}`]
+  }
   if (swarm.kind === 'round-repeated')
     return [printable(`round ${swarm.round} begins again: ${swarm.reason}`, reasonLengthMax)]
   if (swarm.kind === 'budget-spent')

@@ -12,6 +12,7 @@ import type { ModelEvent, RoundGaps } from '../../own-model/model-events.ts'
 import type { SwarmEvent } from '../../rounds/events.ts'
 import type { CoordinatorLine } from '../swarm/events.ts'
 import type { LearnOptionValues } from './learn-options.ts'
+import type { Steering } from './steering.ts'
 
 export const trainingHome = 'training'
 
@@ -34,6 +35,8 @@ export interface TrainingWorker {
   state: 'idle' | 'busy' | 'away' | 'sent away'
   /** Progress of its task, from 0 to 1. */
   progress: number
+  /** Set while its weights are under way. `progress` is then that of the transfer. */
+  transfer?: 'down' | 'up' | undefined
   /** How many of its updates have counted. */
   updates: number
 }
@@ -44,6 +47,8 @@ export interface MeasuredRound {
   readonly updates?: number
   /** `accuracy`, or what the workers of your own model measure. */
   readonly metrics: Readonly<Record<string, number>>
+  /** The mean of the losses that came with the updates of your own model. */
+  readonly loss?: number
   readonly bytes: number
   readonly endedMs: number
   /** Only in a round that lacks a worker. */
@@ -65,6 +70,8 @@ export interface TrainingRecord {
   listen: readonly string[]
   /** The options with which the training was started. */
   readonly options: LearnOptionValues
+  /** Those that a later start may change. */
+  readonly steering?: Steering
   readonly rounds: number
   /** How many workers the training waits for. */
   readonly wanted: number
@@ -151,7 +158,13 @@ function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boo
   if ('epsilon' in event && event.epsilon !== undefined)
     // After a restart, earlier rounds are reported again.
     record.epsilon = Math.max(record.epsilon ?? 0, event.epsilon)
+  if (worker) worker.transfer = undefined
   switch (event.kind) {
+    case 'transfer':
+      if (worker) worker.state = 'busy'
+      if (worker) worker.progress = event.bytes / event.total
+      if (worker && event.bytes < event.total) worker.transfer = event.direction
+      return false
     case 'round-started':
       record.state = 'training'
       return true
@@ -179,9 +192,13 @@ function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boo
       return true
     }
     case 'model-measured': {
-      const { round, updates, metrics, bytes, missing } = event
+      const { round, updates, metrics, bytes, missing, loss } = event
       const result = { round, updates, metrics, bytes, endedMs: Date.now() }
-      addResult(record, { ...result, ...(missing && { missing }) })
+      addResult(record, {
+        ...result,
+        ...(loss !== undefined && { loss }),
+        ...(missing && { missing }),
+      })
       return true
     }
     default:

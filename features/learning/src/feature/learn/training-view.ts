@@ -36,10 +36,11 @@ export function trainingLines(
   const { results, workers } = record
   const metric = mainMetric(record)
   const lacking = results.at(-1)?.missing?.reasons ?? {}
-  const rows = workers.map(({ name, agent, state, progress, updates }) => {
+  const rows = workers.map(({ name, agent, state, progress, transfer, updates }) => {
     const full = Math.round(progress * barCells)
     const bar = `${'█'.repeat(full)}${'·'.repeat(barCells - full)}`
-    const now = state === 'busy' ? bar : state
+    const way = transfer && (transfer === 'down' ? ' receiving' : ' sending')
+    const now = state === 'busy' ? bar + (way ?? '') : state
     const isDone = stateOf(record) === 'ended' && state === 'away' && !Object.hasOwn(lacking, agent)
     const shown = isDone ? 'done' : now
     // In a private training, the coordinator learns only how many there are.

@@ -10,6 +10,7 @@ import type { TrainingHost } from '../../host.ts'
 import { refuseBounds } from '../../learn/bound-options.ts'
 import { LastingTraining } from '../../learn/lasting-training.ts'
 import { givenOptions, isOwnModel, learnOptions } from '../../learn/learn-options.ts'
+import { steeringOf, steeringOptions } from '../../learn/steering.ts'
 import {
   readRecordIfAny,
   stateOf,
@@ -48,14 +49,15 @@ export const learnStart = define({
       kind: 'text',
       value: 'SECONDS',
       describes:
-        'How long a training on tables waits for a site (default 600 to join, and 30 later).',
+        'How long a training on tables waits for a site (default 600 to join, and 30 later), or how long the workers of your own model have for a task.',
     },
     'min-agents': {
       kind: 'text',
       value: 'N',
       describes:
-        'Let a training on tables go on with N sites if the others are lost (default: all, or two thirds with --average).',
+        'Let a training on tables go on with N sites if the others are lost (default: all, or two thirds with --average). For your own model, the fewest updates of a round (default 1).',
     },
+    ...steeringOptions,
     attached: {
       kind: 'flag',
       describes: 'Stop when the standard input closes, or the program that started this ends.',
@@ -75,7 +77,7 @@ export const learnStart = define({
   ],
   run: async ({ host, options, output, signal: stop }) => {
     using program = options.attached ? orProgramGone(stop) : undefined
-    if (options.attached) process.stdin.resume()
+    if (options.attached && !options['ask-values']) process.stdin.resume()
     const signal = program?.signal ?? stop
     const home = options.home ?? trainingHome
     const stored = await readRecordIfAny(home)
@@ -86,18 +88,20 @@ export const learnStart = define({
     })
     const before = stored && isToReplace(stored, given, home) ? undefined : stored
     const wait = wholeNumber('wait', options.wait, 1, 604_800)
-    const { target, private: isPrivate } = before?.options ?? given
+    const { target, model, private: isPrivate } = before?.options ?? given
     const sitesMin = wholeNumber('min-agents', options['min-agents'], isPrivate ? 3 : 1, 256)
-    if ((wait ?? sitesMin) !== undefined && target === undefined)
-      throw usageError('--wait and --min-agents need --target')
-    if (before !== undefined) requireContinuable(before, given, home)
+    if ((wait ?? sitesMin) !== undefined && target === undefined && !isOwnModel(model))
+      throw usageError('--wait and --min-agents need --target, or --model with a .safetensors file')
+    const steering = steeringOf({ ...options, model }, { wait, quorum: sitesMin }, before?.steering)
     const training = await LastingTraining.open({
       host,
       home,
       before,
       output,
       signal,
-      given: before?.options ?? given,
+      given: before === undefined ? given : continued(before, given, home),
+      steering,
+      program: { asksValues: options['ask-values'], roundsFolder: options['keep-rounds'] },
       here: wholeNumber('here', options.here, 0, 64),
       tokens: wholeNumber('tokens', options.tokens, 0, 1024),
       listen: options.listen,
@@ -123,27 +127,34 @@ function isToReplace(
   return hasNothing && isOther && stateOf(stored) === 'stopped'
 }
 
-function requireContinuable(
+/** Returns the options with which a training goes on. That of your own model may get more rounds. */
+function continued(
   before: TrainingRecord,
   given: TrainingRecord['options'],
   home: string,
-): void {
+): TrainingRecord['options'] {
   const folder = shellWord(home)
   const state = stateOf(before)
-  if (state === 'ended') {
-    const mend = `take the result with "myelin learn export FILE --home ${folder}", or name another folder with --home`
+  // The noise was chosen so that the budget lasts for the first number of rounds.
+  const mayGrow = isOwnModel(before.options.model) && before.options.epsilon === undefined
+  const isLonger = mayGrow && Number(given.rounds) > before.rounds
+  const options = isLonger ? { ...before.options, rounds: given.rounds } : before.options
+  if (state === 'ended' && !isLonger) {
+    const more = mayGrow ? `give --rounds above ${before.rounds}, ` : ''
+    const mend = `take the result with "myelin learn export FILE --home ${folder}", ${more}or name another folder with --home`
     throw new CliError('CLI_HOME', `the training in ${folder} has ended; ${mend}`)
   }
-  if (state !== 'stopped')
+  if (state !== 'stopped' && state !== 'ended')
     throw new CliError(
       'CLI_HOME',
       `the training in ${folder} is running as process ${before.processId}; stop that, or see "myelin learn status --home ${folder}"`,
     )
-  if (Object.keys(given).length > 0 && !isDeepStrictEqual(given, before.options)) {
+  if (Object.keys(given).length > Number(isLonger) && !isDeepStrictEqual(given, options)) {
     const mend = 'give the same or none to go on with it, or name another folder with --home'
-    const which = differences(before.options, given).join(', ')
+    const which = differences(options, given).join(', ')
     throw usageError(`the training in ${folder} has other options (${which}); ${mend}`)
   }
+  return options
 }
 
 function differences(

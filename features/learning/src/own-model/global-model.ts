@@ -1,0 +1,99 @@
+// The weights that a training has reached. They exist once, as the file that workers get. For a large model, a thread
+// shares that memory and does all arithmetic, so that the coordinator goes on answering.
+
+import { MyelinError } from '@myelin/base'
+import { startThread } from '@myelin/base/system'
+import { WorkThread } from '@myelin/base/work'
+import { demand } from '../errors.ts'
+import { modelSmallBytesMax } from '../limits.ts'
+import { decodeSafetensors, safetensorsParts } from '../tensors/safetensors.ts'
+import type { Tensors } from './model.ts'
+import {
+  type ArithmeticData,
+  type CountedUpdate,
+  type ModelArithmetic,
+  type ModelVersion,
+  modelArithmetic,
+  type Verdict,
+} from './model-arithmetic.ts'
+import type { ModelPlan } from './model-events.ts'
+
+export class GlobalModel implements AsyncDisposable {
+  /** Both change in place with each round. */
+  file: Uint8Array
+  tensors: Tensors
+  /** Good after `open`. */
+  version: ModelVersion = { hash: '', copies: [] }
+  isClosed = false
+  readonly #plan: ArithmeticData['plan']
+  #thread: WorkThread<ModelArithmetic> | undefined
+  #here: ModelArithmetic | undefined
+
+  /** Copies the tensors. */
+  constructor(first: Tensors, { rule, strategy, privacy, ties, weightMax }: ModelPlan) {
+    this.#plan = { rule, strategy, privacy, ties, weightMax } as ArithmeticData['plan']
+    ;[this.file, this.tensors] = fileOf(first)
+  }
+
+  /** Call it once, before all else. `stored` replaces the first weights. */
+  async open(stored: Tensors | undefined): Promise<void> {
+    if (stored !== undefined) [this.file, this.tensors] = fileOf(stored, this.file)
+    const workerData = { file: this.file, plan: this.#plan }
+    try {
+      if (this.file.length > modelSmallBytesMax) {
+        const start = () => startThread('model-thread', import.meta.url, { workerData })
+        this.#thread = new WorkThread(start)
+        this.version = await this.#thread.run('describe', undefined)
+        return
+      }
+    } catch (error) {
+      // A program's own bundle lacks the module of the thread.
+      if (!(error instanceof MyelinError && error.code === 'BASE_PACKAGE')) throw error
+    }
+    this.#here = modelArithmetic(workerData)
+    this.version = this.#here.describe(undefined)
+  }
+
+  check(update: CountedUpdate): Promise<Verdict> {
+    return this.#run('check', update)
+  }
+
+  async combine(updates: readonly CountedUpdate[]): Promise<void> {
+    this.version = await this.#run('combine', { updates, base: this.version.hash })
+  }
+
+  /** Resolves to a copy of the file with these texts. */
+  encode(metadata: Readonly<Record<string, string>>): Promise<Uint8Array> {
+    return this.#run('encode', metadata)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.isClosed = true
+    await this.#thread?.[Symbol.asyncDispose]()
+  }
+
+  async #run<Name extends keyof ModelArithmetic>(
+    task: Name,
+    input: Parameters<ModelArithmetic[Name]>[0],
+  ): Promise<ReturnType<ModelArithmetic[Name]>> {
+    if (this.#here === undefined) return await this.#thread!.run(task, input)
+    return this.#here[task](input as never) as ReturnType<ModelArithmetic[Name]>
+  }
+}
+
+/** Writes the tensors to new memory, or to `spare` if that has their size. */
+function fileOf(tensors: Tensors, spare?: Uint8Array): [Uint8Array, Tensors] {
+  const parts = safetensorsParts(Object.fromEntries(tensors))
+  const bytes = parts.reduce((sum, { length }) => sum + length, 0)
+  const Memory = bytes > modelSmallBytesMax ? SharedArrayBuffer : ArrayBuffer
+  const file = spare?.length === bytes ? spare : new Uint8Array(new Memory(bytes))
+  let at = 0
+  for (const part of parts) {
+    file.set(part, at)
+    at += part.length
+  }
+  const read = decodeSafetensors(file)
+  const mend = 'the weights do not fill their shapes; make the model with modelFromFile'
+  demand(read.ok, 'LEARNING_WEIGHTS_INVALID', mend)
+  return [file, read.value]
+}

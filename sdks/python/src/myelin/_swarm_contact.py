@@ -1,0 +1,102 @@
+"""Keeps a worker registered with its coordinator. While it is busy, it holds a request open there, so its
+session is in use, and a lost connection or a restarted coordinator shows at once."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import secrets
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+from .errors import MyelinError
+
+if TYPE_CHECKING:
+    from .agent import Agent
+
+log = logging.getLogger("myelin")
+
+# Tells the coordinator that this worker knows streams, masks and noise, and stops when it is refused.
+_VERSION = 4
+_START_BYTES = 16
+# A task that is shorter costs no request.
+_PAUSE_SECONDS = 1
+_OLD_COORDINATOR_SECONDS = 20
+_RETRY_SECONDS_MAX = 2.0
+_PATH_FAULTS = (
+    "TRANSPORT_",
+    "SESSION_HANDSHAKE",
+    "SESSION_PROTOCOL",
+    "SESSION_RECORD_OPEN",
+    "SESSION_TIMESTAMP",
+)
+
+
+def is_passing(error: Exception) -> bool:
+    """What happens on the path, as at a captive portal, must not cost a result."""
+    return isinstance(error, MyelinError) and (
+        error.kind == "recoverable" or error.code.startswith(_PATH_FAULTS)
+    )
+
+
+def retry_seconds(failures: int) -> float:
+    return float(min(0.1 * 2 ** min(failures, 10), _RETRY_SECONDS_MAX))
+
+
+class Contact:
+    def __init__(self, agent: Agent, coordinator: str) -> None:
+        self._agent, self._coordinator = agent, coordinator
+        # The coordinator learns from the random bytes whether this worker still has its results.
+        self._registration = bytes([_VERSION]) + secrets.token_bytes(_START_BYTES)
+        self.dismissal: dict[str, Any] | None = None
+        """The last task of a training that has ended while this worker was busy."""
+
+    async def register(self) -> None:
+        try:
+            await self._ask("register", self._registration)
+        except MyelinError as error:
+            is_for_now = "try again later" in error.message or "standing by" in error.message
+            if error.code != "FABRIC_HANDLER_REFUSED" or is_for_now:
+                raise
+            raise MyelinError(error.code, error.message, "usage") from error
+
+    async def next_task(self) -> dict[str, Any] | None:
+        """None if there was none for a while."""
+        answer = await self._ask("request-task")
+        self.dismissal = None
+        return dict(answer.value) if answer.type == "task-assignment" else None
+
+    @contextlib.contextmanager
+    def while_busy(self) -> Iterator[None]:
+        staying = asyncio.create_task(self._stay_in_touch())
+        try:
+            yield
+        finally:
+            staying.cancel()
+
+    async def _stay_in_touch(self) -> None:
+        failures, is_registered = 0, True
+        await asyncio.sleep(_PAUSE_SECONDS)
+        while True:
+            seconds: float = _PAUSE_SECONDS
+            try:
+                if not is_registered:
+                    await self.register()
+                answer = await self._ask("still-working")
+                if answer.type == "task-assignment":
+                    self.dismissal = answer.value
+                    return
+                failures, is_registered = 0, answer.value["action"] != "not-registered"
+            except MyelinError as error:
+                # An earlier release refuses the question, which keeps the session in use all the same.
+                is_registered = "unknown action" in error.message
+                failures = 0 if is_registered else failures + 1
+                seconds = _OLD_COORDINATOR_SECONDS if is_registered else retry_seconds(failures)
+                if failures == 1:
+                    log.info("the coordinator is away, and the task goes on: %s", error)
+            await asyncio.sleep(seconds)
+
+    async def _ask(self, action: str, body: bytes = b"") -> Any:
+        """Without a timeout, a request waits as long as its answer advances."""
+        return await self._agent.request(self._coordinator, "coordination", {"action": action, "body": body})

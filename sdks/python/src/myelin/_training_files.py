@@ -1,0 +1,105 @@
+"""The files through which a program and its training exchange weights."""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import struct
+import tempfile
+import weakref
+from collections import deque
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from . import tensors
+from .errors import MyelinError
+
+if TYPE_CHECKING:
+    import numpy as np
+
+# The oldest rounds lose their weights when a program has more of them, and they take more room.
+_KEPT_ROUNDS = 8
+_KEPT_BYTES = 2 << 30
+
+
+class WeightsFile:
+    def __init__(self, path: Path, types: Mapping[str, Any], owner: object = None) -> None:
+        """``owner`` removes the folder when it ends."""
+        self.path, self._types, self._owner = path, types, owner
+
+    def read(self) -> dict[str, np.ndarray]:
+        import numpy as np
+
+        try:
+            arrays = tensors.unpack(np.fromfile(self.path, "u1").data)
+        except FileNotFoundError as error:
+            message = "too many later rounds have ended to keep these weights; take them sooner"
+            raise MyelinError("CLI_INPUT", message, "usage") from error
+        types = self._types
+        return {
+            name: array.astype(types.get(name, array.dtype), copy=False) for name, array in arrays.items()
+        }
+
+
+class RoundFiles:
+    """The weights of each round stay on disk while the program has its result, or has yet to get it."""
+
+    def __init__(self, types: Mapping[str, Any]) -> None:
+        self.folder = Path(tempfile.mkdtemp(prefix="myelin-rounds-"))
+        self._types = types
+        self._paths: deque[Path] = deque()
+        weakref.finalize(self, _in_process, os.getpid(), shutil.rmtree, self.folder, ignore_errors=True)
+
+    def take(self, round: int) -> WeightsFile | None:
+        """None for a round of an earlier start."""
+        path = self.folder / f"round-{round}.safetensors"
+        if not path.exists():
+            return None
+        self._paths = deque([*filter(Path.exists, self._paths), path])
+        while len(self._paths) > max(_KEPT_ROUNDS, _KEPT_BYTES // path.stat().st_size):
+            self._paths.popleft().unlink(missing_ok=True)
+        file = WeightsFile(path, self._types, self)
+        weakref.finalize(file, _in_process, os.getpid(), path.unlink, missing_ok=True)
+        return file
+
+    def keep(self, checkpoint: WeightsFile) -> WeightsFile:
+        """Returns a file that outlasts the folder of the checkpoint."""
+        path = self.folder / "last.safetensors"
+        if checkpoint.path.exists() and not path.exists():
+            try:
+                os.link(checkpoint.path, path)
+            except OSError:
+                shutil.copyfile(checkpoint.path, path)
+        return WeightsFile(path, self._types, self)
+
+
+def write_first(path: Path, weights: Mapping[str, Any]) -> None:
+    with path.open("wb") as file:
+        file.writelines(tensors._pieces(weights, _ties(weights)))
+
+
+def shapes_of(path: Path) -> dict[str, list[int]]:
+    with path.open("rb") as file:
+        header = json.loads(file.read(struct.unpack("<Q", file.read(8))[0]))
+    return {name: entry["shape"] for name, entry in header.items() if name != "__metadata__"}
+
+
+def _in_process(pid: int, remove: Any, *arguments: Any, **options: Any) -> None:
+    """A fork, as of a data loader, leaves the files of its parent alone."""
+    if os.getpid() == pid:
+        remove(*arguments, **options)
+
+
+def _ties(weights: Mapping[str, Any]) -> dict[str, str]:
+    """The metadata that names the tensors which are one weight, so that noise does not part them."""
+    names: dict[object, list[str]] = {}
+    for name, one in weights.items():
+        if hasattr(one, "data_ptr"):
+            place = (one.device, one.data_ptr(), one.dtype, tuple(one.shape), one.stride())
+            names.setdefault(place, []).append(name)
+        elif getattr(one, "ndim", 0) > 0 and hasattr(one, "ctypes"):
+            names.setdefault((one.ctypes.data, one.dtype, one.shape, one.strides), []).append(name)
+    ties = [tied for tied in names.values() if len(tied) > 1]
+    return {"myelin.ties": json.dumps(ties)} if ties else {}
