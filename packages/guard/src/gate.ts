@@ -4,6 +4,7 @@
 
 import type { Clock } from '@myelin/base'
 import { type AgentId, type CapabilityMask, capabilityText } from '@myelin/identity'
+import { wholeTypeOf } from '@myelin/wire/values'
 import type { Allowance } from './allowance.ts'
 import { verdictsCachedMax } from './limits.ts'
 import type { Direction } from './policy/policy.ts'
@@ -247,9 +248,10 @@ export class Gate {
   }
 
   #rule(direction: Direction, type: string): Ruling {
-    const verdict = this.#parts.book.judge(this.#rights, direction, type)
-    if (direction === 'sends' && verdict === 'allowed') this.#parts.used?.(type, this.#parts.agent)
-    const ruling = { type, verdict, allowance: this.#meters.ofType(type) }
+    const whole = wholeTypeOf(type)
+    const verdict = this.#parts.book.judge(this.#rights, direction, whole)
+    if (direction === 'sends' && verdict === 'allowed') this.#parts.used?.(whole, this.#parts.agent)
+    const ruling = { type, verdict, allowance: this.#meters.ofType(whole) }
     this.#rulings ??= {}
     this.#rulings[direction] ??= new Map()
     const cache = this.#rulings[direction]

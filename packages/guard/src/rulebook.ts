@@ -9,6 +9,7 @@ import {
   hasCapabilities,
   noCapabilities,
 } from '@myelin/identity'
+import { wholeTypeOf } from '@myelin/wire/values'
 import { NetworkList } from './policy/network-list.ts'
 import { isNetworkPattern, networkTypes } from './policy/network-types.ts'
 import { allows, checkPolicy, type Direction, maskOf, matches, ruleOf } from './policy/policy.ts'
@@ -133,7 +134,7 @@ export class Rulebook {
   }
 
   required(type: string): CapabilityMask {
-    return requiredCapabilities(type, this.#rules.requires, this.#parts.types)
+    return requiredCapabilities(wholeTypeOf(type), this.#rules.requires, this.#parts.types)
   }
 
   /** `incapable` means that a role allows the type, but a capability is missing. */

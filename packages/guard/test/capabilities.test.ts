@@ -62,6 +62,27 @@ test('each neural message needs its one capability, to send it and to be sent it
   assert.equal(log.recent()[0]?.detail, 'forward-data needs 00000001, has 000000fe')
 })
 
+test('the passes of a stage and their pieces need the capability of their direction', () => {
+  verifies('R178')
+  const { guard } = world()
+  const verdicts = (role: string, type: string) =>
+    [type, `${type}+pieces`].map((one) => guard.gate(agent, { roles: [role] }).incoming(one, 1))
+  assert.deepEqual(verdicts('plain', 'module-forward-head'), ['incapable', 'incapable'])
+  assert.deepEqual(verdicts('forward', 'module-forward-head'), ['allowed', 'allowed'])
+  assert.deepEqual(verdicts('forward', 'module-backward-head'), ['incapable', 'incapable'])
+  assert.deepEqual(verdicts('all', 'module-backward-head'), ['allowed', 'allowed'])
+})
+
+test('pieces have the roles and the required capabilities of their whole type', () => {
+  const { guard } = world({
+    policy: { narrow: { sends: ['open', 'needy'], receives: [] } },
+    requires: { needy: 0x40 },
+  })
+  const gate = guard.gate(agent, { roles: ['narrow'] })
+  const verdicts = ['open', 'needy', 'closed'].map((type) => gate.incoming(`${type}+pieces`, 1))
+  assert.deepEqual(verdicts, ['allowed', 'incapable', 'forbidden'])
+})
+
 test('a certificate limits what a role gives, and gives nothing itself', () => {
   verifies('R178')
   const { guard } = world()

@@ -91,3 +91,14 @@ test('an application makes a type from a schema', () => {
   assert.throws(() => bid.encode({ price: 1, itemName: 'GPU hours' }), invalid)
   assert.throws(() => bid.encode({ price: 0, itemName: 'x' }), invalid)
 })
+
+test('a registered type has a type for its pieces, unless it names a resource', () => {
+  const types = builtInMessageTypes()
+  const has = (name: string) => types.get(`${name}+pieces`) !== undefined
+  assert.deepEqual(['data', 'unknown', 'forward-data', 'data+pieces'].map(has), [
+    true,
+    false,
+    false,
+    false,
+  ])
+})

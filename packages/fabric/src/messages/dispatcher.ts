@@ -8,7 +8,7 @@ import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
 import type { MessageRun } from '@myelin/session/bulk'
 import type { MessageType, MessageTypes } from '@myelin/wire'
-import { withoutTextMark } from '@myelin/wire/values'
+import { isPieceType, withoutTextMark } from '@myelin/wire/values'
 import {
   FabricError,
   type FailureCode,
@@ -79,6 +79,8 @@ export class Dispatcher {
   }
   readonly #parts: DispatcherParts
   readonly #handlers = new Map<string, Handler<unknown>>()
+  /** They are apart, because they are neither listed nor counted as types of their own. */
+  readonly #pieceHandlers = new Map<string, Handler<unknown>>()
   /**
    * Gets messages that have no other handler. Mail is excluded: it waits for a handler of its type.
    */
@@ -98,9 +100,11 @@ export class Dispatcher {
 
   handle(type: string, handler: Handler<unknown>): Disposable {
     if (type === anyType) return this.#handleLast(handler)
-    this.#requireFree(type)
-    this.#handlers.set(type, handler)
-    return { [Symbol.dispose]: () => void this.#handlers.delete(type) }
+    const handlers = isPieceType(type) ? this.#pieceHandlers : this.#handlers
+    if (handlers === this.#handlers) this.#requireFree(type)
+    else if (handlers.has(type)) throw exists(type)
+    handlers.set(type, handler)
+    return { [Symbol.dispose]: () => void handlers.delete(type) }
   }
 
   #handleLast(handler: Handler<unknown>): Disposable {
@@ -155,7 +159,7 @@ export class Dispatcher {
 
   /** Whether messages of a type have a handler or a reader. */
   takes(type: string): boolean {
-    return this.#handlers.has(type) || this.#readers.has(type)
+    return this.#handlers.has(type) || this.#readers.has(type) || this.#pieceHandlers.has(type)
   }
 
   /** Handles a message of a session. */
@@ -305,7 +309,7 @@ export class Dispatcher {
   }
 
   #deliver(message: Deliverable, received: Input): void {
-    const handler = this.#handlers.get(message.type)
+    const handler = this.#handlers.get(message.type) ?? this.#pieceHandlers.get(message.type)
     if (handler !== undefined) {
       this.#runs.run(handler, message, received)
       return
@@ -317,7 +321,8 @@ export class Dispatcher {
       this.counts.handled += 1
       return
     }
-    if (this.#lastHandler !== undefined && !this.#readers.has(message.type)) {
+    const isReserved = this.#readers.has(message.type) || isPieceType(message.type)
+    if (this.#lastHandler !== undefined && !isReserved) {
       this.#runs.run(this.#lastHandler, message, received)
       return
     }

@@ -1,7 +1,7 @@
 // The capabilities that a peer needs to send or receive a message type. The four layer messages of
-// neural networks need one each, and so do WeightSync and encrypted inference. Other types need none, unless their
-// registration or the policy says so. Requirements add up, so neither can remove those of the
-// other.
+// neural networks need one each, and so do encrypted inference and the passes of a PyTorch stage.
+// Other types need none, unless their registration or the policy says so. Requirements add up, so
+// neither can remove those of the other.
 
 import { type CapabilityMask, capabilityBits, noCapabilities } from '@myelin/identity'
 
@@ -13,6 +13,12 @@ export const neuralCapabilities: ReadonlyMap<string, CapabilityMask> = new Map([
   ['hebbian-data', capabilityBits['hebbian-learning']],
   ['weight-sync', capabilityBits['weight-sync']],
 ])
+
+/** Each stage that serves a PyTorch module has two types, which end with its name. */
+const prefixCapabilities: readonly (readonly [prefix: string, mask: CapabilityMask])[] = [
+  ['module-forward-', capabilityBits['forward-propagation']],
+  ['module-backward-', capabilityBits.backpropagation],
+]
 
 /**
  * The registered message types with their requirements. `MessageTypes` of @myelin/wire implements
@@ -32,6 +38,9 @@ export function requiredCapabilities(
   const demanded = Object.hasOwn(byPolicy, type)
     ? (byPolicy[type] as CapabilityMask)
     : noCapabilities
-  const neural = neuralCapabilities.get(type) ?? noCapabilities
+  const neural =
+    neuralCapabilities.get(type) ??
+    prefixCapabilities.find(([prefix]) => type.startsWith(prefix))?.[1] ??
+    noCapabilities
   return neural | demanded | (types?.get(type)?.capabilities ?? noCapabilities)
 }

@@ -4,6 +4,7 @@
 import { registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
+import { wholeTypeOf } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { forbidden } from './door-faults.ts'
 import type { DoorRights } from './door-rights.ts'
@@ -57,7 +58,7 @@ export class AccessChecks {
 
   register(type: string): void {
     this.useType(type)
-    registerBytes(this.#agent, type)
+    registerBytes(this.#agent, wholeTypeOf(type))
   }
 
   /** For a type that the program has named itself. A peer must not be able to turn a feature off. */
@@ -67,7 +68,7 @@ export class AccessChecks {
   }
 
   reclaim(type: string): void {
-    if (this.#rights.isOwner) this.#agent.types.reclaim?.(type, 'client')
+    if (this.#rights.isOwner) this.#agent.types.reclaim?.(wholeTypeOf(type), 'client')
   }
 
   require(peer: AgentId, type: string): void {
@@ -79,7 +80,8 @@ export class AccessChecks {
     if (peer === undefined || !this.#rights.allowsPeer(peer)) throw forbidden('talk to that peer')
   }
 
-  requireType(type: string): void {
+  requireType(named: string): void {
+    const type = wholeTypeOf(named)
     if (isFeatureType(this.#agent.types, type))
       throw forbidden(`do that: ${featureTypeProblem(type)}`)
     if (!this.#rights.allowsType(type)) throw forbidden(`use the type "${type}"`)

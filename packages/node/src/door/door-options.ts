@@ -48,6 +48,7 @@ export interface DoorOptions {
   listen: Credit & {
     readonly isShared?: boolean | undefined
     readonly isCancellable?: boolean | undefined
+    readonly piecesKey?: string | undefined
   }
   subscribe: Credit & MeshOptions
   accept: Credit
@@ -92,7 +93,12 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     type: optional(text),
     ifUnheard: optional(oneOf('fail', 'ignore')),
   },
-  listen: { ...credit, isShared: optional(flag), isCancellable: optional(flag) },
+  listen: {
+    ...credit,
+    isShared: optional(flag),
+    isCancellable: optional(flag),
+    piecesKey: optional(text),
+  },
   subscribe: { ...credit, isMesh: optional(flag), serves: optional(text) },
   accept: credit,
   confirm: { isBestEffort: optional(flag) },

@@ -32,6 +32,8 @@ export interface DoorProgramParts {
   readonly agent: NarrowedAgent
   readonly logger: Logger
   readonly readWaiting?: ReadWaiting | undefined
+  /** What the answer to `hello` announces beyond what every door can do. */
+  readonly extensions?: readonly string[]
   onClosed(): void
   isClosing?(): boolean
 }
@@ -215,7 +217,7 @@ export class DoorProgram {
       name,
       addresses,
       ...limits,
-      extensions: doorExtensions,
+      extensions: [...doorExtensions, ...(this.#given.extensions ?? [])],
     }
     this.#output.write({ op: op.answer, id, peer: agentId, ...json(greeting) })
   }

@@ -11,9 +11,9 @@ import { resultOf } from './questions.ts'
 
 /** Gives the program the messages and requests of a type. */
 export function listen({ id, type, options }: DoorFrame, parts: ProgramParts): void {
-  const { credit, isShared = false, isCancellable = false } = readOptions('listen', options)
+  const { credit, isCancellable = false, ...sharing } = readOptions('listen', options)
   const inflow = new Inflow(credit, parts.write)
-  const channel = parts.agent.handle(type, isShared, (message) => {
+  const channel = parts.agent.handle(type, sharing, (message) => {
     const { from: peer, payload, isRequest } = message
     const frame = { op: isRequest ? op.request : op.message, id, peer, type, payload }
     if (!message.isAwaited) return inflow.deliver(frame, message)

@@ -31,7 +31,7 @@ import { forbidden, misuse } from './door-faults.ts'
 import type { MeshOptions, PoolOptions } from './door-options.ts'
 import type { DoorLimits, DoorRights } from './door-rights.ts'
 import { payloadBytes, payloadValue } from './payloads.ts'
-import type { SharedTypes } from './shared-types.ts'
+import type { SharedTypes, Sharing } from './shared-types.ts'
 
 /** The members that a door uses. An agent inside an app has them, too. */
 export type DoorAgent = Pick<
@@ -268,11 +268,11 @@ export class NarrowedAgent {
 
   // ── Receiving ──────────────────────────────────────────────────────────────────────────────────────────
 
-  handle(type: string, isShared: boolean, take: (message: ArrivedMessage) => unknown): Channel {
+  handle(type: string, sharing: Sharing, take: (message: ArrivedMessage) => unknown): Channel {
     const { shared } = this.#parts
     this.#checks.register(type)
     const registration = shared.add(type, {
-      isShared,
+      ...sharing,
       takes: this.#rights.allowsPeer,
       handle: (input) => {
         const { from, payload, kind, isAwaited = false } = input

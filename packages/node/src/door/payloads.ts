@@ -3,6 +3,7 @@
 
 import { ok } from '@myelin/base'
 import { registerBytes } from '@myelin/feature'
+import { wholeTypeOf } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { misuse } from './door-faults.ts'
 
@@ -12,7 +13,7 @@ export function payloadValue(
   type: string,
   payload: Uint8Array,
 ): unknown {
-  registerBytes(agent, type)
+  registerBytes(agent, wholeTypeOf(type))
   const decoded = agent.types.get(type)?.decode(payload) ?? ok(payload)
   if (decoded.ok) return decoded.value
   throw misuse(`the payload does not fit the type "${type}": ${decoded.fault}`)

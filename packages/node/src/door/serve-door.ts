@@ -2,7 +2,7 @@
 // that send and receive messages through it. Operators use the control socket beside it.
 
 import { basename, dirname, join, resolve } from 'node:path'
-import { type Logger, silentLogger } from '@myelin/base'
+import { type Logger, packetPayloadBytesMax, silentLogger } from '@myelin/base'
 import { type ByteStream, ipc, ipcAddress } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { AgentCore } from '../core.ts'
@@ -48,6 +48,9 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
   const resources = new AsyncDisposableStack()
   let vacated = Promise.withResolvers<void>()
   let isClosing = false
+  // An owner who has lowered the limit for messages does not want larger ones in pieces.
+  const { messageBytesMax } = (agent as unknown as AgentCore).configuration.limits
+  const extensions = messageBytesMax < packetPayloadBytesMax ? [] : ['pieces']
   const narrowed = (rights: DoorRights) =>
     new NarrowedAgent({
       agent,
@@ -68,6 +71,7 @@ export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOption
     const program = new DoorProgram(stream, {
       agent: own,
       logger,
+      extensions,
       readWaiting: directReadOf(stream),
       onClosed,
       isClosing: () => isClosing,

@@ -3,11 +3,18 @@
 
 import { FabricError, type HandlerInput } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { isPieceType, wholeTypeOf } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { programGone } from './door-faults.ts'
+import { anyKey, pieceKeyOf } from './piece-keys.ts'
 
-export interface TypeHandler {
-  readonly isShared: boolean
+export interface Sharing {
+  readonly isShared?: boolean | undefined
+  /** Names a program that takes messages in pieces. */
+  readonly piecesKey?: string | undefined
+}
+
+export interface TypeHandler extends Sharing {
   /** Whether the program may have messages of the sender. */
   takes(from: AgentId): boolean
   handle(message: HandlerInput): unknown
@@ -41,12 +48,27 @@ export class SharedTypes {
     // Mail that waits is delivered as soon as there is a handler.
     this.#limitMail(type, handlers)
     try {
-      const registration = this.#agent.handle(type, (message) => give(handlers, message))
+      const registration = this.#agent.handle(type, (message) =>
+        this.#give(type, handlers, message),
+      )
       this.#types.set(type, { handlers, registration })
     } catch (error) {
       this.#agent.mail.box.limitHandler(type, undefined)
       throw error
     }
+  }
+
+  #give(type: string, handlers: TypeHandler[], message: HandlerInput): unknown {
+    const { from } = message
+    let key = pieceKeyOf(message.payload)
+    if (key === undefined) return nextOf(handlers, from).handle(message)
+    if (key === anyKey && isPieceType(type)) {
+      const ofWhole = this.#types.get(wholeTypeOf(type))?.handlers ?? []
+      key = nextOf(ofWhole, from, true).piecesKey
+    }
+    const handler = handlers.find((one) => one.piecesKey === key && one.takes(from))
+    if (handler === undefined) throw programGone()
+    return handler.handle(message)
   }
 
   #remove(type: string, handler: TypeHandler): void {
@@ -66,15 +88,17 @@ export class SharedTypes {
   }
 }
 
-function give(handlers: TypeHandler[], message: HandlerInput): unknown {
+function nextOf(handlers: TypeHandler[], from: AgentId, needsKey = false): TypeHandler {
   const only = handlers[0]
-  if (handlers.length === 1 && only?.takes(message.from)) return only.handle(message)
-  const next = handlers.findIndex((handler) => handler.takes(message.from))
+  if (handlers.length === 1 && !needsKey && only?.takes(from)) return only
+  const next = handlers.findIndex(
+    (handler) => handler.takes(from) && (!needsKey || handler.piecesKey !== undefined),
+  )
   if (next < 0) throw programGone()
   // The one that takes it goes to the end of the line.
   const [handler] = handlers.splice(next, 1) as [TypeHandler]
   handlers.push(handler)
-  return handler.handle(message)
+  return handler
 }
 
 function taken(type: string): FabricError {

@@ -2,7 +2,7 @@
 // payloads. Applications add and remove their own. Handlers in @myelin/fabric and permissions in
 // @myelin/guard use the same names.
 
-import type { Result } from '@myelin/base'
+import { ok, type Result } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import {
   messageTypeIdCustomMin,
@@ -12,6 +12,7 @@ import {
 } from '../limits.ts'
 import { internalTypes } from './internal-types.ts'
 import { isMessageTypeName } from './message-name.ts'
+import { isPieceType, wholeTypeOf } from './piece-types.ts'
 
 /** A message type: its name, and the codec that also validates its payload. */
 export interface MessageType<Payload = unknown> {
@@ -103,7 +104,8 @@ export class MessageTypes {
   get(name: string): MessageType | undefined {
     if (this.#last?.name === name) return this.#last
     const type = this.#byName.get(name) ?? this.#defaults.get(name)
-    if (type !== undefined) this.#last = type
+    if (type === undefined) return this.#piecesOf(name)
+    this.#last = type
     return type
   }
 
@@ -114,6 +116,13 @@ export class MessageTypes {
   /** The names in the order of registration. */
   get names(): string[] {
     return [...this.#byName.keys()]
+  }
+
+  /** A type that names a resource has no pieces, because they could not be checked against it. */
+  #piecesOf(name: string): MessageType | undefined {
+    const whole = isPieceType(name) ? this.#byName.get(wholeTypeOf(name)) : undefined
+    if (whole === undefined || whole.resource !== undefined) return undefined
+    return { name, encode: (bytes) => bytes as Uint8Array, decode: ok }
   }
 
   #add(type: MessageType, idMin: number): void {
