@@ -23,6 +23,7 @@ STREAMED_FLAG = 4
 TEXT_FLAG = 8
 HEAD = struct.Struct(">IBBHIIHH")
 FRAME_BYTES_MAX = 16_842_752
+PAYLOAD_BYTES_MAX = 16 << 20
 
 Buffer: TypeAlias = "bytes | bytearray | memoryview"
 
@@ -45,8 +46,15 @@ def head(
     p, t = peer.encode(), type.encode()
     o = json.dumps(options, separators=(",", ":"), ensure_ascii=False).encode() if options else b""
     length = 16 + len(p) + len(t) + len(o) + payload_bytes
-    if length + 4 > FRAME_BYTES_MAX or max(len(p), len(t), len(o)) > 65535:
-        raise MyelinError("DOOR_TOO_LARGE", "the message is too large for an agent", "usage")
+    if max(len(p), len(t), len(o)) > 65535:
+        message = "the message is too large for an agent: a name or its options have more than 65,535 bytes"
+        raise MyelinError("DOOR_TOO_LARGE", message, "usage")
+    if length + 4 > FRAME_BYTES_MAX:
+        message = (
+            f"the message is too large for an agent: it has {payload_bytes:,} bytes, and the limit is "
+            f"{PAYLOAD_BYTES_MAX:,}; use a stream, or pass arrays to request or send, which split them"
+        )
+        raise MyelinError("DOOR_TOO_LARGE", message, "usage")
     return HEAD.pack(length, op, flags, len(p), id, number, len(t), len(o)) + p + t + o
 
 

@@ -43,7 +43,7 @@ class Life:
         socket: Path | None,
         words: Sequence[str],
         hello: Mapping[str, Any],
-        greeted: Callable[[dict[str, Any]], None],
+        greeted: Callable[[Link, dict[str, Any]], None],
     ) -> None:
         self._path = socket or (home / "door.sock" if home else None)
         self._may_launch = socket is None
@@ -159,7 +159,7 @@ class Life:
         link.greeted(greeting["windowBytes"], greeting.get("extensions", ()))
         link.failed = _log_failure
         link.closed.add_done_callback(lambda _: self._lost(link, greeting["name"]))
-        self._greeted(greeting)
+        self._greeted(link, greeting)
         return True
 
     def _lost(self, link: Link, name: str) -> None:
@@ -189,6 +189,16 @@ class Life:
 
     async def close(self) -> None:
         self._leave_dead_loop()
+        try:
+            if self._link is not None and self._link.pieces is not None:
+                await self._link.pieces.linger()
+        finally:
+            self._begin_closing()
+        assert self._closing is not None
+        # It goes on if the caller is cancelled.
+        await asyncio.shield(self._closing)
+
+    def _begin_closing(self) -> None:
         if self._closing is None or self._closing.done():
             link, self._link = self._link, None
             if link is not None:
@@ -197,8 +207,6 @@ class Life:
             if opening is not None:
                 opening.cancel()
             self._closing = asyncio.ensure_future(self._close(link, opening))
-        # It goes on if the caller is cancelled.
-        await asyncio.shield(self._closing)
 
     async def _close(self, link: Link | None, opening: asyncio.Task[None] | None) -> None:
         self._lasting.clear()

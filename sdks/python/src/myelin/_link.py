@@ -10,6 +10,7 @@ from typing import Any, Protocol
 
 from . import _frames as f
 from ._connection import Connection
+from ._piece_server import PieceServer
 from .errors import MyelinError, error_from
 
 # Credit returns to the agent in parts of this size, so that it costs few frames.
@@ -50,6 +51,10 @@ class Link(Connection):
         """Whether the agent knows cancellation and streamed answers, which release 0.1 does not."""
         self.has_streams = False
         """Whether the agent confirms the delivery of a stream."""
+        self.has_modules = False
+        """Whether the agent demands capabilities for the calls of a stage."""
+        self.pieces: PieceServer | None = None
+        """None unless the agent lets tensors travel in pieces."""
 
     async def call(
         self,
@@ -234,6 +239,7 @@ class Link(Connection):
         self._window, self._is_greeted = window, True
         self.has_requests = "requests" in extensions
         self.has_streams = "streams" in extensions
+        self.has_modules = "modules" in extensions
         self.watchdog.running()
 
     def pause_writing(self) -> None:
@@ -247,6 +253,8 @@ class Link(Connection):
     def connection_lost(self, exc: Exception | None) -> None:
         self._transport = None
         self.watchdog.stop()
+        if self.pieces is not None:
+            self.pieces.close()
         calls, self._calls = self._calls, {}
         channels, self._channels = self._channels, {}
         for call in calls.values():

@@ -9,18 +9,44 @@ from typing import Any
 
 from . import _frames as f
 from . import payloads
-from ._link import Link
+from ._link import Channel, Link
+from ._piece_client import PieceClient, is_for_pieces
+from ._piece_server import Assembled, carries_tensors
+from ._tensor_values import is_tensors
 from .channels import Change, Reader, Reply
-from .errors import AgentGone, MyelinError, error_from
+from .errors import AgentGone, MyelinError, Refused, error_from
 from .messages import Message
 
 # How far a handler may run ahead of its reader.
 _PARTS_CREDIT = 65536
 
 
-def listen_options(link: Link, is_shared: bool) -> dict[str, bool]:
+async def open_listener(link: Link, type: str, is_shared: bool, channel: Channel) -> None:
+    type = payloads.type_name(type)
     wishes = {"isShared": is_shared, "isCancellable": link.has_requests}
-    return {name: True for name, is_wished in wishes.items() if is_wished}
+    options: dict[str, Any] = {name: True for name, is_wished in wishes.items() if is_wished}
+    if link.pieces is not None:
+        options |= await link.pieces.listen(type)
+    await link.call(f.LISTEN, type=type, options=options, channel=channel)
+
+
+def answer(link: Link, number: int, message: Message, result: Any) -> None:
+    payload, type = encode_answer(result, message.type)
+    if len(payload) <= f.PAYLOAD_BYTES_MAX or link.pieces is None or not is_tensors(payload):
+        link.answer(number, payload, type)
+    elif not message.is_request:
+        link.answer(number)
+    elif message.is_streamed or not carries_tensors(message.type) or not carries_tensors(type):
+        raise _not_in_pieces(payload)
+    else:
+        link.pieces.offer(number, message.sender, message.type, payload, type or message.type)
+
+
+def _not_in_pieces(payload: f.Buffer) -> Refused:
+    return Refused(
+        f"the answer has {len(payload):,} bytes, above the limit of {f.PAYLOAD_BYTES_MAX:,}; "
+        "yield smaller parts, or return it to a plain request with a type of your own"
+    )
 
 
 def encode_answer(result: Any, type: str) -> tuple[f.Buffer, str]:
@@ -73,6 +99,8 @@ class Asked:
                 payload, type = encode_answer(await anext(values), message.type)
             except StopAsyncIteration:
                 break
+            if len(payload) > f.PAYLOAD_BYTES_MAX and is_tensors(payload):
+                raise _not_in_pieces(payload)
             head = f.head(f.PART, self.id, type=type, payload_bytes=len(payload))
             self._credit -= link.write(head, payload)
         # A generator that has returned because of the signal has not given the whole answer.
@@ -82,6 +110,12 @@ class Asked:
 
 class Messages(Reader[Message]):
     """Messages and requests of a type. A request is confirmed when the next item is asked for."""
+
+    def arrived(
+        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
+    ) -> None:
+        if (whole := self.whole(number, peer, type, payload, size)) is not None:
+            super().arrived(op, number, peer, type, options, *whole)
 
     def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Message:
         message = Message(peer, type, payload, op == f.REQUEST, options)
@@ -95,7 +129,9 @@ class Messages(Reader[Message]):
 
     async def aclose(self) -> None:
         """Ends the reader. Requests that have not been confirmed fail."""
-        for message, number, _ in (*self._taken, *self._items):
+        for message, number, size in (*self._taken, *self._items):
+            if isinstance(size, Assembled):
+                size.release()
             if message.is_request:
                 self.link.forget_channel(number)
                 with contextlib.suppress(AgentGone):
@@ -115,10 +151,16 @@ async def read_parts(
         raise MyelinError("DOOR_PROTOCOL", message, "usage")
     parts = _Parts(link)
     options = {**options, "credit": _PARTS_CREDIT}
+    sent: contextlib.AbstractAsyncContextManager[tuple[f.Buffer, Mapping[str, Any]]] = (
+        PieceClient(link, to, type, options).sent(payload)
+        if to and is_for_pieces(link, type, payload)
+        else contextlib.nullcontext((payload, options))
+    )
 
     async def ask() -> None:
         try:
-            await link.call(f.REQUEST, to, type, options, payload, flags=f.STREAMED_FLAG, channel=parts)
+            async with sent as (whole, given):
+                await link.call(f.REQUEST, to, type, given, whole, flags=f.STREAMED_FLAG, channel=parts)
         except Exception as error:
             parts.ended(error)
         else:

@@ -13,7 +13,10 @@ from . import _frames as f
 from . import payloads
 from ._life import Life
 from ._link import Link
-from ._requests import Messages, listen_options, read_parts
+from ._piece_client import PieceClient, ask, is_for_pieces
+from ._piece_server import PieceServer
+from ._requests import Messages, open_listener, read_parts
+from ._transfers import TENSOR_BYTES_MAX
 from .accepting import Accepting
 from .channels import Handler, Inbox, Reader, Stream, Topic
 from .claims import Claims
@@ -56,6 +59,7 @@ class Agent:
         socket: str | os.PathLike[str] | None = None,
         only_types: Sequence[str] | None = None,
         only_peers: Sequence[str] | None = None,
+        tensor_bytes_max: int = TENSOR_BYTES_MAX,
     ) -> None:
         """
         :param listen: addresses for other agents, such as ``/ip4/0.0.0.0/tcp/4001``.
@@ -67,7 +71,11 @@ class Agent:
         :param only_types: the message types and topics to which this program limits itself; ``task-*``
             stands for all that begin like it.
         :param only_peers: the agents, by id or name, to which it limits itself.
+        :param tensor_bytes_max: the largest message with tensors that it sends or takes in pieces.
         """
+        if not isinstance(tensor_bytes_max, int) or tensor_bytes_max < f.PAYLOAD_BYTES_MAX:
+            raise ValueError(f"tensor_bytes_max must be a whole number from {f.PAYLOAD_BYTES_MAX}")
+        self._tensor_bytes_max = tensor_bytes_max
         folder = None if home is None else Path(home).expanduser().absolute()
         door = None if socket is None else Path(socket).expanduser().absolute()
         words = _words(folder, name, listen, peers, mesh, settings or {})
@@ -119,7 +127,9 @@ class Agent:
     def link(self) -> Link:
         return self._life.link
 
-    def _greeted(self, greeting: dict[str, Any]) -> None:
+    def _greeted(self, link: Link, greeting: dict[str, Any]) -> None:
+        if "pieces" in greeting.get("extensions", ()):
+            link.pieces = PieceServer(link, greeting["agent"], self._tensor_bytes_max)
         self.id, self.name = greeting["agent"], greeting["name"]
         self.addresses = tuple(greeting["addresses"])
 
@@ -139,12 +149,16 @@ class Agent:
         peer has handled it.
 
         :param to: the id or name of an agent, or its address.
-        :param value: bytes, text, arrays, or anything that JSON can express.
+        :param value: bytes, text, or anything that JSON can express, also with arrays in it.
         :param ttl: how long ``at-least-once`` is tried, in seconds.
         """
         type = payloads.type_name(type)
         options = _given(priority=priority, delivery=delivery, ttlMs=_ms(ttl))
-        await self.link.call(f.MESSAGE, to, type, options, payloads.encode(type, value))
+        link, payload = self.link, payloads.encode(type, value)
+        if is_for_pieces(link, type, payload, is_retried=delivery == "at-least-once"):
+            await PieceClient(link, to, type, options).call(f.MESSAGE, payload)
+        else:
+            await link.call(f.MESSAGE, to, type, options, payload)
 
     async def post(self, to: str, type: str, value: Any = b"") -> None:
         """Sends a message without waiting for the session to take it, which is several times faster
@@ -154,7 +168,9 @@ class Agent:
         if not isinstance(payload, bytes):
             payload = bytes(payload)
         link = self.link
-        if not link.post(to, type, None, payload):
+        if is_for_pieces(link, type, payload):
+            await self.send(to, type, payload)
+        elif not link.post(to, type, None, payload):
             await link.drain()
 
     async def request(
@@ -172,8 +188,7 @@ class Agent:
         is_plain = priority is None and timeout is None
         options = None if is_plain else _given(priority=priority, timeoutMs=_ms(timeout))
         payload = payloads.encode(type, value)
-        _, answer = await self.link.call(f.REQUEST, to, type, options, payload)
-        return Message(*answer)
+        return Message(*await ask(self.link, to, type, options, payload))
 
     def request_stream(
         self,
@@ -240,8 +255,8 @@ class Agent:
 
     async def messages(self, type: str, *, shared: bool = False) -> Reader[Message]:
         """Reads messages of a type: ``async for message in await agent.messages("news")``."""
-        reader, options = Messages(self.link), listen_options(self.link, shared)
-        await self.link.call(f.LISTEN, type=payloads.type_name(type), options=options, channel=reader)
+        reader = Messages(self.link)
+        await open_listener(self.link, type, shared, reader)
         return reader
 
     async def inbox(self, *types: str) -> Inbox:

@@ -12,6 +12,8 @@ from typing import Any, Generic, TypeVar
 from . import _frames as f
 from ._change import Change as Change
 from ._link import CREDIT_PART, Link
+from ._piece_server import Assembled
+from ._transfers import HEAD
 from .errors import AgentGone
 from .messages import Mail, Message, Publication
 from .streams import Stream as Stream
@@ -49,7 +51,20 @@ class Credit:
         self.id = 0
         self._owed = 0
 
+    def whole(
+        self, number: int, peer: str, type: str, payload: f.Buffer, size: int
+    ) -> tuple[f.Buffer, int] | None:
+        """The payload and size of a message that may have come in pieces. None if they are missing."""
+        if len(payload) != HEAD.size or self.link.pieces is None:
+            return payload, size
+        claimed = self.link.pieces.claim(number, peer, type, payload, size)
+        if claimed is None:
+            self.done(size)
+        return claimed
+
     def done(self, size: int) -> None:
+        if isinstance(size, Assembled):
+            size.release()
         self._owed += size
         if self._owed >= self.credit_part:
             self.link.credit(self.id, self._owed)

@@ -11,12 +11,12 @@ from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
 from . import _frames as f
-from . import payloads
 from ._callbacks import in_threads
 from ._later import Later
 from ._link import Link
-from ._requests import Asked, encode_answer, listen_options
+from ._requests import Asked, answer, open_listener
 from ._threads import Threads
+from ._transfers import HEAD
 from .channels import Credit, Handler
 from .errors import AgentGone, MyelinError, Refused
 from .messages import Message
@@ -41,13 +41,17 @@ class Handling(Credit):
 
     @classmethod
     async def open(cls, type: str, handler: Handler, is_shared: bool, link: Link) -> Handling:
-        channel, options = cls(link, handler), listen_options(link, is_shared)
-        await link.call(f.LISTEN, type=payloads.type_name(type), options=options, channel=channel)
+        channel = cls(link, handler)
+        await open_listener(link, type, is_shared, channel)
         return channel
 
     def arrived(
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
     ) -> None:
+        if len(payload) == HEAD.size:
+            if (whole := self.whole(number, peer, type, payload, size)) is None:
+                return
+            payload, size = whole
         message = Message(peer, type, payload, op == f.REQUEST, options)
         try:
             result = self._handler(message)
@@ -61,7 +65,7 @@ class Handling(Credit):
                     self._begin(result, message, number, size)
                     return
             if number != 0:
-                self.link.answer(number, *encode_answer(result, type))
+                answer(self.link, number, message, result)
         except Exception as error:
             self._failed(error, message, number)
         self.done(size)
@@ -98,7 +102,7 @@ class Handling(Credit):
             if isinstance(result, _GENERATORS):
                 await self._generate(result, message, number, asked)
             elif number != 0:
-                self.link.answer(number, *encode_answer(result, message.type))
+                answer(self.link, number, message, result)
         except (Exception, asyncio.CancelledError) as error:
             self._failed(error, message, number)
         finally:

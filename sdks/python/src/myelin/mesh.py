@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from . import _frames as f
 from . import payloads
+from ._piece_client import ask
 from ._requests import read_parts
 from .channels import Handler, Topic
 from .errors import AgentGone
@@ -119,8 +120,7 @@ class Mesh:
         """
         type = payloads.type_name(type)
         options = _options(topic, balance, key, repeatable, timeout, priority)
-        _, answer = await self._agent.link.call(f.REQUEST, "", type, options, payloads.encode(type, value))
-        return Message(*answer)
+        return Message(*await ask(self._agent.link, "", type, options, payloads.encode(type, value)))
 
     def anycast_stream(
         self,

@@ -7,7 +7,7 @@ import time
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from . import payloads, tensors
+from . import _tensor_values, payloads, tensors
 from ._frames import Buffer, Text
 from .signals import Signal
 
@@ -31,7 +31,7 @@ class Message:
         """The id of the agent that sent it."""
         self.type = type
         self.buffer = buffer
-        """The payload without a copy: ``bytes`` or, if it is large, a ``bytearray``."""
+        """The payload without a copy: ``bytes`` or, if it is large or has arrays, a ``bytearray``."""
         self.is_request = is_request
         """Whether the sender waits for an answer."""
         if options:
@@ -83,14 +83,23 @@ class Message:
 
     @cached_property
     def value(self) -> Any:
-        """The payload as Python values: MessagePack of a built-in type, otherwise JSON or text."""
+        """The payload as Python values: MessagePack of a built-in type, otherwise JSON or text. Arrays
+        are where their sender had them."""
         if isinstance(self.buffer, Text):
             return self.text
+        if _tensor_values.is_tensors(self.buffer) and self.type not in payloads.BUILT_IN:
+            return _tensor_values.decode(self._writable())
         return payloads.decode(self.type, self.payload)
 
     def tensors(self) -> dict[str, np.ndarray]:
-        """The arrays of a payload in the safetensors format. They share the memory of the message."""
-        return tensors.unpack(self.buffer)
+        """The arrays of a payload in the safetensors format. They share the memory of the message,
+        and are writable."""
+        return tensors.unpack(self._writable())
+
+    def _writable(self) -> Buffer:
+        if self.buffer.__class__ is bytes:
+            self.buffer = bytearray(self.buffer)
+        return self.buffer
 
     def array(self) -> np.ndarray:
         """The array of a message that was sent as one array."""

@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable
 from typing import Any, TypeVar
 
-from . import _msgpack, tensors
+from . import _msgpack, _tensor_values, tensors
 from ._frames import Buffer
 from ._plain import converted, plain, refused_field
 
@@ -55,8 +55,8 @@ def type_name(name: str) -> str:
 
 
 def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
-    """Bytes stay as they are, and text becomes UTF-8. Arrays become safetensors. Everything else
-    becomes MessagePack for a built-in type, and JSON for any other. A refusal names the field."""
+    """Bytes stay as they are, and text becomes UTF-8. A value with arrays becomes safetensors. Everything
+    else becomes MessagePack for a built-in type, and JSON for any other. A refusal names the field."""
     if isinstance(value, (bytes, bytearray)):
         return value
     if isinstance(value, memoryview):
@@ -74,7 +74,14 @@ def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
         return _to_safetensors({"": value})
     if isinstance(value, dict) and value and all(hasattr(item, "__array__") for item in value.values()):
         return _to_safetensors(value)
-    return _naming_field(_to_json, value).encode()
+    try:
+        return _naming_field(_to_json, value).encode()
+    except TypeError:
+        rest, found, paths = _tensor_values.split(value)
+        # A number of NumPy must not turn JSON into a file that its receiver does not expect.
+        if type == "json" or all(map(_is_number, found.values())):
+            raise
+    return _tensor_values.encode(_naming_field(_to_json, rest), found, paths)
 
 
 def decode(type: str, payload: bytes) -> Any:
@@ -97,6 +104,10 @@ def text_of(type: str, payload: bytes) -> str:
         with contextlib.suppress(ValueError):
             return str(json.loads(text))
     return text
+
+
+def _is_number(item: Any) -> bool:
+    return any(kind.__name__ == "generic" for kind in item.__class__.__mro__)
 
 
 def _needs_mark(text: str) -> bool:

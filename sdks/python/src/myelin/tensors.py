@@ -67,12 +67,15 @@ def unpack(payload: bytes | bytearray | memoryview) -> dict[str, np.ndarray]:
     view = memoryview(payload).cast("B")
     header, data = _header(view)
     arrays = {}
+    total = 0
     for name, entry in header.items():
         if name == "__metadata__":
             continue
         try:
             form, shape, (begin, end) = _NAMES[entry["dtype"]], entry["shape"], entry["data_offsets"]
-            if not 0 <= begin <= end <= len(data):
+            # Tensors that overlap could make a small payload take any amount of memory.
+            total += end - begin
+            if not 0 <= begin <= end <= len(data) or total > len(data):
                 raise ValueError
             array = np.frombuffer(data[begin:end], dtype=np.dtype(form).newbyteorder("<"))
             if entry["dtype"] == "BF16":
