@@ -1,0 +1,61 @@
+"""One call of a stage, as a node in the autograd graph of its caller."""
+
+from __future__ import annotations
+
+import weakref
+from typing import Any
+
+import torch
+
+from ._stage_client import StageClient
+from ._stage_values import flatten, restore
+
+
+def call(client: StageClient, is_training: bool | None, arguments: Any) -> tuple[Any, bool]:
+    """Returns the result of the module, and whether it was in training mode."""
+    value, inputs = flatten(arguments)
+    is_kept = torch.is_grad_enabled()
+    needs = [is_kept and one.requires_grad for one in inputs]
+    about = {"value": value, "needs": needs, "isKept": is_kept, "isTraining": is_training}
+    answer, outputs = client.forward(about, inputs)
+    if inputs:
+        outputs = [one.to(inputs[0].device) for one in outputs]
+    if is_kept and any(answer["needs"]):
+        # It stands for the parameters of the stage, which need gradients even if no input does.
+        parameters = torch.empty(0, requires_grad=True).clone()
+        outputs = _Remote.apply(client, answer, outputs, parameters, *inputs)
+    return restore(answer["value"], outputs), answer["isTraining"]
+
+
+class _Remote(torch.autograd.Function):  # type: ignore[misc]
+    @staticmethod
+    def forward(
+        ctx: Any,
+        client: StageClient,
+        answer: dict[str, Any],
+        outputs: list[Any],
+        parameters: Any,
+        *inputs: Any,
+    ) -> tuple[Any, ...]:
+        ctx.client, ctx.batch, ctx.run = client, answer["batch"], answer["run"]
+        ctx.parameters, ctx.devices = parameters.grad_fn, [one.device for one in inputs]
+        ctx.release = weakref.finalize(ctx, client.dropped.append, answer["batch"])
+        ctx.set_materialize_grads(False)
+        ctx.mark_non_differentiable(
+            *(o for o, needs in zip(outputs, answer["needs"], strict=True) if not needs)
+        )
+        return tuple(outputs)
+
+    @staticmethod
+    def backward(ctx: Any, *gradients: Any) -> tuple[Any, ...]:
+        if torch.is_grad_enabled():
+            raise RuntimeError(f"{ctx.client.label} has no second derivatives; leave out create_graph=True")
+        # PyTorch has no public way to learn retain_graph, or whether autograd.grad leaves out parameters.
+        is_kept = torch._C._autograd._get_current_graph_task_keep_graph()
+        accumulates = torch._C._will_engine_execute_node(ctx.parameters)
+        about = {"batch": ctx.batch, "isKept": is_kept, "accumulates": accumulates}
+        results = ctx.client.backward(ctx.run, about, gradients)
+        if not is_kept:
+            ctx.release.detach()
+        moved = [None if one is None else one.to(at) for one, at in zip(results, ctx.devices, strict=True)]
+        return None, None, None, None, *moved
