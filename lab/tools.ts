@@ -232,6 +232,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/resnet/main.ts',
       summary: 'train a ResNet-18 from Python, and compare its mean with PyTorch',
     },
+    'split-model': {
+      file: 'lab/trials/split-model.ts',
+      summary: 'split distilgpt2 over three agents, and compare it with the whole model',
+    },
     mcp: {
       file: 'lab/trials/mcp/main.ts',
       summary: 'check the MCP server with the software of others',

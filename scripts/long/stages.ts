@@ -62,6 +62,10 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: 'every feature that carries data, over far, slow and failing links',
     command: lab('links'),
   },
+  'split-model': {
+    summary: 'PyTorch modules at other agents, and distilgpt2 split over three',
+    command: lab('split-model'),
+  },
   'mail-storm': {
     summary: 'mail and certificates under kills, full disks and wrong clocks',
     command: lab('storm', '--minutes', '2', '--mail-only'),

@@ -27,6 +27,7 @@ export const versions = {
     safetensors: '0.8.0',
     'spdx-tools': '0.8.5',
     tenseal: '0.3.16',
+    transformers: '5.27.1',
     uvicorn: '0.49.0',
     vega_datasets: '0.9.0',
     zstandard: '0.26.0',

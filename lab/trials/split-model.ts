@@ -1,0 +1,34 @@
+// Runs the tests of PyTorch stages, and the example that splits distilgpt2 over three agents. Fails unless
+// the split model gives the tokens of the whole one, and its gradients within 1e-5.
+//
+//   npm run lab -- split-model
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { environment } from '../../sdks/compliance/environment.ts'
+import { pythonWith } from './science-python.ts'
+
+const python = pythonWith('transformers', ['pytorch-cpu'], ['transformers'])
+const root = join(import.meta.dirname, '../..')
+using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-split-'))
+const own = {
+  PYTHONPATH: join(root, 'sdks/python/src'),
+  PYTHONDONTWRITEBYTECODE: '1',
+  XDG_DATA_HOME: folder.path,
+}
+const run = (...words: string[]) =>
+  execFileSync(python, words, {
+    cwd: join(root, 'sdks/python'),
+    env: { ...process.env, ...environment, ...own },
+    encoding: 'utf8',
+    timeout: 20 * 60_000,
+  })
+
+run('-m', 'unittest', 'tests.test_stages')
+const said = run(join(root, 'examples/split-model/split.py'))
+console.log(said)
+assert.match(said, /^same tokens: True$/m)
+assert.ok(Number(/^gradients of 76 tensors within (.+)$/m.exec(said)?.[1]) <= 1e-5)
