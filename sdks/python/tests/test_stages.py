@@ -284,7 +284,8 @@ class Stages(unittest.TestCase):
                     refused()
             self.assertEqual(remote(batch()).shape, (3, 4))
             call = {"action": "step", "id": "1", "run": None, "answered": [], "dropped": []}
-            answer = reader.request("bob", "module-forward-part", _stage_values.encode(call))
+            payload = _stage_values.encode({**call, "isTraining": False})
+            answer = reader.request("bob", "module-forward-part", payload)
             self.assertEqual(_stage_values.decode(answer.buffer)[0]["fault"], "failed")
         assert_close(there.state_dict(), before)
         self.assertIsNone(there[0].weight.grad)
