@@ -3,6 +3,7 @@
 
 import type { NeuralUpdate } from '@myelin/wire'
 import { decodeSafetensors, type Tensor } from '../tensors/safetensors.ts'
+import { vectorSquares } from '../vectors/vector-sum.ts'
 import { differenceOf, type Tensors, theTensor } from './model.ts'
 import type { ModelPlan } from './model-events.ts'
 import { isFloat, rangeOf, valuesOf } from './tensor-values.ts'
@@ -11,6 +12,9 @@ import { isFloat, rangeOf, valuesOf } from './tensor-values.ts'
 const ownModel = 'own'
 /** How updates of such a model are encoded. */
 const modelEncoding = 'safetensors'
+
+/** The square of a smaller value may be zero as a 32-bit float. */
+const tinyMax = 1e-18
 
 /** What every update of such a model says about itself. */
 export const ownUpdate = { model: ownModel, kind: 'weights', encoding: modelEncoding } as const
@@ -76,6 +80,9 @@ function faultOf(tensor: Tensor, before: Tensor, weightMax: number): UpdateRefus
   const bound = isFloat(before.type) ? weightMax : Number.POSITIVE_INFINITY
   const [least, most] = [Math.max(lowest, -bound), Math.min(highest, bound)]
   const values = valuesOf(tensor)
+  // No value is larger than the norm of all, which takes a small part of the time to compute.
+  const squares = values instanceof Float32Array ? vectorSquares(values) : undefined
+  if (2 * Math.sqrt(squares ?? Number.NaN) + tinyMax < Math.min(most, -least)) return undefined
   let old: ArrayLike<number> | undefined
   for (let at = 0; at < values.length; at += 1) {
     const value = values[at]!

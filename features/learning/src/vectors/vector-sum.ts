@@ -149,6 +149,12 @@ export function vectorMean(
   return Number.isFinite(squares) ? mean : undefined
 }
 
+/** The sum of the squares, with the precision of 32-bit floats; undefined where the module cannot run. */
+export function vectorSquares(values: Float32Array): number | undefined {
+  pieceSum ??= makeSum(pieceLength)
+  return pieceSum?.squares(values)
+}
+
 /** Lends the memory to the next sums. Do not use these again. */
 export function releaseSum(sum: VectorSum): void {
   spare = sum

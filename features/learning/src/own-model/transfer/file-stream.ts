@@ -20,6 +20,7 @@ export const streamTypes = { download: 'coordination', upload: 'neural-update' }
 
 const lineBytesMax = mib
 const pieceBytes = 256 * 1024
+const wordBytes = 8
 const lineFeed = 10
 
 /** Hears how much of the file is behind. */
@@ -30,6 +31,8 @@ export class FileStream implements Disposable {
   readonly #chunks: AsyncIterator<Uint8Array>
   #rest: Uint8Array = emptyBytes
   #isFinished = false
+  /** Memory for pieces, the oldest first. */
+  readonly #staged: Uint8Array[] = []
 
   constructor(stream: SessionStream) {
     this.#stream = stream
@@ -71,7 +74,7 @@ export class FileStream implements Disposable {
       for (; at < start; progress(at)) {
         const piece = file.subarray(at, Math.min(start, at + pieceBytes))
         at += piece.length
-        if (!this.#stream.write(piece)) await this.#stream.drained()
+        if (!this.#stream.write(this.#unshared(piece))) await this.#stream.drained()
       }
       at += length
     }
@@ -94,6 +97,17 @@ export class FileStream implements Disposable {
   [Symbol.dispose](): void {
     if (!this.#isFinished) this.#stream.reset()
     this.#stream.stop()
+  }
+
+  /** V8 copies shared memory byte by byte unless both sides are aligned alike, and a record is not. */
+  #unshared(piece: Uint8Array): Uint8Array {
+    if (piece.length < pieceBytes || piece.buffer instanceof ArrayBuffer) return piece
+    const hasLeft = this.#stream.queuedBytes <= (this.#staged.length - 1) * pieceBytes
+    const memory = hasLeft ? this.#staged.shift()! : new Uint8Array(pieceBytes + wordBytes)
+    this.#staged.push(memory)
+    const start = piece.byteOffset % wordBytes
+    memory.set(piece, start)
+    return memory.subarray(start, start + pieceBytes)
   }
 
   async #fill(): Promise<void> {
