@@ -1,5 +1,5 @@
 // What learning together costs: the mean of updates beside NumPy and Flower, secure aggregation with members that
-// leave, the training itself, a whole training beside Flower, and the bytes of compressed updates.
+// leave, the training itself, whole trainings and rounds of large models beside Flower, and the bytes of compressed updates.
 
 import {
   averageWeights,
@@ -17,6 +17,7 @@ import {
 import { backends, convolutionRate } from '../../features/learning/bench/model-speed.ts'
 import { type Contender, type Contest, defineBench } from './harness.ts'
 import { aggregationTurn } from './learning/aggregation.ts'
+import { largeModels } from './learning/large-models.ts'
 import { meanOfFiles } from './learning/mean-of-files.ts'
 import { Stopwatch } from './learning/stopwatch.ts'
 import { wholeTraining } from './learning/whole-training.ts'
@@ -38,7 +39,7 @@ const flowers = [
 export const bench = defineBench({
   name: 'learning',
   summary: 'Whole trainings, means of updates and secure aggregation, beside NumPy and Flower.',
-  layer: 'single functions in one process, except for the whole training',
+  layer: 'single functions in one process, except for whole trainings and rounds',
   open: async ({ isQuick = false, note }) => {
     const open = new AsyncDisposableStack()
     const python = hasModule('numpy') ? open.use(startPython()) : undefined
@@ -64,6 +65,7 @@ export const bench = defineBench({
     )
     const contests: Contest[] = [
       ...(python === undefined ? [] : [wholeTraining(hasFlower, isQuick)]),
+      ...(python === undefined ? [] : largeModels({ hasFlower, isQuick, note })),
       {
         title: 'mean',
         metrics: [

@@ -6,13 +6,11 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { bundlePrograms } from '../../../scripts/bundle.ts'
 import type { Contender, Contest } from '../harness.ts'
+import { trainingEnvironment } from './training-environment.ts'
 
 const trainingMsMax = 900_000
 const runtime = 'Flower, deployment runtime'
-/** The command as the package has it. Its sources take longer to start. */
-let bundled: Promise<string> | undefined
 
 /** Without `hasFlower`, or with `isQuick`, the slow runtime of Flower is left out. */
 export function wholeTraining(hasFlower: boolean, isQuick: boolean): Contest {
@@ -41,23 +39,12 @@ export function wholeTraining(hasFlower: boolean, isQuick: boolean): Contest {
 }
 
 async function secondsOf(program: string, rounds: number): Promise<number> {
-  bundled ??= bundlePrograms({})
   await using folder = await mkdtempDisposable(join(tmpdir(), 'myelin-training-'))
   const words = [join(import.meta.dirname, 'whole/main.py'), program, `${rounds}`, folder.path]
   const { stdout } = await promisify(execFile)('python3', words, {
     timeout: trainingMsMax,
     maxBuffer: 1 << 26,
-    env: {
-      ...process.env,
-      MYELIN_COMMAND: `${process.execPath} ${join(await bundled, 'main.mjs')}`,
-      PYTHONPATH: join(import.meta.dirname, '../../../sdks/python/src'),
-      PYTHONDONTWRITEBYTECODE: '1',
-      XDG_DATA_HOME: folder.path,
-      OPENBLAS_NUM_THREADS: '1',
-      FLWR_HOME: folder.path,
-      FLWR_TELEMETRY_ENABLED: '0',
-      FLWR_DISABLE_UPDATE_CHECK: '1',
-    },
+    env: await trainingEnvironment(folder.path),
   })
   return Number(stdout)
 }

@@ -1,0 +1,23 @@
+// The environment of the programs in Python that run a whole training, with Myelin or with Flower.
+
+import { join } from 'node:path'
+import { bundlePrograms } from '../../../scripts/bundle.ts'
+
+/** The command as the package has it. Its sources take longer to start. */
+let bundled: Promise<string> | undefined
+
+/** The programs keep their files in `folder`. */
+export async function trainingEnvironment(folder: string): Promise<NodeJS.ProcessEnv> {
+  bundled ??= bundlePrograms({})
+  return {
+    ...process.env,
+    MYELIN_COMMAND: `${process.execPath} ${join(await bundled, 'main.mjs')}`,
+    PYTHONPATH: join(import.meta.dirname, '../../../sdks/python/src'),
+    PYTHONDONTWRITEBYTECODE: '1',
+    XDG_DATA_HOME: folder,
+    OPENBLAS_NUM_THREADS: '1',
+    FLWR_HOME: folder,
+    FLWR_TELEMETRY_ENABLED: '0',
+    FLWR_DISABLE_UPDATE_CHECK: '1',
+  }
+}
