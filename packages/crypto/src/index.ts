@@ -42,6 +42,7 @@ export {
   xchacha20Poly1305,
 } from './ciphers/aead.ts'
 export { type AeadRaceOptions, fasterAead } from './ciphers/aead-choice.ts'
+export { fillAesKeystream } from './ciphers/aes-keystream.ts'
 export { addChaCha20 } from './ciphers/chacha-stream.ts'
 export { CryptoError, type CryptoErrorCode } from './errors.ts'
 export { isFipsMode, refuseInFipsMode } from './fips-mode.ts'
@@ -76,6 +77,7 @@ export {
   verifyMerkleInclusion,
   verifyMerkleRange,
 } from './hashes/merkle.ts'
+export { Sha256Prefix } from './hashes/sha256-prefix.ts'
 export {
   type ChangedTile,
   type HashSource,

@@ -141,6 +141,10 @@ export function pbkdf2Sync(): never {
 
 export const generateKeyPairSync: () => never = pbkdf2Sync
 
+export function createHash(): never {
+  throw missing('hashing in pieces')
+}
+
 export const getFips = (): 0 => 0
 
 export const hasOpenssl: boolean = false

@@ -5,6 +5,7 @@ export {
   argon2Sync,
   createCipheriv,
   createDecipheriv,
+  createHash,
   createHmac,
   createPrivateKey,
   createPublicKey,

@@ -154,8 +154,14 @@ export const i32x4 = {
   const: (...words: readonly number[]): Code =>
     v128.const([...new Uint8Array(Uint32Array.from(words).buffer)]),
   add: binary(vector(0xae)),
+  sub: binary(vector(0xb1)),
   shl: (value: Code, bits: number): Code => [value, i32.const(bits), vector(0xab)],
   shrU: (value: Code, bits: number): Code => [value, i32.const(bits), vector(0xad)],
+}
+
+export const i64x2 = {
+  add: binary(vector(0xce)),
+  sub: binary(vector(0xd1)),
 }
 
 export const f32x4 = {
