@@ -5,6 +5,7 @@
 // pieces, so a sum has the same members for all of its values. A task with `updateClip` and `updateNoise` asks for noise.
 
 import { concatBytes, utf8Decode, utf8Encode } from '@myelin/base'
+import type { Sha256Prefix } from '@myelin/crypto'
 import type { TaskAssignment } from '@myelin/wire'
 import { trainingMetricsMax } from '../limits.ts'
 import type { TaskParameters } from '../rounds/events.ts'
@@ -39,10 +40,13 @@ export function parametersOf({ parameters, isPrivate, privacy }: ModelPlan): Tas
   }
 }
 
-/** What the task of each member of a sum must have in common with those of the others. */
-export function digestOf({ kind, round, parameters, body }: WholeTask): Uint8Array {
+/** What the task of each member of a sum must have in common with those of the others. `hashed` has taken the body. */
+export function digestOf(
+  { kind, round, parameters, body }: WholeTask,
+  hashed?: Sha256Prefix,
+): Uint8Array {
   const { shardCount: _count, modelBytes: _bytes, ...common } = parameters
-  return commonPart({ parameters: { ...common, kind, round }, weights: body })
+  return commonPart({ parameters: { ...common, kind, round }, weights: body }, hashed)
 }
 
 /** Says which results are summed: those of one task, and these metrics of a measurement. */

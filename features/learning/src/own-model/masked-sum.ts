@@ -97,7 +97,7 @@ export class MaskedSum {
   }
 
   async run(): Promise<Result<Uint32Array, string>> {
-    const { random, signal, round, step, digest, length, width, names } = this.#parts
+    const { clock, random, signal, round, step, digest, length, width, names } = this.#parts
     if (step.counted.size < aggregationMembersMin) return err('members_too_few')
     const task = { taskId: 'sum', parameters: {}, weights: encodeSubject(digest, names) }
     const stop = () => {
@@ -109,6 +109,9 @@ export class MaskedSum {
       taskFor: () => task,
       keyOf: (worker) => this.#keys.get(worker)!,
       ask: (worker, question) => this.#ask(worker, question),
+      turns: { clock, signal },
+      // There are no receipts.
+      commit: () => emptyBytes,
     }).finally(() => signal.removeEventListener('abort', stop))
     signal.throwIfAborted()
     return summed.ok ? { ok: true, value: summed.value.sum } : summed

@@ -3,26 +3,48 @@
 
 import { LearningError } from '../errors.ts'
 import type { GaussianNoise } from '../privacy/gaussian-noise.ts'
-import { fixedPointMax, fromFixedPoint, toFixedPoint } from '../secure-aggregation/fixed-point.ts'
-import type { Tensor } from '../tensors/safetensors.ts'
+import {
+  fixedPointMax,
+  fromFixedPoint,
+  toFixedPoint,
+  toFixedPointInPlace,
+} from '../secure-aggregation/fixed-point.ts'
+import { type LongWork, sliceLength } from '../secure-aggregation/long-work.ts'
+import { type Tensor, tensorTypes } from '../tensors/safetensors.ts'
 import { changeWidth } from './hiding.ts'
 import { countOf, type Tensors, theTensor } from './model.ts'
-import { isFloat, rangeOf, sizeOf, valuesOf } from './tensor-values.ts'
+import { isFloat, rangeOf, sizeOf, type Values, valuesOf } from './tensor-values.ts'
 
 /** The mean of values within a range leaves it only by its rounding. */
 const roundingShare = 1e-6
 /** The binary digits of a noisy value below its deviation. */
 const noiseBits = 16
+/** A sum is read in pieces of so many numbers, which stay in the cache of the processor. */
+const pieceLength = 4_096
 
-/** The vector has one more place, for the weight of the update in the mean. A value that stays, even an infinity, is 0. */
-export function changeOf(update: Tensors, model: Tensors): Float64Array {
-  const change = new Float64Array(countOf(model) + 1)
-  for (const { name, tensor, part } of partsOf(change, model)) {
-    const [now, old] = [valuesOf(update.get(name)!), valuesOf(tensor)]
-    for (let at = 0; at < part.length; at += 1)
-      if (now[at] !== old[at]) part[at] = now[at]! - old[at]!
-  }
+interface ChangedModel {
+  /** Their values are within the range of the types that they have in the model. */
+  readonly tensors: Tensors
+  /** Names a tensor that would have left that range. */
+  readonly beyond: string | undefined
+}
+
+/**
+ * The vector has one more place, for the weight of the update in the mean. A value that stays, even an infinity, is 0.
+ * It overwrites `spare` if that has its length.
+ */
+export function changeOf(update: Tensors, model: Tensors, spare?: Float64Array): Float64Array {
+  const length = countOf(model) + 1
+  const change = spare?.length === length ? spare : new Float64Array(length)
+  change[length - 1] = 0
+  for (const { name, tensor, part } of partsOf(change, model))
+    subtract(valuesOf(update.get(name)!), valuesOf(tensor), part)
   return change
+}
+
+function subtract(now: Values, old: Values, into: Float64Array): void {
+  for (let at = 0; at < into.length; at += 1)
+    into[at] = now[at] === old[at] ? 0 : now[at]! - old[at]!
 }
 
 /**
@@ -66,50 +88,90 @@ export function changeToWords(
   const width = changeWidth(change.length - 1)
   const most = fixedPointMax(width, members)
   for (const { name, tensor, part } of partsOf(change, model)) {
-    const factor = examples * scaleOf(tensor, width)
-    for (let at = 0; at < part.length; at += 1) {
-      part[at]! *= factor
-      if (Math.abs(part[at]!) <= most) continue
-      const bound = (most / scaleOf(tensor, width)).toExponential(1)
-      const why = `its change times the examples must stay below ${bound}; scale the data, or lower the learning rate`
-      throw unfit(`${theTensor(name)} does not fit a masked sum: ${why}`)
-    }
+    if (scaleWithin(part, examples * scaleOf(tensor, width), most)) continue
+    const bound = (most / scaleOf(tensor, width)).toExponential(1)
+    const why = `its change times the examples must stay below ${bound}; scale the data, or lower the learning rate`
+    throw unfit(`${theTensor(name)} does not fit a masked sum: ${why}`)
   }
   if (examples > most) throw unfit('the number of examples does not fit a masked sum')
   change[change.length - 1] = examples
-  return toFixedPoint(change, width)
+  return width === 2 ? toFixedPointInPlace(change) : toFixedPoint(change, width)
 }
 
-/** The mean change in a sum of what `changeToWords` gives. Its last place has the sum of the examples. */
-export function changeFromWords(sum: Uint32Array, model: Tensors): Float64Array {
-  const width = changeWidth(countOf(model))
-  const change = fromFixedPoint(sum, width)
-  for (const { tensor, part } of partsOf(change, model)) {
-    const divisor = change.at(-1)! * scaleOf(tensor, width)
-    for (let at = 0; at < part.length; at += 1) part[at]! /= divisor
+/** Returns false at the first product beyond `most`. */
+function scaleWithin(values: Float64Array, factor: number, most: number): boolean {
+  for (let at = 0; at < values.length; at += 1) {
+    const value = values[at]! * factor
+    if (!(Math.abs(value) <= most)) return false
+    values[at] = value
   }
-  return change
+  return true
+}
+
+/** The examples of all members, in a sum of what `changeToWords` gives. */
+export function examplesOfSum(sum: Uint32Array, model: Tensors): number {
+  const width = changeWidth(countOf(model))
+  return fromFixedPoint(sum.subarray(-width), width)[0]!
 }
 
 /**
- * The changed model as 64-bit floats, in the memory of `change`. Values stay within the range of their type, and
- * `beyond` names a tensor that would have left it.
+ * The model with the mean change of such a sum, as `withChange` gives it, but in the memory of the sum. Tensors of
+ * 32-bit floats keep their type.
  */
-export function withChange(model: Tensors, change: Float64Array) {
+export function* withSum(model: Tensors, sum: Uint32Array): LongWork<ChangedModel> {
+  const width = changeWidth(countOf(model))
+  const examples = examplesOfSum(sum, model)
+  const piece = new Float64Array(pieceLength)
+  const tensors = new Map<string, Tensor>()
+  let beyond: string | undefined
+  let read = 0
+  for (const name of [...model.keys()].sort()) {
+    const tensor = model.get(name)!
+    const [size, cellBytes] = [sizeOf(tensor), tensorTypes[tensor.type]]
+    const divisor = examples * scaleOf(tensor, width)
+    // A value is never longer than its words, so it overwrites only those that have been read.
+    const place = [sum.buffer as ArrayBuffer, sum.byteOffset + 4 * width * read, size] as const
+    const values = tensor.type === 'F32' ? new Float32Array(...place) : new Float64Array(...place)
+    for (let at = 0; at < size; at += pieceLength) {
+      const part = piece.subarray(0, Math.min(pieceLength, size - at))
+      fromFixedPoint(sum.subarray(width * read, width * (read + part.length)), width, part)
+      const data = tensor.data.subarray(cellBytes * at, cellBytes * (at + part.length))
+      if (!addWithin(part, { ...tensor, data }, divisor)) beyond = name
+      values.set(part, at)
+      read += part.length
+      if (read % sliceLength < part.length) yield
+    }
+    const data = new Uint8Array(values.buffer, values.byteOffset, values.byteLength)
+    tensors.set(name, { type: tensor.type === 'F32' ? 'F32' : 'F64', shape: tensor.shape, data })
+  }
+  return { tensors, beyond }
+}
+
+/** The changed model as 64-bit floats, in the memory of `change`. */
+export function withChange(model: Tensors, change: Float64Array): ChangedModel {
   const tensors = new Map<string, Tensor>()
   let beyond: string | undefined
   for (const { name, tensor, part } of partsOf(change, model)) {
-    const [least, most] = rangeOf(tensor.type)
-    const old = valuesOf(tensor)
-    for (let at = 0; at < part.length; at += 1) {
-      const value = old[at]! + part[at]!
-      part[at] = Number.isFinite(old[at]) ? Math.min(most, Math.max(least, value)) : old[at]!
-      if (Math.abs(value - part[at]!) > roundingShare * most) beyond = name
-    }
+    if (!addWithin(part, tensor, 1)) beyond = name
     const data = new Uint8Array(part.buffer, part.byteOffset, part.byteLength)
     tensors.set(name, { type: 'F64', shape: tensor.shape, data })
   }
   return { tensors, beyond }
+}
+
+/** Turns changes, divided by `divisor`, into the values after them. Returns false if one had to be cut off. */
+function addWithin(changes: Float64Array, before: Tensor, divisor: number): boolean {
+  const [least, most] = rangeOf(before.type)
+  const old = valuesOf(before)
+  let isWithin = true
+  for (let at = 0; at < changes.length; at += 1) {
+    const value = old[at]! + changes[at]! / divisor
+    changes[at] = value
+    if (value >= least && value <= most) continue
+    changes[at] = Number.isFinite(old[at]) ? Math.min(most, Math.max(least, value)) : old[at]!
+    if (Math.abs(value - changes[at]!) > roundingShare * most) isWithin = false
+  }
+  return isWithin
 }
 
 function* partsOf(vector: Float64Array, model: Tensors) {

@@ -3,11 +3,12 @@
 import type { AgentId } from '@myelin/identity'
 import { aggregationMembersMin } from '../limits.ts'
 import { fromFixedPoint } from '../secure-aggregation/fixed-point.ts'
+import { atOnce } from '../secure-aggregation/long-work.ts'
 import { changeWidth, metricWidth } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
 import { countOf, theTensor } from './model.ts'
-import { changeFromWords, withChange } from './model-change.ts'
+import { examplesOfSum, withSum } from './model-change.ts'
 import type { ModelPlan } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
 import type { ModelWorkers, RoundInput } from './model-workers.ts'
@@ -70,12 +71,11 @@ export class ModelSteps {
     const sum = await this.#workers.sum(step, weights + 1, changeWidth(weights))
     const spoiled = (how: string) => ({ step, fault: `gave a spoiled sum (${how})` })
     if (!sum.ok) return sum.fault === 'members_too_few' ? tooFew : spoiled(sum.fault)
-    const change = changeFromWords(sum.value, model)
-    const examples = change.at(-1)!
+    const examples = examplesOfSum(sum.value, model)
     const most = budget === undefined ? Number.MAX_SAFE_INTEGER : step.counted.size
     if (!(Number.isInteger(examples) && examples >= step.counted.size && examples <= most))
       return spoiled('its number of examples is impossible')
-    const { tensors, beyond } = withChange(model, change)
+    const { tensors, beyond } = atOnce(withSum(model, sum.value))
     // Only noise can carry an honest mean beyond the range of its type.
     if (beyond !== undefined && budget === undefined)
       return spoiled(`${theTensor(beyond)} is beyond its type`)

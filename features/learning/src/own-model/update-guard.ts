@@ -5,6 +5,7 @@
 // within the same norm, and so the sensitivity is twice that norm.
 
 import { equalBytes, type Random, type Store, utf8Encode } from '@myelin/base'
+import { Sha256Prefix } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { demand, LearningError } from '../errors.ts'
@@ -54,6 +55,8 @@ export interface GuardParts extends WorkerDemands {
   readonly random: Random
   /** Hears what only the user of this worker may know. */
   readonly onNote: (note: string) => void
+  /** Whether the caller is done with each `Release` before its next call. Their memory is then used again. */
+  readonly reusesMemory?: boolean | undefined
 }
 
 /** What may leave the worker: `update` with weights that count as one example, or a `coordination` request. */
@@ -82,6 +85,9 @@ export class UpdateGuard implements Disposable {
   readonly #steps: MemberSteps
   #begun: Begun | undefined
   #held: Held | undefined
+  #spare: Float64Array | undefined
+  /** The weights of a measurement are those of the next round too. */
+  readonly #hashed = new WeakMap<Uint8Array, Sha256Prefix>()
 
   static async open(parts: GuardParts): Promise<UpdateGuard> {
     const { epsilon, store } = parts
@@ -102,7 +108,7 @@ export class UpdateGuard implements Disposable {
     })
   }
 
-  /** Call it before the work on a task. Returns whether its result has to pass through this guard. */
+  /** Call it before the work on a task. Returns whether its result has to pass through this guard. Never change its body. */
   begin(task: WholeTask): boolean {
     const { isPrivate = false, fellows, epsilon } = this.#parts
     const { isMasked, updateClip: clip, updateNoise: noise } = task.parameters
@@ -121,7 +127,7 @@ export class UpdateGuard implements Disposable {
     this.#begun = {
       model: model.value,
       kind: task.kind,
-      digest: isMasked === true ? digestOf(task) : undefined,
+      digest: isMasked === true ? digestOf(task, this.#hash(task.body)) : undefined,
       noisy: isNoisy ? { clip: Number(clip), noise: Number(noise) } : undefined,
     }
     return true
@@ -130,7 +136,11 @@ export class UpdateGuard implements Disposable {
   /** Takes the trained weights as a safetensors file. */
   async update(file: Uint8Array, claimed: number): Promise<Release> {
     const { model, digest, noisy } = this.#take('train')
-    const change = noisy ? this.#clipped(file, model, noisy.clip) : checked(file, model, claimed)
+    const trained = noisy ? this.#fitting(file, model) : checked(file, model, claimed)
+    const change = changeOf(trained, model, this.#spare)
+    if (this.#parts.reusesMemory === true) this.#spare = change
+    if (noisy && !clipChange(change, model, noisy.clip))
+      this.#parts.onNote('the update is not finite, so only noise is sent; lower the learning rate')
     const blur = async (quorum: number, noiseShare: number) => {
       if (noisy === undefined) return
       await this.#pay(noisy.noise, noiseShare)
@@ -212,6 +222,12 @@ export class UpdateGuard implements Disposable {
     }
   }
 
+  #hash(weights: Uint8Array): Sha256Prefix {
+    const hashed = this.#hashed.get(weights) ?? new Sha256Prefix().add(weights)
+    this.#hashed.set(weights, hashed)
+    return hashed
+  }
+
   #take(kind: string): Begun {
     const begun = this.#begun
     this.#begun = undefined
@@ -228,7 +244,7 @@ export class UpdateGuard implements Disposable {
     return await held.masked(task, mask)
   }
 
-  #clipped(file: Uint8Array, model: Tensors, clip: number): Float64Array {
+  #fitting(file: Uint8Array, model: Tensors): Tensors {
     const update = decodeSafetensors(file)
     const difference = update.ok ? differenceOf(update.value, model) : update.fault
     if (!update.ok || difference !== undefined) {
@@ -236,17 +252,14 @@ export class UpdateGuard implements Disposable {
       this.#parts.onNote(`the update does not fit the model: ${difference}`)
       throw unusable('its tensors are not those of the model; see the log of the worker')
     }
-    const change = changeOf(update.value, model)
-    if (!clipChange(change, model, clip))
-      this.#parts.onNote('the update is not finite, so only noise is sent; lower the learning rate')
-    return change
+    return update.value
   }
 }
 
-function checked(data: Uint8Array, model: Tensors, examples: number): Float64Array {
+function checked(data: Uint8Array, model: Tensors, examples: number): Tensors {
   const update = readUpdate({ ...ownUpdate, data, examples }, model, {})
   if ('reason' in update) throw unusable(update.detail)
-  return changeOf(update.tensors, model)
+  return update.tensors
 }
 
 function isUsable(value: unknown): boolean {

@@ -9,7 +9,8 @@ import { compareBytes, equalBytes, err, ok, type Result } from '@myelin/base'
 import { verifyStatement } from '@myelin/identity'
 import { quorumOf } from '../quorum.ts'
 import { consentStatement } from './attendance.ts'
-import { addWords } from './masks.ts'
+import { atOnce, type LongWork } from './long-work.ts'
+import { addTerms } from './masks.ts'
 import {
   type AggregationTerms,
   type Attendance,
@@ -19,7 +20,7 @@ import {
   type SealedShares,
   type SharesOffer,
 } from './messages.ts'
-import { type RecoveryFault, removeMasks } from './recovery.ts'
+import { type RecoveryFault, removingMasks } from './recovery.ts'
 import { areKeysGenuine, type Roster, type RosterFault, readRoster } from './roster.ts'
 
 /** Why something that a member has sent is refused. The aggregation goes on without it. */
@@ -107,12 +108,17 @@ export class Aggregation {
 
   /** Adds a masked vector to the sum. */
   takeVector(member: number, vector: Uint32Array): Result<void, TakeFault> {
+    const adding = this.takeLongVector(member, vector)
+    return adding.ok ? ok(atOnce(adding.value)) : adding
+  }
+
+  /** The same in slices. Run the generator to its end before `finish`, and leave the vector as it is until then. */
+  takeLongVector(member: number, vector: Uint32Array): Result<LongWork, TakeFault> {
     const isAwaited = this.#offers.has(member) && !this.#present.has(member)
     if (!isAwaited || this.#attendance !== undefined) return err('member_not_awaited')
     if (vector.length !== this.#sum.length) return err('vector_length_invalid')
-    addWords(this.#sum, vector, 1, this.#width)
     this.#present.add(member)
-    return ok(undefined)
+    return ok(addTerms(this.#sum, [{ words: vector, sign: 1 }], this.#width))
   }
 
   /** Ends the vectors, and returns who is present, for all of them. */
@@ -152,6 +158,11 @@ export class Aggregation {
 
   /** Removes the masks and returns the sum of the vectors of all who are present. */
   finish(): Result<Uint32Array, AggregationFault> {
+    return atOnce(this.finishLong())
+  }
+
+  /** The same in slices. */
+  *finishLong(): LongWork<Result<Uint32Array, AggregationFault>> {
     const roster = this.#roster
     const attendance = this.#attendance
     if (roster === undefined || attendance === undefined) return err('members_too_few')
@@ -159,6 +170,6 @@ export class Aggregation {
       [...this.#offers].map(([member, { seedHash }]) => [member, seedHash]),
     )
     const parts = { roster, attendance, seedHashes, opened: this.#opened, width: this.#width }
-    return removeMasks(this.#sum, parts)
+    return yield* removingMasks(this.#sum, parts)
   }
 }

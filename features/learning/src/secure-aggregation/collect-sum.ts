@@ -7,6 +7,7 @@ import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { aggregationMembersMin } from '../limits.ts'
 import type { SentUpdate } from '../rounds/events.ts'
 import { Aggregation } from './aggregation.ts'
+import { atOnce, inTurns, type LongWork, type Turns } from './long-work.ts'
 import { wordsOf } from './masks.ts'
 import {
   type AggregationStep,
@@ -26,7 +27,7 @@ import {
 export interface SumQuestion {
   readonly step: AggregationStep
   readonly body: Uint8Array
-  /** Counts the member's answer, or says why it is refused. */
+  /** Counts the member's answer, or says why it is refused. The bytes are the sum's from then on. */
   readonly take: (answer: Uint8Array) => Result<unknown, string>
 }
 
@@ -38,6 +39,10 @@ export interface SumParts {
   readonly keyOf?: (member: AgentId) => Uint8Array
   /** Called before the tasks leave. From then on, the sum may become known. */
   readonly onTasks?: () => void
+  /** With this, long vectors are added and unmasked over many turns of the event loop. */
+  readonly turns?: Turns
+  /** Makes the commitment to a masked vector. The default is SHA-256. */
+  readonly commit?: (vector: Uint8Array) => Uint8Array
 }
 
 export interface CollectedSum {
@@ -62,8 +67,9 @@ export function aggregationOf(
 export async function collectSum(
   aggregation: Aggregation,
   workers: readonly AgentId[],
-  { ask, taskFor, onTasks, keyOf = publicKeyOf }: SumParts,
+  { ask, taskFor, onTasks, keyOf = publicKeyOf, turns, commit = sha256 }: SumParts,
 ): Promise<Result<CollectedSum, string>> {
+  const run = <Value>(work: LongWork<Value>) => (turns ? inTurns(work, turns) : atOnce(work))
   const askAll = async (
     step: AggregationStep,
     members: readonly AgentId[],
@@ -97,16 +103,21 @@ export async function collectSum(
   )
   if (sharing.length > 0) onTasks?.()
   const commitments = new Map<AgentId, Uint8Array>()
+  const additions: Promise<[PromiseSettledResult<void>]>[] = []
   const trained = await askAll(
     'task',
     sharing,
     (worker) =>
       taskMessage.encode({ ...taskFor(worker), ...aggregation.sharesFor(numberOf(worker)) }),
     (worker, body) => {
-      commitments.set(worker, sha256(body))
-      return aggregation.takeVector(numberOf(worker), wordsOf(body))
+      commitments.set(worker, commit(body))
+      const adding = aggregation.takeLongVector(numberOf(worker), wordsOf(body))
+      if (adding.ok) additions.push(Promise.allSettled([run(adding.value)]))
+      return adding
     },
   )
+  for (const [added] of await Promise.all(additions))
+    if (added.status === 'rejected') throw added.reason
   const attendance = aggregation.closeVectors()
   if (!attendance.ok) return attendance
   const agreed = await askAll(
@@ -126,7 +137,7 @@ export async function collectSum(
       return opened.ok ? aggregation.takeOpened(numberOf(worker), opened.value) : opened
     },
   )
-  const sum = aggregation.finish()
+  const sum = await run(aggregation.finishLong())
   if (!sum.ok) return sum
   const sent = trained.map((worker) => ({ worker, commitment: commitments.get(worker)! }))
   return ok({ sum: sum.value, sent, members: keyed.length })

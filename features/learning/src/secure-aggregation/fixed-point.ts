@@ -24,14 +24,39 @@ export function toFixedPoint(values: ArrayLike<number>, width: number): Uint32Ar
   return words
 }
 
-export function fromFixedPoint(words: Uint32Array, width: number): Float64Array {
-  const values = new Float64Array(words.length / width)
-  const scale = 2 ** fractionBits(width)
+/**
+ * The same for two words, in the memory of the values and several times as fast. A half may be rounded the other way.
+ * It needs a little-endian machine, as tensors do.
+ */
+export function toFixedPointInPlace(values: Float64Array): Uint32Array {
+  const words = new Uint32Array(values.buffer, values.byteOffset, 2 * values.length)
+  const scale = 2 ** fractionBits(2)
+  for (let index = 0; index < values.length; index += 1) {
+    const value = values[index]! * scale
+    if (Math.abs(value) < 2 ** 50) {
+      // The last bit of this sum is worth 1, so its bits are those of the rounded value plus those of the constant.
+      values[index] = value + 1.5 * 2 ** 52
+      words[2 * index + 1]! -= 0x4338_0000
+    } else {
+      const whole = Math.round(value)
+      words[2 * index] = whole
+      words[2 * index + 1] = Math.floor(whole / 2 ** 32)
+    }
+  }
+  return words
+}
+
+export function fromFixedPoint(
+  words: Uint32Array,
+  width: number,
+  values: Float64Array = new Float64Array(words.length / width),
+): Float64Array {
+  const step = 2 ** -fractionBits(width)
   for (let index = 0; index < values.length; index += 1) {
     const top = (index + 1) * width - 1
     let whole = words[top]! | 0
     for (let at = top - 1; at >= index * width; at -= 1) whole = whole * 2 ** 32 + words[at]!
-    values[index] = whole / scale
+    values[index] = whole * step
   }
   return values
 }

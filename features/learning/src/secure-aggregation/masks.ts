@@ -1,40 +1,58 @@
 // Masks: vectors of 32-bit words that look random to all who do not know their seed. They are the
-// keystream of AES-256 in counter mode. AES-GCM encrypts with that mode (NIST SP 800-38D section
-// 6.5, from counter 2 on), so a mask is what it makes of zeros, and the tag is dropped.
+// keystream of AES-256 in counter mode from counter 2 on, which is what AES-GCM makes of zeros with a
+// nonce of zeros (NIST SP 800-38D section 6.5). Each seed makes one mask, so the counter may repeat.
 
-import { emptyBytes, swap32 } from '@myelin/base'
-import { aeadTagBytes, aes256Gcm, hkdf, wipe } from '@myelin/crypto'
+import { swap32 } from '@myelin/base'
+import { fillAesKeystream, hkdf } from '@myelin/crypto'
+import { atOnce, type LongWork, sliceLength } from './long-work.ts'
+import { isBigEndian, pieceWords, WordAdder } from './word-adder.ts'
 
-/** Each seed makes one mask, so the nonce never changes. */
-const nonce = new Uint8Array(aes256Gcm.nonceBytes)
-const isBigEndian = new Uint8Array(Uint16Array.of(1).buffer)[0] === 0
+const firstBlock = 2
+const blockWords = 4
 
-/** Here masks are made, since new memory costs more time than a mask. It is zero between two of them. */
-let pad = new Uint32Array(0)
+/** What is added to a vector, or subtracted: other words, or the mask of a seed. */
+export type Term = { readonly sign: 1 | -1 } & (
+  | { readonly words: Uint32Array }
+  | { readonly seed: Uint8Array }
+)
+
+let adder: WordAdder | undefined
 
 /** Adds the mask of a seed to `target`, or subtracts it. Each number has `width` words. */
 export function applyMask(target: Uint32Array, seed: Uint8Array, sign: 1 | -1, width = 1): void {
-  const { length, byteLength } = target
-  if (pad.byteLength !== byteLength + aeadTagBytes) pad = new Uint32Array(length + aeadTagBytes / 4)
-  const bytes = new Uint8Array(pad.buffer)
-  aes256Gcm.sealInto(seed, nonce, bytes.subarray(0, byteLength), emptyBytes, bytes, 0)
-  if (isBigEndian) swap32(bytes)
-  addWords(target, pad, sign, width)
-  wipe(bytes)
+  atOnce(addTerms(target, [{ seed, sign }], width))
 }
 
 /** Adds or subtracts numbers of `width` words each, the lowest first, modulo 2^(32 width). */
-export function addWords(target: Uint32Array, other: Uint32Array, sign: 1 | -1, width = 1): void {
-  const { length } = target
-  if (width > 1)
-    for (let from = 0; from < length; from += width)
-      for (let at = from, carry = 0; at < from + width; at += 1) {
-        const sum = target[at]! + sign * other[at]! + carry
-        target[at] = sum
-        carry = Math.floor(sum / 2 ** 32)
+export function addWords(target: Uint32Array, words: Uint32Array, sign: 1 | -1, width = 1): void {
+  atOnce(addTerms(target, [{ words, sign }], width))
+}
+
+/** Goes through `target` once for all terms, so no mask is ever whole in memory. */
+export function* addTerms(target: Uint32Array, terms: readonly Term[], width: number): LongWork {
+  adder ??= new WordAdder()
+  const step = pieceWords - (pieceWords % (blockWords * width))
+  let added = 0
+  for (let at = 0; at < target.length; at += step) {
+    if (added >= sliceLength * width) {
+      added = 0
+      yield
+    }
+    const part = target.subarray(at, at + step)
+    const bytes = new Uint8Array(adder.term.buffer, adder.term.byteOffset, part.byteLength)
+    adder.sum.set(part)
+    for (const term of terms) {
+      if ('words' in term) adder.term.set(term.words.subarray(at, at + part.length))
+      else {
+        fillAesKeystream(term.seed, firstBlock + at / blockWords, bytes)
+        if (isBigEndian) swap32(bytes)
       }
-  else if (sign === 1) for (let at = 0; at < length; at += 1) target[at]! += other[at]!
-  else for (let at = 0; at < length; at += 1) target[at]! -= other[at]!
+      adder.add(part.length, term.sign, width)
+    }
+    part.set(adder.sum.subarray(0, part.length))
+    adder.wipe(part.length)
+    added += part.length * terms.length
+  }
 }
 
 /** Derives the seed of a mask for one session from a secret. The caller wipes both. */
@@ -54,10 +72,11 @@ export function wordsOf(bytes: Uint8Array): Uint32Array {
   return new Uint32Array(own.buffer, own.byteOffset, own.byteLength >> 2)
 }
 
-/** Returns the words as little-endian bytes, in new memory. */
-export function bytesOfWords(words: Uint32Array): Uint8Array {
-  const bytes = new Uint8Array(words.byteLength)
-  bytes.set(new Uint8Array(words.buffer, words.byteOffset, words.byteLength))
-  if (isBigEndian) swap32(bytes)
-  return bytes
+/** Returns the words as little-endian bytes, in the same memory if the machine has that order. */
+export function bytesOfWords({ buffer, byteOffset, byteLength }: Uint32Array): Uint8Array {
+  const bytes = new Uint8Array(buffer, byteOffset, byteLength)
+  if (!isBigEndian) return bytes
+  const swapped = bytes.slice()
+  swap32(swapped)
+  return swapped
 }

@@ -37,7 +37,7 @@ export interface AgreedTask extends Omit<PrivateTask, keyof SealedShares> {
   readonly signal: AbortSignal
 }
 
-/** Hides a vector whose numbers have `width` words each, and returns what may be sent. */
+/** Hides a vector whose numbers have `width` words each, and returns what may be sent, in the memory of the vector. */
 export type Mask = (vector: Uint32Array, width?: number) => Uint8Array
 
 export interface MemberStepsParts {

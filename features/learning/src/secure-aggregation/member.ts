@@ -19,7 +19,8 @@ import {
   checkConsents,
   consentStatement,
 } from './attendance.ts'
-import { applyMask, maskSeed } from './masks.ts'
+import { atOnce } from './long-work.ts'
+import { addTerms, maskSeed } from './masks.ts'
 import {
   type AggregationTerms,
   type Attendance,
@@ -155,18 +156,17 @@ export class AggregationMember implements Disposable {
       this.#kept.set(from, pair)
     }
     if (this.#kept.size < roster.neighbourhoods.threshold) return this.#stop('shares_too_few')
-    const own = maskSeed(this.#ownSeed, roster.session, 'own')
-    applyMask(vector, own, 1, width)
+    const masks = [{ seed: maskSeed(this.#ownSeed, roster.session, 'own'), sign: 1 as 1 | -1 }]
     for (const other of received.members) {
       // The roster holds only keys with which `agree` succeeds.
       const shared = this.#masks.agree(roster.members[other]!.maskKey)!
       const seed = maskSeed(shared, roster.session, 'pair')
       // One of the two adds the mask and the other one subtracts it, so it is not in the sum.
-      applyMask(vector, seed, this.#self > other ? 1 : -1, width)
+      masks.push({ seed, sign: this.#self > other ? 1 : -1 })
       wipe(shared)
-      wipe(seed)
     }
-    wipe(own)
+    atOnce(addTerms(vector, masks, width))
+    for (const { seed } of masks) wipe(seed)
     return ok(vector)
   }
 

@@ -7,7 +7,7 @@ import {
   ed25519PublicBytes,
   ed25519SignatureBytes,
   merkleHashBytes,
-  sha256,
+  Sha256Prefix,
   x25519Bytes,
 } from '@myelin/crypto'
 import { canonicalJson, checks, schemaType } from '@myelin/wire'
@@ -182,14 +182,14 @@ export const taskMessage = schemaType<PrivateTask>({
  * Returns a hash of the weights and of all parameters but the shard. If the server could give members
  * different tasks, it could make those of all but one give no change, and read the change of that one
  * in the sum (Pasquini et al. 2022, "Eluding Secure Aggregation in Federated Learning via Model
- * Inconsistency").
+ * Inconsistency"). A caller that has hashed the weights already passes `hashed`.
  */
-export function commonPart({
-  parameters,
-  weights,
-}: Pick<PrivateTask, 'parameters' | 'weights'>): Uint8Array {
+export function commonPart(
+  { parameters, weights }: Pick<PrivateTask, 'parameters' | 'weights'>,
+  hashed: Sha256Prefix = new Sha256Prefix().add(weights),
+): Uint8Array {
   const { shardIndex: _, ...common } = parameters
-  return sha256(weights, utf8Encode(canonicalJson(common)))
+  return hashed.digest(utf8Encode(canonicalJson(common)))
 }
 
 /** The actions of the `coordination` requests, in their order. The answers have the same action. */

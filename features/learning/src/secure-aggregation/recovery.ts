@@ -7,10 +7,14 @@
 
 import { equalBytes, err, ok, type Result } from '@myelin/base'
 import { sha256, wipe, X25519KeyPair } from '@myelin/crypto'
-import { applyMask, maskSeed } from './masks.ts'
+import { type LongWork, sliceLength } from './long-work.ts'
+import { addTerms, maskSeed, type Term } from './masks.ts'
 import type { Attendance, OpenedShares } from './messages.ts'
 import type { Roster } from './roster.ts'
 import { combineShares, type SecretShare } from './shamir.ts'
+
+/** A large cohort with dropouts has thousands of masks, too many for one slice. */
+const masksAtOnce = 64
 
 /** Why the masks cannot be removed. */
 export type RecoveryFault = 'shares_missing' | 'shares_wrong'
@@ -26,19 +30,20 @@ export interface RecoveryParts {
 }
 
 /** Returns the sum without masks, in the same memory. */
-export function removeMasks(
+export function* removingMasks(
   sum: Uint32Array,
   parts: RecoveryParts,
-): Result<Uint32Array, RecoveryFault> {
+): LongWork<Result<Uint32Array, RecoveryFault>> {
   const { roster, attendance, seedHashes, width } = parts
   const shares = sharesByMember(parts)
   const restore = (member: number, isRight: (secret: Uint8Array) => boolean) =>
     restoreSecret(shares.get(member) ?? [], roster.neighbourhoods.threshold, isRight)
+  const masks: Term[] = []
   for (const member of attendance.present) {
     const hash = seedHashes.get(member)!
     const seed = restore(member, (secret) => equalBytes(sha256(secret), hash))
     if (!seed.ok) return seed
-    applyMask(sum, maskSeed(seed.value, roster.session, 'own'), -1, width)
+    masks.push({ seed: maskSeed(seed.value, roster.session, 'own'), sign: -1 })
   }
   const present = new Set(attendance.present)
   for (const member of attendance.dropped) {
@@ -51,8 +56,12 @@ export function removeMasks(
       if (!present.has(other)) continue
       const seed = maskSeed(pair.agree(roster.members[other]!.maskKey)!, roster.session, 'pair')
       // This undoes what `AggregationMember.mask` did for `other`.
-      applyMask(sum, seed, other > member ? -1 : 1, width)
+      masks.push({ seed, sign: other > member ? -1 : 1 })
     }
+  }
+  for (let at = 0; at < masks.length; at += masksAtOnce) {
+    if (at > 0 && sum.length * masksAtOnce >= sliceLength) yield
+    yield* addTerms(sum, masks.slice(at, at + masksAtOnce), width)
   }
   return ok(sum)
 }

@@ -10,6 +10,10 @@ import json
 import logging
 import os
 import struct
+import subprocess
+import sys
+import threading
+import time
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -19,7 +23,7 @@ from .errors import MyelinError
 log = logging.getLogger("myelin")
 
 _LENGTHS = struct.Struct("<II")
-_BUFFER_BYTES = 1 << 20
+_PIPE_BYTES = 1 << 20
 _END_SECONDS = 10
 # The parameters by which a task asks for masks or noise.
 _HIDING = ("isMasked", "updateClip", "updateNoise")
@@ -40,7 +44,9 @@ class Guard:
         self._words += [f"--fellow={fellow}" for fellow in fellows]
         self._has_demands = bool(self._words)
         self._words += [] if account is None else [f"--home={os.path.expanduser(account)}"]
-        self._process: asyncio.subprocess.Process | None = None
+        self._process: _Process | None = None
+        self._keeps_weights = False
+        self._weights_name: object = None
 
     async def prepare(self) -> None:
         """A token works once, so wrong demands or a damaged account must show before it is used."""
@@ -51,66 +57,101 @@ class Guard:
         """Whether the result of a task with these parameters may leave only through the guard."""
         return self._has_demands or any(name in parameters for name in _HIDING)
 
-    async def call(self, call: str, body: bytes | bytearray = b"", **fields: Any) -> tuple[str, bytes]:
-        """Returns the action and the body of what may be sent."""
+    async def call(
+        self, call: str, body: bytes | bytearray | memoryview = b"", *, weights_name: object = None, **fields: Any
+    ) -> tuple[str, bytes]:
+        """Returns the action and the body of what may be sent.
+
+        The weights of a ``begin`` are not passed again if they have the ``weights_name``, such as a hash, of the last one."""
         process = self._process or await self._start()
-        assert process.stdin is not None
+        if call == "begin":
+            if self._keeps_weights and weights_name is not None and weights_name == self._weights_name:
+                body, fields = b"", {**fields, "hasLastWeights": True}
+            self._weights_name = weights_name
         header = json.dumps({"call": call, **fields}).encode()
-        process.stdin.write(_LENGTHS.pack(len(header), len(body)) + header)
-        # A pipe copies what it cannot take at once.
-        with contextlib.suppress(ConnectionError):
-            for at in range(0, len(body), _BUFFER_BYTES):
-                process.stdin.write(body[at : at + _BUFFER_BYTES])
-                await process.stdin.drain()
-        answer, result = await _read(process)
+        answer, result = await process.ask(_LENGTHS.pack(len(header), len(body)) + header, body)
         return answer.get("action", ""), result
 
     async def close(self) -> None:
         process, self._process = self._process, None
-        if process is None or process.stdin is None:
-            return
-        process.stdin.close()
-        try:
-            with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(process.communicate(), _END_SECONDS)
-        finally:
-            if process.returncode is None:
-                with contextlib.suppress(ProcessLookupError):
-                    process.kill()
-                await process.wait()
+        self._weights_name = None
+        if process is not None:
+            await process.close()
 
-    async def _start(self) -> asyncio.subprocess.Process:
-        self._process = await asyncio.create_subprocess_exec(
-            *_runtime.command(),
-            *["learn", "guard", *self._words],
-            stdin=asyncio.subprocess.PIPE,
-            stdout=asyncio.subprocess.PIPE,
-            env=_runtime.environment(),
-            limit=_BUFFER_BYTES,
-        )
-        greeting, _ = await _read(self._process)
+    async def _start(self) -> _Process:
+        process = self._process = _Process([*_runtime.command(), "learn", "guard", *self._words])
+        greeting, _ = await process.ask()
+        self._keeps_weights = greeting.get("keepsWeights", False)
         log.info("other workers can name this one as their fellow %s", greeting["agent"])
-        return self._process
+        return process
 
 
 class GuardError(MyelinError):
     """Its message has no values of the worker, so the coordinator may hear it."""
 
 
-async def _read(process: asyncio.subprocess.Process) -> tuple[dict[str, Any], bytes]:
-    assert process.stdout is not None
-    while True:
+class _Process:
+    """A thread uses its pipes, since those of asyncio copy each byte several times."""
+
+    def __init__(self, words: Sequence[str]) -> None:
+        self._child = subprocess.Popen(
+            words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=_runtime.environment()
+        )
+        assert self._child.stdin is not None and self._child.stdout is not None
+        self._input, self._output = self._child.stdin, self._child.stdout
+        self._busy = threading.Lock()
+        if sys.platform == "linux":
+            import fcntl
+
+            for pipe in (self._input, self._output):
+                with contextlib.suppress(OSError):
+                    fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, _PIPE_BYTES)
+
+    async def ask(self, *parts: bytes | bytearray | memoryview) -> tuple[dict[str, Any], bytes]:
+        """Writes the parts of a frame, and returns the next answer."""
+        return await asyncio.to_thread(self._exchange, parts)
+
+    async def close(self) -> None:
         try:
-            header_bytes, body_bytes = _LENGTHS.unpack(await process.stdout.readexactly(_LENGTHS.size))
-            header = json.loads(await process.stdout.readexactly(header_bytes))
-            body = await process.stdout.readexactly(body_bytes)
-        except asyncio.IncompleteReadError as error:
+            # A call that was cancelled still has the pipes, and its answer is not needed.
+            if self._busy.locked():
+                self._child.kill()
+            else:
+                self._close_input()
+            deadline = time.monotonic() + _END_SECONDS
+            while self._child.poll() is None and time.monotonic() < deadline:
+                await asyncio.sleep(0.01)
+        finally:
+            self._child.kill()
+            self._child.wait()
+            with self._busy:
+                self._close_input()
+                self._output.close()
+
+    def _close_input(self) -> None:
+        with contextlib.suppress(OSError):
+            self._input.close()
+
+    def _exchange(self, parts: Sequence[bytes | bytearray | memoryview]) -> tuple[dict[str, Any], bytes]:
+        with self._busy:
+            # A process that has ended may have said why.
+            with contextlib.suppress(OSError):
+                self._input.writelines(parts)
+                self._input.flush()
+            while True:
+                header_bytes, body_bytes = _LENGTHS.unpack(self._read(_LENGTHS.size))
+                header, body = json.loads(self._read(header_bytes)), self._read(body_bytes)
+                if "error" in header:
+                    code, message = header["error"]["code"], header["error"]["message"]
+                    is_about_task = code in ("LEARNING_TASK_INVALID", "LEARNING_WEIGHTS_INVALID")
+                    raise (GuardError if is_about_task else MyelinError)(code, message, "usage")
+                if "note" not in header:
+                    return header, body
+                log.warning("%s", header["note"])
+
+    def _read(self, length: int) -> bytes:
+        read = self._output.read(length)
+        if len(read) < length:
             message = "the process that hides the updates has ended; see the standard error"
-            raise MyelinError("CLI_SWARM", message, "usage") from error
-        if "error" in header:
-            code = header["error"]["code"]
-            is_about_task = code in ("LEARNING_TASK_INVALID", "LEARNING_WEIGHTS_INVALID")
-            raise (GuardError if is_about_task else MyelinError)(code, header["error"]["message"], "usage")
-        if "note" not in header:
-            return header, body
-        log.warning("%s", header["note"])
+            raise MyelinError("CLI_SWARM", message, "usage")
+        return read

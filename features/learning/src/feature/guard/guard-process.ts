@@ -1,5 +1,6 @@
 // The guard of a worker as a process. Each call and each answer is a frame: the lengths of a header and of a body as
 // little-endian 32-bit numbers, the header as JSON, and the body. The first frame names the agent that signs.
+// A `begin` with `hasLastWeights` has no body, and takes that of the one before.
 
 import { emptyBytes, type Logger, MyelinError, utf8Decode, utf8Encode } from '@myelin/base'
 import { fileStore, systemRandom } from '@myelin/base/system'
@@ -16,7 +17,7 @@ import { lockTraining } from '../training-folder.ts'
 const headerBytesMax = 2 ** 20
 
 type Call =
-  | ({ readonly call: 'begin' } & Omit<WholeTask, 'body'>)
+  | ({ readonly call: 'begin'; readonly hasLastWeights?: boolean } & Omit<WholeTask, 'body'>)
   | { readonly call: 'update'; readonly examples: number }
   | {
       readonly call: 'measure'
@@ -44,11 +45,13 @@ export async function serveGuard(options: GuardOptions, host: TrainingHost, stop
       epsilon,
       isPrivate: options.private,
       random: systemRandom,
+      // The program reads each answer to its end before it calls again.
+      reusesMemory: true,
       signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
       store: home === undefined ? undefined : fileStore(home),
       onNote: (note) => write({ note }),
     })
-    write({ agent: agent.id })
+    write({ agent: agent.id, keepsWeights: true })
     for (let frame = await input.frame(); frame !== undefined; frame = await input.frame()) {
       const { body, ...header } = await answer(guard, frame.call, frame.body)
       write(header, body)
@@ -106,6 +109,8 @@ function write(header: object, body: Uint8Array = emptyBytes): void {
 class Input {
   readonly #chunks: AsyncIterator<Uint8Array>
   #rest: Uint8Array = emptyBytes
+  /** The last bodies of these calls. The next ones overwrite them, since new memory costs more time than reading. */
+  readonly #last: Record<'begin' | 'update', Uint8Array> = { begin: emptyBytes, update: emptyBytes }
 
   constructor(stream: AsyncIterable<Uint8Array>) {
     this.#chunks = stream[Symbol.asyncIterator]()
@@ -113,18 +118,30 @@ class Input {
 
   /** Resolves to undefined at the end. */
   async frame(): Promise<{ readonly call: Call; readonly body: Uint8Array } | undefined> {
-    const lengths = await this.#read(8)
+    const lengths = await this.#read(new Uint8Array(8))
     if (lengths === undefined) return undefined
     const view = new DataView(lengths.buffer)
     if (view.getUint32(0, true) > headerBytesMax)
       throw usageError('the input is no frame; let myelin.swarm.work start this command')
-    const header = await this.#read(view.getUint32(0, true))
-    const body = await this.#read(view.getUint32(4, true))
-    return header && body && { call: JSON.parse(utf8Decode(header) ?? ''), body }
+    const header = await this.#read(new Uint8Array(view.getUint32(0, true)))
+    if (header === undefined) return undefined
+    const call: Call = JSON.parse(utf8Decode(header) ?? '')
+    if (call.call === 'begin' && call.hasLastWeights === true)
+      return { call, body: this.#last.begin }
+    const body = await this.#read(this.#room(call, view.getUint32(4, true)))
+    return body && { call, body }
   }
 
-  async #read(length: number): Promise<Uint8Array | undefined> {
-    const bytes = new Uint8Array(length)
+  /** Other weights always get another view, by which the guard tells them apart. */
+  #room({ call }: Call, length: number): Uint8Array {
+    if (call !== 'begin' && call !== 'update') return new Uint8Array(length)
+    const last = this.#last[call]
+    this.#last[call] = last.length >= length ? last.subarray(0, length) : new Uint8Array(length)
+    return this.#last[call]
+  }
+
+  async #read(bytes: Uint8Array): Promise<Uint8Array | undefined> {
+    const { length } = bytes
     for (let at = 0; at < length; ) {
       if (this.#rest.length === 0) {
         const next = await this.#chunks.next()
