@@ -173,6 +173,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
       subscriptions.changed(agent)
     },
     isNeeded: (agent) => deliverySender.hasPending(agent),
+    isListening: (link) => subscriptions.isListening(link),
     sessionEnded: (link) => datagrams.sessionEnded(link),
   })
   // A gain takes nothing from peers that have a session, and a mesh of thousands has many.

@@ -155,6 +155,17 @@ export class FabricPeers {
     }
   }
 
+  /**
+   * Keeps quiet sessions open with the peers from which a feature awaits news, unless the pool needs their place. It
+   * opens no session.
+   * @internal
+   */
+  listenTo(awaits: (agent: AgentId) => boolean): Disposable {
+    const { listeners } = this.#parts.connections
+    listeners.add(awaits)
+    return { [Symbol.dispose]: () => void listeners.delete(awaits) }
+  }
+
   /** Whether the agent opens a session with this peer whenever there is none. */
   isKept(agent: AgentId): boolean {
     return this.#parts.connections.keeper.isKept(agent)

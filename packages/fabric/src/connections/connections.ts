@@ -63,12 +63,15 @@ export interface ConnectionParts {
   changed(agent: AgentId): void
   /** Whether the peer has to be reached although nothing is under way. */
   isNeeded(agent: AgentId): boolean
+  isListening(link: Link): boolean
   sessionEnded(link: Link): void
 }
 
 export class Connections {
   readonly book = new AddressBook()
   readonly links = new Links()
+  /** Each says whether a feature waits for news from a peer. */
+  readonly listeners = new Set<(agent: AgentId) => boolean>()
   /** Callers that were admitted and may hold their session to be open. Each resolves when it is, or has failed. */
   readonly openings = new Map<AgentId, Promise<void>>()
   readonly events: PeerEvents
@@ -100,6 +103,9 @@ export class Connections {
       links,
       options: parts.pool,
       isNeeded: (agent) => this.keeper.isKept(agent) || parts.isNeeded(agent),
+      isListening: (link) =>
+        parts.isListening(link) ||
+        this.listeners.values().some((awaits) => awaits(link.session.peer.agent)),
       replace: (link) => void this.#replace(link),
       unhealthy: (link, fault) => this.#unhealthy(link, fault),
       retire: (link) => retire(link),

@@ -62,6 +62,8 @@ export interface PoolParts {
   readonly options: PoolOptions
   /** Whether the peer has to stay connected, used or not. */
   isNeeded(agent: AgentId): boolean
+  /** Whether this agent waits for what the peer may send in a session. It then ends only to make room. */
+  isListening(link: Link): boolean
   /** Opens a replacement for the session, which then hands over. */
   replace(link: Link): void
   unhealthy(link: Link, fault: HealthFault): void
@@ -227,7 +229,7 @@ export class Pool {
   }
 
   #check(): void {
-    const { clock, links, isNeeded, replace, retire, unhealthy } = this.#parts
+    const { clock, links, isNeeded, isListening, replace, retire, unhealthy } = this.#parts
     const { idleMs, lifetimeMs, sessionsMin, checkMs } = this.#options
     const nowMs = clock.monotonicMs()
     this.#timer = clock.setTimer(checkMs, () => this.#check())
@@ -242,7 +244,8 @@ export class Pool {
         unhealthy(link, fault)
       }
     }
-    const idle = this.#idleOnes().filter((link) => nowMs - link.activeMs >= idleMs)
+    const isUnused = (link: Link) => nowMs - link.activeMs >= idleMs && !isListening(link)
+    const idle = this.#idleOnes().filter(isUnused)
     for (const link of idle.slice(0, Math.max(0, idle.length - sessionsMin)))
       this.#evict(link, 'idle')
     for (const link of links.dialled) {
@@ -252,8 +255,7 @@ export class Pool {
       // that is held back would keep the messages of both sides waiting.
       if (!isOld || link.session.isHeldBack || links.all(agent).some((other) => other.isReplaced))
         continue
-      if (!isNeeded(agent) && this.#isIdle(link) && nowMs - link.activeMs >= idleMs)
-        this.#evict(link, 'lifetime')
+      if (!isNeeded(agent) && this.#isIdle(link) && isUnused(link)) this.#evict(link, 'lifetime')
       else {
         this.#evicted.lifetime += 1
         replace(link)

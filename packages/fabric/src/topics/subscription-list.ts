@@ -14,6 +14,8 @@ import { resourceOfTopic } from './topic.ts'
 const tellAgainMs = 1000
 /** How long the peer has to confirm a frame. */
 const confirmMs = 60_000
+/** Every daemon subscribes to some of these, and only takes what connected peers have to say. */
+const ownTopics = 'myelin/'
 
 export interface SubscriptionListParts {
   readonly clock: Clock
@@ -53,6 +55,10 @@ export class SubscriptionList {
     const all = this.#parts.patterns()
     if (all.length === 0) return
     for (const link of this.#parts.connections().links.all(agent)) void this.#tellWhole(link, all)
+  }
+
+  isListening(link: Link): boolean {
+    return this.#parts.patterns().some((one) => !one.startsWith(ownTopics) && mayKnow(link, one))
   }
 
   async #tellChanges(): Promise<void> {

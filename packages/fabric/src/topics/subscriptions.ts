@@ -137,6 +137,11 @@ export class Subscriptions {
     }
   }
 
+  /** Whether the program subscribes to something that the peer of a session may publish. */
+  isListening(link: Link): boolean {
+    return this.#list.isListening(link)
+  }
+
   /** Called when a peer has a new session or new rights. */
   changed(agent: AgentId): void {
     this.#list.review(agent)
