@@ -92,6 +92,8 @@ export class Vaults implements FeatureDuties {
     handle<Uint8Array>(questionType, ({ from, payload }) => this.#answer(from, payload))
     handle<Uint8Array>(parcelType, (message) => this.#receive(message))
     handle<Uint8Array>(invitationType, ({ from, payload }) => this.#invited(from, payload))
+    // A member that cannot call this agent has only the session for its changes.
+    this.#watching.use(agent.listenTo((peer) => this.#sharesWith(peer)))
     this.#watching.use(guard.watch(() => this.#shelf?.review()))
     this.#watching.use(
       agent.watchPeers((event) => {
@@ -348,6 +350,11 @@ export class Vaults implements FeatureDuties {
   async #filled({ copy, isJoined }: Found, signal?: AbortSignal): Promise<Vault> {
     if (isJoined) await copy.fill(signal)
     return copy.vault
+  }
+
+  #sharesWith(peer: AgentId): boolean {
+    const copies = this.#shelf?.copies.values()
+    return copies?.some(({ exchange }) => exchange.members().includes(peer)) === true
   }
 
   #met(peer: AgentId): void {
