@@ -66,7 +66,8 @@ export const roleRules = {
 export type SessionAgent = Pick<
   Agent,
   'id' | 'handle' | 'peers' | 'request' | 'send' | 'closeSignal'
->
+> &
+  Partial<Pick<Agent, 'keep'>>
 
 interface Posting {
   readonly ttlMs?: number
@@ -85,6 +86,7 @@ export class Channel implements Disposable {
   readonly #seen = new RecentMap<string, { isHandled: boolean }>(seenMax)
   readonly #waiting = new Set<() => void>()
   #handler: Disposable | undefined
+  #kept: Disposable | undefined
 
   constructor(agent: SessionAgent, options: SessionRoleOptions) {
     const { sessionId, signal, clock = systemClock, random = systemRandom } = options
@@ -124,7 +126,7 @@ export class Channel implements Disposable {
     const { agent, sessionId } = this
     const id = hexEncode(this.random.fill(new Uint8Array(8)))
     const payload = encodeMessage({ ...message, sessionId, id })
-    if (agent.peers().some((peer) => peer.agent === to)) {
+    if (this.#isConnected(to)) {
       try {
         await agent.request(to, 'coordination', payload, { stallMs: requestMs })
         return
@@ -134,6 +136,14 @@ export class Channel implements Disposable {
     }
     const { receipt = 'none', ttlMs = lastingMs } = posting
     await agent.send(to, 'coordination', payload, { receipt, ttlMs: Math.max(1, ttlMs) })
+  }
+
+  /**
+   * Stays connected with the agent above, which may be unable to call this one. An agent that is reached only by mail
+   * is left alone.
+   */
+  stayWith(above: AgentId): void {
+    if (!this.signal.aborted && this.#isConnected(above)) this.#kept ??= this.agent.keep?.(above)
   }
 
   /** Waits until the condition holds or the monotonic time has come. Throws if the role is stopped. */
@@ -171,6 +181,11 @@ export class Channel implements Disposable {
 
   [Symbol.dispose](): void {
     this.#handler?.[Symbol.dispose]()
+    this.#kept?.[Symbol.dispose]()
     this.#stop.abort()
+  }
+
+  #isConnected(to: AgentId): boolean {
+    return this.agent.peers().some((peer) => peer.agent === to)
   }
 }

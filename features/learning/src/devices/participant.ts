@@ -181,14 +181,17 @@ export class Participant {
   #send(message: Upward): void {
     const ttlMs = Math.max(lastingMs, this.#roundMs)
     const posting = { ttlMs, ...(message.kind === 'join' && { receipt: 'read' as const }) }
-    this.#channel.send(this.#above, message, posting).catch((cause: unknown) => {
-      // A session that answers has the `join`, whatever has become of its receipt.
-      if (this.#end !== undefined || (message.kind === 'join' && this.#roundMs > 0)) return
-      const text = `cannot take part in ${this.#channel.sessionId} at ${this.#above}: ${describeError(cause)}`
-      this.#channel.fail(
-        new LearningError('LEARNING_SWARM_FAILED', text, { kind: 'recoverable', cause }),
-      )
-    })
+    const sent = this.#channel.send(this.#above, message, posting)
+    sent
+      .then(() => this.#channel.stayWith(this.#above))
+      .catch((cause: unknown) => {
+        // A session that answers has the `join`, whatever has become of its receipt.
+        if (this.#end !== undefined || (message.kind === 'join' && this.#roundMs > 0)) return
+        const text = `cannot take part in ${this.#channel.sessionId} at ${this.#above}: ${describeError(cause)}`
+        this.#channel.fail(
+          new LearningError('LEARNING_SWARM_FAILED', text, { kind: 'recoverable', cause }),
+        )
+      })
   }
 }
 

@@ -26,7 +26,8 @@ import { SecondServer } from './second-server.ts'
 
 /** Options of `runSecondServer`. */
 export interface SecondServerOptions {
-  readonly agent: Pick<Agent, 'connect' | 'handle' | 'request' | 'send' | 'watchPeers'>
+  readonly agent: Pick<Agent, 'connect' | 'handle' | 'request' | 'send' | 'watchPeers'> &
+    Partial<Pick<Agent, 'keep'>>
   /** Signs the key for which workers encrypt. */
   readonly signer: StatementSigner
   /** The first server. No other agent is answered. */
@@ -74,6 +75,8 @@ export async function runSecondServer(options: SecondServerOptions): Promise<voi
       const client = await connectCoordinator(agent, options.coordinator, signal)
       coordinator = client.coordinator
       await client.registerAgent(metadata)
+      // The pool would end the session in a long round, and the coordinator would take this server for gone.
+      using _kept = agent.keep?.(client.coordinator)
       onReady?.()
       await lost.promise
     } catch (error) {
