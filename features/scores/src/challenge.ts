@@ -3,7 +3,7 @@
 
 import { parseBoundedJson, type Random } from '@myelin/base'
 import { printable } from '@myelin/command'
-import { inputNames, readSchema } from '@myelin/learning/scoring'
+import { caseless, inputNames, readSchema } from '@myelin/learning/scoring'
 import type { Table, TableSchema } from '@myelin/learning/tables'
 import type { Schema } from '@myelin/wire'
 import {
@@ -92,7 +92,11 @@ export async function challenge(
   const target = schema.target.name
   if (commitment !== (options.commitment ?? commitment))
     throw scoreError('SCORE_MODEL', `the owner has committed to another model, ${commitment}`)
-  if (target !== (options.target ?? target))
+  const named = options.target ?? target
+  // A table may have two columns that differ only in letter case, and then the exact name counts.
+  const isOther =
+    named !== target && table.columns.includes(named) && table.columns.includes(target)
+  if (caseless(named) !== caseless(target) || isOther)
     throw scoreError('SCORE_MODEL', `the model predicts another column, "${printable(target)}"`)
 
   const drawn = await drawSamples(table, { schema, count, random, signal })

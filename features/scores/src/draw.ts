@@ -6,8 +6,10 @@ import {
   coderOf,
   expand,
   inputCount,
+  inputNames,
   readingFor,
   refusal,
+  withColumnNames,
 } from '@myelin/learning/scoring'
 import type { Table, TableSchema } from '@myelin/learning/tables'
 import { quantiseInput } from './quantise.ts'
@@ -22,9 +24,10 @@ interface Drawing {
 
 /** Rows without a label are left out. A class that the model lacks counts against it. Throws `LEARNING_DATASET_INVALID`. */
 export async function drawSamples(
-  table: Table,
+  given: Table,
   { schema, count, random, signal }: Drawing,
 ): Promise<Sample[]> {
+  const table = withColumnNames(given, [...inputNames(schema), schema.target.name])
   const code = batchCoder(schema, table)
   const labelAt = table.columns.indexOf(schema.target.name)
   const place = { name: table.name, column: schema.target.name }

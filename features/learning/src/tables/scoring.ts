@@ -1,6 +1,6 @@
 // For packages that compute the outputs of a model in another way. The package `myelin` does not export this entry.
 
-export { readTableOptions, refusal, tableOptions } from '@myelin/tables'
+export { caseless, readTableOptions, refusal, tableOptions, withColumnNames } from '@myelin/tables'
 export { layersOf } from '../network.ts'
 export { coderOf } from './cells/coder.ts'
 export { expand, hasRules, inputCount, inputNames, outputCount } from './schema.ts'

@@ -1,6 +1,6 @@
 // Reads the columns of a training from the table of a site, in the order of the setup.
 
-import { type Cell, shown, type Table } from '@myelin/tables'
+import { type Cell, shown, type Table, withColumnNames } from '@myelin/tables'
 import { SiteError } from './questions.ts'
 
 export interface RowSource {
@@ -20,10 +20,11 @@ export interface SiteRow {
 
 /** The last column is the target. Rows without one are passed over; it resolves with their number. */
 export async function eachRow(
-  { table, signal, onProgress }: RowSource,
+  { table: given, signal, onProgress }: RowSource,
   columns: readonly string[],
   take: (row: SiteRow) => void,
 ): Promise<number> {
+  const table = withColumnNames(given, columns)
   const places = columns.map((name) => table.columns.indexOf(name))
   const lacking = columns[places.indexOf(-1)]
   if (lacking !== undefined) throw new SiteError(`its table has no column ${shown(lacking)}`)

@@ -3,6 +3,7 @@
 import { CliError, type OptionSpecs, type Output, printable, usageError } from '@myelin/command'
 import { cleanText, type Table, tableOptions } from '@myelin/tables'
 import type { TableSchema } from '../../tables/schema.ts'
+import { withInputNames } from '../../tables/use/batch-coder.ts'
 import type { PredictedBatch, PredictOptions } from '../../tables/use/predict.ts'
 import { RowPrinter } from './predicted-rows.ts'
 
@@ -69,12 +70,13 @@ export async function printPredictions(
 
 /** A script that computes with such a column would join strings. */
 function columnWithQuotedNumber(
-  { inputs }: TableSchema,
-  { columns }: Table,
+  schema: TableSchema,
+  table: Table,
   { rows }: PredictedBatch,
 ): string | undefined {
   const isQuoted = (cell: unknown): boolean => typeof cell === 'string' && numberOrGap.test(cell)
-  const used = new Set(inputs.map(({ name }) => name))
+  const used = new Set(schema.inputs.map(({ name }) => name))
+  const { columns } = withInputNames(schema, table)
   return columns.find((name, at) => !used.has(name) && rows.some((cells) => isQuoted(cells[at])))
 }
 

@@ -13,6 +13,7 @@ import { requireDenseForm, type TableModel } from '../table-model.ts'
 import type { TableReport, TableRound } from '../table-report.ts'
 import { tableModelToFile } from '../use/model-file.ts'
 import { withVerdict } from '../use/report-verdict.ts'
+import { agreeOnColumns } from './column-agreement.ts'
 import { asked, Fit, firstCandidates } from './fit.ts'
 import { planFit, type TablePlan } from './fit-plan.ts'
 import { noiseDelta, PassAccount, tableDelta } from './pass-account.ts'
@@ -214,9 +215,10 @@ async function finish(parts: Parts, state: Checkpoint, fit: Fit): Promise<TableO
 }
 
 async function survey(
-  { plan, roster, sum, random, account }: Parts,
+  { plan: given, roster, sum, random, account }: Parts,
   sites: Checkpoint['sites'],
 ): Promise<Checkpoint> {
+  const { plan, columns } = agreeOnColumns(given, roster, liarsIn(given))
   const { target, seed, epsilon, task, classes } = plan
   const isNamed = task === 'classes' || classes !== undefined
   const setup: Setup = {
@@ -224,7 +226,7 @@ async function survey(
     seed,
     hasBudget: epsilon !== undefined,
     ...(plan.rule && { isRobust: true }),
-    columns: agreeOnColumns(plan, roster),
+    columns,
     categorical: isNamed ? [...plan.categorical, target] : plan.categorical,
   }
   roster.setUp(setup)
@@ -252,26 +254,4 @@ function liarsIn({ rule, sites }: TablePlan): number {
 
 function namesOf({ sites }: SiteRoster): Record<string, string> {
   return Object.fromEntries(sites.map(({ agent, presence }) => [agent, presence.name]))
-}
-
-/** A column that one site lacks may be a misspelt one, so it is not left out in silence. */
-function agreeOnColumns(plan: TablePlan, roster: SiteRoster): string[] {
-  const [{ target, ignore, categorical, numeric = [] }, { sites }] = [plan, roster]
-  const named = sites.flatMap(({ presence }) => [...new Set(presence.columns)])
-  const all = Map.groupBy(named, String)
-  const unknown = [target, ...ignore, ...categorical, ...numeric].find((name) => !all.has(name))
-  if (unknown !== undefined) {
-    const some = [...all.keys()].slice(0, 20).map(shown).join(', ')
-    throw unusable(`no table has a column ${shown(unknown)}; they have ${some}`)
-  }
-  const common = [...all.keys()].filter((name) => all.get(name)!.length > liarsIn(plan))
-  const inputs = common.filter((name) => ![target, '', ...ignore].includes(name)).sort()
-  if (inputs.length === 0) throw unusable(`there is no column besides ${shown(target)}`)
-  for (const site of sites) {
-    const lacking = [target, ...inputs].find((name) => !site.presence.columns.includes(name))
-    if (lacking === undefined) continue
-    const mend = lacking === target ? 'rename it there' : 'rename it there, or start with --ignore'
-    roster.exclude(site, `has no column ${shown(lacking)}; ${mend}`, unusable)
-  }
-  return [...inputs, target]
 }

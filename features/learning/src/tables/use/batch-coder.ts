@@ -8,6 +8,7 @@ import {
   refusal,
   shown,
   type Table,
+  withColumnNames,
 } from '@myelin/tables'
 import { isBlankWord } from '../cells/amounts.ts'
 import { coderOf, valueIn } from '../cells/coder.ts'
@@ -20,6 +21,11 @@ type BatchCoder = (batch: RowBatch) => {
   codes: Float32Array
   unknownCells: number[]
   farCells: number[]
+}
+
+/** The table with its columns spelt as the inputs of the model are. The target stands for none of them. */
+export function withInputNames(schema: TableSchema, table: Table): Table {
+  return withColumnNames(table, inputNames(schema), [schema.target.name])
 }
 
 /** The options of `batches` for a coder. `more` names further columns to read. */

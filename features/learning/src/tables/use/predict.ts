@@ -6,6 +6,7 @@ import {
   columnName,
   type RowBatch,
   refusal,
+  respellings,
   shown,
   type Table,
   tableOfRows,
@@ -23,7 +24,7 @@ import {
   type TargetColumn,
 } from '../schema.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
-import { batchCoder, missingDates, readingFor } from './batch-coder.ts'
+import { batchCoder, missingDates, readingFor, withInputNames } from './batch-coder.ts'
 
 /** So many rows are computed at once: with the widest layer, they take 4 MiB. */
 const rowsAtOnce = 256
@@ -61,8 +62,8 @@ export interface PredictOptions extends Pick<BatchOptions, 'keepsTexts' | 'signa
 }
 
 /**
- * Reads a table in a stream and yields its rows with their predictions. Its columns may have any order, and those that
- * the model does not use are copied. Throws `LEARNING_DATASET_INVALID` for a text where a number belongs, and for a
+ * Reads a table in a stream and yields its rows with their predictions. Its columns may have any order and letter case,
+ * and those that the model does not use are copied. Throws `LEARNING_DATASET_INVALID` for a text where a number belongs, and for a
  * missing column, unless it is one of dates. That counts as empty, with a warning.
  */
 export async function* predict(
@@ -95,9 +96,10 @@ export interface Scorer {
 /** Does what `predict` does, with the outputs of a scorer. */
 export async function* predictBy(
   { schema, rowsAtOnce, score }: Scorer,
-  table: Table,
+  given: Table,
   { hasProbabilities = false, parsesAll, onWarning = warnOfDates, ...options }: PredictOptions = {},
 ): AsyncGenerator<PredictedBatch> {
+  const table = withInputNames(schema, given)
   const dates = missingDates(schema, table)
   const code = batchCoder(schema, table, dates)
   for (const name of dates)
@@ -148,18 +150,31 @@ export async function predictRows(
     hasProbabilities: is.flag,
     onWarning: is.callback,
   })
-  const used = new Set(inputNames(model.schema))
-  // Other fields may hold anything. What is no object is left for `tableOfRows` to refuse.
+  const inputsOf = inputPicker(model.schema)
+  // What is no object is left for `tableOfRows` to refuse.
   const objects = [...rows].map((row) =>
-    Object(row) === row && !Array.isArray(row)
-      ? Object.fromEntries(Object.entries(row).filter(([key]) => used.has(columnName(key))))
-      : row,
+    Object(row) === row && !Array.isArray(row) ? inputsOf(row) : row,
   )
   if (objects.length === 0) return []
   const all: Prediction[] = []
   for await (const { predictions } of predict(model, tableOfRows('rows', objects), options))
     for (const one of predictions) all.push(one)
   return all
+}
+
+/** Each object may spell its keys in its own way. Other fields may hold anything. */
+function inputPicker(schema: TableSchema): (row: object) => object {
+  const names = inputNames(schema)
+  const used = new Set(names)
+  return (row) => {
+    const entries = Object.entries(row)
+    const columns = entries.map(([key]) => columnName(key))
+    const renamed = respellings({ name: 'rows', columns }, names, [schema.target.name])
+    const named = entries.map(
+      ([key, value], at) => [renamed.get(columns[at]!) ?? key, value] as const,
+    )
+    return Object.fromEntries(named.filter(([key]) => used.has(columnName(key))))
+  }
 }
 
 /** A class as the cell that it was made of. */

@@ -22,9 +22,14 @@ import { alone, madeUp, siteOf } from './sites.ts'
 
 const slow = { tags: ['slow'] }
 
-function training(names = 'ab', wishes: Partial<TablePlan> = {}) {
-  const table = madeUp('t', 60, (random, at) => ({ x: at, y: 2 * at + random.between(0, 1) }))
-  const sites = new Map(Array.from(names, (name) => [name, siteOf(table)]))
+function training(names = 'ab', wishes: Partial<TablePlan> = {}, headers: string[][] = []) {
+  const tableOf = ([x = 'x', y = 'y', ...more]: string[] = []) =>
+    madeUp('t', 60, (random, at) => ({
+      [x]: at,
+      [y]: 2 * at + random.between(0, 1),
+      ...Object.fromEntries(more.map((name) => [name, at % 7])),
+    }))
+  const sites = new Map(Array.from(names, (name, at) => [name, siteOf(tableOf(headers[at]))]))
   const endings: unknown[] = []
   const line = siteLine(names, async (name, { action, body }) => {
     assert.ok(line.present.has(name), 'it is away')
@@ -36,6 +41,7 @@ function training(names = 'ab', wishes: Partial<TablePlan> = {}) {
       await sites.get(name)!.answer(questionOf(task, task.parameters.setup), alone),
     )
   })
+  for (const [at, columns] of headers.entries()) line.present.set(names[at]!, { columns })
   const plan = {
     target: 'y',
     sites: names.length,
@@ -71,6 +77,29 @@ async function stoppedAfter(checkpoints: number): Promise<Store> {
   assert.deepEqual(endings, [])
   return store
 }
+
+test('the sites and the user may write the names of columns in any letter case', async () => {
+  const headers = [
+    ['AGE', 'Days', 'id'],
+    ['Age', 'days', 'ID'],
+    ['Age', 'days', 'Id'],
+  ]
+  const wishes = { target: 'DAYS', ignore: ['iD'], numeric: ['age'] }
+  const { schema } = (await training('abc', wishes, headers).train()).model
+  assert.deepEqual([schema.inputs.map(({ name }) => name), schema.target.name], [['Age'], 'days'])
+})
+
+test('columns that differ only in letter case need their exact names', async () => {
+  const both = ['x', 'ab', 'AB']
+  const { schema } = (await training('ab', { target: 'ab', numeric: ['X'] }, [both, both]).train())
+    .model
+  assert.deepEqual([schema.inputs.map(({ name }) => name), schema.target.name], [['AB', 'x'], 'ab'])
+  const refused = (wishes: Partial<TablePlan>, other: string[], message: RegExp) =>
+    assert.rejects(training('ab', wishes, [both, other]).train(), message)
+  await refused({ target: 'Ab' }, both, /unclear whether "ab" or "AB" is the column "Ab"/)
+  await refused({ target: 'ab' }, ['x', 'Ab'], /has no column/)
+  await refused({ target: 'x', ignore: ['X'] }, both, /cannot be ignored/)
+})
 
 test('a training gives the same model, at whichever checkpoint it was stopped', slow, async () => {
   const { model } = await training().train()

@@ -19,6 +19,27 @@ test('columns are found by name, and other columns do not matter', async () => {
   assert.deepEqual(await valuesOf(daysModel, []), [])
 })
 
+test('columns match in any letter case, and an exact name wins', async () => {
+  const loud = { SMOKES: true, Dose: 0.5, Ward: '3', AGE: 60 }
+  const rows = [loud, { ...row, age: 60, Age: 'x', AGE: [] }, { ...row, age: 60 }]
+  assert.deepEqual(await valuesOf(daysModel, rows), [120, 120, 120])
+  const [batch] = await Array.fromAsync(
+    predict(daysModel, tableOfRows('t', [{ ...loud, AGE: '60.0' }])),
+  )
+  assert.deepEqual([batch?.predictions, batch?.rows[0]?.[3]], [[{ prediction: 120 }], 60])
+})
+
+test('a column is not guessed among several, and the target stands for no input', async () => {
+  const { age: _, ...others } = row
+  const unclear = /unclear whether "Age" or "AGE" is the column "age"/
+  const twice = [{ ...others, Age: 1, AGE: 2 }]
+  await assert.rejects(valuesOf(daysModel, twice), unclear)
+  await assert.rejects(Array.fromAsync(predict(daysModel, tableOfRows('t', twice))), unclear)
+  const target = { ...daysModel.schema.target, name: 'Age' }
+  const model = { ...daysModel, schema: { ...daysModel.schema, target } }
+  await assert.rejects(valuesOf(model, [{ ...others, Age: 1 }]), /"age" is missing/)
+})
+
 test('a class comes back as the table had it, with probabilities if they are asked for', async () => {
   const rows = [
     { ...row, age: 40 },
@@ -59,7 +80,7 @@ test('new categories and unexpected empty cells are counted', async () => {
 })
 
 test('a missing column, a text for a number and an overflow are refused with their place', async () => {
-  await assert.rejects(predictRows(daysModel, [{ Age: 1, ward: 'north', smokes: true }]), {
+  await assert.rejects(predictRows(daysModel, [{ aeg: 1, ward: 'north', smokes: true }]), {
     code: 'LEARNING_DATASET_INVALID',
     message: /^rows: the columns "age", "dose" are missing/,
   })
