@@ -102,6 +102,26 @@ async function meetInLan(t: TestContext, family: 4 | 6): Promise<void> {
   await Promise.all(agents.map(({ connected }) => connected))
 }
 
+test('an agent that was started with --mesh reads its configuration again', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'myelin-mesh-'))
+  t.after(() => rm(folder, { recursive: true, force: true }))
+  const { cwd, environment, up } = await user(folder)
+  const file = join(cwd, 'myelin.toml')
+  await writeFile(file, '[log]\nlevel = "info"\n')
+  await using first = up()
+  await first.line(/^address /)
+  await using second = up()
+  await Promise.all([first, second].map((one) => one.line(/peer-connected/)))
+  const run = async (...words: string[]) => {
+    const { stdout, stderr } = await runMyelin([...words, '--json'], { cwd, environment })
+    return JSON.parse(stdout || stderr)
+  }
+  assert.deepEqual(await run('config', 'reload'), { changed: [], waiting: [] })
+  await writeFile(file, '[log]\nlevel = "debug"\n')
+  assert.deepEqual(await run('config', 'reload'), { changed: ['log.level'], waiting: [] })
+  assert.equal((await run('peers')).peers.length, 1)
+})
+
 test('workers find their coordinator by themselves, and train', async () => {
   const words = ['swarm', '--json', '--discovery', 'mdns', '--agents', '2']
   const { stdout, stderr } = await runMyelin([...words, '--rounds', '1', '--examples', '200'])

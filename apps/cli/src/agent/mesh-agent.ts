@@ -37,8 +37,13 @@ interface MeshRequest extends AgentRequest {
   }
 }
 
+interface MeshSettings extends AgentSettings {
+  /** With `--mesh`: reads the configuration of the same agent again. */
+  readonly readAgain?: () => Promise<Configuration>
+}
+
 /** Like `loadAgentSettings`. With `--mesh` there is always a home, which this process occupies until it ends. */
-export async function loadMeshSettings(request: MeshRequest): Promise<AgentSettings> {
+export async function loadMeshSettings(request: MeshRequest): Promise<MeshSettings> {
   const { options, environment } = request
   if (!options.mesh && options['mesh-key'] === undefined)
     return await loadAgentSettings({ ...request, finds: 'running' })
@@ -54,7 +59,7 @@ export async function loadMeshSettings(request: MeshRequest): Promise<AgentSetti
     home: string,
     isBeside: boolean,
     name?: string,
-  ): Promise<AgentSettings> => {
+  ): Promise<MeshSettings> => {
     const own = await withHostSettings({ ...request, flags, home })
     return {
       configuration: { ...withMesh(own, inMesh, isBeside), name: name ?? own.value.name },
@@ -62,6 +67,7 @@ export async function loadMeshSettings(request: MeshRequest): Promise<AgentSetti
       home,
       passphrase: passphraseOf(environment),
       isLogWished: isGiven(own, 'log.level'),
+      readAgain: async () => (await settingsOf(home, isBeside, name)).configuration,
     }
   }
   const { home: configured = homeByDefault, name } = loaded.value

@@ -30,7 +30,6 @@ export const up = defineCommand({
     const { options, environment, output, signal } = context
     const flags = settingFlags(options, output.isJson)
     const settings = await loadMeshSettings({ options, environment, flags, isStart: true })
-    const isByItself = options.mesh || options['mesh-key'] !== undefined
     const readAgain = async () =>
       (await loadAgentSettings({ options, environment, flags, isQuiet: true, isStart: true }))
         .configuration
@@ -53,7 +52,7 @@ export const up = defineCommand({
         void noteFilesInUse(settings.home, { configuration: settings.configuration, files })
         if (output.isTerminal) tellOfMail(mail.box, output)
       },
-      ...(isByItself ? {} : { readAgain }),
+      readAgain: settings.readAgain ?? readAgain,
     })
     return 0
   },
