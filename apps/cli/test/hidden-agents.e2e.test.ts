@@ -28,5 +28,13 @@ test('a wait that only a running agent can end has a message', { tags: ['slow'] 
   await run('trust', 'add', ann.id)
   const { stderr } = await run('send', ann.id, 'data', 'hello', '--path', 'mix')
   assert.match(stderr, /the mail is stored.*start it with: myelin up/s)
-  assert.match((await run('outbox')).stdout, /waits for the path mix/)
+  const outbox = await run('outbox')
+  assert.match(outbox.stdout, /waits for the path mix/)
+  const advices = [
+    stderr,
+    outbox.stdout,
+    (await run('config', 'reload')).stderr,
+    (await run('invite')).stderr,
+  ]
+  for (const text of advices) assert.ok(text.includes(`myelin up --home ${home}`), text)
 })

@@ -3,17 +3,24 @@
 import { MyelinError, silentLogger } from '@myelin/base'
 import type { AgentCalls } from '@myelin/command'
 import { usageError } from '@myelin/command'
+import { NodeError } from '@myelin/feature'
 import type { Configuration, Control, ControlMethods, NodeAgent } from '@myelin/node'
 import { builtInFeatures } from '@myelin/node/features'
-import type { AgentSettings } from './agent-home.ts'
+import { type AgentSettings, upCommand } from './agent-home.ts'
 import { unlessEndless } from './idle-wait.ts'
 
 export type AgentControl = AgentCalls<ControlMethods>
 
 /** Connects to the daemon of the home. Throws `NODE_DAEMON_ABSENT` if none is running. */
-export async function openDaemonControl({ home }: AgentSettings): Promise<AgentControl> {
+export async function openDaemonControl(settings: AgentSettings): Promise<AgentControl> {
   const { connectControl } = await import('@myelin/node')
-  return wrap(await connectControl(home), true, async () => {})
+  const up = upCommand(settings)
+  const control = await connectControl(settings.home).catch((cause: unknown) => {
+    if (!(cause instanceof MyelinError) || cause.code !== 'NODE_DAEMON_ABSENT') throw cause
+    const message = `the agent in ${settings.home} is not running; start it with: ${up}`
+    throw new NodeError('NODE_DAEMON_ABSENT', message, { cause: cause.cause, kind: 'usage' })
+  })
+  return wrap(control, { isDaemon: true, up, close: async () => {} })
 }
 
 /** Connects to the daemon of the home, or opens the home itself. */
@@ -29,9 +36,10 @@ export async function openAgentControl(settings: AgentSettings): Promise<AgentCo
 
 /** Opens the home itself for one call. `begin` runs before the call. */
 export async function openHome(
-  { configuration, home, passphrase, claim }: AgentSettings,
+  settings: AgentSettings,
   begin: (agent: NodeAgent) => Promise<unknown> = async () => {},
 ): Promise<AgentControl> {
+  const { configuration, home, passphrase, claim } = settings
   const { createAgentForOneCall } = await import('@myelin/node')
   // Several commands may run at the same time, and none of them needs a warning about the others.
   const logger = silentLogger
@@ -51,7 +59,7 @@ export async function openHome(
     await close()
     throw error
   }
-  return await ownControl(agent, close)
+  return await ownControl(agent, close, upCommand(settings))
 }
 
 /** For an agent that ends with its command, and so accepts no connections. */
@@ -65,19 +73,28 @@ export function withoutServices(configuration: Configuration): Configuration {
 export async function ownControl(
   agent: NodeAgent,
   close: () => Promise<void> = async () => {},
+  up = 'myelin up',
 ): Promise<AgentControl> {
   const { localControl } = await import('@myelin/node')
   const { systemClock: clock } = await import('@myelin/base/system')
-  return wrap(localControl({ agent, clock }), false, close)
+  return wrap(localControl({ agent, clock }), { isDaemon: false, up, close })
 }
 
-function wrap(control: Control, isDaemon: boolean, close: () => Promise<void>): AgentControl {
+interface Reach {
+  readonly isDaemon: boolean
+  /** The command that starts this agent, which the agent itself does not know. */
+  readonly up: string
+  readonly close: () => Promise<void>
+}
+
+function wrap(control: Control, { isDaemon, up, close }: Reach): AgentControl {
   const answered = async <Value>(answer: Promise<Value>) => {
     try {
-      return await (isDaemon ? answer : unlessEndless(answer))
+      return await (isDaemon ? answer : unlessEndless(answer, up))
     } catch (error) {
       const isParameter = error instanceof MyelinError && error.code === 'NODE_CONTROL'
-      throw isParameter && error.kind === 'usage' ? usageError(error.message) : error
+      if (!isParameter || error.kind !== 'usage') throw error
+      throw usageError(error.message.replace(/myelin up$/, () => up))
     }
   }
   return {

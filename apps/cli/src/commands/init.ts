@@ -168,7 +168,8 @@ async function checkSettings(
 async function requireNew(home: string, config: string): Promise<void> {
   const { isAgentHome } = await import('@myelin/node')
   if (isAgentHome(home)) {
-    const mend = 'start it with "myelin up", or name another folder with --home'
+    const up = `myelin up${home === homeByDefault ? '' : ` --home ${shellWord(home)}`}`
+    const mend = `start it with "${up}", or name another folder with --home`
     throw new CliError('CLI_HOME', `there is an agent in ${home} already; ${mend}`)
   }
   if (!existsSync(config)) return

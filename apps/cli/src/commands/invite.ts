@@ -93,14 +93,15 @@ export const invite = defineCommand({
 })
 
 /** The addresses at which the agent will listen, as far as they are known before it starts. */
-async function fixedAddresses({ configuration }: AgentSettings): Promise<string[]> {
+async function fixedAddresses(settings: AgentSettings): Promise<string[]> {
+  const { configuration } = settings
   const { lacksSiteCode } = await import('@myelin/transport/site-address')
   // The address of an agent behind a web site gets its code when it listens.
   const isFixed = (address: string) =>
     !/\/tcp\/0$|^\/ip4\/0\.0\.0\.0\/|^\/ip6\/::\//.test(address) && !lacksSiteCode(address)
   const addresses = [...configuration.announce, ...configuration.listen].filter(isFixed)
   if (addresses.length > 0) return addresses
-  const mend = 'start it with "myelin up", or give its address with --address'
+  const mend = `start it with "${upCommand(settings)}", or give its address with --address`
   throw new CliError(
     'CLI_INPUT',
     `the agent is not running, and the setting listen has no fixed address; ${mend}`,

@@ -9,7 +9,7 @@ import {
   timeoutOption,
 } from '@myelin/command'
 import { openAgentControl } from '../agent/agent-control.ts'
-import { loadAgentSettings } from '../agent/agent-home.ts'
+import { loadAgentSettings, upCommand } from '../agent/agent-home.ts'
 
 /** Room for a token in UTF-16, and for characters that were copied with it. */
 const tokenBytesMax = 32_768
@@ -57,7 +57,7 @@ export const join = defineCommand({
       `at ${remoteAddress}, ${security}, trusted here as ${roles.join(', ')}`,
       ...(control.isDaemon
         ? []
-        : ['this agent is not running; start it with "myelin up" to stay connected']),
+        : [`this agent is not running; start it with "${upCommand(settings)}" to stay connected`]),
     ])
     return 0
   },

@@ -2,7 +2,7 @@
 
 import { agentOptions, defineCommand, printable, printableReason } from '@myelin/command'
 import { openAgentControl } from '../agent/agent-control.ts'
-import { loadAgentSettings } from '../agent/agent-home.ts'
+import { loadAgentSettings, upCommand } from '../agent/agent-home.ts'
 
 export const outbox = defineCommand({
   name: 'outbox',
@@ -35,7 +35,7 @@ export const outbox = defineCommand({
         { wrap: 'REASON' },
       )
       if (!control.isDaemon)
-        yield 'This agent is not running. To send the mail, start it with: myelin up'
+        yield `This agent is not running. To send the mail, start it with: ${upCommand(settings)}`
     })
     return 0
   },

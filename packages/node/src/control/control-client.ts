@@ -1,6 +1,6 @@
 // The client of the control endpoint (control.ts).
 
-import { MyelinError } from '@myelin/base'
+import { MyelinError, shellWord } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { followPages, type ItemOf, toJsonForm } from '@myelin/feature/calls'
 import { type ByteStream, ipc, TransportError } from '@myelin/transport'
@@ -37,7 +37,7 @@ export async function connectControl(home: string): Promise<Control> {
     if (!(cause instanceof TransportError)) throw cause
     // A path is too long only if its folder does not exist.
     if (cause.code !== 'TRANSPORT_REFUSED' && cause.code !== 'TRANSPORT_ADDRESS') throw cause
-    const message = `the agent in ${home} is not running; start it with: myelin up`
+    const message = `the agent in ${home} is not running; start it with: myelin up --home ${shellWord(home)}`
     throw new NodeError('NODE_DAEMON_ABSENT', message, { cause, kind: 'usage' })
   }
 }

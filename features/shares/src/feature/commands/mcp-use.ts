@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { MyelinError } from '@myelin/base'
+import { MyelinError, shellWord } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { agentOptions, printableReason } from '@myelin/command'
 import { ShareError } from '../../errors.ts'
@@ -37,7 +37,8 @@ export const mcpUse = define({
       await (await own?.catch(() => undefined))?.[Symbol.asyncDispose]()
     }
     const connectOwn = async (signal: AbortSignal) => {
-      const absent = new ShareError('SHARE_BROKEN', 'your agent is not running; run: myelin up')
+      const up = `myelin up${options.home === undefined ? '' : ` --home ${shellWord(options.home)}`}`
+      const absent = new ShareError('SHARE_BROKEN', `your agent is not running; run: ${up}`)
       // An agent that is restarting must find its home free.
       if (hasDaemon) throw absent
       own ??= host.openAgent<ShareMethods>(options)
