@@ -87,15 +87,17 @@ export function changeToWords(
 ): Uint32Array {
   const width = changeWidth(change.length - 1)
   const most = fixedPointMax(width, members)
+  const write = width === 2 ? toFixedPointInPlace : scaleWithin
   for (const { name, tensor, part } of partsOf(change, model)) {
-    if (scaleWithin(part, examples * scaleOf(tensor, width), most)) continue
+    if (write(part, examples * scaleOf(tensor, width), most)) continue
     const bound = (most / scaleOf(tensor, width)).toExponential(1)
     const why = `its change times the examples must stay below ${bound}; scale the data, or lower the learning rate`
     throw unfit(`${theTensor(name)} does not fit a masked sum: ${why}`)
   }
-  if (examples > most) throw unfit('the number of examples does not fit a masked sum')
-  change[change.length - 1] = examples
-  return width === 2 ? toFixedPointInPlace(change) : toFixedPoint(change, width)
+  if (!write(change.fill(examples, -1).subarray(-1), 1, most))
+    throw unfit('the number of examples does not fit a masked sum')
+  if (width !== 2) return toFixedPoint(change, width)
+  return new Uint32Array(change.buffer, change.byteOffset, 2 * change.length)
 }
 
 /** Returns false at the first product beyond `most`. */

@@ -25,25 +25,27 @@ export function toFixedPoint(values: ArrayLike<number>, width: number): Uint32Ar
 }
 
 /**
- * The same for two words, in the memory of the values and several times as fast. A half may be rounded the other way.
- * It needs a little-endian machine, as tensors do.
+ * The same for two words and the values times `factor`, in their own memory and several times as fast. A half may be
+ * rounded the other way. Returns false at the first product beyond `most`. It needs a little-endian machine, as tensors do.
  */
-export function toFixedPointInPlace(values: Float64Array): Uint32Array {
-  const words = new Uint32Array(values.buffer, values.byteOffset, 2 * values.length)
-  const scale = 2 ** fractionBits(2)
-  for (let index = 0; index < values.length; index += 1) {
+export function toFixedPointInPlace(values: Float64Array, factor: number, most: number): boolean {
+  const { buffer, byteOffset, length } = values
+  const words = new Int32Array(buffer, byteOffset, 2 * length)
+  const [scale, bound] = [factor * 2 ** fractionBits(2), most * 2 ** fractionBits(2)]
+  const usualMax = Math.min(bound, 2 ** 50)
+  for (let index = 0; index < length; index += 1) {
     const value = values[index]! * scale
-    if (Math.abs(value) < 2 ** 50) {
+    if (Math.abs(value) <= usualMax) {
       // The last bit of this sum is worth 1, so its bits are those of the rounded value plus those of the constant.
       values[index] = value + 1.5 * 2 ** 52
-      words[2 * index + 1]! -= 0x4338_0000
-    } else {
+      words[2 * index + 1] = (words[2 * index + 1]! - 0x4338_0000) | 0
+    } else if (Math.abs(value) <= bound) {
       const whole = Math.round(value)
       words[2 * index] = whole
       words[2 * index + 1] = Math.floor(whole / 2 ** 32)
-    }
+    } else return false
   }
-  return words
+  return true
 }
 
 export function fromFixedPoint(

@@ -59,7 +59,15 @@ test('a value has the same two words in its own memory as in new memory', () => 
     0,
     ...sizes.flatMap((size) => [size * (random.u32() / 2 ** 32), -size * (random.u32() / 2 ** 32)]),
   ]
-  const [ours, theirs] = [toFixedPointInPlace(Float64Array.from(values)), toFixedPoint(values, 2)]
+  const own = Float64Array.from(values, (value) => value / 4)
+  assert.ok(toFixedPointInPlace(own, 4, 2 ** 37))
+  for (const [value, most] of [
+    [3, 2],
+    [-(2 ** 30), 2 ** 29],
+    [Number.NaN, 1],
+  ] as const)
+    assert.equal(toFixedPointInPlace(Float64Array.of(value), 1, most), false)
+  const [ours, theirs] = [new Uint32Array(own.buffer), toFixedPoint(values, 2)]
   const released = numbersOf(theirs, 2)
   for (const [at, number] of numbersOf(ours, 2).entries()) {
     const isHalf = Math.abs((values[at]! * 2 ** 24) % 1) === 0.5
