@@ -144,7 +144,7 @@ async function costsOf(program: string, { model, workers }: Round): Promise<numb
       MYELIN_SESSION__SHARED_MEMORY: 'false',
       BENCH_MODEL: model,
       BENCH_WORKERS: `${workers}`,
-      BENCH_ROUNDS: millions[model] > 100 ? '2' : '3',
+      BENCH_ROUNDS: millions[model] > 100 ? '2' : '4',
       BENCH_FOLDER: folder.path,
     },
   })

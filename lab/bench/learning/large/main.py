@@ -51,12 +51,14 @@ def main(program: str, mode: str, has_workers: bool) -> None:
         run.start(program, mode, str(worker))
     run.wait_for("round 1")
     seconds, sent = usage.processor_seconds(), usage.sent_bytes()
-    run.wait_for(f"round {job.ROUNDS}")
+    # The next round has begun when we hear of one, so both ends of the measurement need a round after them.
+    rounds = max(1, job.ROUNDS - 2)
+    run.wait_for(f"round {1 + rounds}")
     seconds, sent = usage.processor_seconds() - seconds, usage.sent_bytes() - sent
+    run.wait_for(f"round {job.ROUNDS}")
     coordinator, *workers = (run.peaks[side.pid] / 1e6 for side in run.sides)
     job.MEASURED.touch()
     run.wait_for("checked")
-    rounds = job.ROUNDS - 1
     costs = {"seconds": seconds / rounds}
     if has_workers:
         models = sent / job.MODEL_BYTES / job.WORKERS / rounds
