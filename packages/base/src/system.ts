@@ -4,7 +4,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
-import { link, mkdir, open, readdir, readFile, unlink } from 'node:fs/promises'
+import { link, mkdir, open, readdir, readFile, unlink, writeFile } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import { BaseError } from './errors.ts'
 import { fileNameFault, otherSpelling, renameFile } from './file-rules.ts'
@@ -36,7 +36,10 @@ export function fileStore(directory: string): Store {
       try {
         const path = pathOfKey(directory, key)
         if ((await otherSpelling(path, key)) !== undefined) return undefined
-        return new Uint8Array(await readFile(path))
+        const file = await readFile(path)
+        // Only a short file shares its memory with others.
+        const isWhole = file.length === file.buffer.byteLength
+        return isWhole ? new Uint8Array(file.buffer) : new Uint8Array(file)
       } catch (cause) {
         if (isMissing(cause)) return undefined
         throw storeError(`cannot read ${key}`, cause)
@@ -60,9 +63,13 @@ const temporarySuffix = '.tmp'
 
 /**
  * Writes a file so that after a crash it has either the old or the new content, never a mixture.
- * The mode is 0600 by default.
+ * The content may be given in parts. The mode is 0600 by default.
  */
-export function writeFileAtomic(path: string, content: Uint8Array, mode = 0o600): Promise<void> {
+export function writeFileAtomic(
+  path: string,
+  content: Uint8Array | readonly Uint8Array[],
+  mode = 0o600,
+): Promise<void> {
   return writeBeside({ path, content, mode }, (temporary) => renameFile(temporary, path))
 }
 
@@ -101,7 +108,7 @@ async function placeOnce(temporary: string, path: string): Promise<boolean> {
 
 interface FileContent {
   readonly path: string
-  readonly content: Uint8Array
+  readonly content: Uint8Array | readonly Uint8Array[]
   readonly mode: number
 }
 
@@ -119,7 +126,7 @@ async function writeBeside(
     await mkdir(dirname(path), { recursive: true, mode: 0o700 })
     const file = await open(temporary, 'wx', mode)
     try {
-      await file.writeFile(content)
+      await writeFile(file, content)
       await file.sync()
     } finally {
       await file.close()
