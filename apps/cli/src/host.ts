@@ -35,7 +35,6 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     userFolder,
     controlSocket,
     socketOf: async (options) => controlSocket((await settingsOf(options)).home),
-    keepHeapRoomy: async () => (await import('@myelin/node')).keepHeapRoomy(),
     callsOf: async (agent) =>
       (await (await import('./agent/agent-control.ts')).ownControl(agent as never)) as never,
     isAgentHome: async (home) => (await import('@myelin/node')).isAgentHome(home),
@@ -52,6 +51,8 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     useMeshKey: async (text) => (await import('./agent/user-mesh-key.ts')).useMeshKey(text),
     createAgent: async (options) =>
       await (await import('./agent/task-agent.ts')).createTaskAgent(options, environment),
+    keepHeapRoomy: async (memoryBytesMax?: number) =>
+      (await import('@myelin/node')).keepHeapRoomy(memoryBytesMax),
     shareProgress: async (topics, status) =>
       await (await import('@myelin/node')).shareProgress(topics, status),
     stderrLogger: async () => {

@@ -1,12 +1,9 @@
-// The mean as the coordinator of an own model makes it: it decodes each update as it comes, and encodes the result.
+// The mean as the coordinator of an own model makes it: it reads the files of the updates piece by piece, and writes
+// and hashes the file of the result.
 
-import assert from 'node:assert/strict'
 import { SeededRandom } from '@myelin/learning'
-import { ModelAverage } from '../../../features/learning/src/own-model/model-average.ts'
-import {
-  decodeSafetensors,
-  encodeSafetensors,
-} from '../../../features/learning/src/tensors/safetensors.ts'
+import { modelArithmetic } from '../../../features/learning/src/own-model/model-arithmetic.ts'
+import { encodeSafetensors } from '../../../features/learning/src/tensors/safetensors.ts'
 import type { Contender } from '../harness.ts'
 import { Stopwatch } from './stopwatch.ts'
 
@@ -17,18 +14,9 @@ export function meanOfFiles(values: number, updates: number, means: number): Con
     const tensor = { type: 'F32', shape: [values], data: new Uint8Array(buffer) } as const
     return encodeSafetensors({ weights: tensor })
   }
-  const tensorsOf = (bytes: Uint8Array) => {
-    const read = decodeSafetensors(bytes)
-    assert.ok(read.ok)
-    return read.value
-  }
-  const model = tensorsOf(file())
-  const files = Array.from({ length: updates }, file)
-  const mean = (): Uint8Array => {
-    const average = new ModelAverage(model, undefined)
-    for (const [at, bytes] of files.entries()) average.add(tensorsOf(bytes), 100 + at)
-    return encodeSafetensors(Object.fromEntries(average.finish(undefined)))
-  }
+  const arithmetic = modelArithmetic({ file: file(), plan: {} })
+  const files = Array.from({ length: updates }, (_, at) => ({ update: file(), examples: 100 + at }))
+  const mean = () => arithmetic.combine({ updates: files, base: '' })
   const sample = async (): Promise<readonly number[]> => {
     const time = new Stopwatch()
     for (let done = 0; done < means; done += 1) time.run(mean)

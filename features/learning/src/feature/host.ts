@@ -13,6 +13,8 @@ export interface TrainingHost extends CommandHost {
   createAgent(options: TrainingAgentOptions): Promise<TrainingAgent>
   /** Writes warnings and errors to the standard error. */
   stderrLogger(): Promise<Logger>
+  /** Lets garbage take a part of the memory below this limit, so that large transfers cause fewer full collections. */
+  keepHeapRoomy(memoryBytesMax: number): Promise<Disposable>
   /** Tells the dashboards of the mesh. Never rejects. */
   shareProgress(topics: AgentTopics, status: StatusUpdate): Promise<void>
 }

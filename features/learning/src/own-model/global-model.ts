@@ -4,8 +4,10 @@
 import { MyelinError } from '@myelin/base'
 import { startThread } from '@myelin/base/system'
 import { WorkThread } from '@myelin/base/work'
+import { Sha256Prefix } from '@myelin/crypto'
 import { demand } from '../errors.ts'
 import { modelSmallBytesMax } from '../limits.ts'
+import { inTurns, type LongWork, type Turns } from '../secure-aggregation/long-work.ts'
 import { decodeSafetensors, safetensorsParts } from '../tensors/safetensors.ts'
 import type { Tensors } from './model.ts'
 import {
@@ -28,6 +30,7 @@ export class GlobalModel implements AsyncDisposable {
   readonly #plan: ArithmeticData['plan']
   #thread: WorkThread<ModelArithmetic> | undefined
   #here: ModelArithmetic | undefined
+  #hashed: Sha256Prefix | undefined
 
   /** Copies the tensors. */
   constructor(first: Tensors, { rule, strategy, privacy, ties, weightMax }: ModelPlan) {
@@ -58,8 +61,16 @@ export class GlobalModel implements AsyncDisposable {
     return this.#run('check', update)
   }
 
-  async combine(updates: readonly CountedUpdate[]): Promise<void> {
-    this.version = await this.#run('combine', { updates, base: this.version.hash })
+  /** `memory` holds the updates, and may be empty afterwards. */
+  async combine(updates: readonly CountedUpdate[], memory?: ArrayBuffer): Promise<void> {
+    this.version = await this.#run('combine', { updates, base: this.version.hash }, memory)
+    this.#hashed = undefined
+  }
+
+  /** Resolves to a hash that has taken the file, for the digests of masked tasks. */
+  async hashed(turns: Turns): Promise<Sha256Prefix> {
+    this.#hashed ??= await inTurns(hashing(this.file), turns)
+    return this.#hashed
   }
 
   /** Resolves to a copy of the file with these texts. */
@@ -75,10 +86,21 @@ export class GlobalModel implements AsyncDisposable {
   async #run<Name extends keyof ModelArithmetic>(
     task: Name,
     input: Parameters<ModelArithmetic[Name]>[0],
+    memory?: ArrayBuffer,
   ): Promise<ReturnType<ModelArithmetic[Name]>> {
-    if (this.#here === undefined) return await this.#thread!.run(task, input)
+    const transfer = memory === undefined ? [] : [memory]
+    if (this.#here === undefined) return await this.#thread!.run(task, input, { transfer })
     return this.#here[task](input as never) as ReturnType<ModelArithmetic[Name]>
   }
+}
+
+function* hashing(file: Uint8Array): LongWork<Sha256Prefix> {
+  const hash = new Sha256Prefix()
+  for (let at = 0; at < file.length; at += modelSmallBytesMax) {
+    if (at > 0) yield
+    hash.add(file.subarray(at, at + modelSmallBytesMax))
+  }
+  return hash
 }
 
 /** Writes the tensors to new memory, or to `spare` if that has their size. */

@@ -145,7 +145,7 @@ export class MaskedSum {
   }
 
   uploadOf(worker: AgentId, taskId: string): UploadTerms | undefined {
-    const terms = { bytesMax: this.#pieces.bytesMax, base: emptyBytes, folderFor: () => undefined }
+    const terms = { bytesMax: this.#pieces.bytesMax, base: emptyBytes, diskFor: () => undefined }
     return this.taskOf(worker) === taskId ? terms : undefined
   }
 

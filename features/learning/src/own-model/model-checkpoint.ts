@@ -3,7 +3,7 @@
 
 import type { Logger, Store } from '@myelin/base'
 import type { Member } from '../rounds/roster.ts'
-import { decodeSafetensors, safetensorsMetadata } from '../tensors/safetensors.ts'
+import { decodeSafetensors, safetensorsMetadata, safetensorsParts } from '../tensors/safetensors.ts'
 import type { GlobalModel } from './global-model.ts'
 import { isMetric } from './metric-means.ts'
 import { differenceOf, type Tensors } from './model.ts'
@@ -21,14 +21,22 @@ interface Progress {
   readonly members: readonly Member[]
 }
 
+/** With `putParts`, a checkpoint needs no copy of the weights. It must not keep the parts. */
+export interface CheckpointStore extends Store {
+  putParts?(key: string, parts: readonly Uint8Array[]): Promise<void>
+}
+
 export async function saveModel(
-  store: Store,
+  store: CheckpointStore,
   model: GlobalModel,
   { rounds, members }: Progress,
 ): Promise<void> {
   const workers = JSON.stringify(members.map(({ agent, tookMs }) => ({ agent, tookMs })))
   const metadata = { format: 'pt', [roundsKey]: JSON.stringify(rounds), [workersKey]: workers }
-  await store.put(modelCheckpointPath, await model.encode(metadata))
+  if (store.putParts === undefined)
+    return await store.put(modelCheckpointPath, await model.encode(metadata))
+  const parts = safetensorsParts(Object.fromEntries(model.tensors), metadata)
+  await store.putParts(modelCheckpointPath, parts)
 }
 
 /** Resolves to undefined if there is no checkpoint of a model with these tensors. */

@@ -74,14 +74,14 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   #hasLostChanges = false
 
   constructor(options: TrainingOptions, model: GlobalModel) {
-    const { plan, folder, gatherMs = gatherMsDefault } = options
+    const { gatherMs = gatherMsDefault } = options
     this.#options = options
     this.#gatherMs = gatherMs
     this.#traffic = trafficMeter(options.agent)
     this.#model = model
     const onEvent = this.#tell
     this.#workers = new ModelWorkers({ ...options, gatherMs, onEvent }, model.file.length)
-    this.#steps = new ModelSteps(this.#workers, plan, folder)
+    this.#steps = new ModelSteps(this.#workers, options)
   }
 
   readonly #tell = (event: ModelEvent): void => {
@@ -108,7 +108,9 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.#workers, this.#model].map((one) => one[Symbol.asyncDispose]()))
+    await Promise.all(
+      [this.#workers, this.#steps, this.#model].map((one) => one[Symbol.asyncDispose]()),
+    )
   }
 
   done(): number {

@@ -3,16 +3,19 @@
 import type { AgentId } from '@myelin/identity'
 import { aggregationMembersMin } from '../limits.ts'
 import { fromFixedPoint } from '../secure-aggregation/fixed-point.ts'
-import { atOnce } from '../secure-aggregation/long-work.ts'
+import { inTurns } from '../secure-aggregation/long-work.ts'
 import { changeWidth, metricWidth } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
 import { countOf, theTensor } from './model.ts'
 import { examplesOfSum, withSum } from './model-change.ts'
-import type { ModelPlan } from './model-events.ts'
+import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
 import type { ModelWorkers, RoundInput } from './model-workers.ts'
 import { RoundUpdates } from './round-updates.ts'
+import { UnnamedFiles } from './transfer/unnamed-file.ts'
+
+type StepsOptions = Pick<ModelCoordinatorOptions, 'plan' | 'folder' | 'clock' | 'signal'>
 
 export interface Trained {
   readonly step: ModelStep
@@ -21,22 +24,24 @@ export interface Trained {
   readonly loss?: number | undefined
 }
 
-export class ModelSteps {
+export class ModelSteps implements AsyncDisposable {
   readonly #workers: ModelWorkers
   readonly #plan: ModelPlan
-  readonly #folder: string | undefined
+  readonly #options: StepsOptions
+  readonly #disk: UnnamedFiles
   readonly #means = new MetricMeans()
 
-  constructor(workers: ModelWorkers, plan: ModelPlan, folder: string | undefined) {
+  constructor(workers: ModelWorkers, options: StepsOptions) {
     this.#workers = workers
-    this.#plan = plan
-    this.#folder = folder
+    this.#plan = options.plan
+    this.#options = options
+    this.#disk = new UnnamedFiles(options.folder)
   }
 
   /** Moves the model on, unless the result has a fault. */
   async train(input: RoundInput, keepPayment: () => void): Promise<Trained> {
     if (this.#plan.isPrivate === true) return await this.#trainMasked(input, keepPayment)
-    await using updates = new RoundUpdates(this.#folder)
+    await using updates = new RoundUpdates(this.#disk)
     const step = await this.#workers.step(input, updates)
     const fault = step.counted.size === 0 ? 'gave no usable update' : this.#lackOf(step)
     if (fault !== undefined) return { step, fault }
@@ -50,6 +55,10 @@ export class ModelSteps {
     if (this.#plan.isPrivate === true) return await this.#measureMasked(input)
     const step = await this.#workers.step(input, this.#means)
     return { step, metrics: this.#means.finish() }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#disk[Symbol.asyncDispose]()
   }
 
   #lackOf({ counted: { size } }: ModelStep): string | undefined {
@@ -68,20 +77,20 @@ export class ModelSteps {
     }
     const { privacy: budget } = this.#plan
     const weights = countOf(model)
-    const sum = await this.#workers.sum(step, weights + 1, changeWidth(weights))
+    const sum = await this.#workers.sum(input.model, step, weights + 1, changeWidth(weights))
     const spoiled = (how: string) => ({ step, fault: `gave a spoiled sum (${how})` })
     if (!sum.ok) return sum.fault === 'members_too_few' ? tooFew : spoiled(sum.fault)
     const examples = examplesOfSum(sum.value, model)
     const most = budget === undefined ? Number.MAX_SAFE_INTEGER : step.counted.size
     if (!(Number.isInteger(examples) && examples >= step.counted.size && examples <= most))
       return spoiled('its number of examples is impossible')
-    const { tensors, beyond } = atOnce(withSum(model, sum.value))
+    const { tensors, beyond } = await inTurns(withSum(model, sum.value), this.#options)
     // Only noise can carry an honest mean beyond the range of its type.
     if (beyond !== undefined && budget === undefined)
       return spoiled(`${theTensor(beyond)} is beyond its type`)
     const fault = this.#lackOf(step)
     if (fault !== undefined) return { step, fault }
-    await input.model.combine([{ update: tensors, examples: 1 }])
+    await input.model.combine([{ update: tensors, examples: 1 }], sum.value.buffer as ArrayBuffer)
     return { step }
   }
 
@@ -90,7 +99,7 @@ export class ModelSteps {
     const step = await this.#workers.step(input, held)
     const { names } = held
     if (names.length === 0) return { step, metrics: {} }
-    const sum = await this.#workers.sum(step, 2 * names.length, metricWidth, names)
+    const sum = await this.#workers.sum(input.model, step, 2 * names.length, metricWidth, names)
     if (!sum.ok) {
       for (const worker of step.counted) step.reasons.set(worker, 'was in a sum that has failed')
       step.counted.clear()

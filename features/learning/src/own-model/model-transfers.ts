@@ -9,6 +9,7 @@ import type { ModelEvent } from './model-events.ts'
 import { ArrivingFile } from './transfer/arriving-file.ts'
 import { areCopies, isCount } from './transfer/copies.ts'
 import { FileStream, type SessionStream, streamTypes } from './transfer/file-stream.ts'
+import type { UnnamedFiles } from './transfer/unnamed-file.ts'
 
 /** A transfer that takes longer is reported so often. */
 const reportMs = 2_000
@@ -19,7 +20,7 @@ const advanceBytes = 64 * 1024
 export interface UploadTerms {
   readonly bytesMax: number
   /** Where a file of this size lies. Undefined is the memory. */
-  folderFor(bytes: number): string | undefined
+  diskFor(bytes: number): UnnamedFiles | undefined
   /** The weights of its task. */
   readonly base: Uint8Array
 }
@@ -120,6 +121,12 @@ export class ModelTransfers implements AsyncDisposable {
     const terms = this.#parts.uploadOf(worker, String(taskId))
     if (terms === undefined) return stream.say({ refused: 'too-late' })
     const refuse = (reason: string) => {
+      // A file that is broken must not go on.
+      void this.#uploads
+        .get(worker)
+        ?.[Symbol.asyncDispose]()
+        .catch(() => {})
+      this.#uploads.delete(worker)
       this.#parts.onFault(worker, String(taskId), reason)
       stream.say({ refused: 'rejected', reason })
     }
@@ -132,7 +139,7 @@ export class ModelTransfers implements AsyncDisposable {
       const upload = await this.#resume(worker, hash, bytes, terms)
       stream.say({ from: upload.length })
       await stream.receive(upload, copies, terms.base, this.#progress(worker, 'up', bytes))
-      if (upload.isWhole) stream.say({ isStored: true })
+      if (await upload.verify()) stream.say({ isStored: true })
       else refuse('the update does not have the hash that names it')
     } catch (error) {
       if (error instanceof MyelinError) throw error
@@ -143,7 +150,7 @@ export class ModelTransfers implements AsyncDisposable {
   async #resume(worker: AgentId, hash: string, bytes: number, terms: UploadTerms) {
     const begun = this.#uploads.get(worker)
     if (begun?.hash === hash && begun.bytes === bytes) return begun
-    const upload = new ArrivingFile(hash, bytes, terms.folderFor(bytes))
+    const upload = new ArrivingFile(hash, bytes, terms.diskFor(bytes))
     this.#uploads.set(worker, upload)
     await begun?.[Symbol.asyncDispose]()
     return upload

@@ -122,6 +122,7 @@ export class ModelWorkers implements AsyncDisposable {
 
   /** Sums what the workers of a step hold: `length` numbers of `width` words, for these metrics if it has measured. */
   async sum(
+    model: GlobalModel,
     step: ModelStep,
     length: number,
     width: number,
@@ -129,6 +130,7 @@ export class ModelWorkers implements AsyncDisposable {
   ): Promise<Result<Uint32Array, string>> {
     const { coordinator } = this
     const { clock, signal, random, gatherMs } = this.#options
+    const digest = digestOf(step.task, await model.hashed({ clock, signal }))
     this.#sum = new MaskedSum({
       coordinator,
       clock,
@@ -140,7 +142,7 @@ export class ModelWorkers implements AsyncDisposable {
       gatherMs,
       random: random!,
       round: step.task.round,
-      digest: digestOf(step.task),
+      digest,
       takeUpload: (worker) => this.#transfers.take(worker),
     })
     try {

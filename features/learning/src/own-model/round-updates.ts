@@ -5,7 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import { metricValueMax, modelSmallBytesMax } from '../limits.ts'
 import type { CountedUpdate } from './model-arithmetic.ts'
 import { ArrivingFile } from './transfer/arriving-file.ts'
-import { temporaryFolder } from './transfer/unnamed-file.ts'
+import type { UnnamedFiles } from './transfer/unnamed-file.ts'
 
 interface Accepted {
   readonly file: ArrivingFile
@@ -14,11 +14,11 @@ interface Accepted {
 }
 
 export class RoundUpdates implements AsyncDisposable {
-  readonly #folder: string
+  readonly #disk: UnnamedFiles
   readonly #accepted = new Map<AgentId, Accepted>()
 
-  constructor(folder: string = temporaryFolder()) {
-    this.#folder = folder
+  constructor(disk: UnnamedFiles) {
+    this.#disk = disk
   }
 
   /** In an order that does not depend on who was fastest, so that a round gives the same weights again. */
@@ -36,13 +36,13 @@ export class RoundUpdates implements AsyncDisposable {
     return known.length === 0 ? undefined : sum / examples
   }
 
-  folderFor(bytes: number): string | undefined {
-    return bytes > modelSmallBytesMax ? this.#folder : undefined
+  diskFor(bytes: number): UnnamedFiles | undefined {
+    return bytes > modelSmallBytesMax ? this.#disk : undefined
   }
 
   /** For an update that has come in messages. The caller disposes of it. */
   async fileOf(data: Uint8Array): Promise<ArrivingFile> {
-    const file = new ArrivingFile('', data.length, this.folderFor(data.length))
+    const file = new ArrivingFile('', data.length, this.diskFor(data.length))
     try {
       await file.append(data)
       return file

@@ -49,8 +49,8 @@ export class StepResults {
   uploadOf(worker: AgentId, taskId: string): UploadTerms | undefined {
     const { results, model } = this.#parts
     if (!(results instanceof RoundUpdates) || !this.step.awaits(worker, taskId)) return undefined
-    const folderFor = (bytes: number) => results.folderFor(bytes)
-    return { bytesMax: this.pieces.bytesMax, base: model.file, folderFor }
+    const diskFor = (bytes: number) => results.diskFor(bytes)
+    return { bytesMax: this.pieces.bytesMax, base: model.file, diskFor }
   }
 
   answer(worker: AgentId, question: Coordination): Coordination {

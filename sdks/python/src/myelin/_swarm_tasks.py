@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from . import tensors
 from ._compression import BITS, METADATA_KEY, Compressor
 from ._frames import Buffer
-from ._weight_streams import joined
+from ._memory import Memory
 from .digits import shard
 from .privacy import Privacy
 
@@ -95,13 +95,15 @@ Train = Callable[[Task], "Update | Awaitable[Update]"]
 Evaluate = Callable[[Task], "Measurement | Awaitable[Measurement]"]
 
 
-def read_task(assignment: dict[str, Any], body: Buffer, progress: Callable[[float], None]) -> Task:
+def read_task(
+    assignment: dict[str, Any], body: Buffer, memory: Memory, progress: Callable[[float], None]
+) -> Task:
     import numpy as np
 
     # Workers without streams are in the same masked sum, and have no hash among their parameters.
     parameters = {name: value for name, value in assignment["parameters"].items() if name != "modelHash"}
     shape = tuple(int(units) for units in parameters["shape"].split("-")) if "shape" in parameters else ()
-    named = {} if shape else tensors.unpack(joined([body]))
+    named = {} if shape else tensors.unpack(memory.join([body]))
     return Task(
         id=assignment["task_id"],
         round=assignment["round"],
@@ -125,7 +127,7 @@ def _without_aliases(weights: Mapping[str, Any], task: Task) -> dict[str, Any]:
 
 
 def write_update(
-    update: Update, task: Task, base: Buffer, compressor: Compressor | None
+    update: Update, task: Task, base: Buffer, memory: Memory, compressor: Compressor | None
 ) -> tuple[dict[str, Any], Buffer, Callable[[], None]]:
     """Returns the fields of the message, a copy of the weights, and what to call if the update has counted."""
     import numpy as np
@@ -140,7 +142,7 @@ def write_update(
     if compressor is not None and compression in BITS:
         weights, confirm = compressor.compress(weights, tensors.unpack(base), BITS[compression])
         metadata = {METADATA_KEY: compression}
-    file = joined(tensors._pieces(weights, metadata))
+    file = memory.join(tensors._pieces(weights, metadata))
     return {**fields, "model": _OWN_MODEL, "encoding": _ENCODING, "shapes": []}, file, confirm
 
 

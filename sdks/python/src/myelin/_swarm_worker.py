@@ -125,8 +125,9 @@ class Worker:
 
     async def _compute(self, assignment: dict[str, Any], body: Buffer) -> _Send:
         kind, progress = assignment["kind"], self._reporter(assignment["task_id"])
+        memory = self._streams.memory
         try:
-            task = await off_loop(len(body), lambda: read_task(assignment, body, progress))
+            task = await off_loop(len(body), lambda: read_task(assignment, body, memory, progress))
         except (AttributeError, KeyError, OverflowError, TypeError, ValueError) as error:
             raise MyelinError(
                 "LEARNING_TASK_INVALID", f"a task cannot be read: {error!r}", "recoverable"
@@ -134,14 +135,17 @@ class Worker:
         self._require_able(task)
         is_guarded = self.guard.covers(task.parameters)
         if is_guarded:
-            await self.guard.call("begin", body, kind=kind, round=task.round, parameters=task.parameters)
+            name = assignment["parameters"].get("modelHash")
+            await self.guard.call(
+                "begin", body, weights_name=name, kind=kind, round=task.round, parameters=task.parameters
+            )
         if kind == "evaluate":
             return await self._measure(task, is_guarded)
         await self._tell(task.id, "busy", progress=0.0)
         update = await _call(self.train, task)
         compressor = None if is_guarded else self._compressor
         fields, data, confirm = await off_loop(
-            len(body), lambda: write_update(update, task, body, compressor)
+            len(body), lambda: write_update(update, task, body, memory, compressor)
         )
         if is_guarded:
             action, data = await self.guard.call("update", data, examples=fields["examples"])

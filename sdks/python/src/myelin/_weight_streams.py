@@ -8,13 +8,14 @@ import hashlib
 import json
 import logging
 import time
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from . import _pieces
 from ._copies import Copy, copies_of, read_copies, remaining
 from ._frames import Buffer
+from ._memory import Memory
 from .errors import MyelinError
 
 if TYPE_CHECKING:
@@ -30,13 +31,6 @@ _PIECE_BYTES = 1 << 18
 _REPORT_SECONDS = 10
 
 
-def joined(parts: Iterable[Buffer]) -> memoryview:
-    """Memory from NumPy is aligned and writable, and the system provides it in large pages."""
-    import numpy as np
-
-    return np.concatenate([np.frombuffer(part, "u1") for part in parts]).data
-
-
 @dataclass(frozen=True)
 class Outgoing:
     """A file that is ready to leave. Only one with a hash goes in a stream."""
@@ -47,15 +41,16 @@ class Outgoing:
 
 
 class _Arriving:
-    def __init__(self, hash: str, size: int) -> None:
-        import numpy as np
+    def __init__(self, hash: str, file: memoryview) -> None:
+        self.hash, self.file, self.length = hash, file, 0
+        # Whether it is put together from several streams, or with copies. The session vouches for a single one.
+        self.is_joined = False
 
-        self.hash, self.file, self.length = hash, np.empty(size, "u1").data, 0
-        self.digest = hashlib.sha256()
+    def is_right(self) -> bool:
+        return not self.is_joined or hashlib.sha256(self.file).hexdigest() == self.hash
 
     def append(self, data: Buffer) -> None:
         self.file[self.length : self.length + len(data)] = data
-        self.digest.update(data)
         self.length += len(data)
 
 
@@ -67,6 +62,7 @@ class WeightStreams:
         self._weights: _Arriving | None = None
         self._arriving: _Arriving | None = None
         self._reported = 0.0
+        self.memory = Memory()
         self.advanced = 0.0
         """When bytes have last moved, on the monotonic clock."""
 
@@ -80,7 +76,7 @@ class WeightStreams:
             return await _pieces.fetch(self._agent, self._coordinator, size)
         if self._weights is None or self._weights.hash != hash:
             if self._arriving is None or (self._arriving.hash, len(self._arriving.file)) != (hash, size):
-                self._arriving = _Arriving(hash, _pieces.possible_size(size))
+                self._arriving = _Arriving(hash, self.memory.take(_pieces.possible_size(size)))
             if not await self._download(self._arriving):
                 return None
         assert self._weights is not None
@@ -122,6 +118,7 @@ class WeightStreams:
             sources = {"file": arriving.file, "base": base.file if base else memoryview(b"")}
             copies = read_copies(answer["copies"], size, len(sources["base"]))
             rest = memoryview(b"")
+            arriving.is_joined |= arriving.length > 0 or bool(copies)
             for at, length, origin, source in remaining(copies, arriving.length, size):
                 while arriving.length < at:
                     rest = rest or memoryview(await anext(stream))
@@ -131,7 +128,7 @@ class WeightStreams:
                     self._report("received", arriving.length, size)
                 arriving.append(sources[source][origin : origin + length])
             self._arriving = self._weights = None
-            if arriving.digest.hexdigest() != arriving.hash:
+            if not await off_loop(size * arriving.is_joined, arriving.is_right):
                 raise ValueError("the weights do not have the hash that names them")
             self._weights = arriving
             return True

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { mib } from '@myelin/base'
 import { CliError, tellingStop } from '@myelin/command'
 import { modelWeightsMax } from '../../limits.ts'
+import type { CheckpointStore } from '../../own-model/model-checkpoint.ts'
 import type { ModelPlan } from '../../own-model/model-events.ts'
 import type { TrainingHost } from '../host.ts'
 import {
@@ -17,6 +18,8 @@ import type { Steered } from './steering.ts'
 import type { TrainingLine } from './training-record.ts'
 
 const firstName = 'first.safetensors'
+/** Garbage takes a quarter of this. */
+const spareBytes = 160 * mib
 
 export interface ModelTrainingOptions extends CoordinatorOptions {
   readonly home: string
@@ -36,11 +39,13 @@ export async function coordinateModel(
   options: ModelTrainingOptions,
   { host, say, note, signal }: ModelTrainingParts,
 ): Promise<void> {
-  const [{ fileStore, systemClock, systemRandom, writeFileAtomic }, { trainModel }] =
-    await Promise.all([
-      import('@myelin/base/system'),
-      import('../../own-model/model-coordinator.ts'),
-    ])
+  const [
+    { fileStore, garbageCollector, systemClock, systemRandom, writeFileAtomic },
+    { trainModel },
+  ] = await Promise.all([
+    import('@myelin/base/system'),
+    import('../../own-model/model-coordinator.ts'),
+  ])
   const { home, steered } = options
   const first = await readFirst(options, note)
   using _lock = (await import('../training-folder.ts')).lockTraining(home)
@@ -48,6 +53,13 @@ export async function coordinateModel(
   await using agent = await openCoordinator(options, { host, members: plan.workers, say })
   if (first.unstored !== undefined) await writeFileAtomic(join(home, firstName), first.unstored)
   first.unstored = undefined
+  // The file would otherwise stay in memory beside the model for a round or more.
+  garbageCollector()?.()
+  using _room = await host.keepHeapRoomy(process.memoryUsage.rss() + spareBytes)
+  const store: CheckpointStore = {
+    ...fileStore(home),
+    putParts: (key, parts) => writeFileAtomic(join(home, key), parts),
+  }
   const training = trainModel(
     {
       ...steered.hooks,
@@ -57,7 +69,7 @@ export async function coordinateModel(
       clock: systemClock,
       random: systemRandom,
       logger: await host.stderrLogger(),
-      store: fileStore(home),
+      store,
       folder: home,
       onEvent: (swarm) => say({ event: 'swarm', swarm }),
     },

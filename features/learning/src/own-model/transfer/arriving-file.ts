@@ -1,8 +1,11 @@
 // A file of a known size and hash that arrives in order, maybe over several streams. It lies in memory, or on disk.
 
 import { createHash } from 'node:crypto'
-import { mib } from '@myelin/base'
-import { openUnnamed, type UnnamedFile } from './unnamed-file.ts'
+import { emptyBytes } from '@myelin/base'
+import { type UnnamedFile, type UnnamedFiles, writeAt } from './unnamed-file.ts'
+
+const writeBytes = 512 * 1024
+const writesMax = 4
 
 /** A whole file, in a form that another thread can read. */
 export type StoredFile = Uint8Array | { readonly descriptor: number; readonly bytes: number }
@@ -16,50 +19,49 @@ export class ArrivingFile implements AsyncDisposable {
   readonly bytes: number
   /** The bytes that have arrived. */
   length = 0
-  readonly #digest = createHash('sha256')
-  readonly #folder: string | undefined
-  /** The whole file, or what has yet to be written to the disk. */
-  readonly #buffer: Uint8Array
-  #written = 0
+  /** Whether it is put together from several streams, or with copies. The session vouches for a single stream. */
+  isJoined = false
+  /** Whether `verify` has found it right. */
+  isWhole = false
+  readonly #disk: UnnamedFiles | undefined
+  /** The whole file, or what has yet to go to the disk. */
+  #buffer: Uint8Array
+  #held = 0
   #handle: UnnamedFile | undefined
+  /** The writes that are under way, the oldest first. Each gives its buffer back. */
+  readonly #writes: Promise<Uint8Array>[] = []
 
-  /** Without a folder, it lies in memory. */
-  constructor(hash: string, bytes: number, folder?: string) {
+  /** Without `disk`, it lies in memory. */
+  constructor(hash: string, bytes: number, disk?: UnnamedFiles) {
     this.hash = hash
     this.bytes = bytes
-    this.#folder = folder
-    this.#buffer = new Uint8Array(folder === undefined ? bytes : Math.min(bytes, mib))
+    this.#disk = disk
+    this.#buffer = new Uint8Array(disk === undefined ? bytes : writeBytes)
   }
 
   async append(chunk: Uint8Array): Promise<void> {
     for (let at = 0; at < chunk.length; ) {
-      const held = this.length - this.#written
-      const part = chunk.subarray(at, at + this.#buffer.length - held)
-      this.#digest.update(part)
-      this.#buffer.set(part, held)
+      const part = chunk.subarray(at, at + Math.min(writeBytes, this.#buffer.length - this.#held))
+      this.#buffer.set(part, this.#held)
+      this.#held += part.length
       this.length += part.length
       at += part.length
-      if (held + part.length === this.#buffer.length || this.length === this.bytes)
-        await this.#flush()
+      if (this.#disk !== undefined && this.#held === writeBytes) await this.#write(this.#disk)
     }
+    if (this.length < this.bytes) return
+    await this.#flush()
+    if (this.#disk !== undefined) this.#buffer = emptyBytes
   }
 
   /** Appends bytes that it has already. */
   async repeat(from: number, length: number): Promise<void> {
-    if (this.#folder === undefined) return this.append(this.#buffer.subarray(from, from + length))
-    await this.#flush()
-    const piece = new Uint8Array(Math.min(length, mib))
-    for (let done = 0; done < length; ) {
-      const wanted = Math.min(piece.length, length - done)
-      const { bytesRead } = await this.#handle!.read(piece, 0, wanted, from + done)
-      await this.append(piece.subarray(0, bytesRead))
-      done += bytesRead
-    }
+    for await (const piece of this.#read(from, length)) await this.append(piece)
   }
 
-  /** Whether all has arrived, and has the hash. */
-  get isWhole(): boolean {
-    return this.length === this.bytes && this.#digest.copy().digest('hex') === this.hash
+  /** Call it when all has arrived. Resolves to whether a joined file has its hash. */
+  async verify(): Promise<boolean> {
+    this.isWhole = !this.isJoined || (await this.#hashOfAll()) === this.hash
+    return this.isWhole
   }
 
   get stored(): StoredFile {
@@ -67,15 +69,49 @@ export class ArrivingFile implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#handle?.close()
+    await Promise.allSettled(this.#writes)
+    const handle = this.#handle
+    this.#handle = undefined
+    if (handle !== undefined) await this.#disk?.giveBack(handle)
+  }
+
+  async #hashOfAll(): Promise<string> {
+    const digest = createHash('sha256')
+    for await (const piece of this.#read(0, this.bytes)) digest.update(piece)
+    return digest.digest('hex')
+  }
+
+  /** Each piece is good until the next one. */
+  async *#read(from: number, length: number): AsyncGenerator<Uint8Array> {
+    if (this.#disk === undefined) return yield this.#buffer.subarray(from, from + length)
+    await this.#flush()
+    const piece = new Uint8Array(Math.min(length, writeBytes))
+    for (let done = 0; done < length; ) {
+      const wanted = Math.min(piece.length, length - done)
+      const { bytesRead } = await this.#handle!.read(piece, 0, wanted, from + done)
+      if (bytesRead === 0) throw new Error('the file of an update is shorter than it was')
+      yield piece.subarray(0, bytesRead)
+      done += bytesRead
+    }
   }
 
   async #flush(): Promise<void> {
-    if (this.#folder === undefined) return
-    this.#handle ??= await openUnnamed(this.#folder)
-    const start = this.#written
-    for (let at = start; at < this.length; )
-      at += (await this.#handle.write(this.#buffer, at - start, this.length - at, at)).bytesWritten
-    this.#written = this.length
+    if (this.#disk === undefined) return
+    if (this.#held > 0) await this.#write(this.#disk)
+    await Promise.all(this.#writes)
+    this.#writes.length = 0
+  }
+
+  /** It seldom waits for the disk, since chunks that wait in a stream cause full garbage collections. */
+  async #write(disk: UnnamedFiles): Promise<void> {
+    this.#handle ??= await disk.take()
+    const [buffer, held] = [this.#buffer, this.#held]
+    const written = writeAt(this.#handle, buffer.subarray(0, held), this.length - held)
+    const returned = written.then(() => buffer)
+    returned.catch(() => {})
+    this.#writes.push(returned)
+    this.#buffer =
+      this.#writes.length < writesMax ? new Uint8Array(writeBytes) : await this.#writes.shift()!
+    this.#held = 0
   }
 }

@@ -74,7 +74,7 @@ export class FileStream implements Disposable {
       for (; at < start; progress(at)) {
         const piece = file.subarray(at, Math.min(start, at + pieceBytes))
         at += piece.length
-        if (!this.#stream.write(this.#unshared(piece))) await this.#stream.drained()
+        if (!this.#stream.write(this.#copyOf(piece))) await this.#stream.drained()
       }
       at += length
     }
@@ -82,6 +82,7 @@ export class FileStream implements Disposable {
   }
 
   async receive(file: ArrivingFile, copies: readonly Copy[], base: Uint8Array, progress: Progress) {
+    file.isJoined ||= file.length > 0 || copies.length > 0
     for (const [start, length, from, source] of remaining(copies, file.length, file.bytes)) {
       for (; file.length < start; progress(file.length)) {
         if (this.#rest.length === 0) await this.#fill()
@@ -99,9 +100,12 @@ export class FileStream implements Disposable {
     this.#stream.stop()
   }
 
-  /** V8 copies shared memory byte by byte unless both sides are aligned alike, and a record is not. */
-  #unshared(piece: Uint8Array): Uint8Array {
-    if (piece.length < pieceBytes || piece.buffer instanceof ArrayBuffer) return piece
+  /**
+   * The weights of a coordinator change while a piece may still be queued. V8 also copies shared memory byte by byte unless both sides are
+   * aligned alike, and a record is not.
+   */
+  #copyOf(piece: Uint8Array): Uint8Array {
+    if (piece.length < pieceBytes) return piece.slice()
     const hasLeft = this.#stream.queuedBytes <= (this.#staged.length - 1) * pieceBytes
     const memory = hasLeft ? this.#staged.shift()! : new Uint8Array(pieceBytes + wordBytes)
     this.#staged.push(memory)

@@ -93,7 +93,7 @@ export class ModelLine {
     if (!areCopies(copies, bytes, base.length)) return tooLate(refusal)
     await stream.receive(file, copies, base, () => {})
     this.#arriving = undefined
-    this.#weights = file.isWhole ? { hash, file: file.stored as Uint8Array } : undefined
+    this.#weights = (await file.verify()) ? { hash, file: file.stored as Uint8Array } : undefined
     if (this.#weights === undefined) throw broken('does not have the hash that names it')
     return this.#weights.file
   }
