@@ -232,6 +232,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/resnet/main.ts',
       summary: 'train a ResNet-18 from Python, and compare its mean with PyTorch',
     },
+    'language-model': {
+      file: 'lab/trials/language-model.ts',
+      summary: 'train adapters for distilgpt2 at three agents, over the office link',
+      nodeFlags: quiet,
+    },
     'split-model': {
       file: 'lab/trials/split-model.ts',
       summary: 'split distilgpt2 over three agents, and compare it with the whole model',

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { environment } from '../../sdks/compliance/environment.ts'
 import { pythonWith } from './science-python.ts'
 
-const python = pythonWith('transformers', ['pytorch-cpu'], ['transformers'])
+const python = pythonWith('transformers', ['pytorch-cpu'], ['transformers', 'peft'])
 const root = join(import.meta.dirname, '../..')
 using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-split-'))
 const own = {

@@ -62,6 +62,10 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: 'every feature that carries data, over far, slow and failing links',
     command: lab('links'),
   },
+  'language-model': {
+    summary: 'federated adapters for distilgpt2, over the office link',
+    command: lab('language-model'),
+  },
   'split-model': {
     summary: 'PyTorch modules at other agents, and distilgpt2 split over three',
     command: lab('split-model'),
