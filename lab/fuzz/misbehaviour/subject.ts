@@ -37,15 +37,16 @@ export const some = Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8)
 
 /** Repeats `attempt` until it resolves. Honest agents need a moment after a restart. */
 export async function inTheEnd<Value>(what: string, attempt: () => Promise<Value>): Promise<Value> {
-  let reason = 'it did not end'
+  // An open circuit hides the failures that have opened it, so the last one of each kind is kept.
+  const reasons = new Map<unknown, string>()
   const settled = () =>
     attempt().then(
       (value) => ({ value }),
       (error) => {
-        reason = describeError(error)
+        reasons.set(error?.code, describeError(error))
       },
     )
   const outcome = await eventually(settled, { withinMs: checkMs, everyMs: 50 }).catch(() => {})
-  if (outcome === undefined) throw new Error(`${what} does not work: ${reason}`)
-  return outcome.value
+  if (outcome !== undefined) return outcome.value
+  throw new Error(`${what} does not work: ${[...reasons.values()].join('; ') || 'it did not end'}`)
 }
