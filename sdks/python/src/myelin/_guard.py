@@ -58,11 +58,16 @@ class Guard:
         return self._has_demands or any(name in parameters for name in _HIDING)
 
     async def call(
-        self, call: str, body: bytes | bytearray | memoryview = b"", *, weights_name: object = None, **fields: Any
+        self,
+        call: str,
+        body: bytes | bytearray | memoryview = b"",
+        *,
+        weights_name: object = None,
+        **fields: Any,
     ) -> tuple[str, bytes]:
         """Returns the action and the body of what may be sent.
 
-        The weights of a ``begin`` are not passed again if they have the ``weights_name``, such as a hash, of the last one."""
+        The weights of a ``begin`` are not passed again if they have the ``weights_name`` of the last one. No peer may choose it."""
         process = self._process or await self._start()
         if call == "begin":
             if self._keeps_weights and weights_name is not None and weights_name == self._weights_name:

@@ -135,7 +135,7 @@ class Worker:
         self._require_able(task)
         is_guarded = self.guard.covers(task.parameters)
         if is_guarded:
-            name = assignment["parameters"].get("modelHash")
+            name = self._streams.name
             await self.guard.call(
                 "begin", body, weights_name=name, kind=kind, round=task.round, parameters=task.parameters
             )

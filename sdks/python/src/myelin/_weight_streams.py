@@ -45,6 +45,8 @@ class _Arriving:
         self.hash, self.file, self.length = hash, file, 0
         # Whether it is put together from several streams, or with copies. The session vouches for a single one.
         self.is_joined = False
+        # The hash is only the coordinator's word, so it must not tell the guard which weights these are.
+        self.name = object()
 
     def is_right(self) -> bool:
         return not self.is_joined or hashlib.sha256(self.file).hexdigest() == self.hash
@@ -81,6 +83,11 @@ class WeightStreams:
                 return None
         assert self._weights is not None
         return self._weights.file
+
+    @property
+    def name(self) -> object:
+        """Stays the same only while the weights of the last task are the very same bytes."""
+        return None if self._weights is None else self._weights.name
 
     def prepare(self, data: Buffer, *, is_update: bool) -> Outgoing:
         """An update leaves out what the coordinator has already."""
