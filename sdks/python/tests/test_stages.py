@@ -290,6 +290,14 @@ class Stages(unittest.TestCase):
         assert_close(there.state_dict(), before)
         self.assertIsNone(there[0].weight.grad)
 
+    def test_a_reader_does_not_change_the_buffers_of_any_module(self):
+        there = nn.utils.parametrizations.spectral_norm(nn.Linear(4, 4))
+        self.trained(there)
+        with Agent() as reader:
+            reader.join(self.bob.invite(roles=["reader"]))
+            with self.assertRaisesRegex(MyelinError, "^FABRIC_INCAPABLE"):
+                RemoteModule(reader, "bob", "part").train()(batch())
+
     def test_errors_say_what_is_wrong(self):
         remote = self.served(layers())
         with self.assertRaisesRegex(MyelinError, "shapes cannot be multiplied"), self.assertLogs("myelin"):

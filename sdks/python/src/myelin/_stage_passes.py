@@ -42,6 +42,8 @@ class Passes:
         self.batches = batches
         self._optimizer = optimizer
         self._modes = [(part, part.training) for part in module.modules()]
+        stored = module.state_dict().keys() & dict(module.named_buffers()).keys()
+        self._with_state = [module.get_submodule(name.rpartition(".")[0]) for name in stored]
         self._mode: bool | None = None
         self._steps = 0
         self._is_spoiled = False
@@ -57,8 +59,8 @@ class Passes:
 
     @property
     def learns_in_forward(self) -> bool:
-        """Whether a forward pass changes running statistics, as those of BatchNorm."""
-        return any(one.training and getattr(one, "track_running_stats", 0) for one in self.module.modules())
+        """Whether a forward pass may change stored buffers, as the running statistics of BatchNorm."""
+        return any(one.training for one in self._with_state)
 
     def forward(self, caller: str, call: dict[str, Any], given: list[torch.Tensor]) -> Outcome:
         own = list(itertools.chain(self.module.parameters(), self.module.buffers()))

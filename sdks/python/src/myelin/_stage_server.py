@@ -102,7 +102,7 @@ class StageServer:
     def _prepare(self, caller: str, call: dict[str, Any]) -> None:
         self.passes.set_mode(call["isTraining"])
         if self.passes.learns_in_forward and (self._permits.get(caller, "") or 0) <= time.monotonic():
-            raise Fault("a forward pass in training mode changes its running statistics", "permit")
+            raise Fault("a forward pass in training mode may change its buffers", "permit")
 
     def _act(self, caller: str, call: dict[str, Any], given: list[Any]) -> Outcome:
         match call["action"]:
