@@ -7,6 +7,7 @@ import socket
 import tempfile
 import threading
 import unittest
+from pathlib import Path
 
 import myelin
 
@@ -70,6 +71,19 @@ class Steering(unittest.IsolatedAsyncioTestCase):
         with self.assertRaisesRegex(myelin.MyelinError, "give --rounds above 3"):
             async with Training({"w": np.zeros(1)}, workers=1, rounds=3, home=home):
                 pass
+
+    async def test_values_hold_only_for_their_start_and_files_of_a_killed_program_are_removed(self):
+        with tempfile.TemporaryDirectory() as home:
+            left = Path(home, "myelin-rounds-0-left")
+            left.mkdir()
+            for rounds, values in ((1, {"step": 10}), (2, None)):
+                async with Training(
+                    {"w": np.zeros(1)}, workers=1, rounds=rounds, home=home, values=values
+                ) as run:
+                    await worker(run.tokens[0], add_step)
+                    _ = [result async for result in run]
+            self.assertFalse(left.exists())
+        self.assertEqual(run.weights()["w"], 11)
 
     async def test_what_cannot_steer_is_refused_by_name(self):
         for options, message in (

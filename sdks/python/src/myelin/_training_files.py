@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import secrets
 import shutil
 import struct
 import tempfile
@@ -22,57 +23,72 @@ if TYPE_CHECKING:
 # The oldest rounds lose their weights when a program has more of them, and they take more room.
 _KEPT_ROUNDS = 8
 _KEPT_BYTES = 2 << 30
+# They also give way when the disk has less room than this for the training itself.
+_FREE_MODELS = 4
+_ROUNDS = "myelin-rounds-"
 
 
 class WeightsFile:
     def __init__(self, path: Path, types: Mapping[str, Any], owner: object = None) -> None:
         """``owner`` removes the folder when it ends."""
         self.path, self._types, self._owner = path, types, owner
+        self._content: np.ndarray | None = None
+
+    @property
+    def exists(self) -> bool:
+        return self._content is not None or self.path.exists()
+
+    def hold(self) -> None:
+        """Keeps the weights in memory, so that they outlast their folder."""
+        import numpy as np
+
+        if self.path.exists():
+            self._content = np.fromfile(self.path, "u1")
 
     def read(self) -> dict[str, np.ndarray]:
         import numpy as np
 
-        try:
-            arrays = tensors.unpack(np.fromfile(self.path, "u1").data)
-        except FileNotFoundError as error:
-            message = "too many later rounds have ended to keep these weights; take them sooner"
-            raise MyelinError("CLI_INPUT", message, "usage") from error
-        types = self._types
-        return {
-            name: array.astype(types.get(name, array.dtype), copy=False) for name, array in arrays.items()
-        }
+        if not self.exists:
+            message = "these weights were removed, to make room for later rounds or with their folder; take them sooner"
+            raise MyelinError("CLI_INPUT", message, "usage")
+        content = np.fromfile(self.path, "u1") if self._content is None else self._content.copy()
+        arrays = tensors.unpack(content.data).items()
+        return {name: array.astype(self._types.get(name, array.dtype), copy=False) for name, array in arrays}
 
 
 class RoundFiles:
-    """The weights of each round stay on disk while the program has its result, or has yet to get it."""
+    """The weights of each round stay on disk while the program has its result, or has yet to get it. They lie
+    beside the checkpoint, so that each is a second name of that and no copy."""
 
-    def __init__(self, types: Mapping[str, Any]) -> None:
-        self.folder = Path(tempfile.mkdtemp(prefix="myelin-rounds-"))
-        self._types = types
+    def __init__(self, home: Path | None, types: Mapping[str, Any]) -> None:
+        own = f"{_ROUNDS}{os.getpid()}-"
+        if home is None:
+            self.folder = Path(tempfile.mkdtemp(prefix=own))
+        else:
+            self.folder = home.absolute() / f"{own}{secrets.token_hex(4)}"
+        self._home, self._own, self._types = home, own, types
         self._paths: deque[Path] = deque()
         weakref.finalize(self, _in_process, os.getpid(), shutil.rmtree, self.folder, ignore_errors=True)
+
+    def remove_earlier(self) -> None:
+        """A program that was killed has left its files. Call it when the home is known to be ours."""
+        for folder in self._home.glob(f"{_ROUNDS}*") if self._home else ():
+            if not folder.name.startswith(self._own):
+                shutil.rmtree(folder, ignore_errors=True)
 
     def take(self, round: int) -> WeightsFile | None:
         """None for a round of an earlier start."""
         path = self.folder / f"round-{round}.safetensors"
         if not path.exists():
             return None
-        self._paths = deque([*filter(Path.exists, self._paths), path])
-        while len(self._paths) > max(_KEPT_ROUNDS, _KEPT_BYTES // path.stat().st_size):
+        self._paths, size = deque([*filter(Path.exists, self._paths), path]), path.stat().st_size
+        while len(self._paths) > max(_KEPT_ROUNDS, _KEPT_BYTES // size) or (
+            len(self._paths) > 1 and shutil.disk_usage(self.folder).free < _FREE_MODELS * size
+        ):
             self._paths.popleft().unlink(missing_ok=True)
         file = WeightsFile(path, self._types, self)
         weakref.finalize(file, _in_process, os.getpid(), path.unlink, missing_ok=True)
         return file
-
-    def keep(self, checkpoint: WeightsFile) -> WeightsFile:
-        """Returns a file that outlasts the folder of the checkpoint."""
-        path = self.folder / "last.safetensors"
-        if checkpoint.path.exists() and not path.exists():
-            try:
-                os.link(checkpoint.path, path)
-            except OSError:
-                shutil.copyfile(checkpoint.path, path)
-        return WeightsFile(path, self._types, self)
 
 
 def write_first(path: Path, weights: Mapping[str, Any]) -> None:

@@ -83,7 +83,7 @@ class Training:
         self._checkpoint = WeightsFile(self._home / _MODEL, self._types)
         self._first = Path(self._scratch.name) / _FIRST
         write_first(self._first, weights)
-        self._files = RoundFiles(self._types)
+        self._files = RoundFiles(self._home if home else None, self._types)
         self._values, self._on_progress = values, on_progress
         self._options = {"agents": workers, "rounds": rounds, "tokens": workers, "listen": listen}
         self._options |= {"wait": deadline, "min_agents": quorum, **options}
@@ -142,7 +142,7 @@ class Training:
         for result in self._current.values():
             if result._file is not None:
                 return result.weights()
-        if not self._checkpoint.path.exists():
+        if not self._checkpoint.exists:
             raise MyelinError("CLI_INPUT", "no round has ended yet; wait for the first result", "usage")
         return self._checkpoint.read()
 
@@ -221,6 +221,8 @@ class Training:
             values = self._values(line["round"], self._last)
             values = await values if inspect.isawaitable(values) else values
             process.stdin.write(f"{_json(dict(values))}\n".encode())
+        elif line.get("event") == "listening":
+            self._files.remove_earlier()
         elif line.get("event") == "token":
             self.tokens.append(line["token"])
         elif event.get("kind") == "model-measured":
@@ -246,7 +248,7 @@ class Training:
                     process.kill()
                 await process.wait()
                 self._current.clear()
-                self._checkpoint = self._files.keep(self._checkpoint)
+                self._checkpoint.hold()
         finally:
             self._scratch.cleanup()
 

@@ -54,7 +54,7 @@ interface SteeringValues {
   readonly 'keep-rounds': string | undefined
 }
 
-/** What is not given stays as it was. Undefined for another kind of training. */
+/** A start without other options passes `before`, and what it does not give stays as it was. Undefined for another kind of training. */
 export function steeringOf(
   given: SteeringValues,
   { wait, quorum }: { readonly wait: number | undefined; readonly quorum: number | undefined },

@@ -92,7 +92,11 @@ export const learnStart = define({
     const sitesMin = wholeNumber('min-agents', options['min-agents'], isPrivate ? 3 : 1, 256)
     if ((wait ?? sitesMin) !== undefined && target === undefined && !isOwnModel(model))
       throw usageError('--wait and --min-agents need --target, or --model with a .safetensors file')
-    const steering = steeringOf({ ...options, model }, { wait, quorum: sitesMin }, before?.steering)
+    const steering = steeringOf(
+      { ...options, model },
+      { wait, quorum: sitesMin },
+      Object.keys(given).every((name) => name === 'rounds') ? before?.steering : undefined,
+    )
     const training = await LastingTraining.open({
       host,
       home,
