@@ -4,7 +4,7 @@
 
 import { swap32 } from '@myelin/base'
 import { fillAesKeystream, hkdf } from '@myelin/crypto'
-import { atOnce, type LongWork, sliceLength } from './long-work.ts'
+import { type LongWork, sliceLength } from './long-work.ts'
 import { isBigEndian, pieceWords, WordAdder } from './word-adder.ts'
 
 const firstBlock = 2
@@ -18,17 +18,10 @@ export type Term = { readonly sign: 1 | -1 } & (
 
 let adder: WordAdder | undefined
 
-/** Adds the mask of a seed to `target`, or subtracts it. Each number has `width` words. */
-export function applyMask(target: Uint32Array, seed: Uint8Array, sign: 1 | -1, width = 1): void {
-  atOnce(addTerms(target, [{ seed, sign }], width))
-}
-
-/** Adds or subtracts numbers of `width` words each, the lowest first, modulo 2^(32 width). */
-export function addWords(target: Uint32Array, words: Uint32Array, sign: 1 | -1, width = 1): void {
-  atOnce(addTerms(target, [{ words, sign }], width))
-}
-
-/** Goes through `target` once for all terms, so no mask is ever whole in memory. */
+/**
+ * Adds numbers of `width` words each, the lowest first, modulo 2^(32 width). It goes through `target` once for all
+ * terms, so no mask is ever whole in memory.
+ */
 export function* addTerms(target: Uint32Array, terms: readonly Term[], width: number): LongWork {
   adder ??= new WordAdder()
   const step = pieceWords - (pieceWords % (blockWords * width))

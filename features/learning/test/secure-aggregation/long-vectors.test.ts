@@ -11,7 +11,7 @@ import { changeOf, changeToWords, withSum } from '../../src/own-model/model-chan
 import { valuesOf } from '../../src/own-model/tensor-values.ts'
 import { toFixedPoint, toFixedPointInPlace } from '../../src/secure-aggregation/fixed-point.ts'
 import { atOnce, inTurns, sliceLength } from '../../src/secure-aggregation/long-work.ts'
-import { addTerms, addWords, wordsOf } from '../../src/secure-aggregation/masks.ts'
+import { addTerms, wordsOf } from '../../src/secure-aggregation/masks.ts'
 import { pieceWords } from '../../src/secure-aggregation/word-adder.ts'
 import type { Tensor } from '../../src/tensors/safetensors.ts'
 
@@ -93,7 +93,7 @@ test('the sum of a large model gives the weighted mean, in slices and in its own
   const [sum, other] = [1, 3].map((examples) =>
     changeToWords(changeOf(modelOf(examples / 8), model), model, { examples, members: 2 }),
   ) as [Uint32Array, Uint32Array]
-  addWords(sum, other, 1, changeWidth(2 * sliceLength))
+  atOnce(addTerms(sum, [{ words: other, sign: 1 }], changeWidth(2 * sliceLength)))
   const work = withSum(model, sum)
   assert.deepEqual([work.next().done, work.next().done], [false, false])
   const { tensors, beyond } = atOnce(work)

@@ -6,7 +6,8 @@ import { createCipheriv } from 'node:crypto'
 import { test } from 'node:test'
 import { SeededRandom } from '@myelin/testkit'
 import fc from 'fast-check'
-import { applyMask, bytesOfWords, wordsOf } from '../../src/secure-aggregation/masks.ts'
+import { atOnce } from '../../src/secure-aggregation/long-work.ts'
+import { addTerms, bytesOfWords, wordsOf } from '../../src/secure-aggregation/masks.ts'
 import { combineShares, multiply, splitSecret } from '../../src/secure-aggregation/shamir.ts'
 
 test('products in the field are those of FIPS 197', () => {
@@ -43,11 +44,11 @@ test('any shares up to the threshold restore a secret, and fewer do not', () => 
 test('a mask is the keystream of AES-256 in counter mode, and comes off again', () => {
   const seed = new Uint8Array(32).map((_, at) => at)
   const words = new Uint32Array(1_000)
-  applyMask(words, seed, 1)
+  atOnce(addTerms(words, [{ seed, sign: 1 }], 1))
   const counter = Buffer.from('00000000000000000000000000000002', 'hex')
   const stream = createCipheriv('aes-256-ctr', seed, counter).update(Buffer.alloc(4_000))
   assert.deepEqual(bytesOfWords(words), new Uint8Array(stream))
   assert.deepEqual(wordsOf(new Uint8Array(stream)), words)
-  applyMask(words, seed, -1)
+  atOnce(addTerms(words, [{ seed, sign: -1 }], 1))
   assert.deepEqual(words, new Uint32Array(1_000))
 })

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { fromFixedPoint, toFixedPoint } from '../../../src/secure-aggregation/fixed-point.ts'
-import { addWords } from '../../../src/secure-aggregation/masks.ts'
+import { atOnce } from '../../../src/secure-aggregation/long-work.ts'
+import { addTerms } from '../../../src/secure-aggregation/masks.ts'
 import { readUnion, unionLength, writeUnion } from '../../../src/tables/survey/label-union.ts'
 import { RowStore } from '../../../src/tables/training/row-store.ts'
 
@@ -17,8 +18,9 @@ test('numbers of several words add up as the numbers do, also under a mask', () 
     fc.property(numbers, fc.constantFrom(2, 4, 16), fc.nat(), (values, width, seed) => {
       const mask = Uint32Array.from({ length: width }, (_, at) => Math.imul(seed, 2654435761 + at))
       const sum = mask.slice()
-      for (const value of values) addWords(sum, toFixedPoint([value], width), 1, width)
-      addWords(sum, mask, -1, width)
+      for (const value of values)
+        atOnce(addTerms(sum, [{ words: toFixedPoint([value], width), sign: 1 }], width))
+      atOnce(addTerms(sum, [{ words: mask, sign: -1 }], width))
       assert.equal(
         fromFixedPoint(sum, width)[0],
         values.reduce((a, b) => a + b, 0),
