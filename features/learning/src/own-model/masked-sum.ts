@@ -1,15 +1,7 @@
 // The coordinator's side of a masked step: notes which workers hold a result, and takes them through one secure
 // aggregation. Workers may drop out of it, as long as a quorum and at least three stay.
 
-import {
-  type Clock,
-  emptyBytes,
-  err,
-  type Random,
-  type Result,
-  type Timer,
-  utf8Decode,
-} from '@myelin/base'
+import { type Clock, emptyBytes, err, type Random, type Result, utf8Decode } from '@myelin/base'
 import { ed25519PublicBytes } from '@myelin/crypto'
 import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -23,6 +15,7 @@ import {
 import { returnMs } from '../rounds/deadline.ts'
 import { aggregationOf, collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
 import { aggregationActions } from '../secure-aggregation/messages.ts'
+import { AnswerTimer } from './answer-timer.ts'
 import { encodeSubject, hidingActions } from './hiding.ts'
 import { ModelPieces } from './model-pieces.ts'
 import type { ModelStep, StepKind } from './model-step.ts'
@@ -48,6 +41,7 @@ export interface MaskedSumParts {
   readonly width: number
   readonly names: readonly string[]
   readonly gatherMs: number
+  readonly deadlineMs: number | undefined
   /** What a worker has sent in a stream. */
   readonly takeUpload: (worker: AgentId) => ArrivingFile | undefined
 }
@@ -57,8 +51,7 @@ interface Asked {
   readonly take: SumQuestion['take']
   /** With a reason, the worker has dropped out. */
   readonly end: (reason?: string) => void
-  /** Gives the worker its whole time again, or the time to come back if it is away. */
-  readonly wait: () => void
+  readonly timer: AnswerTimer
 }
 
 /** The results that the workers keep for a sum. */
@@ -150,11 +143,11 @@ export class MaskedSum {
   }
 
   advanced(worker: AgentId): void {
-    this.#asked.get(worker)?.wait()
+    this.#asked.get(worker)?.timer.advanced()
   }
 
   lost(worker: AgentId): void {
-    this.#asked.get(worker)?.wait()
+    this.#asked.get(worker)?.timer.lost()
   }
 
   drop(worker: AgentId, reason: string): void {
@@ -170,7 +163,7 @@ export class MaskedSum {
     const waitMs = answerMsMin + (step === 'task' ? (4 * length * width) / bytesPerMsMin : 0)
     const { promise, resolve } = Promise.withResolvers<boolean>()
     const end = (reason?: string) => {
-      timer?.cancel()
+      timer.cancel()
       this.#asked.delete(worker)
       this.#pieces.forget(worker)
       if (reason === undefined) coordinator.report(worker, taskId)
@@ -178,27 +171,15 @@ export class MaskedSum {
       if (reason === undefined && step === 'task') this.#summed.add(worker)
       resolve(reason === undefined || this.#leaveOut(worker, reason))
     }
-    const late = `has not answered within ${Math.round(waitMs / 1000)} s`
-    const awayMs = returnMs('spare', this.#parts.step.usualMs, this.#parts.gatherMs)
-    const endMs = clock.monotonicMs() + modelDeadlineMsMax
-    let timer: Timer | undefined
-    const wait = () => {
-      const wasHere = coordinator.has(worker)
-      const expire = () => {
-        if (!coordinator.has(worker)) end('has left')
-        else if (wasHere || clock.monotonicMs() >= endMs) end(late)
-        else wait()
-      }
-      timer?.cancel()
-      const leftMs = endMs - clock.monotonicMs()
-      timer = clock.setTimer(Math.min(leftMs, wasHere ? waitMs : awayMs), expire)
-    }
-    wait()
+    const { step: held, gatherMs, deadlineMs: limitMs = modelDeadlineMsMax } = this.#parts
+    const awayMs = returnMs('spare', held.usualMs, gatherMs)
+    const isHere = () => coordinator.has(worker)
+    const timer = new AnswerTimer({ clock, waitMs, awayMs, limitMs, isHere, end })
     const takeAnswer = (answer: Uint8Array) => {
       if (step === 'terms') this.#keys.set(worker, answer.slice(0, ed25519PublicBytes))
       return take(answer)
     }
-    this.#asked.set(worker, { taskId, take: takeAnswer, end, wait })
+    this.#asked.set(worker, { taskId, take: takeAnswer, end, timer })
     const kind = aggregationActions[step]
     coordinator.submit([{ taskId, kind, round, parameters: {}, body }], worker)
     return promise

@@ -122,6 +122,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     await this.#model.open(saved?.tensors)
     this.#rounds = saved?.rounds ?? []
     this.#workers.roster.restore(saved?.members ?? [])
+    this.#workers.isResuming = saved !== undefined
     return saved !== undefined
   }
 
@@ -180,6 +181,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
 
   save(): Promise<void> {
     const { members } = this.#workers.roster
+    this.#workers.isResuming = false
     return saveModel(this.#options.store, this.#model, { rounds: this.#rounds, members })
   }
 

@@ -42,6 +42,8 @@ export class ModelWorkers implements AsyncDisposable {
   #open: StepResults | undefined
   #starts = new TaskStarts()
   #sum: MaskedSum | undefined
+  /** Set during the first round after a restart, in which workers have work from before. */
+  isResuming = false
   readonly coordinator: Coordinator
   readonly roster: Roster
 
@@ -129,7 +131,7 @@ export class ModelWorkers implements AsyncDisposable {
     names: readonly string[] = [],
   ): Promise<Result<Uint32Array, string>> {
     const { coordinator } = this
-    const { clock, signal, random, gatherMs } = this.#options
+    const { clock, signal, random, gatherMs, plan } = this.#options
     const digest = digestOf(step.task, await model.hashed({ clock, signal }))
     this.#sum = new MaskedSum({
       coordinator,
@@ -140,6 +142,7 @@ export class ModelWorkers implements AsyncDisposable {
       width,
       names,
       gatherMs,
+      deadlineMs: plan.deadlineMs,
       random: random!,
       round: step.task.round,
       digest,
@@ -208,11 +211,17 @@ export class ModelWorkers implements AsyncDisposable {
     const open = this.#open
     if (!this.coordinator.has(from)) return
     this.#options.onEvent({ kind: 'status', worker: from, status: payload })
-    if (open?.step.awaits(from, taskId) !== true && this.#sum?.taskOf(from) !== taskId) return
-    if (state === 'failed') {
+    const isCurrent = open?.step.awaits(from, taskId) === true || this.#sum?.taskOf(from) === taskId
+    // After a restart, a worker may be busy with a task that this coordinator has not given out yet.
+    const hasOther = open?.step.awaits(from) === true || this.#sum?.taskOf(from) !== undefined
+    if (state === 'failed' && (isCurrent || (this.isResuming && !hasOther))) {
       const shown = (detail ?? 'see its output').slice(0, detailLengthMax).replace(/\p{C}/gu, ' ')
       this.#remove(from, taskId, `has failed: ${shown}`)
     }
+    if (!isCurrent) return
+    const seconds = payload.metrics?.seconds
+    if (state === 'busy' && seconds !== undefined && this.isResuming)
+      open?.step.hasWorked(from, 1000 * seconds)
     open?.takeStatus(from, payload)
   }
 

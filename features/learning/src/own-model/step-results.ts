@@ -81,8 +81,6 @@ export class StepResults {
 
   takeStatus(from: AgentId, { state, detail, metrics = {} }: StatusUpdate): void {
     const { results } = this.#parts
-    if (state === 'busy' && metrics.seconds !== undefined)
-      this.step.hasWorked(from, 1000 * metrics.seconds)
     if (state !== 'done' || !(results instanceof MetricMeans)) return
     const unusable = results.add(from, metrics)
     // No message can carry NaN, so the worker names such metrics in the detail.

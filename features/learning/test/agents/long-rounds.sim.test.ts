@@ -145,3 +145,41 @@ test('a worker gives up when the coordinator stays away after its task', async (
   assert.match(await net.run(ended), /away for 20 s/)
   assert.ok(net.clock.monotonicMs() - trainedMs >= 20_000)
 })
+
+test('a worker that comes and goes does not hold a masked sum', slow, async (t) => {
+  const { net } = await begin(t, { rounds: 1, isPrivate: true }, [3_000, 3_000, 3_000, 3_000])
+  const liar = net.sites[3]!
+  const request = liar.request.bind(liar)
+  const stalling = (async (to: string, type: string, question: { action?: string }, how: object) => {
+    if (question.action !== 'answer') return await request(to, type, question, how)
+    await net.pause(30_000)
+    await liar.disconnect(net.chief.id)
+    return { type, payload: { action: 'accepted' } }
+  }) as typeof request
+  Object.assign(liar, { request: stalling })
+  assert.equal((await net.finish(10 * minuteMs)).rounds[1]?.updates, 3)
+})
+
+test('a worker cannot buy time by saying that it has worked long', slow, async (t) => {
+  const net = new VirtualTraining(t)
+  await net.coordinate({ model, plan: { workers: 2, rounds: 2 } })
+  await net.work({ train: (task) => ({ model: task.model, examples: 1 }) })
+  await net.work({
+    train: async (task) => {
+      const claim = { state: 'busy', metrics: { seconds: 1e6 } } as const
+      for (const taskId of ['round-1-train-1', 'round-1-train-2'])
+        await net.sites[1]!.send(net.chief.id, 'status-update', { ...claim, taskId })
+      if (task.round === 2) await net.pause(hourMs)
+      return { model: task.model, examples: 1 }
+    },
+  })
+  assert.equal((await net.finish(5 * minuteMs)).rounds[2]?.updates, 1)
+})
+
+test('a coordinator that has started again hears of a task that fails', slow, async (t) => {
+  const net = new VirtualTraining(t)
+  await net.coordinate({ model, plan: { workers: 1, rounds: 1 } })
+  await net.work({ train: () => net.pause(3 * minuteMs).then(() => Promise.reject(new Error())) })
+  const restart = () => net.pause(minuteMs).then(() => net.restart(10_000))
+  await assert.rejects(net.finish(4 * minuteMs, restart), /a worker has failed/)
+})

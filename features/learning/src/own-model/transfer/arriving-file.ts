@@ -1,7 +1,7 @@
 // A file of a known size and hash that arrives in order, maybe over several streams. It lies in memory, or on disk.
 
-import { createHash } from 'node:crypto'
-import { emptyBytes } from '@myelin/base'
+import { emptyBytes, hexEncode } from '@myelin/base'
+import { Sha256Prefix } from '@myelin/crypto'
 import { type UnnamedFile, type UnnamedFiles, writeAt } from './unnamed-file.ts'
 
 const writeBytes = 512 * 1024
@@ -11,7 +11,7 @@ const writesMax = 4
 export type StoredFile = Uint8Array | { readonly descriptor: number; readonly bytes: number }
 
 export function hashOf(file: Uint8Array): string {
-  return createHash('sha256').update(file).digest('hex')
+  return hexEncode(new Sha256Prefix().add(file).digest(emptyBytes))
 }
 
 export class ArrivingFile implements AsyncDisposable {
@@ -76,9 +76,9 @@ export class ArrivingFile implements AsyncDisposable {
   }
 
   async #hashOfAll(): Promise<string> {
-    const digest = createHash('sha256')
-    for await (const piece of this.#read(0, this.bytes)) digest.update(piece)
-    return digest.digest('hex')
+    const digest = new Sha256Prefix()
+    for await (const piece of this.#read(0, this.bytes)) digest.add(piece)
+    return hexEncode(digest.digest(emptyBytes))
   }
 
   /** Each piece is good until the next one. */
