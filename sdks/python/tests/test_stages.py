@@ -233,6 +233,17 @@ class Stages(unittest.TestCase):
         with self.assertRaisesRegex(StageLost, "is not served"):
             remote(batch())
 
+    def test_one_zero_grad_recovers_from_a_backward_pass_that_has_lost_its_stage(self):
+        remote = self.trained(layers())
+        y = remote(batch())
+        self.stage.close()
+        with self.assertRaises(StageLost):
+            y.sum().backward()
+        self.trained(layers())
+        remote.zero_grad()
+        remote(batch()).sum().backward()
+        remote.step()
+
     def test_a_dead_agent_is_a_lost_stage(self):
         with Agent(name="carol", listen=LOOPBACK) as carol:
             serve(carol, "part", layers())

@@ -82,7 +82,13 @@ class StageClient:
         self._call("step", self._trained)
 
     def zero_grad(self) -> None:
-        self._call("zero-grad", self._trained)
+        try:
+            self._call("zero-grad", self._trained)
+        except StageLost:
+            # A backward pass has reported the loss already, so a stage that has restarted since is no news.
+            if not (self._is_spoiled and self._trained is None):
+                raise
+            self._call("zero-grad", None)
         self._is_spoiled = False
 
     def _call(
