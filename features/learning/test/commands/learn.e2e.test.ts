@@ -5,6 +5,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { setTimeout } from 'node:timers/promises'
 import { fileStore } from '@myelin/base/system'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import {
@@ -63,6 +64,12 @@ test('a training is started, joined, watched, interrupted, continued and taken a
   await Promise.all([start.exit, laptop.exit])
   const stopped = await status()
   assert.equal(stopped.state, 'stopped')
+
+  // The same command waits for a coordinator that it has joined before.
+  const early = startMyelin(join2, inFolder)
+  assert.equal(await Promise.race([early.exit, setTimeout(4_000, 'waits')]), 'waits')
+  early.kill('SIGKILL')
+  await early.exit
 
   await using again = startMyelin(['learn', 'start'], inFolder)
   await using back = startMyelin(['learn', 'join', '--home', './laptop'], inFolder)

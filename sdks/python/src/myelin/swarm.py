@@ -64,13 +64,39 @@ async def work(
     guard = Guard(private, epsilon, fellows, account)
     try:
         await guard.prepare()
-        coordinator = await _join(agent, token)
+        coordinator = await _join(agent, token, patience)
         await _serve(Worker(agent, coordinator, train, evaluate, hides_examples, guard), on_verdict, patience)
     finally:
         await guard.close()
 
 
-async def _join(agent: Agent, token: str) -> str:
+async def _join(agent: Agent, token: str, patience: float) -> str:
+    """A worker that has joined before may be back first, as after a power cut. A new one has a wrong token."""
+    started, failures = time.monotonic(), 0
+    while True:
+        failures += 1
+        try:
+            return await _join_once(agent, token)
+        except MyelinError as error:
+            is_away = is_passing(error) and not isinstance(error, AgentGone)
+            if not is_away or time.monotonic() - started >= patience or not await _has_joined(agent):
+                raise
+            log.log(
+                logging.WARNING if failures == 1 else logging.INFO,
+                "waiting for the coordinator: %s",
+                error.code,
+            )
+        await asyncio.sleep(retry_seconds(failures))
+
+
+async def _has_joined(agent: Agent) -> bool:
+    try:
+        return any("coordinator" in peer["roles"] for peer in (await agent.call("trust-list"))["entries"])
+    except MyelinError:
+        return False
+
+
+async def _join_once(agent: Agent, token: str) -> str:
     try:
         return str((await agent.join(token, roles=["coordinator"]))["agent"])
     except MyelinError as error:

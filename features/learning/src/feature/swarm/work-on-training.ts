@@ -172,7 +172,7 @@ export async function asWorker<Outcome>(
       'looking for a coordinator in this mesh; press Ctrl-C to stop',
     )
   else if (isBack) for (const one of joinedBefore(agent)) coordinators.add(one)
-  else await joinAll(agent, token ?? '')
+  else for (const one of await joinAll(agent, token ?? '')) coordinators.add(one)
   for (const peer of agent.peers().filter(isCoordinator)) coordinators.add(peer.agent)
   if (coordinators.size === 0)
     throw usageError(
@@ -201,13 +201,27 @@ function joinedBefore({ trust }: Pick<TrainingAgent, 'trust'>): AgentId[] {
   throw usageError(`this worker has not joined a training yet; ${tokenMend}`)
 }
 
-/** One coordinator is enough to begin with, since the others may be away. */
-async function joinAll(agent: Pick<TrainingAgent, 'join'>, tokens: string): Promise<void> {
+/**
+ * One coordinator is enough to begin with, since the others may be away. So may all, as after a power cut, if this
+ * worker has joined them before; it then resolves to those.
+ */
+async function joinAll(
+  agent: Pick<TrainingAgent, 'join' | 'trust'>,
+  tokens: string,
+): Promise<AgentId[]> {
   // A token may be wrapped, so it ends where the next one begins.
   const [first = '', ...others] = tokens.trim().split(/(?<=\S)\s+(?=myelin-join-)/)
   const joining = [first, ...others].map((token) => agent.join(token, { roles: ['coordinator'] }))
   const joined = await Promise.allSettled(joining)
-  if (joined.every(({ status }) => status === 'rejected')) await joining[0]
+  if (joined.some(({ status }) => status === 'fulfilled')) return []
+  const { decodeJoinToken } = await import('@myelin/identity')
+  const away = [first, ...others].flatMap((text, at) => {
+    const [token, { reason }] = [decodeJoinToken(text), joined[at] as PromiseRejectedResult]
+    const isKnown = token.ok && agent.trust.get(token.value.issuer)?.roles.includes('coordinator')
+    return isKnown && reason?.kind === 'recoverable' ? token.value.issuer : []
+  })
+  if (away.length === 0) await joining[0]
+  return away
 }
 
 /** Returns another coordinator each time. More may be found later. */
