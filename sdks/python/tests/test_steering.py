@@ -48,7 +48,10 @@ class Steering(unittest.IsolatedAsyncioTestCase):
                 results.append(result)
                 if result.round == 2:
                     break
-            self.assertEqual(training.weights()["w"], 21)
+            with self.assertLogs("myelin", "WARNING"):
+                while training._last.round < 3:
+                    await asyncio.sleep(0.01)
+                self.assertEqual(training.weights()["w"], 21)
         found = [(result.loss, result.weights()["w"][0]) for result in results]
         self.assertEqual(found, [(None, 0), (0.5, 1), (1, 11)])
         self.assertEqual(json.loads(json.dumps(dataclasses.asdict(results[1])))["loss"], 0.5)
@@ -84,6 +87,61 @@ class Steering(unittest.IsolatedAsyncioTestCase):
                     _ = [result async for result in run]
             self.assertFalse(left.exists())
         self.assertEqual(run.weights()["w"], 11)
+
+    async def test_values_arrive_as_they_were_given(self):
+        given, seen = {"float": 1.0, "int": 2**63 + 1, "empty": "", "flag": True, "text": "[1]"}, []
+
+        def train(task):
+            seen.append(task.values)
+            return Update(task.tensors, 1)
+
+        for values in (given, lambda *_: given):
+            async with Training({"w": np.zeros(1)}, workers=1, rounds=1, values=values) as training:
+                await worker(training.tokens[0], train)
+        self.assertEqual([repr(sorted(one.items())) for one in seen], [repr(sorted(given.items()))] * 2)
+
+    async def test_a_training_that_ends_early_has_the_weights_of_its_last_result_and_frees_its_workers(self):
+        async with Training({"w": np.zeros(1)}, workers=1, rounds=1000) as training:
+            working, rounds = asyncio.create_task(worker(training.tokens[0], add_step)), []
+            async for result in training:
+                rounds.append(result.round)
+                if result.round == 2:
+                    while training._last.round < 5:
+                        await asyncio.sleep(0.01)
+                    training.end()
+        await working
+        self.assertEqual((rounds, training.weights()["w"]), ([0, 1, 2], 2))
+        self.assertLess(training._last.round, 1000)
+
+    async def test_a_training_ends_early_while_it_waits_for_workers_or_values(self):
+        async with Training({"w": np.zeros(1)}, workers=1) as training:
+            training.end()
+        self.assertEqual(training._process.returncode, 0)
+
+        def values(round, _):
+            if round == 3:
+                training.end()
+            return {}
+
+        async with Training({"w": np.zeros(1)}, workers=1, values=values) as training:
+            await worker(training.tokens[0], add_step)
+        self.assertEqual((training._process.returncode, training.weights()["w"]), (0, 2))
+
+    async def test_a_worker_that_is_back_before_its_coordinator_waits(self):
+        home, site = (self.enterContext(tempfile.TemporaryDirectory()) for _ in range(2))
+        options = {"workers": 1, "rounds": 1, "home": home, "listen": free_address()}
+        async with myelin.Agent(site) as agent:
+            async with Training({"w": np.zeros(1)}, **options) as training:
+                token = training.tokens[0]
+                await agent.join(token, roles=["coordinator"])
+            with self.assertRaisesRegex(myelin.MyelinError, "TRANSPORT_REFUSED"):
+                await worker(token, add_step)
+            with self.assertLogs("myelin", "WARNING") as logs:
+                working = asyncio.create_task(work(agent, token, add_step))
+                while not (logs.output or working.done()):
+                    await asyncio.sleep(0.01)
+            async with Training({"w": np.zeros(1)}, **options):
+                await asyncio.wait_for(working, 100)
 
     async def test_what_cannot_steer_is_refused_by_name(self):
         for options, message in (

@@ -49,14 +49,19 @@ export async function runModelCoordinator(options: ModelCoordinatorOptions): Pro
   return { model: modelOf(tensors), ...outcome }
 }
 
-type TrainingOptions = Omit<ModelCoordinatorOptions, 'model'>
+export interface TrainingOptions extends Omit<ModelCoordinatorOptions, 'model'> {
+  /** Ends the training for good when it aborts. Only the checkpoint then has the weights of the last finished round. */
+  readonly end?: AbortSignal
+}
 type Outcome = Omit<ModelOutcome, 'model'> & { readonly tensors: Tensors }
 
 /** The same without further copies of the weights. It disposes of the model. */
 export async function trainModel(options: TrainingOptions, model: GlobalModel): Promise<Outcome> {
   checkPlan(options.plan, model.tensors, options.random)
-  await using training = new ModelTraining(options, model)
-  return await training.run()
+  const { signal, end } = options
+  const either = end === undefined ? signal : AbortSignal.any([signal, end])
+  await using training = new ModelTraining({ ...options, signal: either }, model)
+  return await training.run(signal)
 }
 
 class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
@@ -90,11 +95,15 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     this.#options.onEvent?.(event)
   }
 
-  async run(): Promise<Outcome> {
+  async run(signal: AbortSignal): Promise<Outcome> {
     const { coordinator, roster } = this.#workers
-    const { clock, signal, plan } = this.#options
+    const { clock, plan, end, signal: either } = this.#options
     try {
-      await runRounds(this, { rounds: plan.rounds, signal, tell: this.#tell })
+      await runRounds(this, { rounds: plan.rounds, signal: either, tell: this.#tell }).catch(
+        (error) => {
+          if (end?.aborted !== true || error !== end.reason) throw error
+        },
+      )
     } catch (error) {
       // After a stop, the workers wait for the training to go on.
       if (signal.aborted) throw error
@@ -212,14 +221,15 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   /** Waits for the workers, as long as further ones come. By default, the fewest of a round are enough. */
   async #gather(patience: number, wanted?: number): Promise<void> {
     const { roster } = this.#workers
-    const { isPrivate, quorum = 1, deadlineMs = 0 } = this.#options.plan
+    const { isPrivate, quorum = 1, deadlineMs } = this.#options.plan
     const least = Math.max(quorum, isPrivate === true ? aggregationMembersMin : 1)
     const workMs = Math.max(0, ...roster.members.map(({ tookMs }) => tookMs?.train ?? 0))
     const absences = () => roster.members.flatMap(({ absence }) => absence ?? [])
     const count = () => roster.present.length
     const isOver = (workers: number) =>
       workers < least && absences().length > 0 && absences().every(({ kind }) => kind === 'stopped')
-    const waitMs = Math.max(deadlineMs, returnMs('needed', workMs, patience * this.#gatherMs))
+    const usualMs = returnMs('needed', workMs, patience * this.#gatherMs)
+    const waitMs = wanted === undefined ? (deadlineMs ?? usualMs) : usualMs
     // After a restart, a worker that is not back yet may have hours of work.
     const isMissed = absences().length > 0
     const nextMs = Math.max(this.#gatherMs, isMissed ? returnMs('spare', workMs, 0) : 0)

@@ -150,7 +150,12 @@ test('a worker that comes and goes does not hold a masked sum', slow, async (t) 
   const { net } = await begin(t, { rounds: 1, isPrivate: true }, [3_000, 3_000, 3_000, 3_000])
   const liar = net.sites[3]!
   const request = liar.request.bind(liar)
-  const stalling = (async (to: string, type: string, question: { action?: string }, how: object) => {
+  const stalling = (async (
+    to: string,
+    type: string,
+    question: { action?: string },
+    how: object,
+  ) => {
     if (question.action !== 'answer') return await request(to, type, question, how)
     await net.pause(30_000)
     await liar.disconnect(net.chief.id)

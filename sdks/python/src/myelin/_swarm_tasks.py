@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -46,7 +47,7 @@ class Task:
     def values(self) -> dict[str, Any]:
         """What the coordinator's program has chosen for this round, such as a learning rate."""
         own = {name: value for name, value in self.parameters.items() if name.startswith(_VALUE)}
-        return {name.removeprefix(_VALUE): value for name, value in own.items()}
+        return {name.removeprefix(_VALUE): json.loads(value) for name, value in own.items()}
 
     @property
     def privacy(self) -> Privacy | None:

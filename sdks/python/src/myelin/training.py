@@ -75,6 +75,8 @@ class Training:
         on_progress: Callable[[Progress], object] | None = None,
         **options: str | float | bool | None,
     ) -> None:
+        if not callable(values) and any("=" in name for name in values or ()):
+            raise MyelinError("CLI_USAGE", 'the name of a value cannot contain "="', "usage")
         self.tokens: list[str] = []
         # NumPy knows bfloat16 only through another package, whose type the caller then has.
         self._types = {name: one.dtype for name, one in weights.items() if hasattr(one, "astype")}
@@ -92,6 +94,8 @@ class Training:
         self._ungiven: deque[Round] = deque()
         self._last: Round | None = None
         self._round = 0
+        self._given: Round | None = None
+        self._is_ending = False
         # The result that a loop is at, for as long as that loop exists.
         self._current: weakref.WeakKeyDictionary[object, Round] = weakref.WeakKeyDictionary()
         self._news = asyncio.Event()
@@ -125,15 +129,23 @@ class Training:
 
     def __aiter__(self) -> AsyncIterator[Round]:
         async def results() -> AsyncIterator[Round]:
-            while self._ungiven or await self._wait():
-                if self._ungiven:
-                    self._current[loop()] = self._ungiven[0]
+            while not self._is_ending and (self._ungiven or await self._wait()):
+                if self._ungiven and not self._is_ending:
+                    self._current[loop()] = self._given = self._ungiven[0]
                     yield self._ungiven.popleft()
                     self._current.pop(loop(), None)
 
         made = results()
         loop = weakref.ref(made)
         return made
+
+    def end(self) -> None:
+        """Ends the training early, and lets its workers return. The loop over the results ends too, and
+        ``weights`` then gives those of its last result."""
+        if self._process is not None and self._process.stdin is not None and not self._is_ending:
+            self._is_ending = True
+            self._process.stdin.write(b"end\n")
+            self._news.set()
 
     def weights(self) -> dict[str, np.ndarray]:
         """The weights after the last finished round, also after the block. Inside a loop over the results,
@@ -142,6 +154,17 @@ class Training:
         for result in self._current.values():
             if result._file is not None:
                 return result.weights()
+        given, last = self._given, self._last
+        if self._is_ending and given is not None:
+            return given.weights()
+        if given is not None and last is not None and given.round < last.round:
+            mend = "for those, call end() before you leave the loop, or use result.weights()"
+            log.warning(
+                "these are the weights of round %d or later, not of round %d; %s",
+                last.round,
+                given.round,
+                mend,
+            )
         if not self._checkpoint.exists:
             raise MyelinError("CLI_INPUT", "no round has ended yet; wait for the first result", "usage")
         return self._checkpoint.read()
@@ -215,6 +238,9 @@ class Training:
 
     async def _hear(self, line: dict[str, Any], process: asyncio.subprocess.Process) -> None:
         event = line.get("swarm", {})
+        if event:
+            # The home has its own copy by now, and this one would stay behind if the program were killed.
+            self._first.unlink(missing_ok=True)
         if "error" in line:
             self._error = self._error or MyelinError(line["error"]["code"], line["error"]["message"], "usage")
         elif line.get("event") == "values-wanted" and callable(self._values) and process.stdin is not None:
@@ -231,6 +257,8 @@ class Training:
         elif event.get("kind") == "round-started":
             self._round = event["round"]
             log.info("round %d of %d begins", event["round"], event["rounds"])
+        elif event.get("kind") == "budget-spent":
+            log.warning("the training ends after round %d, since its privacy budget is spent", event["round"])
         elif event.get("kind") == "changes-lost":
             mend = "give the first weights as 32-bit floats"
             log.warning("most changes of %r are too small for %s; %s", event["tensor"], event["type"], mend)
@@ -241,6 +269,7 @@ class Training:
         process = self._process
         try:
             if process is not None and self._reader is not None:
+                await asyncio.wait([self._reader], timeout=_END_SECONDS if self._is_ending else 0)
                 with contextlib.suppress(ProcessLookupError):
                     process.terminate()
                 await asyncio.wait([self._reader], timeout=_END_SECONDS)
@@ -248,7 +277,8 @@ class Training:
                     process.kill()
                 await process.wait()
                 self._current.clear()
-                self._checkpoint.hold()
+                kept = self._given._file if self._is_ending and self._given is not None else None
+                (kept or self._checkpoint).hold()
         finally:
             self._scratch.cleanup()
 

@@ -3,11 +3,13 @@
 
 import { copyFile, link, mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { createInterface, type Interface } from 'node:readline'
 import { CliError, type OptionSpecs, type Output, usageError } from '@myelin/command'
-import type { ModelCoordinatorOptions, ModelPlan } from '../../own-model/model-events.ts'
+import type { TrainingOptions } from '../../own-model/model-coordinator.ts'
+import type { ModelPlan } from '../../own-model/model-events.ts'
+import { parseValues, valueParameters } from '../../own-model/round-values.ts'
 import type { TaskParameters } from '../../rounds/events.ts'
 import { isOwnModel } from './learn-options.ts'
+import { ProgramInput } from './program-input.ts'
 
 export const steeringOptions = {
   value: {
@@ -29,22 +31,22 @@ export const steeringOptions = {
   },
 } as const satisfies OptionSpecs
 
-type Value = TaskParameters[string]
-
 export interface Steering {
   readonly waitSeconds?: number | undefined
   readonly quorum?: number | undefined
-  readonly values?: Readonly<Record<string, readonly Value[]>> | undefined
+  /** Each is JSON, so that a number stays as it was written. */
+  readonly values?: Readonly<Record<string, readonly string[]>> | undefined
 }
 
 export interface ProgramLink {
+  readonly isAttached: boolean
   readonly asksValues: boolean
   readonly roundsFolder: string | undefined
 }
 
 export interface Steered extends Disposable {
   readonly plan: ModelPlan
-  readonly hooks: Pick<ModelCoordinatorOptions, 'valuesFor' | 'onRound'>
+  readonly hooks: Pick<TrainingOptions, 'valuesFor' | 'onRound' | 'end'>
 }
 
 interface SteeringValues {
@@ -74,19 +76,19 @@ export function steeringOf(
   return undefined
 }
 
-function namedValues(word: string): [string, readonly Value[]] {
+function namedValues(word: string): [string, readonly string[]] {
   const at = word.indexOf('=')
   if (at < 1) throw usageError(`--value ${JSON.stringify(word.slice(0, 40))} is not NAME=VALUE`)
   const [name, text] = [word.slice(0, at), word.slice(at + 1)]
-  let values: readonly Value[]
+  let values: readonly unknown[]
   try {
-    values = [JSON.parse(text)].flat()
+    values = [parseValues(text)].flat()
   } catch {
     if (text.startsWith('[')) throw usageError(`the list of --value ${name} is not JSON`)
     values = [text]
   }
   if (values.length === 0) throw usageError(`the list of --value ${name} is empty`)
-  return [name, values]
+  return [name, values.map((value) => JSON.stringify(value))]
 }
 
 export async function steer(
@@ -94,18 +96,17 @@ export async function steer(
   { waitSeconds, quorum, values = {} }: Steering = {},
   program: ProgramLink & { readonly home: string; readonly output: Output },
 ): Promise<Steered> {
-  const [{ valueParameters }, { modelCheckpointPath }] = await Promise.all([
-    import('../../own-model/round-values.ts'),
-    import('../../own-model/model-checkpoint.ts'),
-  ])
-  const { asksValues, roundsFolder, home, output } = program
-  const listed = (round: number): TaskParameters =>
+  const { modelCheckpointPath } = await import('../../own-model/model-checkpoint.ts')
+  const { isAttached, asksValues, roundsFolder, home, output } = program
+  const listed = (round: number): object =>
     Object.fromEntries(
-      Object.entries(values).map(([name, all]) => [name, all[Math.min(round, all.length) - 1]!]),
+      Object.entries(values).map(([name, all]) => [
+        name,
+        parseValues(all[Math.min(round, all.length) - 1]!),
+      ]),
     )
   for (let round = 1; round <= plan.rounds; round += 1) valueParameters(listed(round))
-  const input = asksValues ? createInterface({ input: process.stdin }) : undefined
-  const ask = input && valueReader(input, output)
+  const input = isAttached || asksValues ? new ProgramInput(output, asksValues) : undefined
   const onRound: Steered['hooks']['onRound'] = ({ round }) =>
     keepRound(join(home, modelCheckpointPath), roundsFolder!, round)
   return {
@@ -116,24 +117,11 @@ export async function steer(
     },
     hooks: {
       valuesFor: async (round) =>
-        ask ? { ...listed(round), ...(await ask(round)) } : listed(round),
+        ({ ...listed(round), ...(asksValues && (await input?.ask(round))) }) as TaskParameters,
       ...(roundsFolder !== undefined && { onRound }),
+      ...(input && { end: input.end }),
     },
-    [Symbol.dispose]: () => input?.close(),
-  }
-}
-
-function valueReader(input: Interface, output: Output): (round: number) => Promise<TaskParameters> {
-  const lines = input[Symbol.asyncIterator]()
-  return async (round) => {
-    output.record({ event: 'values-wanted', round }, () => `the values of round ${round}, as JSON:`)
-    const { value: line = '' } = await lines.next()
-    try {
-      const values: unknown = JSON.parse(line)
-      if (values?.constructor === Object) return values as TaskParameters
-    } catch {}
-    const mend = 'answer with one line, such as {"rate": 0.1}'
-    throw new CliError('CLI_INPUT', `the values of round ${round} are no JSON object; ${mend}`)
+    [Symbol.dispose]: () => input?.[Symbol.dispose](),
   }
 }
 

@@ -60,7 +60,8 @@ export const learnStart = define({
     ...steeringOptions,
     attached: {
       kind: 'flag',
-      describes: 'Stop when the standard input closes, or the program that started this ends.',
+      describes:
+        'Stop when the standard input closes, or the program that started this ends. For your own model, the line "end" there ends the training with its last finished round.',
     },
     listen: {
       kind: 'text',
@@ -105,7 +106,11 @@ export const learnStart = define({
       signal,
       given: before === undefined ? given : continued(before, given, home),
       steering,
-      program: { asksValues: options['ask-values'], roundsFolder: options['keep-rounds'] },
+      program: {
+        isAttached: options.attached,
+        asksValues: options['ask-values'],
+        roundsFolder: options['keep-rounds'],
+      },
       here: wholeNumber('here', options.here, 0, 64),
       tokens: wholeNumber('tokens', options.tokens, 0, 1024),
       listen: options.listen,
