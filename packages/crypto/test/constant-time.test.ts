@@ -76,6 +76,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/consensus/src/pbft/view-changes.ts': 'signatures of members',
   'packages/crypto/src/ciphers/aead.ts':
     'the constants with which two engines are compared at the start',
+  'packages/crypto/src/ciphers/aes-keystream.ts': 'two engines, with constants',
   'packages/crypto/src/ciphers/chacha-stream.ts': 'two engines, with constants',
   'packages/crypto/src/hashes/kdf.ts': 'MACs under constant keys, when engines are compared',
   'packages/crypto/src/hashes/merkle.ts': 'the hashes of a public log',
@@ -116,6 +117,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
     'the nonce and the registers of a quote, which travel openly',
   'features/learning/src/digits/checkpoint.ts': 'the digest of a plan, from the own disk',
   'features/learning/src/feature/learn/coordinate-model.ts': 'two model files of the own disk',
+  'features/learning/src/own-model/transfer/copies.ts': 'weights that the receiver gets anyway',
   'features/learning/src/own-model/update-guard.ts': 'the digest of a model that all workers get',
   'features/learning/src/prio3/prio3-sum-vec.ts': 'a seed that both servers know',
   'features/learning/src/secure-aggregation/aggregation.ts': 'public keys',
@@ -129,6 +131,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'integrations/libp2p/src/peer-key.ts': 'public keys',
   'packages/node/src/backup/later-certificates.ts': 'certificates',
   'packages/node/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
+  'packages/node/src/door/piece-keys.ts': 'the constant mark of a piece',
   'packages/node/src/health/certificate-health.ts': 'certificates',
   'packages/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
   'features/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
