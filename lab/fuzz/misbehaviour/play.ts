@@ -25,6 +25,7 @@ import { openShares } from './subjects/shares.ts'
 import { openThreshold } from './subjects/threshold.ts'
 import { openTraining } from './subjects/training.ts'
 import { openVaults } from './subjects/vaults.ts'
+import { openWeights } from './subjects/weights.ts'
 import { Targets } from './targets.ts'
 
 export interface PlayParts extends SceneParts {
@@ -41,6 +42,7 @@ const openers: readonly OpenSubject[] = [
   ...[openFabric, openNetworks, openCluster, openVaults, openGroups, openThreshold],
   openInference,
   ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested, openShares],
+  openWeights,
 ]
 
 const inputsOfTurn = 32
