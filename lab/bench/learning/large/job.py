@@ -1,4 +1,5 @@
-"""The job that every contender does. A worker only adds a number to each weight, so the framework is all that is measured."""
+"""The job that every contender does. A worker only adds a number to each weight,
+so the framework is all that is measured."""
 
 import math
 import os

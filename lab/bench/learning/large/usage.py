@@ -1,5 +1,5 @@
-"""What the processes of a training use, from ``/proc``. This program is the first process of namespaces of its own,
-so every other process and every byte on the loopback belongs to the training."""
+"""What the processes of a training use, from ``/proc``. This program is the first process of namespaces of
+its own, so every other process and every byte on the loopback belongs to the training."""
 
 import contextlib
 import os

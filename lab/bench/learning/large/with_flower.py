@@ -1,7 +1,8 @@
 """``with_flower.py plain|private [WORKER]`` runs Flower in the cheapest way that it offers for each.
 
 A plain training has ``start_server`` and ``start_client``. These cannot run SecAgg+, so a private one has the
-simulation runtime, whose clients stay loaded and use no network. The deployment runtime starts a process for each message."""
+simulation runtime, whose clients stay loaded and use no network. The deployment runtime starts a process
+for each message."""
 
 import os
 import socket
@@ -73,7 +74,7 @@ def _client_of(context: Context) -> Client:
 def _simulate() -> None:
     from flwr.simulation import run_simulation
 
-    # Without these, Ray asks the metadata servers of clouds where it runs, and looks for a route to the internet.
+    # Without these, Ray asks the metadata servers of clouds where it runs, and looks for the internet.
     (job.FOLDER / "ray_bootstrap_config.yaml").write_text("provider: {type: local}\n")
     os.environ |= {
         "HOME": str(job.FOLDER),

@@ -1,4 +1,4 @@
-"""``with_myelin.py plain|private [WORKER]`` is the coordinator or a worker, as the guide to own models shows them."""
+"""``with_myelin.py plain|private [WORKER]`` is the coordinator or a worker, as the guide shows them."""
 
 import asyncio
 import sys

@@ -53,7 +53,7 @@ class Compressor:
 
 
 def encode_levels(values: np.ndarray, bits: int) -> tuple[np.ndarray, np.ndarray]:
-    """Returns the scales and then the levels, the first in the lowest bits of a byte, and what they stand for."""
+    """Returns the scales and then the levels, the first in the lowest bits, and what they stand for."""
     import numpy as np
 
     count, top = values.size, 2 ** (bits - 1) - 1

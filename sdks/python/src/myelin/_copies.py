@@ -3,6 +3,7 @@ and those that the receiver has in its base, the weights that it holds already."
 
 from __future__ import annotations
 
+import itertools
 import json
 import struct
 from typing import Any, NamedTuple
@@ -42,7 +43,7 @@ def copies_of(file: memoryview, base: memoryview) -> list[Copy]:
 
 
 def read_copies(given: Any, size: int, base_size: int) -> list[Copy]:
-    """Raises ValueError unless the list of a peer is in order, and names only bytes that are there by then."""
+    """Raises ValueError unless the list of a peer is in order, and names only bytes that are there."""
     try:
         copies, end = [Copy(*one) for one in given], 0
     except TypeError as error:
@@ -72,5 +73,5 @@ def _places(file: memoryview) -> dict[str, tuple[int, int]]:
 def _is_same(one: memoryview, other: memoryview) -> bool:
     """Most tensors differ in their first bytes. Views themselves compare slowly, one byte after the other."""
     starts = [0, *range(_MARK_BYTES, len(one), _PIECE_BYTES), len(one)]
-    pieces = (slice(start, end) for start, end in zip(starts, starts[1:], strict=False))
+    pieces = (slice(start, end) for start, end in itertools.pairwise(starts))
     return len(one) == len(other) and all(bytes(one[piece]) == bytes(other[piece]) for piece in pieces)

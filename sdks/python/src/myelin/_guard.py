@@ -67,7 +67,8 @@ class Guard:
     ) -> tuple[str, bytes]:
         """Returns the action and the body of what may be sent.
 
-        The weights of a ``begin`` are not passed again if they have the ``weights_name`` of the last one. No peer may choose it."""
+        The weights of a ``begin`` are not passed again if they have the ``weights_name`` of the last one.
+        No peer may choose that name."""
         process = self._process or await self._start()
         if call == "begin":
             if self._keeps_weights and weights_name is not None and weights_name == self._weights_name:

@@ -1,5 +1,5 @@
-"""Memory for copies of a model. New memory costs as much time as the copy, so one block that nothing refers to
-any longer is used again."""
+"""Memory for copies of a model. New memory costs as much time as the copy, so one block that nothing refers
+to any longer is used again."""
 
 from __future__ import annotations
 

@@ -130,7 +130,7 @@ def _without_aliases(weights: Mapping[str, Any], task: Task) -> dict[str, Any]:
 def write_update(
     update: Update, task: Task, base: Buffer, memory: Memory, compressor: Compressor | None
 ) -> tuple[dict[str, Any], Buffer, Callable[[], None]]:
-    """Returns the fields of the message, a copy of the weights, and what to call if the update has counted."""
+    """Returns the fields of the message, a copy of the weights, and what to call if it has counted."""
     import numpy as np
 
     fields = {"round": task.round, "kind": "weights", "examples": int(update.examples)}

@@ -50,8 +50,8 @@ class _Kept:
 
 
 class Worker:
-    """Computes a result once, and sends it as often as the coordinator asks for it. It does that if the result
-    was lost with a connection, or with a coordinator that has started again."""
+    """Computes a result once, and sends it as often as the coordinator asks for it. It does that if the
+    result was lost with a connection, or with a coordinator that has started again."""
 
     def __init__(
         self,
@@ -220,7 +220,8 @@ class Worker:
         else:
             metrics["examples"] = float(found.examples)
             detail = {"detail": ", ".join(unusable)[:200]} if unusable else {}
-            deliver = partial(self._tell, state="done", progress=1.0, metrics=metrics, **detail)
+            fields = {"progress": 1.0, "metrics": metrics, **detail}
+            deliver = partial(self._tell, state="done", **fields)
 
         async def send(task_id: str) -> str:
             await deliver(task_id)
@@ -247,7 +248,7 @@ class Worker:
 
         return report
 
-    async def _tell(self, task_id: str, state: str, **fields: Any) -> None:
+    async def _tell(self, task_id: str, /, state: str, **fields: Any) -> None:
         await self.agent.send(
             self.coordinator, "status-update", {"state": state, "task_id": task_id, **fields}
         )

@@ -49,7 +49,7 @@ class WeightsFile:
         import numpy as np
 
         if not self.exists:
-            message = "these weights were removed, to make room for later rounds or with their folder; take them sooner"
+            message = "these weights have made room for later ones, or their folder is gone; take them sooner"
             raise MyelinError("CLI_INPUT", message, "usage")
         content = np.fromfile(self.path, "u1") if self._content is None else self._content.copy()
         arrays = tensors.unpack(content.data).items()

@@ -1,4 +1,4 @@
-"""Weights travel in streams that go on where an earlier one has ended (docs/reference/session-protocol.md)."""
+"""Weights travel in streams that go on where the last one ended (docs/reference/session-protocol.md)."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ class Outgoing:
 class _Arriving:
     def __init__(self, hash: str, file: memoryview) -> None:
         self.hash, self.file, self.length = hash, file, 0
-        # Whether it is put together from several streams, or with copies. The session vouches for a single one.
+        # Whether it is made of several streams, or with copies. The session vouches for a single one.
         self.is_joined = False
         # The hash is only the coordinator's word, so it must not tell the guard which weights these are.
         self.name = object()

@@ -71,7 +71,7 @@ async def work(
 
 
 async def _join(agent: Agent, token: str, patience: float) -> str:
-    """A worker that has joined before may be back first, as after a power cut. A new one has a wrong token."""
+    """A worker that has joined before may be back first, as after a power cut. A new one fails at once."""
     started, failures = time.monotonic(), 0
     while True:
         failures += 1

@@ -87,7 +87,12 @@ class Training:
         write_first(self._first, weights)
         self._files = RoundFiles(self._home if home else None, self._types)
         self._values, self._on_progress = values, on_progress
-        self._options = {"agents": workers, "rounds": rounds, "tokens": workers, "listen": listen}
+        self._options: dict[str, Any] = {
+            "agents": workers,
+            "rounds": rounds,
+            "tokens": workers,
+            "listen": listen,
+        }
         self._options |= {"wait": deadline, "min_agents": quorum, **options}
         self._process: asyncio.subprocess.Process | None = None
         self._reader: asyncio.Task[None] | None = None
