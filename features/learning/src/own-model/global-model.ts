@@ -2,7 +2,6 @@
 // shares that memory and does all arithmetic, so that the coordinator goes on answering.
 
 import { MyelinError } from '@myelin/base'
-import { startThread } from '@myelin/base/system'
 import { WorkThread } from '@myelin/base/work'
 import { Sha256Prefix } from '@myelin/crypto'
 import { demand } from '../errors.ts'
@@ -44,6 +43,8 @@ export class GlobalModel implements AsyncDisposable {
     const workerData = { file: this.file, plan: this.#plan }
     try {
       if (this.file.length > modelSmallBytesMax) {
+        // A bundle for a web page has no such export.
+        const { startThread } = await import('@myelin/base/system')
         const start = () => startThread('model-thread', import.meta.url, { workerData })
         this.#thread = new WorkThread(start)
         this.version = await this.#thread.run('describe', undefined)
