@@ -148,7 +148,7 @@ test('who waits for a receipt is told so, may stop, and finds the mail in the ou
   assert.ok(!sending.lines.some((line) => line.includes('error')), sending.lines.join('\n'))
   assert.match(
     await ok(bob.run('outbox')),
-    /^TO .*\nalice +12D3\w+ +1 +9 .*\nThis agent is not running.* up\n$/,
+    /^TO .*\nalice +12D3\w+ +1 +9 .*\nThis agent is not running.* up --home \S+bob\n$/,
   )
 })
 
