@@ -3,7 +3,7 @@
 // the second one, every worker measures the new weights. The coordinator needs neither data nor a model.
 
 import { err, ok, type Result, sleep, withDeadline } from '@myelin/base'
-import { demand, LearningError } from '../errors.ts'
+import { checkOptions, demand, LearningError } from '../errors.ts'
 import { aggregationMembersMin } from '../limits.ts'
 import { returnMs } from '../rounds/deadline.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
@@ -21,7 +21,7 @@ import type {
   ModelOutcome,
   ModelRound,
 } from './model-events.ts'
-import { checkPlan } from './model-plan.ts'
+import { checkPlan, coordinatorRules } from './model-plan.ts'
 import type { ModelStep } from './model-step.ts'
 import { ModelSteps, type Trained } from './model-steps.ts'
 import { ModelWorkers, type RoundInput } from './model-workers.ts'
@@ -41,6 +41,7 @@ const attemptsMax = 3
  * `myelin.swarm.work` in Python. Rejects with `LEARNING_SWARM_FAILED` if a round has no usable update, or no worker.
  */
 export async function runModelCoordinator(options: ModelCoordinatorOptions): Promise<ModelOutcome> {
+  checkOptions('runModelCoordinator', options, coordinatorRules)
   const { model, ...rest } = options
   const { tensors, ...outcome } = await trainModel(
     rest,

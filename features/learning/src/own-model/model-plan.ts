@@ -1,11 +1,28 @@
-// Checks what a plan says about the course of its rounds, before anything is stored.
+// Checks the options and the plan of a training, before anything is stored.
 
+import { is, type OptionRules } from '@myelin/base/options'
 import { demand } from '../errors.ts'
 import { demandDefences } from '../rounds/defences.ts'
 import type { Tensors } from './model.ts'
 import { bitsOf, modelCompressions } from './model-compression.ts'
-import type { ModelPlan } from './model-events.ts'
+import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
 import { checkTies } from './model-ties.ts'
+
+export const coordinatorRules: OptionRules<ModelCoordinatorOptions> = {
+  agent: is.object,
+  clock: is.object,
+  logger: is.object,
+  random: is.object,
+  store: is.object,
+  plan: is.object,
+  model: is.object,
+  gatherMs: is.number,
+  folder: is.text,
+  valuesFor: is.callback,
+  onRound: is.callback,
+  signal: is.signal,
+  onEvent: is.callback,
+}
 
 export function checkPlan(plan: ModelPlan, model: Tensors, random: unknown): void {
   const { workers, quorum, deadlineMs, compression, isPrivate, privacy, ties = [] } = plan
