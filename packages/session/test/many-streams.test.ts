@@ -59,7 +59,9 @@ test('a write to a session without credit asks no other stream', async () => {
 
 test('short writes over many streams fill records as those over one do', async () => {
   const recordsFor = async (count: number) => {
-    const [alice, bob] = [party(), party()]
+    // The send window follows round trips, which a busy machine would stretch.
+    const clock = new VirtualClock()
+    const [alice, bob] = [party({ clock }), party({ clock })]
     const { near, far } = await connect(alice, bob)
     let received = 0
     bob.onStream = (stream) =>
