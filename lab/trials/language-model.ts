@@ -29,7 +29,11 @@ const env = {
 const [python] = process.argv.slice(2)
 
 if (python === undefined) prepare()
-else await trainOverLink(python)
+else {
+  await trainOverLink(python)
+  // The link lasts as long as the process.
+  process.exit(0)
+}
 
 /** Downloads need the network of the machine. */
 function prepare(): void {
