@@ -76,8 +76,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/consensus/src/pbft/view-changes.ts': 'signatures of members',
   'packages/crypto/src/ciphers/aead.ts':
     'the constants with which two engines are compared at the start',
-  'packages/crypto/src/ciphers/aes-keystream.ts': 'two engines, with constants',
-  'packages/crypto/src/ciphers/chacha-stream.ts': 'two engines, with constants',
+  'packages/crypto/src/ciphers/openssl-keystream.ts': 'two engines, with constants',
   'packages/crypto/src/hashes/kdf.ts': 'MACs under constant keys, when engines are compared',
   'packages/crypto/src/hashes/merkle.ts': 'the hashes of a public log',
   'packages/crypto/src/public-keys/key-encoding.ts': 'the DER prefix of an algorithm',
