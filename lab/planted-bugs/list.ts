@@ -247,8 +247,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'data that a reader leaves unread at the end of a stream keeps its credit, and sessions stall',
     edits: edit(
       `${session}/streams/session-stream.ts`,
-      '    const isReceiving = !this.#isReceiveDone\n',
-      '    const isReceiving = !this.#isReceiveDone\n    if (!isReceiving) return\n',
+      '    const isReceiving = !this.#input.isDone\n',
+      '    const isReceiving = !this.#input.isDone\n    if (!isReceiving) return\n',
     ),
     by: {
       test: `${sessionTest}/stream-credit.test.ts`,

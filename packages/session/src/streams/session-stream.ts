@@ -2,15 +2,15 @@
 // that a blocked stream does not slow down others. Read it with `for await`. `write` tells when to
 // wait. The peer's reader sees a clean end only after `finish` and all bytes before it.
 
-import { AsyncQueue, type Clock } from '@myelin/base'
+import type { Clock } from '@myelin/base'
 import type { SessionError, SessionErrorCode } from '../errors.ts'
-import { dataWindowBytes, streamHighWaterBytes } from '../limits.ts'
-import { ReceiveCredit, SendCredit } from '../messages/credit.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { Lane } from './lane.ts'
 import { bytesOfChunk } from './stream-chunk.ts'
 import { StreamDisposal } from './stream-disposal.ts'
+import { StreamInput } from './stream-input.ts'
 import { endedHere, StreamOutcome } from './stream-outcome.ts'
+import { StreamOutput } from './stream-output.ts'
 import { readableOf, writableOf } from './web-streams.ts'
 
 /** What a stream needs from the table that contains it. */
@@ -32,8 +32,6 @@ export interface StreamHost {
   window(): AdaptiveWindow
 }
 
-// There is one chunk per frame, with at least one byte. The flow control limits the bytes.
-const chunksMax = dataWindowBytes
 /** What a sender gets back for its bytes, as credit and acknowledgements, stays below this share. */
 const returnedShare = 1 / 64
 
@@ -43,22 +41,11 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** The name with which the stream was opened. It selects the handler. */
   readonly type: string
   readonly #host: StreamHost
-  readonly #inbox: AsyncQueue<Uint8Array>
-  readonly #sendCredit = new SendCredit()
-  readonly #receiveCredit: ReceiveCredit
-  readonly #chunks: Uint8Array[] = []
-  #queuedBytes = 0
+  readonly #output = new StreamOutput()
+  readonly #input: StreamInput
   readonly #outcome = new StreamOutcome()
   readonly #waiters: (() => void)[] = []
   readonly #disposal: StreamDisposal
-  #sendState: 'open' | 'finishing' | 'done' = 'open'
-  #isFinishCalled = false
-  #isFinSent = false
-  #isReceiveDone = false
-  #isFinReceived = false
-  #isStopped = false
-  /** Whether `stop` has dropped bytes, or came before the end. */
-  #isReadCut = false
   /** Whether this side has opened the stream, and nothing of the peer's handler has come yet. */
   #isUnanswered: boolean
   #isHandled = false
@@ -84,19 +71,17 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.#isUnanswered = isOpening
     this.#isExpected = isOpening
     this.#disposal = new StreamDisposal(this, isOpening)
-    this.#receiveCredit = new ReceiveCredit(host.window())
-    this.#inbox = new AsyncQueue(chunksMax, (chunk) => {
-      host.taken(
-        this,
-        chunk.length,
-        this.#isReceiveDone ? 0 : this.#receiveCredit.release(chunk.length),
-      )
+    this.#input = new StreamInput({
+      window: host.window(),
+      outcome: this.#outcome,
+      disposal: this.#disposal,
+      taken: (bytes, streamLimit) => host.taken(this, bytes, streamLimit),
     })
   }
 
   /** Bytes that were written and not yet sent. */
   get queuedBytes(): number {
-    return this.#queuedBytes
+    return this.#output.queuedBytes
   }
 
   /** What the peer writes, as a web stream. Cancelling it calls `stop`. */
@@ -104,7 +89,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.#readable ??= readableOf(
       async () => {
         const next = await this.#next()
-        if (next.done && this.#isReadCut) throw endedHere('cancelled')
+        if (next.done && this.#input.isCut) throw endedHere('cancelled')
         return next
       },
       () => this.stop(),
@@ -130,18 +115,13 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     const bytes = bytesOfChunk(chunk)
     this.#disposal.interrupt()
     this.#disposal.hasWritten = true
-    const outcome = this.#outcome
-    if (outcome.failure !== undefined || this.#sendState !== 'open') {
+    if (this.#outcome.failure !== undefined || this.#output.state !== 'open') {
       this.#isWatched = true
-      const isByPeer = outcome.stopCode !== undefined && !this.#isFinishCalled
-      throw outcome.failure ?? (isByPeer ? outcome.stopError : endedHere('finished'))
+      throw this.#outcome.writeError(this.#output.isFinishCalled)
     }
-    if (bytes.length > 0) {
-      this.#chunks.push(bytes)
-      this.#queuedBytes += bytes.length
-    }
+    this.#output.push(bytes)
     this.#host.ready(this)
-    return this.#queuedBytes < streamHighWaterBytes
+    return !this.#output.isFull
   }
 
   /**
@@ -149,7 +129,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    * the session has ended, or the peer has stopped reading with a code other than 0.
    */
   async drained(): Promise<void> {
-    while (this.#queuedBytes >= streamHighWaterBytes) await this.#change()
+    while (this.#output.isFull) await this.#change()
     if (this.#outcome.failure !== undefined || this.#outcome.stopCode) this.#report()
   }
 
@@ -164,10 +144,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Ends the sending direction. What is queued is still sent. */
   finish(): void {
     this.#disposal.interrupt()
-    this.#isFinishCalled = true
-    if (this.#sendState !== 'open') return
-    this.#sendState = 'finishing'
-    this.#host.ready(this)
+    if (this.#output.finish()) this.#host.ready(this)
   }
 
   /**
@@ -175,29 +152,27 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    * number of the application, from 0 to 65,535.
    */
   reset(code = 0): void {
-    if (this.#sendState === 'done') return
+    if (this.#output.state === 'done') return
     this.#host.sendReset(this, code)
     this.#dropOutput()
-    if (this.isOpening && !this.#isReceiveDone) {
+    if (this.isOpening && !this.#input.isDone) {
       // The peer has never heard of the stream, so nothing will come back.
-      this.#isReceiveDone = true
-      this.#inbox.close()
+      this.#input.isDone = true
+      this.#input.close()
     }
     this.#finishSending()
   }
 
   /** Asks the peer to stop sending. What still arrives is dropped. */
   stop(code = 0): void {
-    const isReceiving = !this.#isReceiveDone
-    this.#isReadCut ||= isReceiving || this.#inbox.size > 0
-    this.#disposal.hasDropped ||= this.#inbox.size > 0
+    const isReceiving = !this.#input.isDone
+    this.#input.leave()
     if (isReceiving) {
       this.#host.sendStop(this, code)
-      this.#isStopped = this.#outcome.failure === undefined
+      this.#input.isStopped = this.#outcome.failure === undefined
     }
-    // This also applies after the end: bytes that will not be read must not use up the session's
-    // credit.
-    void this.#inbox.return()
+    // This also applies after the end.
+    this.#input.drop()
     if (isReceiving) this.#finishReceiving()
   }
 
@@ -210,9 +185,9 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.#disposal.interrupt()
     for (;;) {
       this.#report()
-      if (this.#sendState === 'done') {
-        const isReset = !this.#isFinSent && this.#outcome.stopCode === undefined
-        if (isReset || (this.#isUnanswered && this.#isStopped)) throw endedHere('cancelled')
+      if (this.#output.state === 'done') {
+        const isReset = !this.#output.isFinSent && this.#outcome.stopCode === undefined
+        if (isReset || (this.#isUnanswered && this.#input.isStopped)) throw endedHere('cancelled')
         if (!this.#isUnanswered) return
       }
       await this.#change()
@@ -246,9 +221,9 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    * handler ends as the handler does, and a download that you have read to its end is finished.
    */
   async [Symbol.asyncDispose](): Promise<void> {
-    const isSilent = this.#isWatched || !this.#isFinishCalled
-    if (this.#sendState === 'open') {
-      const isReadWhole = this.#isFinReceived && !this.#isReadCut && this.#inbox.size === 0
+    const isSilent = this.#isWatched || !this.#output.isFinishCalled
+    if (this.#output.state === 'open') {
+      const { isReadWhole } = this.#input
       const isAwaited = this.#waiters.length > 0
       if (this.#outcome.error !== undefined) this.reset()
       else this.#disposal.dispose({ isReadWhole, isAwaited, isWatched: this.#isWatched })
@@ -256,23 +231,15 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     this.stop()
     if (this.#disposal.isDeferred) return
     await this.closed().catch((error: unknown) => {
-      const isLost = !this.#isFinSent || Boolean(this.#outcome.stopCode)
+      const isLost = !this.#output.isFinSent || Boolean(this.#outcome.stopCode)
       if (isLost && !isSilent) throw error
     })
   }
 
-  /** A direction that was cut fails every read after its last bytes, not only the first. */
-  async #next(): Promise<IteratorResult<Uint8Array>> {
+  #next(): Promise<IteratorResult<Uint8Array>> {
     this.#isWatched = true
     this.#disposal.interrupt()
-    this.#disposal.pendingReads += 1
-    const next = await this.#inbox.next()
-    this.#disposal.pendingReads -= 1
-    if (next.done && this.#isFinReceived && !this.#isReadCut) this.#disposal.hasReadEnd = true
-    if (!next.done || this.#isFinReceived || this.#isStopped) return next
-    const error = this.#outcome.resetError ?? this.#outcome.failure
-    if (error !== undefined) throw error
-    return next
+    return this.#input.next()
   }
 
   #change(): Promise<void> {
@@ -291,7 +258,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   get #isOver(): boolean {
-    return this.#sendState === 'done' && this.#isReceiveDone
+    return this.#output.state === 'done' && this.#input.isDone
   }
 
   // The following members are for the stream table and the agent only.
@@ -319,55 +286,40 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
    */
   handled(): void {
     this.#isHandled = true
-    if (this.#isReceiveDone && this.#sendState === 'open' && this.#outcome.failure === undefined)
+    if (this.#input.isDone && this.#output.state === 'open' && this.#outcome.failure === undefined)
       this.#host.sendReceipt(this)
   }
 
   /** Whether there is something to send, if credit allows. */
   get hasOutput(): boolean {
-    return (
-      this.#sendState !== 'done' &&
-      (this.isOpening || this.#queuedBytes > 0 || this.#sendState === 'finishing')
-    )
+    return this.#output.state !== 'done' && (this.isOpening || this.#output.isPending)
   }
 
   /** Bytes that the stream's own credit allows to send now. */
   get sendableBytes(): number {
-    return Math.min(this.#queuedBytes, this.#sendCredit.available)
+    return this.#output.sendableBytes
   }
 
   /** Whether the peer has neither ended nor reset its direction, and this side still reads. */
   get isExpecting(): boolean {
-    return !this.#isReceiveDone
+    return !this.#input.isDone
   }
 
   get isFinishing(): boolean {
-    return this.#sendState === 'finishing'
+    return this.#output.state === 'finishing'
   }
 
   /** Copies the next `bytes` queued bytes into `target` at `offset`. */
   takeOutput(target: Uint8Array, offset: number, bytes: number): void {
-    let at = offset
-    let rest = bytes
-    while (rest > 0) {
-      const chunk = this.#chunks[0] as Uint8Array
-      const part = chunk.length <= rest ? chunk : chunk.subarray(0, rest)
-      target.set(part, at)
-      if (part.length === chunk.length) this.#chunks.shift()
-      else this.#chunks[0] = chunk.subarray(part.length)
-      at += part.length
-      rest -= part.length
-    }
-    this.#sendCredit.use(bytes)
+    const wasFull = this.#output.isFull
+    this.#output.take(target, offset, bytes)
     if (this.#isExpected) this.#host.expected(returnedShare * bytes)
-    const wasFull = this.#queuedBytes >= streamHighWaterBytes
-    this.#queuedBytes -= bytes
-    if (wasFull && this.#queuedBytes < streamHighWaterBytes) this.#wake()
+    if (wasFull && !this.#output.isFull) this.#wake()
   }
 
   /** Called when the frame with the end has been written. */
   finSent(): void {
-    this.#isFinSent = true
+    this.#output.isFinSent = true
     this.#finishSending()
   }
 
@@ -379,26 +331,20 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   raiseSendLimit(limit: number): void {
-    this.#sendCredit.raise(limit)
+    this.#output.raiseLimit(limit)
     if (this.hasOutput) this.#host.ready(this)
   }
 
   /** Returns the code of a violation, or undefined. */
   receive(payload: Uint8Array, isLast: boolean): SessionErrorCode | undefined {
-    if (this.#isStopped) {
-      this.#disposal.hasDropped ||= payload.length > 0
-      this.#host.taken(this, payload.length, 0)
-      return undefined
-    }
-    // Nothing may follow the end of a direction, whether it was a fin or a reset.
-    if (this.#isReceiveDone) return 'SESSION_PROTOCOL'
-    if (!this.#receiveCredit.receive(payload.length)) return 'SESSION_FLOW_CONTROL'
+    if (this.#input.isStopped) return void this.#input.skip(payload.length)
+    const fault = this.#input.admit(payload.length)
+    if (fault !== undefined) return fault
     if (this.#isExpected) this.#host.expected(payload.length)
-    if (payload.length > 0) this.#inbox.push(payload)
+    this.#input.push(payload)
     this.answered()
     if (isLast) {
-      this.#isFinReceived = true
-      this.#inbox.close()
+      this.#input.finReceived()
       this.#finishReceiving()
     }
     return undefined
@@ -407,18 +353,18 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Called when the peer reads no more. */
   stoppedByPeer(code: number): void {
     // After its own reset, this side has nothing left that the peer could refuse.
-    if (this.#sendState === 'done' && !this.#isFinSent) return
+    if (this.#output.state === 'done' && !this.#output.isFinSent) return
     this.#outcome.stopCode = code
-    this.#outcome.hasLostBytes = this.#queuedBytes > 0
+    this.#outcome.hasLostBytes = this.#output.queuedBytes > 0
     this.reset(code)
     this.#wake()
   }
 
   /** Called when the peer has cancelled its direction. */
   resetByPeer(code: number): void {
-    if (this.#isReceiveDone) return
+    if (this.#input.isDone) return
     this.#outcome.resetCode = code
-    this.#inbox.close()
+    this.#input.close()
     this.#finishReceiving()
   }
 
@@ -427,26 +373,22 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
     if (this.#outcome.failure !== undefined || this.#isOver) return
     this.#outcome.failure = error
     this.#dropOutput()
-    // Incomplete data is dropped. A slow reader would otherwise keep it in memory, session after
-    // session.
-    if (!this.#isReceiveDone) while (this.#inbox.size > 0) void this.#inbox.next()
-    this.#inbox.close()
+    this.#input.fail()
   }
 
   #dropOutput(): void {
     this.#disposal.settled()
-    this.#chunks.length = 0
-    this.#queuedBytes = 0
+    this.#output.drop()
     this.#wake()
   }
 
   #finishSending(): void {
-    this.#sendState = 'done'
+    this.#output.state = 'done'
     this.#settle()
   }
 
   #finishReceiving(): void {
-    this.#isReceiveDone = true
+    this.#input.isDone = true
     this.#settle()
     if (this.#isHandled) this.handled()
   }

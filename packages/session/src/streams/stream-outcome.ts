@@ -31,6 +31,12 @@ export class StreamOutcome {
     return this.#errorOf('SESSION_STREAM_STATE', 'has cancelled', code, ', and reads no more')
   }
 
+  /** Why nothing more can be written. */
+  writeError(isFinishCalled: boolean): SessionError {
+    const isByPeer = this.stopCode !== undefined && !isFinishCalled
+    return this.failure ?? (isByPeer ? this.stopError : endedHere('finished'))
+  }
+
   #errorOf(code: SessionError['code'], did: string, remoteCode: number, so: string): SessionError {
     const reason = this.explain?.(remoteCode)
     const message = `the peer ${did} the stream with code ${remoteCode}${reason ? ` (${reason})` : ''}${so}`
