@@ -259,7 +259,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'lost-fin',
     what: 'the end of a stream is not sent, and its reader waits forever',
     edits: edit(
-      `${session}/streams/stream-table.ts`,
+      `${session}/streams/stream-turns.ts`,
       ' | (isLast ? streamFlags.fin : 0)\n',
       ' | (isLast && bytes === 1 ? streamFlags.fin : 0)\n',
     ),
@@ -270,7 +270,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'a stream that was abandoned stays open for its reader',
     edits: edit(
       `${session}/streams/stream-table.ts`,
-      '    if (!stream.isOpening) this.#control(stream, encodeFrame.streamReset(stream.id, code))\n',
+      '    if (!stream.isOpening) this.#turns.control(stream, encodeFrame.streamReset(stream.id, code))\n',
       '',
     ),
     by: {

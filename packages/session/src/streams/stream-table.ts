@@ -1,21 +1,16 @@
-// The streams of a session: it opens them, distributes their frames and lets them send in turn.
+// The streams of a session: it opens them and distributes their frames; stream-turns.ts lets them send.
 // Even ids belong to the session's initiator, odd ones to its responder. Ids only rise, so one
 // number tells whether a stream is over or new.
 
-import {
-  encodeFrame,
-  streamCreditBytes,
-  streamFlags,
-  streamHeaderBytes,
-  writeStreamHeader,
-} from '@myelin/wire'
+import { encodeFrame, streamCreditBytes, streamFlags } from '@myelin/wire'
 import { SessionError, type SessionErrorCode } from '../errors.ts'
-import { customTypeIdFirst, streamGapsMax, streamsMax } from '../limits.ts'
+import { streamGapsMax, streamsMax } from '../limits.ts'
 import type { SendCredit } from '../messages/credit.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { Lanes } from './lanes.ts'
 import { SessionStream, type StreamHost } from './session-stream.ts'
+import { StreamTurns } from './stream-turns.ts'
 
 /** What the table needs from its session. */
 export interface StreamSession {
@@ -49,12 +44,7 @@ export interface StreamCounts {
 export class StreamTable implements StreamHost {
   readonly #session: StreamSession
   readonly #streams = new Map<number, SessionStream>()
-  readonly #ready: SessionStream[] = []
-  /**
-   * Streams that were next in the queue while the main stream was full. They are not asked again
-   * until it has room.
-   */
-  readonly #held: SessionStream[] = []
+  readonly #turns: StreamTurns
   #nextId: number
   #opened = 0
   #expectedBytes = 0
@@ -72,6 +62,7 @@ export class StreamTable implements StreamHost {
 
   constructor(session: StreamSession, isInitiator: boolean) {
     this.#session = session
+    this.#turns = new StreamTurns(session)
     this.#nextId = isInitiator ? 0 : 1
   }
 
@@ -119,7 +110,7 @@ export class StreamTable implements StreamHost {
 
   /** Whether any stream is in the queue for sending. */
   get isWaiting(): boolean {
-    return this.#ready.length > 0 || this.#held.length > 0
+    return this.#turns.isWaiting
   }
 
   get hasLanes(): boolean {
@@ -168,8 +159,7 @@ export class StreamTable implements StreamHost {
   failAll(error: SessionError): void {
     for (const stream of this.#streams.values()) stream.fail(error)
     this.#streams.clear()
-    this.#ready.length = 0
-    this.#held.length = 0
+    this.#turns.clear()
   }
 
   // The following methods handle frames from the peer. Each returns the code of a violation, or
@@ -212,31 +202,15 @@ export class StreamTable implements StreamHost {
     if (limit > this.#openLimit) this.#openLimit = limit
   }
 
-  /**
-   * Writes one frame of the stream whose turn it is, within the session's credit and its own.
-   * Returns false if nothing can be sent now. This runs at every write, so a stream that cannot
-   * send is asked once and not again until that has changed. Otherwise each write would take as
-   * long as there are streams.
-   */
+  /** Writes one frame of the stream whose turn it is. Returns false if nothing can be sent now. */
   sendOne(writer: RecordWriter, credit: SendCredit, bytesMax = Infinity): boolean {
-    // No byte can be sent. An end that costs only this much waits as well.
-    if (credit.available <= streamCreditBytes) return false
-    if (this.#held.length > 0 && !writer.isBlocked) this.#ready.unshift(...this.#held.splice(0))
-    for (let turns = this.#ready.length; turns > 0; turns -= 1) {
-      const stream = this.#ready.shift() as SessionStream
-      stream.isInLine = false
-      if (!stream.hasOutput) continue
-      const isSent = this.#sendFrame(stream, writer, credit, bytesMax)
-      if (stream.hasOutput) this.#lineUpAgain(stream, isSent)
-      if (isSent) return true
-    }
-    return false
+    return this.#turns.sendOne(writer, credit, bytesMax)
   }
 
   /** Called when the stream's lane has room again. */
   resume(id: number): void {
     const stream = this.#streams.get(id)
-    if (stream?.hasOutput === true) this.#enqueue(stream)
+    if (stream?.hasOutput === true) this.#turns.enqueue(stream)
   }
 
   takeExpectedBytes(): number {
@@ -252,28 +226,29 @@ export class StreamTable implements StreamHost {
   }
 
   ready(stream: SessionStream): void {
-    this.#enqueue(stream)
+    this.#turns.enqueue(stream)
     this.#session.pump()
   }
 
   taken(stream: SessionStream, bytes: number, streamLimit: number): void {
-    if (streamLimit > 0) this.#control(stream, encodeFrame.maxStreamData(stream.id, streamLimit))
+    if (streamLimit > 0)
+      this.#turns.control(stream, encodeFrame.maxStreamData(stream.id, streamLimit))
     if (bytes > 0) this.#session.releaseData(streamCreditBytes + bytes)
   }
 
   sendReset(stream: SessionStream, code: number): void {
     // A stream that was never announced needs no reset.
-    if (!stream.isOpening) this.#control(stream, encodeFrame.streamReset(stream.id, code))
+    if (!stream.isOpening) this.#turns.control(stream, encodeFrame.streamReset(stream.id, code))
   }
 
   sendStop(stream: SessionStream, code: number): void {
     if (stream.isOpening) stream.stopCodeDue = code
-    else this.#control(stream, encodeFrame.streamStop(stream.id, code))
+    else this.#turns.control(stream, encodeFrame.streamStop(stream.id, code))
   }
 
   /** Limits only rise, so a peer that does not know this receipt ignores it. */
   sendReceipt(stream: SessionStream): void {
-    this.#control(stream, encodeFrame.maxStreamData(stream.id, 0))
+    this.#turns.control(stream, encodeFrame.maxStreamData(stream.id, 0))
   }
 
   window(): AdaptiveWindow {
@@ -290,78 +265,6 @@ export class StreamTable implements StreamHost {
     }
     this.#peerLimit += 1
     this.#session.control(encodeFrame.maxStreams(this.#peerLimit))
-  }
-
-  #control(stream: SessionStream, frame: Uint8Array): void {
-    if (stream.lane === undefined) this.#session.control(frame)
-    else stream.lane.control(frame)
-  }
-
-  #enqueue(stream: SessionStream): void {
-    if (stream.isInLine) return
-    stream.isInLine = true
-    this.#ready.push(stream)
-  }
-
-  #lineUpAgain(stream: SessionStream, isSent: boolean): void {
-    // A transport that calls back from within a write may have added it again already.
-    if (stream.isInLine) return
-    // A stream leaves the queue if it has no credit or no room in its lane. Either of them adds it
-    // again.
-    const hasCredit = stream.isOpening || stream.sendableBytes > 0 || stream.queuedBytes === 0
-    if (!hasCredit || stream.lane?.writer.isBlocked === true) return
-    stream.isInLine = true
-    if (isSent) this.#ready.push(stream)
-    else this.#held.push(stream)
-  }
-
-  #sendFrame(
-    stream: SessionStream,
-    main: RecordWriter,
-    credit: SendCredit,
-    bytesMax: number,
-  ): boolean {
-    const typeId = stream.isOpening ? this.#session.typeId(stream.type) : 0
-    const writer = this.#writerOf(stream, typeId) ?? main
-    if (writer.roomBytes < streamHeaderBytes + 1) writer.endRecord()
-    if (writer.isBlocked) return false
-    const room = Math.min(writer.roomBytes - streamHeaderBytes, bytesMax)
-    const bytes = Math.max(
-      0,
-      Math.min(stream.sendableBytes, room, credit.available - streamCreditBytes),
-    )
-    const isLast = stream.isFinishing && bytes === stream.queuedBytes
-    if (bytes === 0 && !stream.isOpening && !isLast) return false
-    const flags = (stream.isOpening ? streamFlags.open : 0) | (isLast ? streamFlags.fin : 0)
-    const target = writer.begin(streamHeaderBytes + bytes)
-    const body = writeStreamHeader(
-      target,
-      writer.offset,
-      { flags, typeId, streamId: stream.id },
-      bytes,
-    )
-    stream.takeOutput(target, body, bytes)
-    stream.isOpening = false
-    stream.lane?.noteSent()
-    credit.use(streamCreditBytes + bytes)
-    writer.commit(body + bytes, 0)
-    if (stream.stopCodeDue !== undefined) {
-      this.#control(stream, encodeFrame.streamStop(stream.id, stream.stopCodeDue))
-      stream.stopCodeDue = undefined
-    }
-    if (isLast) stream.finSent()
-    return true
-  }
-
-  /** Returns the writer of the stream's lane, which is opened together with the stream. */
-  #writerOf(stream: SessionStream, typeId: number): RecordWriter | undefined {
-    if (stream.isOpening && stream.lane === undefined && this.#session.lanes !== undefined) {
-      stream.lane = this.#session.lanes.open(stream.id)
-      // The lane may overtake the main stream, on which the type was defined.
-      if (typeId >= customTypeIdFirst)
-        stream.lane?.control(encodeFrame.defineType(typeId, stream.type))
-    }
-    return stream.lane?.writer
   }
 
   /** The skipped ids are still on their way, each on its lane. */
