@@ -1,9 +1,9 @@
 // The vaults of an agent. Their files are opened when there is one, or when one is first used.
+// Here are the operations of their owner; vault-messages.ts handles what peers send.
 
 import { describeError, hexEncode, type Timer } from '@myelin/base'
 import { guarantee, is } from '@myelin/base/options'
 import { wipe } from '@myelin/crypto'
-import type { Received } from '@myelin/fabric'
 import type { FeatureDuties, FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -12,19 +12,14 @@ import type { ProvenEntry } from '../receipts/proof.ts'
 import { verifyProof } from '../receipts/proof.ts'
 import type { VaultLack } from '../replica/lacks.ts'
 import { requireAgentId } from '../rights/permits.ts'
-import { decodeInvitation, isVaultName } from '../sync/invitation.ts'
-import {
-  decodeAnswer,
-  decodeQuestion,
-  encodeAnswer,
-  encodeQuestion,
-  withTotal,
-} from '../sync/question.ts'
+import { isVaultName } from '../sync/invitation.ts'
+import { decodeAnswer, encodeQuestion, withTotal } from '../sync/question.ts'
 import type { VaultSuspect } from '../sync/suspects.ts'
 import type { Vault } from '../vault.ts'
-import { invitationType, offersPrefix, parcelType, questionType } from './names.ts'
+import { offersPrefix, questionType } from './names.ts'
 import { VaultFiles } from './vault-file.ts'
 import { copyLines, failureLine } from './vault-health.ts'
+import { VaultMessages } from './vault-messages.ts'
 import { invalidName, isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
 import { VaultPeers } from './vault-peers.ts'
 import type { VaultPlace } from './vault-place.ts'
@@ -89,9 +84,13 @@ export class Vaults implements FeatureDuties {
     this.#place = place
     const { fabric: agent, guard, home, handle } = parts
     this.#peers = new VaultPeers(parts, home.trust)
-    handle<Uint8Array>(questionType, ({ from, payload }) => this.#answer(from, payload))
-    handle<Uint8Array>(parcelType, (message) => this.#receive(message))
-    handle<Uint8Array>(invitationType, ({ from, payload }) => this.#invited(from, payload))
+    new VaultMessages({
+      logger: parts.logger,
+      peers: this.#peers,
+      load: () => this.#load(),
+      loadIfAny: () => this.#loadIfAny(),
+      offered: () => this.#wakeJoiners(),
+    }).listen(handle)
     // A member that cannot call this agent has only the session for its changes.
     this.#watching.use(agent.listenTo((peer) => this.#sharesWith(peer)))
     this.#watching.use(guard.watch(() => this.#shelf?.review()))
@@ -286,7 +285,7 @@ export class Vaults implements FeatureDuties {
     this.#cleaning?.cancel()
     const closed = this.#shelf?.close()
     // Those that wait for an offer search again, and find the shelf closed.
-    for (const wake of this.#offered) wake()
+    this.#wakeJoiners()
     await closed
     if (this.#homeKey !== undefined) wipe(this.#homeKey)
   }
@@ -352,6 +351,10 @@ export class Vaults implements FeatureDuties {
     return copy.vault
   }
 
+  #wakeJoiners(): void {
+    for (const wake of this.#offered) wake()
+  }
+
   #sharesWith(peer: AgentId): boolean {
     const copies = this.#shelf?.copies.values()
     return copies?.some(({ exchange }) => exchange.members().includes(peer)) === true
@@ -364,41 +367,5 @@ export class Vaults implements FeatureDuties {
       ?.then(({ copies }) => Promise.all([...copies.values()].map((copy) => copy.meet(peer))))
       // The call that began to load has reported the failure.
       .catch(() => {})
-  }
-
-  async #receive({ from, payload, kind }: Received<Uint8Array>): Promise<Uint8Array | undefined> {
-    // The payload's memory belongs to the session.
-    const bytes = payload.slice()
-    const shelf = await this.#loadIfAny()
-    const copy = shelf?.addressedBy(bytes)
-    if (kind !== 'request') return void (await copy?.hear(from, bytes))
-    const answer = (await copy?.exchange.receive(from, bytes)) ?? new Uint8Array(0)
-    // The answer tells the sender that this copy has the batches.
-    await copy?.store.settled()
-    return answer
-  }
-
-  async #answer(from: AgentId, payload: Uint8Array): Promise<Uint8Array> {
-    const question = decodeQuestion(payload)
-    if (!question.ok) return encodeAnswer(undefined)
-    const { vault: name, key, purpose } = question.value
-    const { vault, progress } = (await this.#loadIfAny())?.known(name) ?? {}
-    const isPermitted =
-      vault?.mayAsk(from, question.value) === true && !progress?.withholdsFrom(from)
-    // For the agent that asks, both are the same.
-    const value = isPermitted && vault.isReadable ? vault.get(key) : undefined
-    const { logger } = this.#parts
-    logger.log('info', 'vault-entry-asked', { from, vault: name, key, purpose, isPermitted })
-    return encodeAnswer(value === undefined ? undefined : await vault?.prove(key), value)
-  }
-
-  async #invited(from: AgentId, payload: Uint8Array): Promise<void> {
-    const decoded = decodeInvitation(payload)
-    const shelf = await (this.#peers.mayOffer(from) ? this.#load() : this.#loadIfAny())
-    const fault = !decoded.ok
-      ? decoded.fault
-      : await (shelf?.invited(from, decoded.value) ?? 'invitation_of_stranger')
-    if (fault !== undefined) this.#parts.logger.log('warn', 'vault-offer-refused', { from, fault })
-    else for (const wake of this.#offered) wake()
   }
 }
