@@ -48,6 +48,10 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   /** Sessions in which the peer has said that it calls over a route. */
   readonly #declared = new WeakSet<Session>()
   readonly #moving = new Map<AgentId, Promise<PeerInfo>>()
+  /** Peers that are being told that the hiding ends. */
+  readonly #lifting = new Set<AgentId>()
+  /** Wishes to hide that have no answer yet. In another session, a later message could overtake them. */
+  readonly #declaring = new Map<Promise<void>, AgentId>()
   readonly #stored = new Set<AgentId>()
   /** For peers whose direct sessions are about to end. */
   readonly #lingering = new Map<AgentId, Timer>()
@@ -134,7 +138,10 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
     if (this.#isDark(peer)) return
     const agent = this.#parts.agent()
     const wasHidden = this.#hidden.has(peer)
+    this.#lifting.add(peer)
+    await this.#declarationsTo(peer)
     await this.#tell(peer, wishes.unhide).catch(() => {})
+    this.#lifting.delete(peer)
     await this.drop(peer)
     // If no address answers, the session stays on its route.
     if (wasHidden && agent.isConnected(peer))
@@ -166,7 +173,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
         const info = await this.#parts.agent().move(peer, [address])
         const isOwn = info.transport === onionTransportName
         if (!isOwn && !this.#isDeclared(peer)) continue
-        if (isOwn) await this.#tell(peer, wishes.hide)
+        if (isOwn) await this.#declare(peer)
         // The peer may have been removed, or have lifted the hiding, in the meantime.
         await this.#store(peer, this.#hidden.has(peer))
         this.#endDirect(peer)
@@ -182,7 +189,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   #connected({ agent: peer, transport }: PeerInfo): void {
     if (!this.#hidden.has(peer) || this.#moving.has(peer)) return
     // The peer has to know that this session is a route, and may have forgotten that it is hidden.
-    if (transport === onionTransportName) this.#tell(peer, wishes.hide).catch(() => {})
+    if (transport === onionTransportName) this.#declare(peer).catch(() => {})
     else if (transport !== tunnelTransportName) this.renew(peer)
   }
 
@@ -196,6 +203,8 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
     await this.#store(peer, isHidden).catch((error) => {
       this.#parts.logger.log('warn', 'onion-hiding-not-stored', { reason: describeError(error) })
     })
+    // The peer lifts the hiding when it has the answer, so no wish to hide may arrive after that.
+    if (!isHidden) await this.#declarationsTo(peer)
   }
 
   /** Changes reach the store in their order. */
@@ -224,6 +233,20 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
       for (const session of direct) void session.close('SESSION_GOING_AWAY', 'replaced')
     })
     this.#lingering.set(peer, timer)
+  }
+
+  /** A route that is ready only after the hiding was lifted must not make the peer hide again. */
+  async #declare(peer: AgentId): Promise<void> {
+    if (!this.#hidden.has(peer) || this.#lifting.has(peer)) return
+    const told = this.#tell(peer, wishes.hide)
+    this.#declaring.set(told, peer)
+    await told.finally(() => this.#declaring.delete(told))
+  }
+
+  async #declarationsTo(peer: AgentId): Promise<void> {
+    await Promise.allSettled(
+      [...this.#declaring].flatMap(([told, to]) => (to === peer ? [told] : [])),
+    )
   }
 
   async #tell(peer: AgentId, wish: number): Promise<void> {

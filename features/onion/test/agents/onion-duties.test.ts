@@ -81,6 +81,25 @@ test('an end lifts the hiding at both ends for good, and hiding works again', sl
   assert.deepEqual((await restart(swarm, 'fay')).network.onion.peers, [])
 })
 
+for (const builder of ['ann', 'fay'] as const)
+  test(`a route that ${builder} builds during ann's end hides nobody again`, slow, async () => {
+    const { ann, fay, agent, hide, complete, simulation } = await hiddenPair(3)
+    // The wish to hide is sent before, beside or after the one that lifts the hiding.
+    for (let leadMs = 0; leadMs <= 100; leadMs += 4) {
+      await hide()
+      await simulation.until(() => false, 5000)
+      const build = () => agent(builder).network.onion.hide((builder === 'ann' ? fay : ann).id)
+      const end = () => ann.features.end(onionRoutes)
+      const first = builder === 'ann' ? end() : build()
+      await simulation.until(() => false, leadMs)
+      const second = builder === 'fay' ? end() : ann.network.onion.peers.length > 0 && build()
+      await complete(Promise.all([first, second]), 'the end')
+      await simulation.until(() => false, 5000)
+      const hidden = [ann.network.onion.peers, fay.network.onion.peers]
+      assert.deepEqual(hidden, [[], []], `with a lead of ${leadMs} ms`)
+    }
+  })
+
 test('a removed agent is hidden no longer, and carries no route of this one', slow, async () => {
   const { ann, fay, agent, hide, complete, simulation } = await hiddenPair(4)
   await hide()
