@@ -1,6 +1,7 @@
 // The consumer through which an agent fetches its mail from NATS. It exists only while the agent
 // runs. Deleting it loses nothing, since a work queue keeps each parcel until it is acknowledged.
 
+import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { NatsLink } from './brokers/nats-link.ts'
 import * as limits from './limits.ts'
@@ -11,6 +12,8 @@ import { mailStream, nanosPerMs } from './nats-streams.ts'
 const [consumerMissing, tooManyConsumers] = [10014, 10026]
 /** How long the server keeps the consumer of an agent that has crashed, in ms. */
 const idleMs = 60_000
+/** From so long after its pull, in ms, a parcel may be due for another delivery when its answer arrives. */
+const lateMs = limits.engineTakeMs / 2
 const comeLater = `-NAK {"delay":${limits.enginePauseMs * nanosPerMs}}`
 
 interface ConsumerInfo {
@@ -23,10 +26,12 @@ interface ConsumerInfo {
 export class MailConsumer {
   readonly #link: NatsLink
   readonly #agent: AgentId
+  readonly #clock: Clock
 
-  constructor(link: NatsLink, agent: AgentId) {
+  constructor(link: NatsLink, agent: AgentId, clock: Clock) {
     this.#link = link
     this.#agent = agent
+    this.#clock = clock
   }
 
   /** One that exists keeps the settings of others, except those that mail needs. */
@@ -56,6 +61,7 @@ export class MailConsumer {
     const first = { batch: 1, expires: limits.engineFetchMs * nanosPerMs }
     const more = { batch: limits.engineFetchMax, no_wait: true }
     for (let isBusy = false; !signal.aborted; ) {
+      const pulledMs = this.#clock.monotonicMs()
       const parcels = await this.#link.pull(
         apiOf('MSG.NEXT', this.#agent),
         isBusy ? more : first,
@@ -63,10 +69,15 @@ export class MailConsumer {
       )
       if (parcels === undefined) return
       isBusy = parcels.length > 0
+      const answers: Promise<void>[] = []
       for (const { data, reply = '' } of parcels) {
         const taking = await take(data).catch((): Taking => 'later')
-        this.#link.tell(reply, taking === 'done' ? '+ACK' : comeLater)
+        const answer = taking === 'done' ? '+ACK' : comeLater
+        if (this.#clock.monotonicMs() - pulledMs < lateMs) this.#link.tell(reply, answer)
+        else answers.push(this.#link.tellAndWait(reply, answer, signal))
       }
+      // The server reads pulls and answers in separate queues, so the next pull could get a late parcel again.
+      await Promise.all(answers)
     }
   }
 

@@ -83,7 +83,7 @@ export class NatsEngine implements MailEngine {
 
   fetch(self: AgentId, take: (sealed: Uint8Array) => Promise<Taking>): AsyncDisposable {
     const stop = new AbortController()
-    const consumer = new MailConsumer(this.#link, self)
+    const consumer = new MailConsumer(this.#link, self, this.#clock)
     let fetching: Promise<void> | undefined
     const run = async (): Promise<void> => {
       while (!stop.signal.aborted && !this.#isClosed) {

@@ -2,9 +2,14 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { sleep } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import { VirtualClock } from '@myelin/testkit'
+import type { NatsLink } from '../src/brokers/nats-link.ts'
 import { Failover } from '../src/key-values/failover.ts'
 import { NatsTraffic } from '../src/key-values/nats-traffic.ts'
+import { engineTakeMs } from '../src/limits.ts'
+import { MailConsumer } from '../src/nats-consumer.ts'
 
 /** Asks a server that has answered pings after `tripMs`, and answers nothing from now on. */
 async function unanswered(tripMs: number, { sentBytes = 0, bytesPerSecond = 0, forMs = 0 }) {
@@ -47,4 +52,43 @@ test('only a far server gets time for an outage', async () => {
     failedMs: 10_000,
   })
   assert.deepEqual(await unanswered(300, {}), { repeatedMs: 1000, failedMs: 25_000 })
+})
+
+/** Fetches one parcel from a server that reads a pull before the acknowledgement that was sent with it. */
+async function fetchedOver(crossingMs: number) {
+  const clock = new VirtualClock()
+  const stop = new AbortController()
+  const seen = { deliveries: 0, waits: 0 }
+  let [isAcknowledged, dueMs] = [false, clock.monotonicMs()]
+  const acknowledge = async () => {
+    await sleep(clock, 1)
+    isAcknowledged = true
+  }
+  const link = {
+    pull: async () => {
+      if (isAcknowledged || clock.monotonicMs() < dueMs) return undefined
+      seen.deliveries += 1
+      dueMs = clock.monotonicMs() + engineTakeMs
+      await sleep(clock, crossingMs)
+      return [{ data: Uint8Array.of(1), reply: 'ack' }]
+    },
+    tell: () => void acknowledge(),
+    tellAndWait: () => {
+      seen.waits += 1
+      return acknowledge()
+    },
+  }
+  const consumer = new MailConsumer(link as unknown as NatsLink, 'ann' as AgentId, clock)
+  const fetching = consumer.fetch(async () => 'done', stop.signal)
+  await clock.advance(300_000)
+  await fetching
+  return seen
+}
+
+test('mail that crosses for longer than NATS waits for its acknowledgement comes once', async () => {
+  assert.equal((await fetchedOver(35_000)).deliveries, 1)
+})
+
+test('mail that comes at once costs no further round trip', async () => {
+  assert.deepEqual(await fetchedOver(300), { deliveries: 1, waits: 0 })
 })

@@ -1,6 +1,6 @@
 // Requests, pulls and subscriptions at whichever server of NATS answers, for jobs and mail.
 
-import { describeError, redactUrls, type Timer } from '@myelin/base'
+import { describeError, redactUrls, type Timer, utf8Encode } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
 import { EngineError, loadClient } from '../errors.ts'
@@ -172,6 +172,16 @@ export class NatsLink implements AsyncDisposable {
   tell(subject: string, text = ''): void {
     const connection = this.#line?.connection
     if (connection?.isClosed() === false) connection.publish(subject, text)
+  }
+
+  /** Does the same, and waits until the server has acted on it, the call fails or the signal aborts. */
+  async tellAndWait(subject: string, text: string, signal: AbortSignal): Promise<void> {
+    const told = this.#line?.requests.call({ subject, body: utf8Encode(text) }).catch(() => {})
+    if (signal.aborted) return
+    const { promise: aborted, resolve } = Promise.withResolvers<unknown>()
+    signal.addEventListener('abort', resolve)
+    await Promise.race([told, aborted])
+    signal.removeEventListener('abort', resolve)
   }
 
   /** Of the subscribers with the same `queue`, only one gets each message. */
