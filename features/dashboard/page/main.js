@@ -70,7 +70,7 @@ function Parts() {
   const machines = part(Machines, ['machines', 'peers', 'refused', 'isApproving', 'hasAssistants'])
   return html`<main>
     <div>
-      ${part(Troubles, ['health', 'needs'])} ${part(Needs, ['needs', 'health'])}
+      ${part(Troubles, ['health', 'needs'])} ${part(Needs, ['needs', 'health', 'sections'])}
       ${hasAssistants && html`<${NoticeOffer} />`} ${part(Mail, ['mail'])}
       ${hasAssistants ? [assistants, part(Threads, ['threads'])] : html`<div class="own">${checks} ${machines}</div>`}
     </div>

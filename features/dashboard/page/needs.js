@@ -19,12 +19,18 @@ const kinds = {
 /** @param {{ view: View }} props */
 export function Needs({ view }) {
   const needs = (view.news.needs ?? []).filter(({ id }) => !view.settled.has(id))
-  const isOvershadowed = needs.length === 0 && troublesOf(view).length > 0
+  const asking = (view.news.sections ?? []).flatMap(({ title, tables }) => {
+    const count = tables.flatMap(({ rows }) => rows).filter(({ question }) => question).length
+    return count === 0 ? [] : { title, count }
+  })
+  const total = asking.reduce((sum, { count }) => sum + count, needs.length)
+  const isOvershadowed = total === 0 && troublesOf(view).length > 0
   const none = isOvershadowed ? 'No question waits' : 'Nothing needs you'
-  const title = needs.length === 0 ? none : `Needs you (${needs.length})`
+  const title = total === 0 ? none : `Needs you (${total})`
   return html`<section class="needs" aria-labelledby="needs">
     <h2 id="needs" tabindex="-1" class=${isOvershadowed ? 'hidden' : ''}>${title}</h2>
     ${needs.map((need) => html`<${NeedCard} key=${need.id} need=${need} view=${view} />`)}
+    ${asking.map(({ title, count }) => html`<p>${count === 1 ? '1 question waits' : `${count} questions wait`} under ${title}.</p>`)}
   </section>`
 }
 

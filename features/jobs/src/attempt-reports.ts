@@ -48,6 +48,7 @@ interface Pipelined {
 export class AttemptReports {
   /** The index of the last checkpoint. */
   checkpointAt: number
+  hasStoredStep = false
   readonly #parts: ReportsParts
   readonly #unsent: Uint8Array[] = []
   #unsentBytes = 0
@@ -90,6 +91,11 @@ export class AttemptReports {
     return this.#index + this.#unsent.length
   }
 
+  /** Call it first, for a run that has yielded so many parts under earlier leases. */
+  continueAt(index: number): void {
+    this.#index = index
+  }
+
   add(part: Uint8Array): void {
     const hadBatch = this.#hasWaiting(batchBytes, batchPartsMax)
     this.#unsent.push(part)
@@ -124,6 +130,7 @@ export class AttemptReports {
     const count = this.#storedEntries + this.#entries.push(...entries)
     this.#start()
     await this.#untilForHandler(() => this.#storedEntries >= count)
+    this.hasStoredStep ||= entries.some(({ kind }) => kind === 'outcome')
   }
 
   /** Resolves when everything is stored. */

@@ -5,7 +5,7 @@
 
 import { backoffMs, hexEncode, type Random } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import type { Isolation, JobState, Outcome } from './backend.ts'
+import type { Isolation, JobState, Outcome, Report, StepTerms } from './backend.ts'
 import * as limits from './limits.ts'
 
 /** How the earlier attempts of a job have ended. */
@@ -28,6 +28,16 @@ export interface AttemptHistory {
   /** `unconfirmed` is an isolated attempt before its first report. A `reclaimed` one may be resumed. */
   readonly lease: 'unconfirmed' | 'reclaimed' | undefined
   readonly stack: string | undefined
+  readonly extras?: JobExtras | undefined
+}
+
+/** What few jobs have, and what an agent of an earlier version may drop. */
+export interface JobExtras {
+  /** That of its order. */
+  readonly isAttemptsSet: boolean
+  /** Whether a worker has said that the handler cleans up after a cancellation, and when that came. */
+  readonly cleansUp: boolean
+  readonly cancelledMs: number | undefined
 }
 
 export interface AttemptedJob {
@@ -88,6 +98,47 @@ export function historyOf({ history, state, attempt }: AttemptedJob): AttemptHis
   return failures > 0 ? { ...blank, failures } : blank
 }
 
+export function withExtras(history: AttemptHistory, changes: Partial<JobExtras>): AttemptHistory {
+  const none = { isAttemptsSet: false, cleansUp: false, cancelledMs: undefined }
+  return { ...history, extras: { ...none, ...history.extras, ...changes } }
+}
+
+/** That of a job that is new or retried. */
+export function firstHistory(isAttemptsSet: boolean | undefined): AttemptHistory | undefined {
+  return isAttemptsSet ? withExtras(blank, { isAttemptsSet }) : undefined
+}
+
+/** Steps have attempts of their own unless a program has limited those of the job. */
+export function stepTermsOf(job: AttemptedJob, { countsEveryStart }: AttemptPolicy): StepTerms {
+  const { attempts, backoffMs, history } = job
+  const isSet = attempts !== limits.attemptsDefault || history?.extras?.isAttemptsSet
+  return { attempts: isSet || countsEveryStart ? undefined : attempts, backoffMs }
+}
+
+/** What a report says about its worker. Where steps have their own attempts, each stored one is a success. */
+export function assessedOutcome(job: AttemptedJob, { outcome, entries }: Report): Outcome {
+  const hasStep = entries?.some(({ kind }) => kind === 'outcome')
+  return hasStep && stepTermsOf(job, {}).attempts !== undefined ? 'done' : outcome
+}
+
+/** The delay after the failure with this number. */
+export function retryDelayMs(failures: number, firstMs: number, random: Random): number {
+  const terms = { firstMs, maxMs: Math.max(firstMs, limits.backoffMsMax), jitter: 0.25 }
+  return Math.round(backoffMs(failures, random, terms))
+}
+
+/** A step has failed that has attempts left. Another worker is preferred for the next. */
+export function afterStepFailure(
+  job: AttemptedJob,
+  { worker, stack }: Pick<Failure, 'worker' | 'stack'>,
+  readyMs: number,
+): AttemptHistory {
+  const history = historyOf(job)
+  const others = history.failedAt.filter((one) => one !== worker)
+  const failedAt = others.concat(worker ?? []).slice(-limits.failedWorkersMax)
+  return { ...history, failedAt, readyMs, stack }
+}
+
 /** A checkpoint that differs from the last one is progress. */
 export function withCheckpoint(job: AttemptedJob, value: Uint8Array): AttemptHistory {
   const history = historyOf(job)
@@ -98,7 +149,10 @@ export function withCheckpoint(job: AttemptedJob, value: Uint8Array): AttemptHis
 
 /** So is a stored step. */
 export function withStep(job: AttemptedJob): AttemptHistory | undefined {
-  return job.history && { ...job.history, recentLosses: 0, recentHandovers: 0 }
+  if (job.history === undefined) return undefined
+  const isOwn = stepTermsOf(job, {}).attempts !== undefined
+  const failedAt = isOwn && job.history.failures === 0 ? [] : job.history.failedAt
+  return { ...job.history, failedAt, recentLosses: 0, recentHandovers: 0 }
 }
 
 /** A run that has reached a sleep has not failed, so any worker may have the next. */
@@ -199,9 +253,7 @@ function afterError(job: AttemptedJob, { outcome, isExcused }: Failure, random: 
     return { history: { ...before, excused: before.excused + 1 }, delayMs: job.backoffMs }
   const history = { ...before, failures: before.failures + 1 }
   if (outcome === 'refused' || isAtLastFailure(job)) return { history, delayMs: undefined }
-  const maxMs = Math.max(job.backoffMs, limits.backoffMsMax)
-  const terms = { firstMs: job.backoffMs, maxMs, jitter: 0.25 }
-  return { history, delayMs: Math.round(backoffMs(history.failures, random, terms)) }
+  return { history, delayMs: retryDelayMs(history.failures, job.backoffMs, random) }
 }
 
 function lossLimit({ attempts }: AttemptedJob): number {

@@ -1,6 +1,6 @@
-// One run of a handler, from its lease to its last report.
+// One attempt of a job at its worker, from its lease to its last report.
 
-import type { Clock, Logger, Timer, Tracer, TraceSpan } from '@myelin/base'
+import type { Timer, Tracer, TraceSpan } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { Admission, Applicant } from './admission.ts'
@@ -8,34 +8,24 @@ import { AttemptReports, type Ending } from './attempt-reports.ts'
 import type { Lease, LeasedAttempt } from './backend.ts'
 import type { ChildWaits } from './child-waits.ts'
 import { hasCode, type JobError, jobError, lostLease } from './errors.ts'
-import type { RunningJob } from './handler.ts'
 import { detailsOf, reasonOf, revealsCause } from './handler-errors.ts'
-import { callMsDefault, lossGraceMs } from './limits.ts'
-import { isParts, type PartSink, streamParts } from './part-stream.ts'
+import { type HandlerHost, HandlerRun, type HandlerTerms, type RunEnd } from './handler-run.ts'
+import type { KeptRuns } from './kept-runs.ts'
+import { callMsDefault, lossGraceMs, reasonLengthMax } from './limits.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
-import { HandlerSteps, stepMethods } from './steps/handler-steps.ts'
-import { Replay, type ReplayParts } from './steps/replay.ts'
-import { decodeValue, encodeValue, type ValueKind } from './values.ts'
+import type { Suspension } from './steps/run-journal.ts'
 import { warnOfSharedCause } from './warnings.ts'
 
-export interface AttemptParts extends Pick<ReplayParts, 'mayAnswer'> {
-  readonly queue: string
-  /** Only one with `decode` gets the second argument, since its program runs the steps. */
-  handler(job: RunningJob, replay?: () => Replay): unknown
+export interface AttemptParts extends HandlerTerms {
   readonly graceMs: number
   readonly concurrency: number
   /** Shared by the workers whose handlers run in one process. */
   readonly admission: Admission
   readonly waits: ChildWaits
-  /** Whether the causes and the stack of an error go to the backend. */
-  readonly sharesStacks: boolean
+  readonly kept: KeptRuns
   /** The agent of the worker. */
   readonly self?: string | undefined
-  readonly clock: Clock
-  readonly logger: Logger
   readonly tracer: Tracer
-  /** What the handler gets for its input and checkpoint. */
-  readonly decode?: typeof decodeValue | undefined
   sign(leaf: Uint8Array): Promise<Uint8Array>
   /** Called once, when the attempt gives up its slot. */
   vacated(): void
@@ -57,9 +47,7 @@ export class Attempt implements LeasedAttempt {
   readonly #reports: AttemptReports
   readonly #span: TraceSpan
   readonly #startMs: number
-  #replay: Replay | undefined
-  #steps: HandlerSteps | undefined
-  #stop: AbortController | undefined
+  #handler: HandlerRun | undefined
   #aborted: { readonly reason: unknown } | undefined
   /** That of the time limit, and after an abort that of the grace. */
   #timer: Timer | undefined
@@ -88,6 +76,11 @@ export class Attempt implements LeasedAttempt {
       parent: lease.trace,
       attributes: { ...spanFacts(queue, lease.id), 'myelin.job.attempt': lease.attempt },
     })
+  }
+
+  /** Whether it has stored a step. */
+  get hasProgressed(): boolean {
+    return this.#reports.hasStoredStep
   }
 
   get hasResult(): boolean {
@@ -171,14 +164,77 @@ export class Attempt implements LeasedAttempt {
       this.#timer = clock.setTimer(timeLimitMs, () =>
         this.interrupt('failed', jobError('JOB_TIME_LIMIT', timeLimitText(timeLimitMs))),
       )
-    const working = this.#parts.waits.parent.run(this.id, () => this.#work())
-    const ending = await working.catch((error: unknown) => this.#failureOf(error))
-    // Steps beside the one that has failed are paid for, so they are stored.
-    if (this.#steps !== undefined) await this.#steps.drain({ hasFailed: true })
+    const end = await new Promise<RunEnd | undefined>((resolve) => this.#call(resolve))
+    const ending =
+      end && (await this.#endingOf(end).catch((error: unknown) => this.#failureOf(error)))
     this.#isRunning = false
     this.#timer?.cancel()
     if (this.isExpired) this.#vacate()
-    if (this.#aborted === undefined) await this.#report(ending)
+    if (ending !== undefined && this.#aborted === undefined) await this.#report(ending)
+    this.#vacate()
+  }
+
+  /** Begins the handler, or lets it go on. `ended` gets nothing if the attempt has no handler any more. */
+  async #call(ended: (end: RunEnd | undefined) => void): Promise<void> {
+    const host: HandlerHost = {
+      lease: this.#lease,
+      reports: this.#reports,
+      startMs: this.#startMs,
+      trace: this.#span.trace,
+      interrupt: (outcome, reason) => this.interrupt(outcome, reason),
+      suspend: (suspension) => {
+        if (!this.#isRunning || this.#aborted !== undefined) return
+        this.#suspend(suspension)
+        ended(undefined)
+      },
+      ended,
+    }
+    const kept = this.#parts.kept.take(this.#lease)
+    const isReady = kept !== undefined && (await kept.isStored) && (await kept.run.prepare(host))
+    if (isReady && this.#aborted === undefined && !kept.run.isAborted) {
+      this.#handler = kept.run
+      return this.#parts.waits.parent.run(this.id, () => kept.run.resume(host))
+    }
+    kept?.run.drop()
+    if (this.#aborted !== undefined) return ended(undefined)
+    const run = new HandlerRun(this.#parts, host)
+    this.#handler = run
+    void this.#parts.waits.parent.run(this.id, () => run.start())
+  }
+
+  async #endingOf(end: RunEnd): Promise<Ending> {
+    if (this.#aborted !== undefined) return { outcome: 'lost' }
+    if ('error' in end) return this.#verdictOn(end.error)
+    const { id, fence, input } = this.#lease
+    const { queue, sign } = this.#parts
+    this.#timer?.cancel()
+    const proof = await sign(resultLeaf(id, fence, taskDigest(queue, input), end.result))
+    return { outcome: 'done', result: end.result, proof }
+  }
+
+  /** The failure of a step that has used up its own attempts is not worth those of the job. */
+  #verdictOn(thrown: unknown): Ending {
+    const failure = this.#failureOf(thrown)
+    const { error = '' } = failure
+    const verdict = this.#handler?.verdictOn(error)
+    if (verdict === undefined) return failure
+    const advised =
+      error.slice(0, reasonLengthMax - verdict.advice.length).toWellFormed() + verdict.advice
+    return { ...failure, error: advised, ...(verdict.isLast && { outcome: 'refused' }) }
+  }
+
+  #suspend({ sleep, remark, failure, isResumable }: Suspension): void {
+    const run = this.#handler as HandlerRun
+    this.#isRunning = false
+    this.#timer?.cancel()
+    const ending =
+      failure === undefined
+        ? { outcome: 'asleep' as const, error: remark }
+        : this.#failureOf(failure)
+    const reporting = this.#report({ ...ending, sleep })
+    this.#aborted = { reason: undefined }
+    if (isResumable) this.#parts.kept.add(this.#lease, run, reporting)
+    else run.drop()
     this.#vacate()
   }
 
@@ -196,117 +252,16 @@ export class Attempt implements LeasedAttempt {
     return { outcome: 'failed', ...details }
   }
 
-  async #work(): Promise<Ending> {
-    const { id, fence, input, journal } = this.#lease
-    const { queue, handler, sign, decode } = this.#parts
-    if (journal?.length) await this.#openReplay().load()
-    if (this.#aborted !== undefined) return { outcome: 'lost' }
-    const job = this.#describe()
-    const returned = await (decode ? handler(job, () => this.#openReplay()) : handler(job))
-    const result = encodeOrRefuse(
-      'result',
-      isParts(returned) ? await streamParts(returned, this.#sink()) : returned,
-    )
-    // A step that has lost a race may still be running.
-    if (this.#steps?.isRetrying) await this.#steps.drain({ hasFailed: false })
-    this.#steps?.stop()
-    if (this.#aborted !== undefined) return { outcome: 'lost' }
-    this.#timer?.cancel()
-    const proof = await sign(resultLeaf(id, fence, taskDigest(queue, input), result))
-    return { outcome: 'done', result, proof }
-  }
-
-  #describe(): RunningJob {
-    const { id, from, submitter, attempt, fence, input, checkpoint } = this.#lease
-    const { decode = decodeValue } = this.#parts
-    const { step, sleep, receive, child, retryAfter } = stepMethods(() => this.#openSteps())
-    const signalOf = () => {
-      this.#stop ??= new AbortController()
-      if (this.#aborted !== undefined) this.#stop.abort(this.#aborted.reason)
-      return this.#stop.signal
-    }
-    return {
-      id,
-      queue: this.#parts.queue,
-      from,
-      submitter,
-      attempt,
-      fence,
-      trace: this.#span.trace,
-      input: refusing(() => decode('input', input)),
-      checkpoint: checkpoint && refusing(() => decode('checkpoint', checkpoint.value)),
-      // Most short handlers never ask for it.
-      get signal() {
-        return signalOf()
-      },
-      step,
-      sleep,
-      receive,
-      child,
-      retryAfter,
-      save: (value) => {
-        void this.#replay?.storeCaught()
-        const saving = (async () => await this.#reports.save(encodeValue('checkpoint', value)))()
-        // A handler may leave the promise alone. The loss of its lease must not end the process then.
-        saving.catch((error: unknown) => {
-          if (hasCode(error, 'JOB_INPUT'))
-            this.#parts.logger.log('warn', 'job-checkpoint-refused', {
-              job: id,
-              reason: error.message,
-            })
-        })
-        this.#steps?.hold(saving)
-        return saving
-      },
-    }
-  }
-
-  #sink(): PartSink {
-    return {
-      clock: this.#parts.clock,
-      isStopped: () => this.#aborted !== undefined,
-      add: (part) => {
-        this.#replay?.output.catchUp()
-        this.#reports.add(encodeOrRefuse('part', part))
-        return this.#reports.isFull ? this.#reports.room() : undefined
-      },
-      paused: (wait) => this.#steps?.hold(wait),
-    }
-  }
-
-  #openReplay(): Replay {
-    this.#replay ??= new Replay({
-      ...this.#parts,
-      lease: this.#lease,
-      reports: this.#reports,
-      startMs: this.#startMs,
-      trace: this.#span.trace,
-      interrupt: (outcome, reason) => this.interrupt(outcome, reason),
-      suspend: (sleep, error) => {
-        if (!this.#isRunning || this.#aborted !== undefined) return
-        this.#isRunning = false
-        void this.#report({ outcome: 'asleep', sleep, error })
-        this.#abort(jobError('JOB_ASLEEP', `the job ${this.id} has gone to sleep`))
-        this.#timer?.cancel()
-        this.#vacate()
-      },
-    })
-    return this.#replay
-  }
-
-  #openSteps(): HandlerSteps {
-    this.#steps ??= new HandlerSteps(this.#openReplay(), this.#parts.clock)
-    if (this.#aborted !== undefined || !this.#isRunning) this.#steps.stop(this.#aborted?.reason)
-    return this.#steps
-  }
-
-  async #report(ending: Ending): Promise<void> {
+  /** Resolves with whether the backend has stored it. */
+  async #report(ending: Ending): Promise<boolean> {
     this.ending = ending
     try {
       await this.#unlessStalled(this.#reports.end(ending))
       this.#end(ending.outcome === 'refused' ? 'failed' : ending.outcome, ending.error)
+      return true
     } catch (error) {
       this.#end(hasCode(error, 'JOB_CANCELLED') ? 'cancelled' : 'lost', error)
+      return false
     }
   }
 
@@ -320,8 +275,7 @@ export class Attempt implements LeasedAttempt {
       this.#vacate()
     })
     if (!this.#isHandlerCalled) this.#vacate()
-    this.#steps?.stop(reason)
-    this.#stop?.abort(reason)
+    this.#handler?.abort(reason)
   }
 
   #vacate(): void {
@@ -359,17 +313,4 @@ export function spanFacts(queue: string, id: string): Record<string, string> {
 
 export function timeLimitText(timeLimitMs: number): string {
   return `the attempt has run for longer than its time limit of ${timeLimitMs} ms`
-}
-
-function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {
-  return refusing(() => encodeValue(kind, value))
-}
-
-/** Another attempt would fail at the same value. */
-function refusing<Value>(convert: () => Value): Value {
-  try {
-    return convert()
-  } catch (error) {
-    throw new Refusal((error as Error).message)
-  }
 }

@@ -36,6 +36,8 @@ export interface JobOrder {
   readonly priority: number
   readonly delayMs: number
   readonly attempts: number
+  /** Whether the program has set `attempts` to the value that is also the default. */
+  readonly isAttemptsSet?: boolean | undefined
   readonly backoffMs: number
   readonly timeLimitMs: number | undefined
   readonly keepMs: number
@@ -80,7 +82,37 @@ export interface JournalEntry extends NewEntry {
 
 export type SentMessage = Omit<NewEntry, 'kind'> & { readonly id: string }
 
-/** The journal as it is when a run begins. The run sees no later message and no later end of a child. */
+/** A message for one wait, whose sender has read the journal up to the length `since`. */
+export interface SentAnswer extends SentMessage {
+  readonly wait: string
+  readonly since: number
+  /** The deadline of the wait. */
+  readonly untilMs: number | undefined
+}
+
+/** The order is that of the wire. */
+export const journalDetails = ['waits', 'outline', 'results'] as const
+
+export interface JournalQuery {
+  readonly id: string
+  readonly index: number
+  /** An outline has no results (`outlineOf`). For `waits`, large outcomes may lack their faults too. */
+  readonly detail: (typeof journalDetails)[number]
+}
+
+export interface JournalPage extends JournalView {
+  /** A batch from the index of the query on. */
+  readonly entries: readonly JournalEntry[]
+}
+
+/** What a job gives a step that has no options. */
+export interface StepTerms {
+  /** Undefined if the failures of all steps count against the `attempts` of the job. */
+  readonly attempts: number | undefined
+  readonly backoffMs: number
+}
+
+/** The journal at one time of its backend. */
 export interface JournalView {
   readonly length: number
   /** Its length at the last `retry` of the job. */
@@ -259,6 +291,7 @@ export interface Report {
   /** Only with the outcome `running`. */
   readonly entries?: readonly NewEntry[] | undefined
   readonly outcome: Outcome
+  /** With the outcome `failed`, a step has failed that has attempts left, and the job pays nothing. */
   readonly sleep?: Sleep | undefined
   readonly error: string | undefined
   readonly stack: string | undefined
@@ -273,8 +306,18 @@ export interface ChildResult {
   readonly proof?: Uint8Array | undefined
 }
 
+/** An earlier keeper does not know these calls, and they then reject with `JOB_PROTOCOL`. */
+export interface StepServices {
+  /** With `after`, it first waits for news from that index on (`isNews`). It may also return without. */
+  news(after: number | undefined, signal?: AbortSignal): Promise<JournalView>
+  stepTerms(): Promise<StepTerms>
+  /** Takes a start of that queue's rate limit and gives 0, or the ms until there is one, or undefined without a limit. */
+  takeStart(limit: string): Promise<number | undefined>
+}
+
 /** Its calls are repeated after `JOB_UNREACHABLE`, `JOB_STORE` and `JOB_FULL`, until the lease is lost. */
 export interface Lease extends Assignment {
+  readonly services?: (() => StepServices) | undefined
   /** The agent that has given this worker the job, as proved by its session or its signature. */
   readonly from: AgentId
   /** A batch of stored parts from this index on. */
@@ -346,14 +389,17 @@ export interface QueueBackend {
   /** Waits until there is a part, a replacement or an end. Throws `JOB_UNKNOWN`, as do the next three. */
   read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page>
   status(id: string): Promise<JobStatus>
-  /** Leaves a job that has ended as it is. */
+  /** Leaves a job that has ended as it is. One that cleans up ends only after that. */
   cancel(id: string): Promise<JobStatus>
   /** Gives a dead or cancelled job all its attempts again, and leaves any other as it is. */
-  retry(id: string): Promise<JobStatus>
+  retry(id: string, from?: string): Promise<JobStatus>
   /** The `taskDigest` of a job, to which its messages are bound. */
   task(id: string): Promise<Uint8Array>
   /** Throws `JOB_CONFLICT` if the job has ended. Workers ignore a message that is stored twice. */
   send(message: SentMessage): Promise<void>
+  /** The same. It stores nothing and resolves with false if a later entry concerns the wait. */
+  answer(answer: SentAnswer): Promise<boolean>
+  journal(query: JournalQuery): Promise<JournalPage>
   /** The newest first. */
   list(filter: JobFilter): Promise<readonly JobStatus[]>
   queues(): Promise<readonly QueueStatus[]>

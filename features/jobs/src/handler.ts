@@ -1,12 +1,20 @@
 // The function that a program gives to `agent.jobs.work`.
 
 import type { AgentId } from '@myelin/identity'
-import type { ChildOptions, ReceiveOptions } from './options.ts'
+import type { ChildOptions, ReceiveOptions, StepOptions } from './options.ts'
 
 /** A message whose signature, and the right of whose sender, this worker has checked. */
 interface JobMessage<Value> {
   readonly value: Value
   readonly from: AgentId
+}
+
+/** What the function of a step with options gets. */
+export interface StepContext {
+  /** Aborts when the step's time is over, and as the `signal` of its job does. */
+  readonly signal: AbortSignal
+  /** Counts the attempts of this step from 1. */
+  readonly attempt: number
 }
 
 type StepResult<Given> = Given extends
@@ -22,12 +30,26 @@ export interface JobSteps {
    * copy without running it. A step that was cut off before it was stored runs again. A generator
    * yields parts of the job first.
    *
-   * It rejects with `JOB_STEP` if `work` throws. A result that cannot be stored ends the job.
+   * It rejects with `JOB_STEP` if `work` throws in its last attempt, or gives a value that cannot be
+   * stored. The `cause` is the stored copy of the error.
    *
    * @example
    * const plan = await job.step('plan', () => askModel(job.input))
    */
   step<Given>(name: string, work: () => Given): Promise<StepResult<Awaited<Given>>>
+  /**
+   * Runs a step with its own attempts, time limit or rate limit.
+   *
+   * It rejects as a step without options does.
+   *
+   * @example
+   * await job.step('plan', ({ signal }) => askModel(job.input, signal), { timeLimitMs: 60_000 })
+   */
+  step<Given>(
+    name: string,
+    work: (step: StepContext) => Given,
+    options: StepOptions,
+  ): Promise<StepResult<Awaited<Given>>>
   /**
    * Sleeps for so many ms, or until a date, without a slot. The handler then begins again.
    *
@@ -38,7 +60,7 @@ export interface JobSteps {
    */
   sleep(name: string, time: number | Date): Promise<void>
   /**
-   * Sleeps until the job has a message of `send`. After `timeoutMs`, it resolves with undefined.
+   * Sleeps until the job has a message of `send` or `answer`. After `timeoutMs`, it resolves with undefined.
    *
    * It rejects as `sleep` does.
    *
@@ -68,7 +90,7 @@ export interface JobSteps {
    * Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step
    * that calls it runs again.
    *
-   * It never resolves, and rejects as `sleep` does.
+   * It never resolves. Inside a step, it rejects with `JOB_ASLEEP`, so that the step unwinds.
    *
    * @example
    * if (response.status === 429) await job.retryAfter(60_000)
@@ -81,7 +103,7 @@ export interface RunningJob<Input = unknown, Saved = unknown> extends JobSteps {
   readonly id: string
   readonly queue: string
   readonly input: Input
-  /** Aborts when the job is cancelled or goes to sleep, its time is over, its lease is lost or the worker closes. */
+  /** Aborts when the job is cancelled or this run ends in a sleep, its time is over, its lease is lost or the worker closes. */
   readonly signal: AbortSignal
   /** The agent that has given this worker the job. Its identity is proved. */
   readonly from: AgentId

@@ -9,6 +9,7 @@ import type {
   Lease,
   LeasedAttempt,
   Report,
+  StepServices,
 } from './backend.ts'
 import { hasCode, type JobError, lostLease } from './errors.ts'
 import { retentionMs } from './limits.ts'
@@ -19,6 +20,7 @@ export interface HoldCalls {
   readonly from: Lease['from']
   stored(hold: Hold, index: number): Promise<readonly Uint8Array[]>
   entries(hold: Hold, index: number): Promise<readonly JournalEntry[]>
+  services?(hold: Hold): StepServices
   readonly checkChild?: Lease['checkChild']
   readonly admits?: Lease['admits']
   report(hold: Hold, report: Report): Promise<void>
@@ -72,6 +74,7 @@ export class Holds {
       from: calls.from,
       stored,
       entries: (index) => calls.entries(held, index),
+      services: calls.services && (() => calls.services?.({ id, fence }) as StepServices),
       checkChild: calls.checkChild,
       admits: calls.admits,
       report,

@@ -12,4 +12,5 @@ export type {
   WorkOptions,
 } from './options.ts'
 export { type ProofFault, type ProvenResult, verifyJobResult } from './result-proof.ts'
+export type { HistoryEntry } from './steps/history.ts'
 export { createTestJob } from './test-job.ts'

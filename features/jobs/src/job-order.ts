@@ -23,6 +23,7 @@ export function termsOf(queue: string, input: unknown, options: SubmitOptions): 
     priority: options.priority ?? 0,
     delayMs: options.delayMs ?? 0,
     attempts: options.attempts ?? attemptsDefault,
+    isAttemptsSet: options.attempts === attemptsDefault,
     backoffMs: options.backoffMs ?? backoffMsDefault,
     timeLimitMs: options.timeLimitMs,
     lane: laneOf(options.affinity),

@@ -2,12 +2,24 @@
 
 import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
-import type { JobEnd, JobStatus, Page, PageReader, Position, QueueBackend } from './backend.ts'
+import type { JobEnd, JobStatus, Page, PageReader, Position } from './backend.ts'
+import { describeWait } from './describe-wait.ts'
 import { cancelledJob, hasCode, JobError, jobError, unknownJob } from './errors.ts'
-import { check, checkOptions, stepName, text, type WaitOptions, waitRules } from './options.ts'
+import type { JobParts } from './job-parts.ts'
+import { JournalReader, type WaitReference } from './journal-reader.ts'
+import {
+  check,
+  checkOptions,
+  type RetryOptions,
+  retryRules,
+  stepName,
+  text,
+  type WaitOptions,
+  waitRules,
+} from './options.ts'
 import { checkResult } from './result-proof.ts'
-import type { Retrier } from './retrier.ts'
-import { type MessageSigner, signMessage } from './steps/signed-message.ts'
+import type { HistoryEntry } from './steps/history.ts'
+import { digestPattern, signMessage } from './steps/signed-message.ts'
 import { decodeValue, encodeValue } from './values.ts'
 
 /** `cursor` can be stored. `events({ after: cursor })` goes on right behind the event. */
@@ -28,26 +40,17 @@ export interface PartOptions {
   readonly onRewind?: ((index: number) => void) | undefined
 }
 
+export interface HistoryOptions extends WaitOptions {
+  /** Also reads the results of steps and children. */
+  readonly withResults?: boolean | undefined
+}
+
 /** A result whose signature has been checked. */
 export interface SignedResult<Result = unknown> {
   readonly value: Result
   readonly worker: AgentId
   /** Anyone can check it with `verifyJobResult`. */
   readonly proof: Uint8Array
-}
-
-export interface JobParts {
-  readonly id: string
-  readonly queue: string
-  /** The digest of the input, if this handle has submitted it. */
-  readonly task: Uint8Array | undefined
-  readonly backend: QueueBackend
-  readonly retrier: Retrier
-  readonly signer: MessageSigner
-  /** Called when a wait for news of the job begins. The result is disposed when it ends. */
-  waiting?(): Disposable | undefined
-  /** What `result` gives for the stored bytes. */
-  readonly decode?: typeof decodeValue
 }
 
 const cursorPattern = /^(\d{1,15})\.(\d{1,15})$/
@@ -60,6 +63,8 @@ const partRules: OptionRules<PartOptions> = {
   signal,
   onRewind: is.callback,
 }
+const historyRules: OptionRules<HistoryOptions> = { ...waitRules, withResults: is.flag }
+const digestRule = text('the digest of a wait, which has 64 hexadecimal digits', digestPattern)
 /** How long a wait that has timed out asks why, in ms. */
 const explanationMs = 500
 
@@ -221,8 +226,57 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   }
 
   /**
+   * Returns the steps, waits and children of the job with their times and errors, and who has answered.
+   *
+   * It rejects as `status` does.
+   *
+   * @example
+   * for (const { name, state, from } of await job.history()) console.log(name, state, from)
+   */
+  async history(options: HistoryOptions = {}): Promise<readonly HistoryEntry[]> {
+    checkOptions('job.history', options, historyRules)
+    return await this.#reader(options).history(options.withResults === true)
+  }
+
+  /**
+   * Returns the waits of the job that still need a message, with their questions.
+   *
+   * It rejects as `status` does.
+   *
+   * @example
+   * const [wait] = await job.waits()
+   */
+  async waits(options: WaitOptions = {}): Promise<readonly HistoryEntry[]> {
+    checkOptions('job.waits', options, waitRules)
+    return await this.#reader(options).waits()
+  }
+
+  /**
+   * Signs an answer to one open wait and its question, and resolves when it is stored. Pass a wait
+   * of `waits` to answer exactly what you have read, or a name to answer what it asks now.
+   *
+   * It rejects with `JOB_CONFLICT` if the wait is not open, has an answer or asks something else,
+   * with `JOB_FORBIDDEN` if it names other senders, and otherwise as `send` does.
+   *
+   * @example
+   * await job.answer(wait, 'yes')
+   */
+  async answer(
+    wait: string | WaitReference,
+    value?: unknown,
+    options: WaitOptions = {},
+  ): Promise<void> {
+    const { name, digest } =
+      typeof wait === 'object' && wait !== null ? wait : { name: wait, digest: undefined }
+    check('the name of a wait', stepName, name)
+    if (digest !== undefined) check('"digest"', digestRule, digest)
+    checkOptions('job.answer', options, waitRules)
+    await this.#reader(options).answer({ name, digest }, encodeValue('message', value))
+  }
+
+  /**
    * Cancels the job and aborts its handler. Loops over this handle then end without an error. It
-   * resolves with false if the job is already done or dead.
+   * resolves with false if the job is already done or dead. A job that cleans up ends after that.
    *
    * It rejects as `status` does.
    *
@@ -230,22 +284,27 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
    * if (!(await job.cancel())) console.log('it had already ended')
    */
   cancel(options: WaitOptions = {}): Promise<boolean> {
-    const cancelling = this.#call('cancel', options).then(({ state }) => state === 'cancelled')
+    const cancelling = this.#call('cancel', options).then(
+      ({ state }) => state !== 'done' && state !== 'dead',
+    )
     this.#cancelling = cancelling
     return cancelling.then((isCancelled) => isCancelled)
   }
 
   /**
-   * Gives a dead or cancelled job all its attempts again. The job keeps its checkpoint and steps.
+   * Gives a dead or cancelled job all its attempts again. The job keeps its checkpoint, and its
+   * steps before `from`.
    *
-   * It rejects with `JOB_CONFLICT` if the job is done, and otherwise as `status` does.
+   * It rejects with `JOB_CONFLICT` if the job is done or has no such step, and otherwise as `status` does.
    *
    * @example
    * await job.retry()
    */
-  async retry(options: WaitOptions = {}): Promise<void> {
+  async retry(options: RetryOptions = {}): Promise<void> {
+    checkOptions('job.retry', options, retryRules)
+    if (this.#isDeleted) throw unknownJob(this.id)
     this.#cancelling = undefined
-    if ((await this.#call('retry', options)).state !== 'done') return
+    if ((await retryJob(this.#parts, options)).state !== 'done') return
     throw jobError('JOB_CONFLICT', `the job ${this.id} is done; submit a new one`)
   }
 
@@ -261,6 +320,11 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     checkOptions('job.delete', options, waitRules)
     await this.#delete(options)
     this.#isDeleted = true
+  }
+
+  #reader(options: WaitOptions): JournalReader {
+    if (this.#isDeleted) throw unknownJob(this.id)
+    return new JournalReader(this.#parts, options)
   }
 
   async #delete(options: WaitOptions): Promise<void> {
@@ -309,7 +373,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     return await retrier.wait((signal) => (reader ?? backend).read({ id, from }, signal), options)
   }
 
-  async #call(method: 'status' | 'cancel' | 'retry', options: WaitOptions): Promise<JobStatus> {
+  async #call(method: 'status' | 'cancel', options: WaitOptions): Promise<JobStatus> {
     checkOptions(`job.${method}`, options, waitRules)
     const { id, backend, retrier } = this.#parts
     if (this.#isDeleted) throw unknownJob(id)
@@ -342,32 +406,10 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   }
 }
 
-/** What a job that has not ended waits for, in words. */
-export function describeWait({
-  state,
-  queue,
-  workers,
-  attempt,
-  error,
-  isPaused,
-  sleep,
-  dueMs,
-  isBlocked,
-  schedule,
-}: JobStatus): string {
-  if (schedule !== undefined && dueMs !== undefined)
-    return `it is the schedule "${schedule.cron}" in ${schedule.timeZone}, next at ${new Date(dueMs).toISOString()}`
-  if (isBlocked) return 'it waits for an earlier job with its ordering key'
-  if (sleep !== undefined) {
-    const ends = sleep.messages.map((type) => `a message "${type}"`)
-    if (sleep.children > 0) ends.push('the end of a child')
-    if (dueMs !== undefined) ends.push(new Date(dueMs).toISOString())
-    return `it sleeps until ${ends.join(' or ')}${error === undefined ? '' : `; ${error}`}`
-  }
-  if (state === 'running') return `attempt ${attempt} is running`
-  if (state === 'delayed')
-    return error === undefined ? 'it is delayed' : `it waits for its next attempt, after: ${error}`
-  if (state !== 'waiting') return `it is ${state}`
-  if (isPaused) return `the queue "${queue}" is paused`
-  return workers === 0 ? `no worker serves the queue "${queue}"` : 'it waits for its turn'
+/** The options have been checked. */
+export async function retryJob(parts: JobParts, options: RetryOptions): Promise<JobStatus> {
+  const { id, backend, retrier } = parts
+  const { from } = options
+  if (from !== undefined) await new JournalReader(parts, options).requireCall(from)
+  return await retrier.call(backend, () => backend.retry(id, from), options)
 }

@@ -76,6 +76,22 @@ export const stepPartBytes = 12
 /** The messages to one job, and the bytes of each. */
 export const messagesMax = 1000
 export const messageBytesMax = 64 * kib
+/** Bytes of what a wait asks. */
+export const questionBytesMax = 64 * kib
+/** Bytes of what a failed step keeps of its error, and the characters of each of its fields. */
+export const causeBytesMax = 64 * kib
+export const causeFieldLengthMax = 200
+export const causeFieldsMax = 16
+/** A second cancellation ends a job that cleans up, once the first is this old, in ms. */
+export const cleanUpMsMin = 60 * second
+/** A run with fewer steps and waits is cheap to replay, and does not stay in memory. */
+export const keptCallsMin = 16
+/** The sleeping runs that one worker has in memory, the bytes of their journals, and for how long in ms. */
+export const keptRunsMax = 1000
+export const keptBytesMax = 256 * mib
+export const keepRunsMsDefault = 600 * second
+/** How long a worker that skips time still waits for a message, in ms. */
+export const skippedWaitMs = second
 /** The least time after which a job looks again at a message that its worker has not accepted, in ms. */
 export const recheckMsMin = 2 * second
 /** The types of messages that a sleeping job names. With so many, any message wakes it. */
@@ -83,7 +99,7 @@ export const awaitedTypesMax = 16
 /** The children of one job that have not ended, and the generations below a submitted job. */
 export const childrenMax = 1000
 export const childDepthMax = 16
-/** Bytes of all steps, messages and children's inputs and results of one job. A run has them in memory. */
+/** Bytes of all steps, messages and children's results of one job. A run has them in memory. */
 export const journalBytesMax = 64 * mib
 /** A child takes three entries, and one more or two after each `retry` of its parent. */
 export const journalLengthMax = 5 * stepsMax

@@ -29,7 +29,10 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
   /** Higher ones run first. The default is 0. */
   readonly priority?: number | undefined
   readonly delayMs?: number | undefined
-  /** How often the handler may fail, by default 5. Lost workers are counted apart. With 1, the job runs at most once. */
+  /**
+   * How often the handler may fail, with all its steps. Without it, the handler and each step may fail 5 times.
+   * Lost workers are counted apart. With 1, the job runs at most once.
+   */
   readonly attempts?: number | undefined
   /** The delay after the first failure, which doubles with each. The default is a second. */
   readonly backoffMs?: number | undefined
@@ -56,6 +59,12 @@ export interface WorkOptions extends PlaceOptions {
   readonly concurrency?: number | undefined
   /** How long a handler keeps its slot after its signal has aborted. The default is 5 s. */
   readonly graceMs?: number | undefined
+  /** How long a sleeping run with many steps stays in memory, so that it need not be replayed. The default is 10 min. */
+  readonly keepRunsMs?: number | undefined
+  /** A job that is cancelled after its first step or wait still runs its steps with `isCleanUp`. */
+  readonly cleansUp?: boolean | undefined
+  /** For tests: sleeps, timeouts and the delays of steps end at once when a job has nothing else to do. */
+  readonly skipsTime?: boolean | undefined
 }
 
 export interface ListOptions extends PlaceOptions, WaitOptions {
@@ -82,7 +91,27 @@ export type ChildOptions = Pick<
   'priority' | 'delayMs' | 'attempts' | 'backoffMs' | 'timeLimitMs' | 'affinity' | 'orderingKey'
 >
 
+export interface StepOptions {
+  /** How often the step may fail before the handler gets its error. The default is 5, unless the job has `attempts`. */
+  readonly attempts?: number | undefined
+  /** The delay after its first failure, which doubles with each. The default is that of the job. */
+  readonly backoffMs?: number | undefined
+  /** How long one attempt of the step may run. There is no limit by default. */
+  readonly timeLimitMs?: number | undefined
+  /** Each attempt takes a start from the limit that `jobs.setRateLimit` has given this name. */
+  readonly rateLimit?: string | undefined
+  /** The step also runs after a cancellation. Its worker needs the option `cleansUp`. */
+  readonly isCleanUp?: boolean | undefined
+}
+
+export interface RetryOptions extends WaitOptions {
+  /** The name of a step or wait. It runs again, as do all that were stored after it. */
+  readonly from?: string | undefined
+}
+
 export interface ReceiveOptions {
+  /** What is to be decided. The wait then takes only an answer that signs it, and no plain message. */
+  readonly question?: unknown
   /** The type of the message. The default is the name of the wait. */
   readonly type?: string | undefined
   /** The ids of the agents whose message counts. By default, the roles at the worker decide. */
@@ -136,6 +165,7 @@ export const stepName = text(
 
 export const receiveRules: OptionRules<ReceiveOptions> = {
   type: stepName,
+  question: { expects: 'a value that a job can store', accepts: () => true },
   from: {
     expects: 'a list of one or more agent ids',
     accepts: (ids) =>
@@ -153,6 +183,16 @@ export const childRules: OptionRules<ChildOptions> = {
   affinity: key,
   orderingKey: key,
 }
+
+export const stepRules: OptionRules<StepOptions> = {
+  attempts: childRules.attempts,
+  backoffMs: span,
+  timeLimitMs: childRules.timeLimitMs,
+  rateLimit: queue,
+  isCleanUp: is.flag,
+}
+
+export const retryRules: OptionRules<RetryOptions> = { ...waitRules, from: stepName }
 
 export const submitRules: OptionRules<SubmitOptions> = {
   ...callRules,
@@ -176,6 +216,9 @@ export const workRules: OptionRules<WorkOptions> = {
   at,
   concurrency: whole(1, limits.concurrencyMax),
   graceMs: span,
+  keepRunsMs: span,
+  cleansUp: is.flag,
+  skipsTime: is.flag,
 }
 
 export const listRules: OptionRules<ListOptions> = {

@@ -106,6 +106,11 @@ export function verifyJobResult(
   return checkResult(proof, { task, result: encodeValue('result', job.result) })
 }
 
+/** Tells the signers of proofs apart, without any check. */
+export function signerKeyOf(proof: Uint8Array): string {
+  return hexEncode(proof.subarray(1, 1 + keyBytes))
+}
+
 export function checkResult(
   proof: Uint8Array,
   terms: ResultTerms,

@@ -4,8 +4,8 @@ import { is, type OptionRule, type OptionRules } from '@myelin/base/options'
 import { systemClock } from '@myelin/base/system'
 import type { AgentId } from '@myelin/identity'
 import { jobError } from './errors.ts'
-import type { RunningJob } from './handler.ts'
-import { checkOptions, childRules, receiveRules } from './options.ts'
+import type { RunningJob, StepContext } from './handler.ts'
+import { checkOptions, childRules, receiveRules, type StepOptions, stepRules } from './options.ts'
 import { isParts, streamParts } from './part-stream.ts'
 import { decodeValue, encodeValue } from './values.ts'
 
@@ -79,8 +79,15 @@ function missing(name: string): Error {
   return jobError('JOB_INPUT', `the handler has called ${name}; pass one to createTestJob`)
 }
 
-async function runStep(_name: string, work: () => unknown): Promise<unknown> {
-  const returned = await work()
+async function runStep(
+  _name: string,
+  work: (step?: StepContext) => unknown,
+  options?: StepOptions,
+): Promise<unknown> {
+  if (options !== undefined) checkOptions('step', options, stepRules)
+  const returned = await (options
+    ? work({ signal: new AbortController().signal, attempt: 1 })
+    : work())
   const sink = { clock: systemClock, isStopped: () => false, add: () => undefined }
   const result = isParts(returned) ? await streamParts(returned, sink) : returned
   return decodeValue('step result', encodeValue('step result', result))

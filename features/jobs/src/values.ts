@@ -9,6 +9,7 @@ import {
   checkpointBytesMax,
   messageBytesMax,
   partBytesMax,
+  questionBytesMax,
   stepBytesMax,
   valueBytesMax,
 } from './limits.ts'
@@ -20,6 +21,7 @@ const bytesMax = {
   part: partBytesMax,
   'step result': stepBytesMax,
   message: messageBytesMax,
+  question: questionBytesMax,
 } as const
 
 export type ValueKind = keyof typeof bytesMax
@@ -40,6 +42,16 @@ const depthMax = 40
 
 /** Throws `JOB_INPUT` for a value that is too large, or that MessagePack cannot express after `toJSON`. */
 export function encodeValue(kind: ValueKind, value: unknown): Uint8Array {
+  try {
+    return encodeExactly(kind, value)
+  } catch (error) {
+    // A text that was cut in the middle of a character is no reason to lose the work of a step.
+    if (kind !== 'step result') throw error
+    return encodeExactly(kind, { toJSON: () => withWholeTexts(plainOf(value, '', 0)) })
+  }
+}
+
+function encodeExactly(kind: ValueKind, value: unknown): Uint8Array {
   if (value === undefined) return emptyBytes
   let bytes: Uint8Array
   let plain: unknown = value
@@ -92,10 +104,19 @@ function plainOf(given: unknown, key: string | number, depth: number): unknown {
   const value: unknown = typeof toJSON === 'function' ? toJSON.call(given, String(key)) : given
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return plainList(value, depth + 1)
+  return isRecord(value) ? plainFields(value, depth + 1) : value
+}
+
+function withWholeTexts(plain: unknown): unknown {
+  if (typeof plain === 'string') return plain.toWellFormed()
+  if (Array.isArray(plain)) return plain.map(withWholeTexts)
+  if (typeof plain !== 'object' || plain === null || !isRecord(plain)) return plain
+  return Object.fromEntries(Object.entries(plain).map((pair) => pair.map(withWholeTexts)))
+}
+
+function isRecord(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value)
   return prototype === Object.prototype || prototype === null
-    ? plainFields(value, depth + 1)
-    : value
 }
 
 function plainList(list: readonly unknown[], depth: number): readonly unknown[] {

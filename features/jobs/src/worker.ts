@@ -9,10 +9,12 @@ import { Attempt, type AttemptOutcome, type AttemptParts } from './attempt.ts'
 import { AttemptReports } from './attempt-reports.ts'
 import type { Consumer, JobSource, Lease, LeasedAttempt } from './backend.ts'
 import { closed, jobError } from './errors.ts'
-import { farewellMs, reservationMs } from './limits.ts'
+import { KeptRuns } from './kept-runs.ts'
+import { farewellMs, keepRunsMsDefault, reservationMs } from './limits.ts'
 import { FailureStreak } from './worker-choice.ts'
 
-export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended'> {
+export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended' | 'kept'> {
+  readonly keepRunsMs?: number | undefined
   readonly number: number
   ended(outcome: AttemptOutcome, durationMs: number): void
 }
@@ -56,6 +58,7 @@ export class QueueWorker implements Consumer {
     this.number = parts.number
     this.#parts = {
       ...parts,
+      kept: new KeptRuns(parts.clock, parts.keepRunsMs ?? keepRunsMsDefault),
       vacated: () => {
         this.#running -= 1
         this.#allot()
@@ -63,8 +66,10 @@ export class QueueWorker implements Consumer {
       },
       ended: (attempt, outcome, durationMs) => {
         this.#attempts.delete(attempt)
-        if (outcome === 'done') this.#streak.succeeded()
-        else if (attempt.ending?.outcome === 'failed') this.#streak.failed(attempt.id)
+        if (outcome === 'done' || (attempt.hasProgressed && attempt.ending?.sleep))
+          this.#streak.succeeded()
+        if (outcome !== 'done' && attempt.ending?.outcome === 'failed')
+          this.#streak.failed(attempt.id)
         if (outcome !== 'returned') parts.ended(outcome, durationMs)
         this.#checkDrained()
       },
@@ -154,6 +159,7 @@ export class QueueWorker implements Consumer {
         this.#checkDrained()
       })
     this.#watch?.cancel()
+    this.#parts.kept.close()
     for (const source of this.#shares.keys()) source.drain()
     for (const attempt of this.#attempts) attempt.withdraw()
     this.#parts.admission.watchers.delete(this.#allot)

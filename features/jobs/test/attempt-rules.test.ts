@@ -159,6 +159,7 @@ for (const cause of ['waits for a child', 'has a keeper that accepts no report']
       graceMs: 0,
       sharesStacks: false,
       mayAnswer: () => false,
+      random,
       clock,
       admission,
       waits,

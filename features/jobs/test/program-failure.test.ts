@@ -12,7 +12,7 @@ test('a failure has the stack of its program, and never that of the agent', asyn
       [{ stackSeparator }, 'line 7'],
       [{}, undefined],
     ] as const) {
-      const run = new ProgramRun({} as RunningJob, assert.fail)
+      const run = new ProgramRun({} as RunningJob, { replay: assert.fail }, assert.fail)
       void run.finish({ run: 1, error: failureText(job, 'no key', 'line 7'), isFinal }, undefined)
       await assert.rejects(run.handle().next(), { message: 'no key', stack })
     }

@@ -140,6 +140,7 @@ export class Fleet {
       admission: new Admission(clock),
       waits: new ChildWaits(clock),
       sharesStacks: false,
+      random,
       mayAnswer: (sender) => sender === this.#keeper,
       handler: (job) => (host.isUp ? handler(job, process) : new Promise(() => {})),
       sign: signingInTurns(keys, clock),

@@ -36,6 +36,7 @@ export { givenName, NodeError, type NodeErrorCode, registerBytes } from '@myelin
 export type { AgentGroups } from '@myelin/groups/feature'
 export type { AgentHtx, HtxKey, HtxKeyOptions } from '@myelin/htx/feature'
 export {
+  type HistoryEntry,
   type Job,
   JobError,
   type JobErrorCode,

@@ -23,6 +23,7 @@ export { Refusal } from '@myelin/fabric'
 export { givenName, NodeError, registerBytes } from '@myelin/feature'
 export type { HtxKey } from '@myelin/htx/feature'
 export {
+  type HistoryEntry,
   type Job,
   JobError,
   type JobHandler,

@@ -12,19 +12,26 @@ import {
   type JobOrder,
   type JobSource,
   type JobStatus,
+  type JournalEntry,
+  type JournalPage,
+  type JournalQuery,
   type Page,
   type PageQuery,
   type Position,
   type QueueBackend,
   type QueueStatus,
   type RateLimit,
+  type SentAnswer,
   type SentMessage,
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
 import { resume } from '../job-rules.ts'
 import { hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
+import { viewOf } from '../keeper/journal-state.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
+import { outlineOf } from '../steps/entries.ts'
+import { concernsAnswer } from '../steps/signed-message.ts'
 import { BrokerFamily } from './broker-family.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { BrokerOverview } from './broker-overview.ts'
@@ -33,6 +40,7 @@ import { BrokerSource, type SourceParts } from './broker-source.ts'
 import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
 import { InTurn } from './in-turn.ts'
+import type { JobDraft } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
 import { orderLeaf, scheduleTask } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
@@ -42,7 +50,7 @@ import { canReplay, WorkerRegistry } from './worker-registry.ts'
 
 export interface BrokerBackendParts
   extends AttemptPolicy,
-    Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange' | 'rates'> {
+    Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange' | 'rates' | 'news'> {
   readonly credentials: AgentCredentials
 }
 
@@ -136,11 +144,11 @@ export class BrokerBackend implements QueueBackend {
   }
 
   cancel(id: string): Promise<JobStatus> {
-    return this.#act(id, 'cancel')
+    return this.#act(id, ({ states, entry }) => states.askToCancel(entry))
   }
 
-  retry(id: string): Promise<JobStatus> {
-    return this.#act(id, 'retry')
+  retry(id: string, from?: string): Promise<JobStatus> {
+    return this.#act(id, ({ states, entry }) => states.retry(entry, from))
   }
 
   async task(id: string): Promise<Uint8Array> {
@@ -164,6 +172,37 @@ export class BrokerBackend implements QueueBackend {
       states.journals.send(entry, message)
     })
     if (after === undefined) throw unknownJob(id)
+  }
+
+  answer(answer: SentAnswer): Promise<boolean> {
+    return this.#sends.run(answer.id, () => this.#answer(answer))
+  }
+
+  async #answer(answer: SentAnswer): Promise<boolean> {
+    const records = this.#records
+    await this.#exchange.sync()
+    for (let [index, refused] = [answer.since, -1]; ; ) {
+      const before = await this.#find(answer.id)
+      if (Object.is(before.revision, refused)) throw records.undecided()
+      refused = before.revision
+      const concerns = (entry: JournalEntry): boolean => concernsAnswer(entry, answer)
+      if (await records.hasEntry(before, { index, dataOf: 'brief' }, concerns)) return false
+      index = before.record.entry.journal?.length ?? 0
+      const { states, entry, record, values, drops } = records.draft(before)
+      if (!states.journals.answer(entry, answer)) return false
+      if (await records.write({ name: before.name, before, record, values, drops })) return true
+    }
+  }
+
+  async journal({ id, index, detail }: JournalQuery): Promise<JournalPage> {
+    const found = await this.#find(id)
+    const entries = await this.#records.entries(
+      found,
+      index,
+      detail === 'waits' ? 'brief' : 'others',
+    )
+    const view = viewOf(found.record.entry, Math.floor(this.link.clock.wallMs()))
+    return { ...view, entries: detail === 'results' ? entries : entries.map(outlineOf) }
   }
 
   async list({ before, ...filter }: JobFilter): Promise<readonly JobStatus[]> {
@@ -218,6 +257,7 @@ export class BrokerBackend implements QueueBackend {
       registry: this.#registry,
       exchange: this.#exchange,
       rates: this.#rates,
+      news: this.#news,
       maintenance: this.#maintenance,
     }
     const source = new BrokerSource(consumer, { ...this.#parts, ...shared })
@@ -247,10 +287,10 @@ export class BrokerBackend implements QueueBackend {
     return found
   }
 
-  async #act(id: string, step: 'cancel' | 'retry'): Promise<JobStatus> {
-    const after = await this.#records.change(await this.#find(id), ({ states, entry }, found) => {
+  async #act(id: string, step: (draft: JobDraft) => void): Promise<JobStatus> {
+    const after = await this.#records.change(await this.#find(id), (draft, found) => {
       if (this.#records.isExpired(found)) throw unknownJob(id)
-      states[step](entry)
+      step(draft)
     })
     if (after === undefined) throw unknownJob(id)
     await this.#records.followUp(after)

@@ -142,7 +142,7 @@ export class BrokerFamily {
   async #cancelAll(children: readonly ChildLink[]): Promise<void> {
     const cancel = ({ id, index }: ChildLink) =>
       this.#change(id, ({ states, entry }) => {
-        if (entry.journal?.parent?.index === index) states.cancel(entry)
+        if (entry.journal?.parent?.index === index) states.askToCancel(entry)
       }).catch((error: unknown) => {
         // A damaged child cannot run either.
         if (!hasCode(error, 'JOB_PROTOCOL')) throw error

@@ -59,6 +59,17 @@ export class BrokerRates {
     return { count: allowance(window, nowMs), againMs: renewalMs(window, nowMs) }
   }
 
+  /** As `StepServices.takeStart`. */
+  async takeStart(queue: string): Promise<number | undefined> {
+    let waitMs: number | undefined
+    await this.#windows.change(queue, (window) => {
+      const nowMs = this.#link.clock.wallMs()
+      waitMs = window && (allowance(window, nowMs) > 0 ? 0 : renewalMs(window, nowMs))
+      return window && waitMs === 0 ? withStarts(window, 1, nowMs) : window
+    })
+    return waitMs
+  }
+
   /** Resolves with how many of these starts the worker may make. */
   async take(queue: string, wanted: number): Promise<number> {
     if (wanted === 0 || !(await this.#registry.current()).flags.has(limitFlag(queue))) return wanted

@@ -2,6 +2,7 @@
 
 import { equalConstantTime } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
+import { assessedOutcome } from '../attempt-rules.ts'
 import type { Assignment, JournalEntry, Report } from '../backend.ts'
 import { cancelledJob, hasCode, JobError, jobError, lostLease } from '../errors.ts'
 import { isPassing } from '../holds.ts'
@@ -43,6 +44,19 @@ export class BrokerRun {
 
   get name(): string {
     return this.#found.name
+  }
+
+  /** The job as this attempt has last read or written it. */
+  get found(): Found {
+    return this.#found
+  }
+
+  /** Reads the job again. Rejects if it is no longer this attempt's. */
+  async reread(): Promise<Found> {
+    const found = await this.#parts.records.get(this.name)
+    const loss = this.#lossIn(found)
+    if (loss !== undefined) throw loss
+    return this.#adopt(found as Found)
   }
 
   /** Undefined if the job is not this worker's, or cannot run. */
@@ -111,7 +125,7 @@ export class BrokerRun {
     const signing = given.entries?.map((one) => signIfChild(this.#found.record.entry, one, sign))
     const report = signing ? { ...given, entries: await Promise.all(signing) } : given
     const blame = await standing
-      .assess(this.id, report.outcome)
+      .assess(this.id, assessedOutcome(this.#found.record.entry, report))
       .catch((error) => Promise.reject(passing(error)))
     let objection: unknown
     const changing = records.change(
@@ -132,8 +146,14 @@ export class BrokerRun {
     const found = await changing.catch((error) => Promise.reject(passing(error)))
     if (found === undefined) throw lostLease(this.id)
     if (objection !== undefined) throw objection
-    this.#found = found
-    if (signing) this.#found = (await this.#failIfDamaged(records.followUp(found))) ?? found
+    this.#adopt(found)
+    if (signing) this.#adopt((await this.#failIfDamaged(records.followUp(found))) ?? found)
+  }
+
+  /** A report and a look for news may overlap. */
+  #adopt(found: Found): Found {
+    if (found.revision >= this.#found.revision) this.#found = found
+    return this.#found
   }
 
   /** Whether the job that was picked still waits, and a message or the end of a child has come. */
@@ -193,7 +213,7 @@ export class BrokerRun {
 }
 
 /** An operator can mend a login or a key, and the job is still this attempt's meanwhile. */
-function passing(error: unknown): unknown {
+export function passing(error: unknown): unknown {
   const isMendable = error instanceof JobError && error.code === 'JOB_FORBIDDEN'
   return isMendable ? jobError('JOB_STORE', error.message, error) : error
 }

@@ -10,11 +10,13 @@ import { workerKey } from '../worker-choice.ts'
 import type { Listening } from './broker.ts'
 import { checkChild } from './broker-family.ts'
 import { BrokerRun } from './broker-run.ts'
+import type { JobNews } from './job-news.ts'
 import { JobPicker, type PickerParts } from './job-picker.ts'
 import * as limits from './limits.ts'
 import type { Maintenance, Member } from './maintenance.ts'
 import { PickLoop } from './pick-loop.ts'
 import type { Found } from './record-store.ts'
+import { runServices } from './run-services.ts'
 import type { RegistryView } from './worker-registry.ts'
 import { WorkerStanding } from './worker-standing.ts'
 
@@ -22,6 +24,7 @@ export interface SourceParts extends PickerParts {
   readonly leaseMs: number
   readonly random: Random
   readonly maintenance: Maintenance
+  readonly news: JobNews
   /** Whether the rules of this agent accept the results of that one. */
   mayWork(worker: AgentId, queue: string): boolean
   sign(leaf: Uint8Array): Promise<Uint8Array>
@@ -316,6 +319,7 @@ export class BrokerSource implements JobSource, Member {
       stored,
       report,
       entries: (_, index) => run.entries(index).catch(ended),
+      services: () => runServices(run, this.#parts),
       checkChild: (child) =>
         checkChild(found.record.entry, child, (agent) =>
           exchange.admits(agent, () => mayWork(agent, child.queue)),

@@ -7,18 +7,20 @@
 // A job has format 3 if it has a journal (job-record.ts), and otherwise format 2.
 
 import { concatBytes, hexEncode } from '@myelin/base'
-import type { AttemptHistory } from '../attempt-rules.ts'
+import type { AttemptHistory, JobExtras } from '../attempt-rules.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
 import { failedWorkersMax, isolationMs } from '../limits.ts'
 import { stackField } from '../rpc/calls.ts'
 import {
   decodeField,
   encodeField,
+  flag,
   listOf,
   oneOf,
   optional,
   record,
   text,
+  trailing,
   whole,
 } from '../rpc/fields.ts'
 import type { Stored } from './broker.ts'
@@ -41,6 +43,9 @@ const historyField = record<AttemptHistory>({
   isolationMs: whole(0, isolationMs.max),
   lease: optional(oneOf(['unconfirmed', 'reclaimed'])),
   stack: stackField,
+  extras: trailing(
+    record<JobExtras>({ isAttemptsSet: flag, cleansUp: flag, cancelledMs: optional(count) }),
+  ),
 })
 
 export function formatOf({ extension }: Stored): number {

@@ -4,6 +4,7 @@ import { hexEncode, type Logger, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type AttemptPolicy, waitingLane } from '../attempt-rules.ts'
 import {
+  entryKinds,
   isEnd,
   type JobInState,
   type JobOrder,
@@ -42,6 +43,15 @@ interface Writing extends Pick<JobDraft, 'record' | 'values' | 'drops'> {
   readonly before: Found | undefined
   /** Whether the worker of the job takes this step itself. */
   readonly isOwn?: boolean
+}
+
+const wantedKinds: Readonly<
+  Record<'children' | 'others' | 'brief' | 'none', readonly JournalEntry['kind'][]>
+> = {
+  children: ['child'],
+  others: entryKinds.filter((kind) => kind !== 'child'),
+  brief: ['message', 'failure'],
+  none: [],
 }
 
 export class RecordStore {
@@ -96,6 +106,10 @@ export class RecordStore {
     return (
       isEnd(entry.state) && !isPending(record) && (entry.dueMs ?? 0) <= this.link.clock.wallMs()
     )
+  }
+
+  get policy(): AttemptPolicy {
+    return this.#parts
   }
 
   draft({ record }: Found): JobDraft {
@@ -210,15 +224,29 @@ export class RecordStore {
     return this.#storedParts.read(found.record, index, (keys) => this.#values(found, keys))
   }
 
-  /** A batch of the journal, with the data of the `child` entries or with that of the others. */
+  /** A batch of the journal. Of large entries, only those of these kinds have their data. */
   entries(
     found: Found,
     index: number,
-    dataOf: 'children' | 'others',
+    dataOf: keyof typeof wantedKinds,
   ): Promise<readonly JournalEntry[]> {
-    const isWanted = ({ kind }: JournalEntry): boolean =>
-      (kind === 'child') === (dataOf === 'children')
+    const isWanted = ({ kind }: JournalEntry): boolean => wantedKinds[dataOf].includes(kind)
     return readJournal(found.record.tail, { index, isWanted }, (keys) => this.#values(found, keys))
+  }
+
+  /** Whether an entry from this index on passes the test. */
+  async hasEntry(
+    found: Found,
+    { index, dataOf }: { readonly index: number; readonly dataOf: keyof typeof wantedKinds },
+    test: (entry: JournalEntry) => boolean,
+  ): Promise<boolean> {
+    for (let at = index; at < (found.record.entry.journal?.length ?? 0); ) {
+      const entries = await this.entries(found, at, dataOf)
+      if (entries.length === 0) throw this.damaged('the journal of the job')
+      if (entries.some(test)) return true
+      at += entries.length
+    }
+    return false
   }
 
   undecided(): JobError {

@@ -4,7 +4,8 @@ import { resolve } from 'node:path'
 import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/feature'
 import type { JobStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import { Job, type JobParts } from '../job.ts'
+import { Job, retryJob } from '../job.ts'
+import type { JobParts } from '../job-parts.ts'
 import { programLeaseMsMin, spanMsMax } from '../limits.ts'
 import {
   callRules,
@@ -12,6 +13,7 @@ import {
   checkOptions,
   checkQueue,
   type PlaceOptions,
+  retryRules,
   span,
   whole,
   workRules,
@@ -22,7 +24,7 @@ import { lending } from './lending.ts'
 import { isBrokerAddress } from './names.ts'
 import type { ProgramRun } from './program-run.ts'
 import { takeStep } from './program-steps.ts'
-import { fromProgram, toProgram } from './program-values.ts'
+import { fromProgram, lazyValue, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
 import { type AboutJob, type Awaiting, type JobMethods, jobSchemas } from './protocol.ts'
 
@@ -46,7 +48,34 @@ const calls: MethodCalls<JobMethods, Call> = {
   },
   'job-status': (asked, call) => ask('status', asked, call),
   'job-cancel': (asked, call) => ask('cancel', asked, call),
-  'job-retry': (asked, call) => ask('retry', asked, call),
+  'job-retry': async ({ from, ...asked }, call) => {
+    const options = { from, timeoutMs: asked.timeoutMs, signal: call.signal }
+    const parts = await partsOf(asked, call)
+    checkOptions('job.retry', options, retryRules)
+    return await retryJob(parts, options)
+  },
+  'job-history': async ({ withResults, ...asked }, call) => {
+    const options = { withResults, timeoutMs: asked.timeoutMs, signal: call.signal }
+    const history = await (await jobOf(asked, call)).history(options)
+    // A frame holds one result, or this many questions and messages.
+    const length = withResults ? 1 : 16
+    return (async function* () {
+      for (let at = 0; at < history.length; at += length)
+        yield { entries: history.slice(at, at + length) }
+    })()
+  },
+  'job-waits': async (asked, call) => ({
+    waits: await (await jobOf(asked, call)).waits({
+      timeoutMs: asked.timeoutMs,
+      signal: call.signal,
+    }),
+  }),
+  'job-answer': async ({ wait: name, digest, value: _, ...asked }, call) => {
+    const value = fromProgram('message', call.values.packed('value'))
+    const job = await jobOf(asked, call)
+    await job.answer({ name, digest }, value, { timeoutMs: asked.timeoutMs, signal: call.signal })
+    return {}
+  },
   'job-send': async ({ type, value: _, ...asked }, call) => {
     const value = fromProgram('message', call.values.packed('value'))
     const job = new Job(await partsOf(asked, call))
@@ -54,8 +83,7 @@ const calls: MethodCalls<JobMethods, Call> = {
     return {}
   },
   'job-result': async (asked, call) => {
-    const parts = await partsOf(asked, call)
-    const job = new Job({ ...parts, decode: (kind, bytes) => toProgram(call.values, kind, bytes) })
+    const job = await jobOf(asked, call)
     return await job.signedResult({ timeoutMs: asked.timeoutMs, signal: call.signal })
   },
   'job-events': async ({ after, ...asked }, call) => {
@@ -106,7 +134,7 @@ const calls: MethodCalls<JobMethods, Call> = {
     if (step === undefined) await runOf(run, call).add(packed)
     else
       await runOf(run, call).replay(async (replay) => {
-        for (const part of packed) await replay.add(step, fromProgram('part', part))
+        for (const part of packed) await replay.steps.add(step, lazyValue('part', part))
       })
     return {}
   },
@@ -115,7 +143,7 @@ const calls: MethodCalls<JobMethods, Call> = {
     return {}
   },
   'job-step': (asked, call) =>
-    runOf(asked.run, call).replay((replay) => takeStep(replay, asked, call.values)),
+    runOf(asked.run, call).replay((replay) => takeStep(replay, asked, call.values), asked),
   'job-finish': async (asked, call) => {
     if (asked.error === undefined ? asked.isFinal === true : (asked.result ?? null) !== null)
       throw jobError('JOB_INPUT', 'pass a "result", or an "error" with or without "isFinal"')
@@ -172,11 +200,13 @@ async function partsOf({ id, parent, ...options }: Awaiting, call: Call): Promis
   return { ...parts, waiting }
 }
 
-async function ask(
-  method: 'status' | 'cancel' | 'retry',
-  asked: AboutJob,
-  call: Call,
-): Promise<JobStatus> {
+/** Its values are those of the program. */
+async function jobOf(asked: Awaiting, call: Call): Promise<Job> {
+  const parts = await partsOf(asked, call)
+  return new Job({ ...parts, decode: (kind, bytes) => toProgram(call.values, kind, bytes) })
+}
+
+async function ask(method: 'status' | 'cancel', asked: AboutJob, call: Call): Promise<JobStatus> {
   const { id, backend, retrier } = await partsOf(asked, call)
   const options = { timeoutMs: asked.timeoutMs, signal: call.signal }
   return await retrier.call(backend, () => backend[method](id), options)

@@ -96,6 +96,9 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job-cancel': 'whole',
     'job-retry': 'whole',
     'job-send': 'whole',
+    'job-history': 'whole',
+    'job-waits': 'whole',
+    'job-answer': 'whole',
     'job-result': 'whole',
     'job-events': 'whole',
     'job-list': 'whole',
@@ -116,10 +119,10 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     title: 'Jobs',
     tables: async (running, nameOf) => {
       await running.health()
-      return await (await import('./job-tables.ts')).jobTables(running.overviews(), nameOf)
+      return await (await import('./job-tables.ts')).jobTables(running.overviews(), nameOf, running)
     },
     answer: async (running, about, text) =>
-      await (await import('./job-tables.ts')).answerJob(running, about, text),
+      await (await import('./asking-rows.ts')).answerJob(running, about, text),
   },
   commandGroups: { job: 'Durable jobs that stream, can be cancelled and survive restarts' },
   commands: {
@@ -129,6 +132,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job show': async () => (await import('./commands/show.ts')).jobShow,
     'job watch': async () => (await import('./commands/watch.ts')).jobWatch,
     'job send': async () => (await import('./commands/send.ts')).jobSend,
+    'job answer': async () => (await import('./commands/answer.ts')).jobAnswer,
     'job cancel': async () => (await import('./commands/change.ts')).jobCancel,
     'job retry': async () => (await import('./commands/change.ts')).jobRetry,
     'job delete': async () => (await import('./commands/delete.ts')).jobDelete,

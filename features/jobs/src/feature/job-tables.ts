@@ -1,13 +1,12 @@
-// What people see of the jobs in the dashboard. It shows no input or result.
+// What people see of the jobs in the dashboard. It shows questions, but no input or result.
 
-import { utf8Encode } from '@myelin/base'
-import { typedValue } from '@myelin/command'
 import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { isEnd, type JobStatus, jobStates, type QueueStatus, type RateLimit } from '../backend.ts'
-import { describeWait } from '../job.ts'
+import { describeWait } from '../describe-wait.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
 import type { Jobs } from './agent-jobs.ts'
+import { askingOf } from './asking-rows.ts'
 
 const queuesMax = 50
 const jobsMax = 10
@@ -22,9 +21,10 @@ type Row = DashboardTable['rows'][number]
 export async function jobTables(
   overviews: readonly Overview[],
   nameOf: NameOf,
+  jobs: Jobs,
 ): Promise<readonly DashboardTable[]> {
   const all = overviews.map(async (one, at) =>
-    (await tablesOf(one, nameOf)).map(({ id, name, rows }) => ({
+    (await tablesOf(one, nameOf, jobs)).map(({ id, name, rows }) => ({
       id: at === 0 ? id : `${id}-${at}`,
       name: one.title === undefined ? name : `${name} in ${one.title}`,
       rows,
@@ -33,15 +33,10 @@ export async function jobTables(
   return (await Promise.all(all)).flat()
 }
 
-/** Sends a person's answer to a job. As for the command, JSON is passed as such. */
-export async function answerJob(jobs: Jobs, question: string, text: string): Promise<void> {
-  const [id = '', ...type] = question.split(' ')
-  await (await jobs.shown(id)).send(type.join(' '), typedValue(utf8Encode(text), undefined))
-}
-
 async function tablesOf(
   { queues: all, latest }: Overview,
   nameOf: NameOf,
+  jobs: Jobs,
 ): Promise<readonly DashboardTable[]> {
   const load = ({ waiting, running, dead = 0 }: QueueLoad) => waiting + running + dead
   const busiest = new Set(all.toSorted((a, b) => load(b) - load(a)).slice(0, queuesMax))
@@ -61,7 +56,7 @@ async function tablesOf(
     {
       id: 'asking',
       name: 'Jobs that wait for a message',
-      rows: await askingRows(queues, latest, nameOf),
+      rows: await askingRows({ queues, latest }, nameOf, jobs),
     },
     { id: 'queues', name, rows: queues.map((queue) => queueRow(queue, nameOf)) },
     { id: 'recent', name: 'Recent jobs', rows: rowsOf(await latest(jobsMax)) },
@@ -70,26 +65,22 @@ async function tablesOf(
 }
 
 async function askingRows(
-  queues: readonly QueueLoad[],
-  latest: Overview['latest'],
+  { queues, latest }: Overview,
   nameOf: NameOf,
+  jobs: Jobs,
 ): Promise<readonly Row[]> {
   const sleepy = queues.filter(({ delayed }) => delayed)
   const total = sleepy.reduce((sum, { delayed = 0 }) => sum + delayed, 0)
   const shareOf = (delayed = 0): number => Math.ceil((delayedMax * delayed) / total)
-  const jobs = await Promise.all(
+  const delayed = await Promise.all(
     sleepy.map(({ queue, delayed }) => latest(shareOf(delayed), { queue, state: 'delayed' })),
   )
-  return jobs
+  const rows = delayed
     .flat()
-    .flatMap((job) =>
-      (job.sleep?.messages ?? []).map((type) => ({
-        ...jobRow(job, nameOf),
-        value: `${job.queue}: ${type}${job.error === undefined ? '' : ` (${job.error})`}`,
-        question: `${job.id} ${type}`,
-      })),
+    .map(async (job) =>
+      (await askingOf(jobs, job)).map((asking) => ({ ...jobRow(job, nameOf), ...asking })),
     )
-    .slice(0, delayedMax)
+  return (await Promise.all(rows)).flat().slice(0, delayedMax)
 }
 
 function queueRow(status: QueueLoad, nameOf: NameOf): Row {

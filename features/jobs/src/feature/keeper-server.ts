@@ -1,7 +1,7 @@
 // The streams that submitters and workers have opened to this agent. Rights are asked for each call.
 
 import type { AgentId } from '@myelin/identity'
-import type { Page, PageQuery } from '../backend.ts'
+import type { JournalEntry, Page, PageQuery } from '../backend.ts'
 import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
 import { bytesOf } from '../job-rules.ts'
 import type { Caller } from '../keeper/caller.ts'
@@ -68,6 +68,9 @@ export class KeeperServer {
     }
     for (const call of [submitterCalls.submit, submitterCalls.submitExtended])
       rpc.serve(call, (order) => backend.open().submit(caller, order))
+    rpc.serve(submitterCalls.submitCounted, (order) =>
+      backend.open().submit(caller, { ...order, isAttemptsSet: true }),
+    )
     rpc.serve(submitterCalls.read, (query, answering) =>
       read(keeperOf(query.id), { rpc, caller, query, answering }),
     )
@@ -87,6 +90,13 @@ export class KeeperServer {
       rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step))
     rpc.serve(submitterCalls.task, (id) => keeperOf(id).task(caller, id))
     rpc.serve(submitterCalls.send, (message) => keeperOf(message.id).send(caller, message))
+    rpc.serve(submitterCalls.answer, (one) => keeperOf(one.id).journals.answer(caller, one))
+    rpc.serve(submitterCalls.journal, (query, { hold }) =>
+      keeperOf(query.id).journals.page(caller, query, (entries) => hold(entryBytes(entries))),
+    )
+    rpc.serve(submitterCalls.retryFrom, ({ id, from }) =>
+      keeperOf(id).act(caller, id, 'retry', from),
+    )
     rpc.serve(submitterCalls.list, (filter, { hold }) => {
       hold(filter.limit * listedBytes)
       return backend.openIfUsed()?.list(caller, filter) ?? []
@@ -139,9 +149,22 @@ export class KeeperServer {
     rpc.serve(workerCalls.entries, (query, { hold }) => {
       if (rpc.isFull) throw jobError('JOB_FULL', 'the line is full')
       const { keeper, link } = served()
-      return keeper.entries(link, query, (entries) =>
-        hold(entries.reduce((sum, { data }) => sum + stepNameBytesMax + data.length, 0)),
-      )
+      return keeper.journals.entries(link, query, (entries) => hold(entryBytes(entries)))
+    })
+    rpc.serve(workerCalls.news, (query, answering) => {
+      const { keeper, link } = served()
+      const stop = new AbortController()
+      answering.abandoned = () => stop.abort()
+      return keeper.journals.news(link, query, stop.signal)
+    })
+    rpc.serve(workerCalls.stepTerms, (hold) => {
+      const { keeper, link } = served()
+      return keeper.journals.stepTerms(link, hold)
+    })
+    rpc.serve(workerCalls.takeStart, (query) => {
+      const { keeper, link } = served()
+      if (!this.#may(agent, workType, query.limit)) throw notWorker(query.limit)
+      return keeper.journals.takeStart(link, query)
     })
     rpc.serve(beat, () => {})
     const lose = (loss: Loss) =>
@@ -186,6 +209,10 @@ export class KeeperServer {
 
 /** About the most that one status takes. */
 const listedBytes = 300 + 4 * reasonLengthMax
+
+function entryBytes(entries: readonly JournalEntry[]): number {
+  return entries.reduce((sum, { data }) => sum + stepNameBytesMax + data.length, 0)
+}
 
 async function read(
   keeper: Keeper,

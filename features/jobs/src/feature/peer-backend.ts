@@ -9,19 +9,22 @@ import type {
   JobOrder,
   JobSource,
   JobStatus,
+  JournalPage,
+  JournalQuery,
   Page,
   PageQuery,
   PageReader,
   QueueBackend,
   QueueStatus,
   RateLimit,
+  SentAnswer,
   SentMessage,
 } from '../backend.ts'
 import { closed, jobError } from '../errors.ts'
 import { rpcIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
 import { ReadAhead } from '../rpc/page-chains.ts'
-import type { RpcStream } from '../rpc/rpc-stream.ts'
+import { isUnknownCall, type RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { resourceOf, submitType } from './names.ts'
 import { explained, openRpc } from './open-rpc.ts'
@@ -57,7 +60,12 @@ export class PeerBackend implements QueueBackend {
   submit(order: JobOrder): Promise<void> {
     const call =
       (order.orderingKey ?? order.schedule) === undefined ? calls.submit : calls.submitExtended
-    return this.#call(call, order, { queue: order.queue })
+    const submit = (form: typeof call): Promise<void> =>
+      this.#call(form, order, { queue: order.queue })
+    if (!order.isAttemptsSet) return submit(call)
+    return submit(calls.submitCounted).catch((error: unknown) =>
+      isUnknownCall(error) ? submit(call) : Promise.reject(error),
+    )
   }
 
   /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */
@@ -91,8 +99,10 @@ export class PeerBackend implements QueueBackend {
     return this.#call(calls.cancel, id)
   }
 
-  retry(id: string): Promise<JobStatus> {
-    return this.#call(calls.retry, id)
+  retry(id: string, from?: string): Promise<JobStatus> {
+    return from === undefined
+      ? this.#call(calls.retry, id)
+      : this.#call(calls.retryFrom, { id, from })
   }
 
   task(id: string): Promise<Uint8Array> {
@@ -101,6 +111,14 @@ export class PeerBackend implements QueueBackend {
 
   send(message: SentMessage): Promise<void> {
     return this.#call(calls.send, message)
+  }
+
+  answer(answer: SentAnswer): Promise<boolean> {
+    return this.#call(calls.answer, answer)
+  }
+
+  journal(query: JournalQuery): Promise<JournalPage> {
+    return this.#call(calls.journal, query)
   }
 
   list(filter: JobFilter): Promise<readonly JobStatus[]> {

@@ -62,6 +62,11 @@ export class PeerSource implements JobSource {
       from: parts.keeper,
       stored: ({ id, fence }, index) => this.#call(workerCalls.stored, { id, fence, index }),
       entries: ({ id, fence }, index) => this.#call(workerCalls.entries, { id, fence, index }),
+      services: (hold) => ({
+        news: (after, signal) => this.#call(workerCalls.news, { ...hold, after }, signal),
+        stepTerms: () => this.#call(workerCalls.stepTerms, hold),
+        takeStart: (limit) => this.#call(workerCalls.takeStart, { ...hold, limit }),
+      }),
       report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
       pipeline: (hold, report) => this.#pipeline(hold, report),
     }
@@ -207,8 +212,12 @@ export class PeerSource implements JobSource {
     this.#holds.expire({ clock: this.#parts.host.clock, isDurable, dropped })
   }
 
-  #call<Params, Result>(call: Call<Params, Result>, params: Params): Promise<Result> {
-    if (this.#isServing && this.#rpc?.isEnded === false) return this.#rpc.call(call, params)
+  #call<Params, Result>(
+    call: Call<Params, Result>,
+    params: Params,
+    signal?: AbortSignal,
+  ): Promise<Result> {
+    if (this.#isServing && this.#rpc?.isEnded === false) return this.#rpc.call(call, params, signal)
     return Promise.reject(jobError('JOB_UNREACHABLE', 'the keeper is away'))
   }
 

@@ -1,11 +1,12 @@
 // One attempt whose handler is a program at the door. Its calls take effect in their order.
 
 import type { RunningJob } from '../handler.ts'
+import type { Door } from '../handler-run.ts'
 import type { Replay } from '../steps/replay.ts'
 import type { ValueKind } from '../values.ts'
 import { programFailure } from './program-failure.ts'
 import { fromProgram } from './program-values.ts'
-import type { Finishing } from './protocol.ts'
+import type { Finishing, StepCall } from './protocol.ts'
 
 interface Call {
   readonly parts: readonly unknown[]
@@ -18,7 +19,8 @@ type Ending = { readonly result: unknown } | { readonly error: unknown }
 
 export class ProgramRun {
   readonly #job: RunningJob
-  readonly #replay: () => Replay
+  readonly #door: Door
+  readonly #tellNews: () => void
   readonly #calls: Call[] = []
   readonly #finished = Promise.withResolvers<void>()
   readonly #over = Promise.withResolvers<void>()
@@ -28,8 +30,9 @@ export class ProgramRun {
   #refusal: Error | undefined
   #wake: (() => void) | undefined
 
-  constructor(job: RunningJob, replay: () => Replay) {
-    this.#replay = replay
+  constructor(job: RunningJob, door: Door, tellNews: () => void) {
+    this.#door = door
+    this.#tellNews = tellNews
     this.#job = job
   }
 
@@ -67,13 +70,18 @@ export class ProgramRun {
   }
 
   /** Uses the steps of the job, after the parts so far. A failure ends the attempt. */
-  async replay<Answer>(use: (replay: Replay) => Promise<Answer>): Promise<Answer> {
+  async replay<Answer>(
+    use: (replay: Replay) => Promise<Answer>,
+    { isLive }: Pick<StepCall, 'isLive'> = {},
+  ): Promise<Answer> {
     let answer: Answer | undefined
     const act = async (): Promise<void> => {
+      const replay = this.#door.replay()
+      if (isLive) replay.onNews ??= this.#tellNews
       try {
-        answer = await use(this.#replay())
+        answer = await use(replay)
       } catch (error) {
-        this.#replay().fail(error)
+        replay.fail(error)
         throw error
       }
     }

@@ -3,36 +3,44 @@
 import type { CallValues } from '@myelin/feature'
 import { redactedReasonOf } from '../handler-errors.ts'
 import { childTermsOf } from '../job-order.ts'
-import type { Outcome, Replay } from '../steps/replay.ts'
-import { fromProgram, toProgram } from './program-values.ts'
+import type { Decision, Replay } from '../steps/replay.ts'
+import type { StepFailure } from '../steps/step-calls.ts'
+import { causeFrom } from '../steps/step-errors.ts'
+import { programFailure } from './program-failure.ts'
+import { fromProgram, lazyValue, toProgram } from './program-values.ts'
 import type { StepAnswer, StepCall } from './protocol.ts'
 
 type Action = (
   replay: Replay,
   asked: StepCall,
   packed: Uint8Array | undefined,
-) => Promise<Outcome | undefined> | undefined
+) => Promise<Decision> | undefined
 
-const actions: Readonly<Record<StepCall['action'], Action>> = {
-  begin: (replay, { name = '' }) => replay.begin(name),
-  finish: (replay, { name = '', error, isFinal = false }, packed) =>
+const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
+  begin: (replay, { name = '', options, isLive = false }) =>
+    replay.begin(name, options, { canWait: isLive }),
+  finish: (replay, asked, packed) =>
     replay.finish(
-      name,
-      error === undefined
-        ? { result: fromProgram('step result', packed) }
-        : { error: redactedReasonOf(new Error(error)), isRefusal: isFinal },
+      asked.name ?? '',
+      asked.error === undefined ? { result: lazyValue('step result', packed) } : failureOf(asked),
     ),
   sleep: (replay, { name = '', delayMs, untilMs = Number.NaN }) =>
     replay.sleep(name, delayMs ?? new Date(untilMs)),
-  receive: (replay, { name = '', options, delivered = 0 }) =>
-    replay.receive(name, options, delivered),
+  receive: (replay, { name = '', options, delivered = 0 }, packed) =>
+    replay.receive(
+      name,
+      packed === undefined ? options : { ...options, question: fromProgram('question', packed) },
+      delivered,
+    ),
   child: (replay, { name = '', queue = '', options }, packed) =>
     replay.child(name, childTermsOf(queue, fromProgram('input', packed), options)),
+  again: (replay, { name = '' }) => replay.again(name),
+  postpone: (replay, { name = '' }) => void replay.postpone(name),
   deliver: (replay, { name = '' }) => void replay.deliver(name),
   observe: (replay, { name = '' }) => void replay.observe(name),
-  suspend: (replay) => void replay.suspend(),
-  retry: (replay, { delayMs = Number.NaN, isOfSteps = false }) =>
-    void replay.retryAfter(delayMs, { isOfSteps }),
+  suspend: (replay, { isResumable = false }) => void replay.suspend({ isResumable }),
+  retry: (replay, { delayMs = Number.NaN, isOfSteps = false, isResumable = false }) =>
+    void replay.retryAfter(delayMs, { isOfSteps, isResumable }),
 }
 
 export async function takeStep(
@@ -40,14 +48,31 @@ export async function takeStep(
   asked: StepCall,
   values: CallValues,
 ): Promise<StepAnswer> {
-  const outcome = await actions[asked.action](replay, asked, values.packed('value'))
-  if (outcome === undefined) return {}
-  const { order, from, fault, isRefusal, output } = outcome
+  const { action, name = '', isLive } = asked
+  if (action === 'due') return { due: replay.due(), isCancelled: replay.isCancelled }
+  const decision = await actions[action](replay, asked, values.packed('value'))
+  if (decision === undefined || (typeof decision === 'string' && !isLive)) return {}
+  if (decision === 'open') return { isOpen: true }
+  if (decision === 'run') return { attempt: replay.steps.attemptOf(name) }
+  const { order, from, fault, isRefusal, output } = decision
   return {
     order,
-    value: toProgram(values, 'step result', outcome.value),
+    value: toProgram(values, 'step result', decision.value),
     from,
     ...(fault && { code: fault.code, message: fault.message, isFinal: isRefusal }),
+    ...(fault?.code === 'JOB_CANCELLED' && replay.isCancelled && { isCancelled: true }),
     needsDelivery: output !== undefined,
   }
+}
+
+/** The `value` of the call describes the error as the journal does (steps/step-errors.ts). */
+function failureOf({
+  error = '',
+  value,
+  isFinal = false,
+  isLasting = false,
+}: StepCall): StepFailure {
+  const told = programFailure(error, false)
+  const thrown = Object.assign(causeFrom(value) ?? told, { stack: told.stack ?? '' })
+  return { error: redactedReasonOf(told), thrown, isRefusal: isFinal, isLasting }
 }

@@ -35,6 +35,11 @@ export function fromProgram(
   return value
 }
 
+/** The same, but it throws only when it is encoded, so that it fails no more than its step. */
+export function lazyValue(kind: ValueKind, packed: Uint8Array | undefined): unknown {
+  return packed && { toJSON: () => fromProgram(kind, packed) }
+}
+
 /** What stands for stored bytes in a result. Throws `JOB_PROTOCOL` for bytes that are no value, and `JOB_INPUT` for one that cannot be passed. */
 export function toProgram(values: CallValues, kind: ValueKind, bytes: Uint8Array): unknown {
   if (decodeValue(kind, bytes) === undefined) return null

@@ -4,9 +4,9 @@ import type { Timer } from '@myelin/base'
 import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
+import type { Door } from '../handler-run.ts'
 import { drainMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
-import type { Replay } from '../steps/replay.ts'
 import type { ValueKind } from '../values.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { JobsHost } from './host.ts'
@@ -95,7 +95,7 @@ export class ProgramWorker {
     const { queue, options } = this.#terms
     const started = this.#jobs.startWorker(
       queue,
-      (job, replay) => this.#handle(job, replay as () => Replay),
+      (job, door) => this.#handle(job, door as Door),
       options,
       {
         program: this.#own,
@@ -110,13 +110,23 @@ export class ProgramWorker {
     return started
   }
 
-  async *#handle(job: RunningJob, replay: () => Replay): AsyncGenerator<unknown, unknown> {
+  async *#handle(job: RunningJob, door: Door): AsyncGenerator<unknown, unknown> {
     // Only the program can tell the message of an error from those of its causes.
     const { sharesStacks } = this.#call.host.settings.jobs
     const { signal, id, queue, input, from, submitter, attempt, fence, checkpoint, trace } = job
     const facts = { id, queue, input, from, submitter, attempt, fence, checkpoint, trace }
-    const terms = { stackSeparator, sharesStacks }
-    const [run, number] = [new ProgramRun(job, replay), nextNumber(this.#call.host)]
+    const terms = { stackSeparator, sharesStacks, canBeLive: true }
+    const number = nextNumber(this.#call.host)
+    const run = new ProgramRun(job, door, () => this.#say({ kind: 'news', run: number }))
+    door.onSleep = () => this.#say({ kind: 'asleep', run: number })
+    door.onWake = () =>
+      this.#say({
+        kind: 'awake',
+        run: number,
+        attempt: job.attempt,
+        fence: job.fence,
+        trace: job.trace,
+      })
     let isAborted = false
     const abort = (reason: JobError) => {
       run.abort(reason)

@@ -19,6 +19,7 @@ import {
   type WorkOptions,
   workRules,
 } from '../options.ts'
+import type { HistoryEntry } from '../steps/history.ts'
 
 export type Asking = PlaceOptions & { readonly timeoutMs?: number | undefined }
 export type AboutJob = Asking & { readonly id: string }
@@ -54,6 +55,9 @@ const stepActions = [
   'observe',
   'suspend',
   'retry',
+  'due',
+  'again',
+  'postpone',
 ] as const
 
 export interface StepCall extends Omit<Finishing, 'result'> {
@@ -65,11 +69,23 @@ export interface StepCall extends Omit<Finishing, 'result'> {
   readonly delayMs?: number | undefined
   readonly delivered?: number | undefined
   readonly isOfSteps?: boolean | undefined
+  /** Whether the program takes `news` and open steps. */
+  readonly isLive?: boolean | undefined
+  /** Whether its handler can go on after this sleep. */
+  readonly isResumable?: boolean | undefined
+  /** Whether another attempt of the step would fail in the same way. */
+  readonly isLasting?: boolean | undefined
   readonly untilMs?: number | undefined
 }
 
-/** Empty if the step has to run, or the wait is open. */
+/** Without `isLive`, it is empty if the step has to run, or the wait is open. */
 export interface StepAnswer {
+  readonly isOpen?: boolean
+  /** Set if the step has to run. */
+  readonly attempt?: number
+  readonly due?: readonly string[]
+  /** Whether the job only cleans up. */
+  readonly isCancelled?: boolean
   readonly order?: number
   readonly value?: unknown
   readonly from?: AgentId | undefined
@@ -87,6 +103,11 @@ export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof Job
 export type WorkNews =
   | { readonly kind: 'ready'; readonly worker: number }
   | GivenJob
+  | { readonly kind: 'news' | 'asleep'; readonly run: number }
+  | ({ readonly kind: 'awake'; readonly run: number } & Pick<
+      RunningJob,
+      'attempt' | 'fence' | 'trace'
+    >)
   | {
       readonly kind: 'abort'
       readonly run: number
@@ -109,7 +130,20 @@ export interface JobMethods {
   'job-submit': { params: Submitting; result: { readonly id: string; readonly queue: string } }
   'job-status': { params: AboutJob; result: JobStatus }
   'job-cancel': { params: AboutJob; result: JobStatus }
-  'job-retry': { params: AboutJob; result: JobStatus }
+  'job-retry': { params: AboutJob & { readonly from?: string | undefined }; result: JobStatus }
+  'job-history': {
+    params: AboutJob & { readonly withResults?: boolean | undefined }
+    result: AsyncIterable<{ readonly entries: readonly HistoryEntry[] }>
+  }
+  'job-waits': { params: AboutJob; result: { readonly waits: readonly HistoryEntry[] } }
+  'job-answer': {
+    params: AboutJob & {
+      readonly wait: string
+      readonly digest?: string | undefined
+      readonly value?: unknown
+    }
+    result: object
+  }
   'job-send': {
     params: AboutJob & { readonly type: string; readonly value?: unknown }
     result: object
@@ -187,7 +221,10 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
   'job-submit': { ...named(submitRules), queue: later, input: later },
   'job-status': aboutJob,
   'job-cancel': aboutJob,
-  'job-retry': aboutJob,
+  'job-retry': { ...aboutJob, from: later },
+  'job-history': { ...aboutJob, withResults: later },
+  'job-waits': aboutJob,
+  'job-answer': { ...aboutJob, wait: later, digest: later, value: later },
   'job-send': { ...aboutJob, type: later, value: later },
   'job-result': { ...aboutJob, parent: later },
   'job-events': { id: later, at: later, after: later, parent: later },
@@ -217,6 +254,9 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
     delayMs: later,
     delivered: optional(count),
     isOfSteps: ending.isFinal,
+    isLive: ending.isFinal,
+    isResumable: ending.isFinal,
+    isLasting: ending.isFinal,
     untilMs: optional(kind<number>('a whole number', Number.isSafeInteger)),
   },
   'job-finish': { ...ending, result: later },

@@ -1,7 +1,7 @@
 // What the roles at this agent allow others to do with the jobs of a queue.
 
 import type { AgentId } from '@myelin/identity'
-import type { Answer } from '../steps/replay.ts'
+import type { Answer } from '../steps/run-journal.ts'
 import type { JobsHost } from './host.ts'
 import { manageType, resourceOf, workType } from './names.ts'
 

@@ -72,7 +72,7 @@ export class Workers {
     const { queue, handler, options, backend, searches, decode, ended, program = this } = terms
     if (this.#isClosed) throw closed('agent')
     const { host, tracer, retrier } = this.#parts
-    const { concurrency = 1, graceMs = graceMsDefault } = options
+    const { concurrency = 1, graceMs = graceMsDefault, keepRunsMs, cleansUp, skipsTime } = options
     const { attempts, seconds } = metersOf(host)
     const taken = new Set(this.all.filter((one) => one.queue === queue).map(({ number }) => number))
     let number = 0
@@ -84,10 +84,14 @@ export class Workers {
       handler,
       concurrency,
       graceMs,
+      keepRunsMs,
+      cleansUp,
+      skipsTime,
       number,
       tracer,
       decode,
       clock: host.clock,
+      random: host.random,
       logger: host.logger,
       sign: this.sign,
       admission,

@@ -1,13 +1,34 @@
 // The rights of an agent that calls a keeper.
 
 import type { AgentId } from '@myelin/identity'
-import { jobError } from '../errors.ts'
+import { jobError, lostLease, unknownJob } from '../errors.ts'
+import type { Hold } from '../rpc/calls.ts'
 import type { JobEntry } from './job-entry.ts'
+import type { JobStates } from './job-states.ts'
 
 /** Who asks, and which jobs of a queue it may see and change. */
 export interface Caller {
   readonly agent: AgentId
   reach(queue: string): 'all' | 'own' | 'none'
+}
+
+/** A worker speaks only about the queue for which its right was checked. */
+export interface Reporter {
+  readonly agent: AgentId
+  readonly queue: string
+}
+
+/** A job that the caller may not see is unknown to it. */
+export function findFor(states: JobStates, caller: Caller, id: string): JobEntry {
+  const entry = states.find(id)
+  if (entry === undefined || !maySee(caller, entry)) throw unknownJob(id)
+  return entry
+}
+
+export function heldBy(states: JobStates, { agent, queue }: Reporter, hold: Hold): JobEntry {
+  const entry = states.held(hold, agent)
+  if (entry.queue !== queue) throw lostLease(hold.id)
+  return entry
 }
 
 export function maySee(caller: Caller, { queue, submitter }: JobEntry): boolean {

@@ -1,7 +1,7 @@
 // A job as its keeper has it, without its values.
 
 import type { AgentId } from '@myelin/identity'
-import { type AttemptHistory, historyOf, waitingLane } from '../attempt-rules.ts'
+import { type AttemptHistory, firstHistory, historyOf, waitingLane } from '../attempt-rules.ts'
 import type { JobOrder, JobState, JobStatus, Position } from '../backend.ts'
 import { isEnd } from '../backend.ts'
 import { orderingId } from '../job-rules.ts'
@@ -82,7 +82,7 @@ export function newEntry(
     partBytes: 0,
     marks: [],
     checkpointAt: undefined,
-    history: undefined,
+    history: firstHistory(order.isAttemptsSet),
     journal: undefined,
     ...heldBack(order, nowMs),
   }

@@ -50,8 +50,9 @@ export function scheduledChild(
   { id, index }: ChildLink,
   input: Uint8Array,
 ): NewChild {
+  const isAttemptsSet = schedule.history?.extras?.isAttemptsSet
   return {
-    order: { ...schedule, id, input, delayMs: 0, idempotencyKey: undefined },
+    order: { ...schedule, id, input, delayMs: 0, idempotencyKey: undefined, isAttemptsSet },
     link: { id: schedule.id, index, name: new Date(index).toISOString(), depth: 0, keys: [] },
     proof: undefined,
   }
@@ -87,7 +88,7 @@ export function followUp(states: JobStates, job: JobEntry): void {
   states.journals.amend(job, { children: [], isReported: true })
   for (const { id } of children) {
     const child = states.find(id)
-    if (child !== undefined) states.cancel(child)
+    if (child !== undefined) states.askToCancel(child)
   }
   const parent = link && states.find(link.id)
   if (link === undefined || parent === undefined) return

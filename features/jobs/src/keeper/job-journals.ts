@@ -1,18 +1,27 @@
 // The changes that steps, sleeps, messages and children make to one job, in every backend.
 
-import { afterSleep, withStep } from '../attempt-rules.ts'
+import {
+  afterSleep,
+  afterStepFailure,
+  type Failure,
+  historyOf,
+  withExtras,
+  withStep,
+} from '../attempt-rules.ts'
 import {
   isEnd,
   type JobState,
   type JournalEntry,
   type NewEntry,
   type Schedule,
+  type SentAnswer,
   type SentMessage,
   type Sleep,
 } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { childJobId } from '../job-rules.ts'
 import type { ChildEnd } from '../steps/entries.ts'
+import { noteEntry, noteOf } from '../steps/notes.ts'
 import { isBlocked, type JobEntry } from './job-entry.ts'
 import {
   childEndEntry,
@@ -51,19 +60,51 @@ export class JobJournals {
     )
     job.journal = withEntries(job, entries)
     if (job.journal.steps > steps) job.history = withStep(job)
+    if (entries.some((entry) => noteOf(entry)?.tag === 'cleans-up'))
+      job.history = withExtras(historyOf(job), { cleansUp: true })
     return job.journal
   }
 
   /** What has come during the run wakes the job at once, so no wake-up is lost. */
-  sleep(job: JobEntry, { delayMs, isRetry, messages, children }: Sleep): void {
+  sleep(
+    job: JobEntry,
+    { delayMs, isRetry, messages, children }: Sleep,
+    failure?: Pick<Failure, 'worker' | 'stack'>,
+  ): void {
     const journal = job.journal ?? emptyJournal
-    const freeRetries = journal.freeRetries + Number(isRetry)
-    job.history = afterSleep(job)
-    job.journal = { ...journal, freeRetries, sleep: { messages, children } }
     const { move, nowMs } = this.#parts
-    if (delayMs === 0 || (journal.hasNews && messages.length + children > 0))
+    const freeRetries = journal.freeRetries + Number(isRetry)
+    const listens = messages.length + children > 0
+    const sleep = failure === undefined || listens ? { messages, children } : undefined
+    job.history = failure
+      ? afterStepFailure(job, failure, nowMs() + (delayMs ?? 0))
+      : afterSleep(job)
+    job.journal = { ...journal, freeRetries, sleep }
+    const isCancelled = job.history.extras?.cancelledMs !== undefined
+    if (delayMs === 0 || (journal.hasNews && (listens || isCancelled)))
       move(job, 'waiting', undefined)
     else move(job, 'delayed', delayMs && nowMs() + delayMs)
+  }
+
+  /** The caller has found no entry since that concerns the wait. Throws as `send` does. */
+  answer(job: JobEntry, answer: SentAnswer): boolean {
+    const { wait, since, untilMs = Infinity } = answer
+    const { length, retriedAt } = job.journal ?? emptyJournal
+    if (retriedAt > since || length < since) return false
+    if (job.history?.extras?.cancelledMs !== undefined)
+      throw jobError('JOB_CONFLICT', `the job ${job.id} was cancelled, and takes no answer`)
+    if (this.#parts.nowMs() > untilMs)
+      throw jobError('JOB_CONFLICT', `the wait "${wait}" of the job ${job.id} has timed out`)
+    this.send(job, answer)
+    return true
+  }
+
+  /** Tells the handler of its cancellation, and wakes it. */
+  cancel(job: JobEntry): void {
+    this.append(job, [noteEntry('cancel', 'cancel', undefined)])
+    job.history = withExtras(historyOf(job), { cancelledMs: this.#parts.nowMs() })
+    job.error = 'it was cancelled, and cleans up'
+    this.#parts.move(job, job.state === 'running' ? 'running' : 'waiting', undefined)
   }
 
   /** Throws `JOB_CONFLICT` or `JOB_FULL`. */

@@ -7,6 +7,7 @@ import {
   type AttemptHistory,
   type AttemptPolicy,
   type Failure,
+  firstHistory,
   isolationOf,
   judgeFailure,
   withCheckpoint,
@@ -25,6 +26,7 @@ import {
 import { cancelledJob, hasCode, jobError, lostLease } from '../errors.ts'
 import { nextFence, resume, withMark } from '../job-rules.ts'
 import {
+  cleanUpMsMin,
   freeRetriesMax,
   partsBytesMax,
   partsMax,
@@ -35,6 +37,7 @@ import {
 } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
+import { noteEntry } from '../steps/notes.ts'
 import { warnOfExtraStart } from '../warnings.ts'
 import { adopt, filedLane, hasScheduleOf, type JobEntry, newEntry } from './job-entry.ts'
 import { JobJournals } from './job-journals.ts'
@@ -130,7 +133,8 @@ export class JobStates<Rows extends StateRows = JobRows> {
     const checkpoint = index === undefined ? undefined : { value: values.checkpoint(seq), index }
     entry.startedMs = this.#nowMs
     const { length, retriedAt, sleep } = entry.journal ?? emptyJournal
-    if (sleep === undefined) entry.attempt += 1
+    // A sleep clears `failedAt`, unless it follows the failure of a step.
+    if (sleep === undefined || entry.history?.failedAt.length) entry.attempt += 1
     entry.journal &&= { ...entry.journal, sleep: undefined, hasNews: false }
     entry.fence = nextFence(entry.fence, entry.startedMs)
     entry.serial = 0
@@ -201,8 +205,12 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (report.entries?.length) this.journals.append(entry, report.entries)
     if (outcome === 'running') this.#move(entry, 'running', undefined)
     else if (outcome === 'asleep') this.#sleep(entry, report.sleep as Sleep, report.error)
-    else if (outcome !== 'done')
+    else if (outcome === 'failed' && report.sleep !== undefined) {
+      entry.error = report.error
+      this.journals.sleep(entry, report.sleep, { ...blame, stack: report.stack })
+    } else if (outcome !== 'done')
       this.fail(entry, { outcome, reason: report.error, stack: report.stack, ...blame })
+    else if (entry.history?.extras?.cancelledMs !== undefined) this.#end(entry, 'cancelled')
     else {
       this.rows.values.putResult(entry.seq, result, proof)
       entry.error = undefined
@@ -223,14 +231,15 @@ export class JobStates<Rows extends StateRows = JobRows> {
       ...this.#parts,
       nowMs: this.#nowMs,
     })
-    if (delayMs !== undefined && entry.attempt >= entry.attempts) warnOfExtraStart()
+    if (delayMs !== undefined && countedStarts(entry, history) >= entry.attempts) warnOfExtraStart()
     const isSuspect = outcome === 'lost' && delayMs === undefined && history.losses > 1
     const hint = `; the job has lost ${history.losses} workers, so it probably crashes or blocks them`
     entry.error = isSuspect
       ? reason.slice(0, reasonLengthMax - hint.length).toWellFormed() + hint
       : reason
     entry.history = isReclaimed ? { ...history, lease: 'reclaimed' } : history
-    if (delayMs === undefined) this.#end(entry, 'dead')
+    const isCancelled = history.extras?.cancelledMs !== undefined
+    if (delayMs === undefined) this.#end(entry, isCancelled ? 'cancelled' : 'dead')
     else if (delayMs === 0) this.#move(entry, 'waiting', undefined)
     else this.#move(entry, 'delayed', this.#nowMs + delayMs)
   }
@@ -239,10 +248,20 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (!isEnd(entry.state)) this.#end(entry, 'cancelled')
   }
 
-  retry(entry: JobEntry): void {
+  /** A job whose handler cleans up gets runs for that first. A later call ends it, in case that they hang. */
+  askToCancel(entry: JobEntry): void {
+    const { cleansUp, cancelledMs } = entry.history?.extras ?? {}
+    if (isEnd(entry.state)) return
+    if (!cleansUp || this.#nowMs - (cancelledMs ?? Infinity) >= cleanUpMsMin) this.cancel(entry)
+    else if (cancelledMs === undefined) this.journals.cancel(entry)
+  }
+
+  /** With `from`, the step or wait of that name and all that were stored after it begin again. */
+  retry(entry: JobEntry, from?: string): void {
     if (entry.state !== 'dead' && entry.state !== 'cancelled') return
+    if (from !== undefined) this.journals.append(entry, [noteEntry('rewind', from, undefined)])
     entry.attempt = 0
-    entry.history = undefined
+    entry.history = firstHistory(entry.history?.extras?.isAttemptsSet)
     entry.endedMs = undefined
     this.journals.revive(entry)
   }
@@ -368,6 +387,11 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(filedLane(entry))
     this.#parts.changed(entry, before)
   }
+}
+
+/** The starts after the failures of steps with attempts of their own are no extra ones. */
+function countedStarts({ attempt }: JobEntry, history: AttemptHistory): number {
+  return Math.min(attempt, history.failures + history.excused + history.losses + history.handovers)
 }
 
 function amend(entry: JobEntry, changes: Partial<AttemptHistory>): void {

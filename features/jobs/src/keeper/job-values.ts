@@ -3,7 +3,7 @@
 import type { SQLInputValue } from 'node:sqlite'
 import { emptyBytes } from '@myelin/base'
 import type { Database } from '@myelin/storage'
-import { entryKinds, type JournalEntry } from '../backend.ts'
+import { entryKinds, type JournalEntry, type NewEntry } from '../backend.ts'
 import { batchLength } from '../job-rules.ts'
 import { batchBytes, batchPartsMax, pageEntriesMax } from '../limits.ts'
 import { partsField } from '../rpc/calls.ts'
@@ -77,6 +77,18 @@ export class JobValues {
       if (bytes >= batchBytes || entries.length >= pageEntriesMax) break
     }
     return entries
+  }
+
+  /** The journal from this index on, with data only for messages and failures. */
+  heads(seq: number, index: number): readonly NewEntry[] {
+    const sql = `SELECT kind, name, iif(kind IN (?, ?), data, NULL) FROM journal WHERE seq = ? AND number >= ?`
+    const kinds = [entryKinds.indexOf('message'), entryKinds.indexOf('failure')]
+    return this.#database
+      .rows(sql, [...kinds, seq, index])
+      .map(
+        ([kind, name, data]) =>
+          ({ kind: entryKinds[Number(kind)], name, data: bytesOf(data) }) as NewEntry,
+      )
   }
 
   /** A child has its own copy of its input. */

@@ -1,11 +1,12 @@
 // What a backend knows of the journal of a job without reading it, and the rules for that. Pure.
 
 import { emptyBytes } from '@myelin/base'
-import type { JobOrder, JobStatus, NewEntry, Report } from '../backend.ts'
+import type { JobOrder, JobStatus, JournalView, NewEntry, Report } from '../backend.ts'
 import { childJobId, orderingId } from '../job-rules.ts'
 import * as limits from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 import { type ChildEnd, type ChildStart, childEndField, childStartField } from '../steps/entries.ts'
+import { isNews } from '../steps/notes.ts'
 
 export interface ChildLink {
   readonly id: string
@@ -43,7 +44,7 @@ export interface JournalState {
   readonly retriedAt: number
   /** The calls of `retryAfter` since the last new step. */
   readonly freeRetries: number
-  /** Whether a message or the end of a child has come since the last run began. */
+  /** Whether a message, the end of a child or a cancellation has come since the last run began. */
   readonly hasNews: boolean
   /** Set from a sleep to the next run, which is therefore no new attempt. */
   readonly sleep: JobStatus['sleep']
@@ -90,7 +91,8 @@ const tooLarge = `steps, messages and children exceed ${limits.journalBytesMax} 
 
 export function withEntries(job: Journaled, entries: readonly NewEntry[]): JournalState {
   const next = { ...(job.journal ?? emptyJournal) }
-  for (const { kind, name, data } of entries) {
+  for (const entry of entries) {
+    const { kind, name, data } = entry
     if (kind === 'child' || kind === 'child-end') {
       const id = childJobId(job, name)
       const others = next.children.filter((child) => child.id !== id)
@@ -98,11 +100,17 @@ export function withEntries(job: Journaled, entries: readonly NewEntry[]): Journ
     }
     if (kind === 'outcome') [next.steps, next.freeRetries] = [next.steps + 1, 0]
     if (kind === 'message') next.messages += 1
-    next.hasNews ||= kind === 'message' || kind === 'child-end'
+    next.hasNews ||= isNews(entry)
     next.length += 1
-    next.bytes += data.length
+    // The child has its input, and the journal keeps no copy.
+    if (kind !== 'child') next.bytes += data.length
   }
   return next
+}
+
+export function viewOf({ journal }: Pick<Journaled, 'journal'>, nowMs: number): JournalView {
+  const { length, retriedAt } = journal ?? emptyJournal
+  return { length, retriedAt, nowMs }
 }
 
 export function wakes({ sleep }: JournalState, { kind, name }: NewEntry): boolean {

@@ -2,7 +2,7 @@
 
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { AttemptPolicy } from '../attempt-rules.ts'
+import { type AttemptPolicy, assessedOutcome } from '../attempt-rules.ts'
 import {
   isEnd,
   type JobFilter,
@@ -10,7 +10,6 @@ import {
   type JobOrder,
   type JobState,
   type JobStatus,
-  type JournalEntry,
   type Page,
   type PageQuery,
   type QueueStatus,
@@ -18,18 +17,19 @@ import {
   type Report,
   type SentMessage,
 } from '../backend.ts'
-import { jobError, lostLease, unknownJob } from '../errors.ts'
+import { jobError } from '../errors.ts'
 import { isIdOfOrder } from '../job-rules.ts'
 import { queuesMax, sweptMax } from '../limits.ts'
 import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/calls.ts'
-import { type Caller, maySee, requireRight } from './caller.ts'
+import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
 import { followUp, startChildren, startScheduled } from './job-family.ts'
 import { tallyOf } from './job-rows.ts'
 import type { JobStates } from './job-states.ts'
+import { JournalCalls } from './journal-calls.ts'
 import { Leases, type Registration } from './leases.ts'
 import { ReopeningStore, rowBytes } from './reopening-store.ts'
 import { SweepTimer } from './sweep-timer.ts'
@@ -50,10 +50,8 @@ export interface KeeperParts extends AttemptPolicy {
   waits(queue: string): void
 }
 
-/** A worker speaks only about the queue for which its right was checked. */
-export type Reporter = Pick<WorkerLink, 'agent' | 'queue'>
-
 export class Keeper {
+  readonly journals: JournalCalls
   readonly #parts: KeeperParts
   readonly #store: ReopeningStore
   readonly #leases: Leases
@@ -72,6 +70,7 @@ export class Keeper {
         this.#sweep.at(states.rows.nextDueMs)
       }),
     )
+    this.journals = new JournalCalls({ ...parts, store: () => this.#store })
     this.#leases = new Leases({ ...parts, store: () => this.#store })
     this.#store = new ReopeningStore({
       ...parts,
@@ -105,8 +104,7 @@ export class Keeper {
   /** Calls `then` once, when `page` may have news. The result ends the wait. */
   whenNews(caller: Caller, { id, from }: PageQuery, then: () => void): (() => void) | undefined {
     const states = this.#store.use((open) => open)
-    if (this.#store.use(() => states.hasNews(this.#find(states, caller, id), from)))
-      return void then()
+    if (this.#store.use(() => states.hasNews(findFor(states, caller, id), from))) return void then()
     const readers = this.#readers.get(id) ?? new Set()
     const leave = () => {
       if (readers.delete(reader) && readers.size === 0) this.#readers.delete(id)
@@ -123,31 +121,37 @@ export class Keeper {
   /** `sized` gets the page before it waits for the disk. */
   page(caller: Caller, { id, from }: PageQuery, sized?: (page: Page) => void): Promise<Page> {
     return this.#store.confirm((states) => {
-      const page = states.page(this.#find(states, caller, id), from)
+      const page = states.page(findFor(states, caller, id), from)
       sized?.(page)
       return page
     })
   }
 
   /** Takes a step with a job, and resolves with its status. */
-  async act(caller: Caller, id: string, step: 'status' | 'cancel' | 'retry'): Promise<JobStatus> {
+  async act(
+    caller: Caller,
+    id: string,
+    step: 'status' | 'cancel' | 'retry',
+    from?: string,
+  ): Promise<JobStatus> {
     return await this.#store.confirm((states) => {
-      const entry = this.#find(states, caller, id)
-      if (step !== 'status') states[step](entry)
+      const entry = findFor(states, caller, id)
+      if (step === 'cancel') states.askToCancel(entry)
+      if (step === 'retry') states.retry(entry, from)
       return this.#statusOf(entry)
     })
   }
 
   task(caller: Caller, id: string): Promise<Uint8Array> {
     return this.#store.confirm((states) => {
-      const { queue, seq } = this.#find(states, caller, id)
+      const { queue, seq } = findFor(states, caller, id)
       return taskDigest(queue, states.rows.values.input(seq))
     })
   }
 
   send(caller: Caller, message: SentMessage): Promise<void> {
     return this.#store.confirm((states) => {
-      const entry = this.#find(states, caller, message.id)
+      const entry = findFor(states, caller, message.id)
       this.#store.reserve(caller.agent, rowBytes + message.data.length, 2)
       states.journals.send(entry, message)
     })
@@ -162,7 +166,7 @@ export class Keeper {
         if (reach !== 'none') owners.set(name, reach === 'own' ? caller.agent : undefined)
       }
       const beforeSeq =
-        before === undefined ? Number.MAX_SAFE_INTEGER : this.#find(states, caller, before).seq
+        before === undefined ? Number.MAX_SAFE_INTEGER : findFor(states, caller, before).seq
       return states.rows
         .list(filter, beforeSeq, owners)
         .map((entry) => ({ ...this.#statusOf(entry), stack: undefined }))
@@ -272,7 +276,7 @@ export class Keeper {
       if (bytes > 0) this.#store.reserve(worker.agent, bytes, 2)
       this.#reporting = entry.id
       try {
-        states.report(entry, report, this.#leases.assess(entry.id, report.outcome))
+        states.report(entry, report, this.#leases.assess(entry.id, assessedOutcome(entry, report)))
       } finally {
         this.#reporting = undefined
       }
@@ -293,19 +297,6 @@ export class Keeper {
       const parts = hold.index < count ? states.rows.values.parts(seq, hold.index) : []
       sized?.(parts)
       return parts
-    })
-  }
-
-  /** The same for its journal. */
-  entries(
-    worker: Reporter,
-    hold: Hold & { readonly index: number },
-    sized?: (entries: readonly JournalEntry[]) => void,
-  ): Promise<readonly JournalEntry[]> {
-    return this.#store.confirm((states) => {
-      const entries = states.rows.values.entries(heldBy(states, worker, hold).seq, hold.index)
-      sized?.(entries)
-      return entries
     })
   }
 
@@ -331,13 +322,6 @@ export class Keeper {
     await closing
   }
 
-  /** A job that the caller may not see is unknown to it. */
-  #find(states: JobStates, caller: Caller, id: string): JobEntry {
-    const entry = states.find(id)
-    if (entry === undefined || !maySee(caller, entry)) throw unknownJob(id)
-    return entry
-  }
-
   #statusOf(entry: JobEntry): JobStatus {
     return statusOf(entry, {
       workers: this.#leases.dispatchers.get(entry.queue)?.workers.size ?? 0,
@@ -356,6 +340,7 @@ export class Keeper {
     if (state === 'dead' && before !== state)
       this.#parts.logger.log('warn', 'job-dead', { queue, job: id, reason: entry.error })
     this.#sweep.at(dueMs)
+    this.journals.changed(entry)
     if (state === 'running' || isEnd(state))
       for (const reader of this.#readers.get(id) ?? []) reader(entry)
     if (entry.journal !== undefined) this.#store.use((states) => this.#followUp(states, entry))
@@ -376,13 +361,8 @@ export class Keeper {
   }
 
   #wakeReaders(): void {
+    this.journals.wakeAll()
     for (const readers of [...this.#readers.values()])
       for (const reader of [...readers]) reader(undefined)
   }
-}
-
-function heldBy(states: JobStates, { agent, queue }: Reporter, hold: Hold): JobEntry {
-  const entry = states.held(hold, agent)
-  if (entry.queue !== queue) throw lostLease(hold.id)
-  return entry
 }

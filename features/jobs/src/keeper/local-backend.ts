@@ -8,11 +8,14 @@ import type {
   JobOrder,
   JobSource,
   JobStatus,
+  JournalPage,
+  JournalQuery,
   Page,
   PageQuery,
   QueueBackend,
   QueueStatus,
   RateLimit,
+  SentAnswer,
   SentMessage,
 } from '../backend.ts'
 import { closed, hasCode, jobError, unknownJob } from '../errors.ts'
@@ -96,8 +99,8 @@ export class LocalBackend implements QueueBackend {
     return await this.#keeperOf(id).act(this.#caller, id, 'cancel')
   }
 
-  async retry(id: string): Promise<JobStatus> {
-    return await this.#keeperOf(id).act(this.#caller, id, 'retry')
+  async retry(id: string, from?: string): Promise<JobStatus> {
+    return await this.#keeperOf(id).act(this.#caller, id, 'retry', from)
   }
 
   async task(id: string): Promise<Uint8Array> {
@@ -106,6 +109,14 @@ export class LocalBackend implements QueueBackend {
 
   async send(message: SentMessage): Promise<void> {
     await this.#keeperOf(message.id).send(this.#caller, message)
+  }
+
+  async answer(answer: SentAnswer): Promise<boolean> {
+    return await this.#keeperOf(answer.id).journals.answer(this.#caller, answer)
+  }
+
+  async journal(query: JournalQuery): Promise<JournalPage> {
+    return await this.#keeperOf(query.id).journals.page(this.#caller, query)
   }
 
   async list(filter: JobFilter): Promise<readonly JobStatus[]> {
@@ -175,7 +186,12 @@ class LocalSource implements JobSource {
     const calls: HoldCalls = {
       from,
       stored: ({ id, fence }, index) => keeper.stored(link, { id, fence, index }),
-      entries: ({ id, fence }, index) => keeper.entries(link, { id, fence, index }),
+      entries: ({ id, fence }, index) => keeper.journals.entries(link, { id, fence, index }),
+      services: (hold) => ({
+        news: (after, signal) => keeper.journals.news(link, { ...hold, after }, signal),
+        stepTerms: () => keeper.journals.stepTerms(link, hold),
+        takeStart: (limit) => keeper.journals.takeStart(link, { ...hold, limit }),
+      }),
       report: (hold, report) => keeper.report(link, hold, report),
     }
     const link: WorkerLink = {

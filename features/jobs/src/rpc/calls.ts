@@ -12,8 +12,11 @@ import {
   type JobOrder,
   type JobStatus,
   type JournalEntry,
+  type JournalPage,
+  type JournalQuery,
   type JournalView,
   jobStates,
+  journalDetails,
   type NewEntry,
   type Outcome,
   outcomes,
@@ -24,8 +27,10 @@ import {
   type RateLimit,
   type Report,
   type Schedule,
+  type SentAnswer,
   type SentMessage,
   type Sleep,
+  type StepTerms,
 } from '../backend.ts'
 import type { JobErrorCode } from '../errors.ts'
 import { jobIdPattern } from '../job-rules.ts'
@@ -132,6 +137,7 @@ const order = {
   keepMs: whole(limits.keepMsMin, limits.spanMsMax),
   lane: whole(0, limits.lanesCount),
   idempotencyKey: optional(text(limits.keyBytesMax)),
+  isAttemptsSet: absent<boolean | undefined>(undefined),
   trace,
 }
 export const scheduleField = optional(
@@ -161,11 +167,10 @@ const newEntry = { kind: oneOf(entryKinds), name: nameField, data: bytes(limits.
 const expected = { messages: listOf(nameField, limits.awaitedTypesMax), children: count }
 export const expectedField: Field<JobStatus['sleep']> = optional(record(expected))
 const sleep = record<Sleep>({ ...expected, delayMs: optional(span), isRetry: flag })
-const journalView = record<JournalView>({
-  length: whole(0, 2 * limits.journalLengthMax),
-  retriedAt: count,
-  nowMs: count,
-})
+const view = { length: whole(0, 2 * limits.journalLengthMax), retriedAt: count, nowMs: count }
+const journalView = record<JournalView>(view)
+const entries = listOf(record<JournalEntry>({ ...newEntry, atMs: count }), limits.pageEntriesMax)
+const message = { id, name: nameField, data: bytes(limits.messageBytesMax + 2 * proofBytesMax) }
 
 export type Version = 1 | 2 | 3
 export const latestVersion: Version = 3
@@ -345,19 +350,24 @@ export const submitterCalls = {
   ),
   setPaused: call(9, record({ queue, isPaused: flag }), nothing),
   task: call(10, id, bytes(32)),
-  send: call(
-    11,
-    record<SentMessage>({
-      id,
-      name: nameField,
-      data: bytes(limits.messageBytesMax + 2 * proofBytesMax),
-    }),
-    nothing,
-  ),
+  send: call(11, record<SentMessage>(message), nothing),
   /** For an order that `submit` cannot express, so that an earlier keeper refuses it. */
   submitExtended: call(12, orderField, nothing),
   setRateLimit: call(13, record({ queue, limit: optional(rateLimitField) }), nothing),
   readNext: call(14, record<ChainedQuery>({ id, from: optional(position), chain: count }), page),
+  /** For an order with `isAttemptsSet`. To an earlier keeper, that makes no difference. */
+  submitCounted: call(15, orderField, nothing),
+  journal: call(
+    35,
+    record<JournalQuery>({ id, index: count, detail: oneOf(journalDetails) }),
+    record<JournalPage>({ ...view, entries }),
+  ),
+  answer: call(
+    36,
+    record<SentAnswer>({ ...message, wait: nameField, since: count, untilMs: time }),
+    flag,
+  ),
+  retryFrom: call(37, record({ id, from: nameField }), status(3)),
 } as const
 
 /** On a stream of the type `myelin-job-work`, from the worker. */
@@ -372,17 +382,20 @@ export const workerCalls = {
   stored: call(20, record<Hold & { index: number }>({ ...hold, index: count }), partsField),
   /** The worker takes no more jobs. */
   drain: call(21, nothing),
-  entries: call(
-    22,
-    record<Hold & { index: number }>({ ...hold, index: count }),
-    listOf(record<JournalEntry>({ ...newEntry, atMs: count }), limits.pageEntriesMax),
-  ),
+  entries: call(22, record<Hold & { index: number }>({ ...hold, index: count }), entries),
   /** A report that is refused unless the one before it is stored. Without one, it shows that the call is known. */
   reportNext: call(
     23,
     optional(record<Hold & { report: Report }>({ ...hold, report: report(3) })),
     nothing,
   ),
+  news: call(24, record({ ...hold, after: optional(count) }), journalView),
+  stepTerms: call(
+    25,
+    record<Hold>(hold),
+    record<StepTerms>({ attempts: optional(whole(1, limits.attemptsMax)), backoffMs: span }),
+  ),
+  takeStart: call(26, record({ ...hold, limit: queue }), optional(span)),
 } as const
 
 /** Both ends of that stream show that they are alive. Any other bytes do so too. */

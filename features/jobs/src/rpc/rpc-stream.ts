@@ -25,6 +25,10 @@ const unknownCall: Fault = {
   message: 'the agent does not know this call; upgrade it',
 }
 
+export function isUnknownCall(error: unknown): boolean {
+  return error instanceof JobError && error.message === unknownCall.message
+}
+
 /** What a stream needs of the stream of a session. */
 export interface ByteStream extends AsyncIterable<Uint8Array> {
   readonly queuedBytes: number
@@ -169,7 +173,7 @@ export class RpcStream {
     const { legacy } = form
     if (legacy === undefined) return this.#call(form, params, signal)
     return this.#call(form, params, signal).catch((error: unknown) => {
-      if (!(error instanceof JobError) || error.message !== unknownCall.message) throw error
+      if (!isUnknownCall(error)) throw error
       this.#fallBackTo(legacy)
       return this.call(legacy, params, signal)
     })

@@ -1,11 +1,14 @@
 // What the entries in the journal of a job contain (docs/decisions/0034-jobs.md). Pure.
 
-import type { JobOrder } from '../backend.ts'
+import { emptyBytes } from '@myelin/base'
+import type { JobOrder, NewEntry } from '../backend.ts'
 import * as limits from '../limits.ts'
 import { proofBytesMax } from '../result-proof.ts'
 import { type Fault, faultField, orderField } from '../rpc/calls.ts'
 import {
   bytes,
+  decodeField,
+  encodeField,
   type Field,
   flag,
   listOf,
@@ -33,11 +36,12 @@ export interface StoredOutcome {
   readonly call: CallKind
   /** The handler gets outcomes in this order in every run, so a race has one winner. */
   readonly order: number
+  /** For a failed step, what `describeCause` keeps of its error. */
   readonly value: Uint8Array
   readonly fault: Fault | undefined
   /** Whether the step has thrown a `Refusal`. */
   readonly isRefusal: boolean
-  /** The index of the message, or of the child's end, that has the value. */
+  /** The index of the message, or of the child's end, that has the value. For a step, how long it ran in ms. */
   readonly source: number | undefined
   readonly output: Output | undefined
 }
@@ -60,6 +64,14 @@ export interface ChildEnd extends Pick<StoredOutcome, 'value' | 'fault'> {
   /** In a broker, the signature of the child's worker. */
   readonly proof?: Uint8Array | undefined
 }
+
+export const blankOutcome = {
+  value: emptyBytes,
+  fault: undefined,
+  isRefusal: false,
+  source: undefined,
+  output: undefined,
+} as const
 
 const count = whole()
 const end = { value: bytes(limits.valueBytesMax), fault: optional(faultField) }
@@ -84,8 +96,18 @@ export const failureField: Field<UnawaitedFailure> = record<UnawaitedFailure>({
 /** The time from the entry to the deadline of its wait, in ms. */
 export const timerField: Field<number> = whole(0, limits.spanMsMax)
 
+/** A child has no idempotency key. That field stands for `isAttemptsSet`, and earlier versions ignore it. */
+const childOrderField: Field<JobOrder> = {
+  write: (writer, order) =>
+    orderField.write(writer, { ...order, idempotencyKey: order.isAttemptsSet ? 'set' : undefined }),
+  read: (reader) => {
+    const order = orderField.read(reader)
+    return { ...order, idempotencyKey: undefined, isAttemptsSet: order.idempotencyKey === 'set' }
+  },
+}
+
 export const childStartField: Field<ChildStart> = record<ChildStart>({
-  order: orderField,
+  order: childOrderField,
   proof: optional(bytes(proofBytesMax)),
 })
 
@@ -93,3 +115,17 @@ export const childEndField: Field<ChildEnd> = record<ChildEnd>({
   ...end,
   proof: trailing(bytes(proofBytesMax)),
 })
+
+/** An outcome or the end of a child without its result. One whose data was not read becomes a success. */
+export function outlineOf<Entry extends NewEntry>(entry: Entry): Entry {
+  const { kind, data } = entry
+  const bare = { value: emptyBytes, output: undefined, proof: undefined }
+  if (kind === 'child-end') {
+    const end = data.length === 0 ? blankOutcome : decodeField(childEndField, data)
+    return end ? { ...entry, data: encodeField(childEndField, { ...end, ...bare }) } : entry
+  }
+  const unread = { ...blankOutcome, call: 'step', order: 0 } as const
+  const outcome =
+    kind === 'outcome' && (data.length === 0 ? unread : decodeField(outcomeField, data))
+  return outcome ? { ...entry, data: encodeField(outcomeField, { ...outcome, ...bare }) } : entry
+}

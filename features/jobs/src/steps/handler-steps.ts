@@ -1,34 +1,45 @@
 // The steps and waits of a handler in this process, as promises.
 //
 // One promise settles at a time, in the order of the outcomes, and the handler runs as far as it can
-// before the next. When only open waits are left, the job goes to sleep. Their promises then never
-// settle, so no `catch` or `finally` of the handler runs.
+// before the next. When only open calls are left, the job goes to sleep. Their promises then settle only
+// if the run stays in memory until it wakes, so a sleep runs no `catch` or `finally` of the handler.
 
-import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Clock } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
-import { hasCode, jobError } from '../errors.ts'
+import { cancelledJob, hasCode, type JobError, jobError, lostLease } from '../errors.ts'
 import type { JobSteps } from '../handler.ts'
-import { reasonOf, redactedReasonOf } from '../handler-errors.ts'
 import { childTermsOf } from '../job-order.ts'
-import { isParts, streamParts } from '../part-stream.ts'
+import type { StepOptions } from '../options.ts'
 import { decodeValue } from '../values.ts'
 import { ObservedPromise } from './observed-promise.ts'
-import type { Outcome, Replay, StepEnding } from './replay.ts'
+import type { Decision, Replay } from './replay.ts'
+import type { Outcome } from './run-journal.ts'
+import { causeFrom, lendStacks } from './step-errors.ts'
+import { currentStep, type ExecutionParts, StepExecution } from './step-execution.ts'
 
 interface Call extends PromiseWithResolvers<unknown> {
   readonly promise: ObservedPromise
   readonly name: string
+  step?: Pick<ExecutionParts, 'work' | 'options'>
   /** What its function has thrown in this run. */
-  cause?: unknown
+  thrown?: unknown
 }
 
-const currentStep = new AsyncLocalStorage<Call>()
+export interface StepsParts {
+  readonly id: string
+  readonly replay: Replay
+  readonly clock: Clock
+  /** Whether the handler could go on after a sleep. */
+  isResumable(): boolean
+  /** Called when the handler is to learn that it only cleans up. */
+  cancelled(reason: JobError): void
+}
 
-/** `open` is called by the first of them that the handler uses. */
+/** `open` is called by each of them. */
 export function stepMethods(open: () => HandlerSteps): JobSteps {
   return {
-    step: (name, work) => open().step(name, work),
+    step: (name: string, work: () => unknown, options?: StepOptions) =>
+      open().step(name, work, options),
     sleep: (name, time) => open().wait(name, (replay) => replay.sleep(name, time)),
     receive: (name, options) =>
       open().wait(name, (replay) => replay.receive(name, options, open().delivered)),
@@ -41,44 +52,59 @@ export function stepMethods(open: () => HandlerSteps): JobSteps {
 export class HandlerSteps {
   /** The number of outcomes that the handler has got. */
   delivered = 0
+  readonly #parts: StepsParts
   readonly #replay: Replay
-  readonly #clock: Clock
   readonly #unsettled = new Set<Call>()
-  readonly #running = new Set<Call>()
+  readonly #open = new Map<string, Call>()
+  readonly #running = new Set<StepExecution>()
   readonly #ready: { readonly call: Call; readonly outcome: Outcome }[] = []
+  /** Calls that the handler has made while a retry was pending. */
+  readonly #deferred: (() => void)[] = []
   #isSorted = true
   /** Calls whose outcome may yet come before those that are ready, and pauses of the handler. */
   #holds = 0
   #retryMs: number | undefined
   #isRetryOfSteps = true
   #isScheduled = false
+  #hasNews = false
+  #isAsleep = false
   #draining: PromiseWithResolvers<void> | undefined
   #hasFailed = false
   #stopped: { readonly reason: unknown } | undefined
 
-  constructor(replay: Replay, clock: Clock) {
-    this.#replay = replay
-    this.#clock = clock
+  constructor(parts: StepsParts) {
+    this.#parts = parts
+    this.#replay = parts.replay
+    this.#replay.onNews = () => {
+      this.#hasNews = true
+      if (this.#replay.isCancelled && this.#running.size > 0) this.#cancel()
+      this.#schedule()
+    }
   }
 
-  step(name: string, work: () => unknown): Promise<unknown> {
+  step(name: string, work: () => unknown, options: StepOptions | undefined): Promise<unknown> {
     return this.#call(name, async (call) => {
       if (typeof work !== 'function') throw jobError('JOB_INPUT', 'a step needs a function')
-      const stored = await this.#replay.begin(name)
-      if (stored === undefined && this.#stopped === undefined) void this.#run(call, work)
-      return stored
+      call.step = { work, options }
+      return await this.#replay.begin(name, options, { canWait: true })
     })
   }
 
-  wait(name: string, decide: (replay: Replay) => Promise<Outcome | undefined>): Promise<unknown> {
+  wait(name: string, decide: (replay: Replay) => Promise<Decision>): Promise<unknown> {
     return this.#call(name, () => decide(this.#replay))
   }
 
   retryAfter(delayMs: number): Promise<unknown> {
+    const step = currentStep.getStore()
+    const isOfStep = step !== undefined && this.#running.has(step)
+    const reason = jobError('JOB_ASLEEP', `the job ${this.#parts.id} goes to sleep for a retry`)
+    if (step?.isAbandoned) return ObservedPromise.reject(reason)
     this.#retryMs = Math.max(this.#retryMs ?? 0, typeof delayMs === 'number' ? delayMs : Number.NaN)
-    if (!this.#running.delete(currentStep.getStore() as Call)) this.#isRetryOfSteps = false
+    this.#isRetryOfSteps &&= isOfStep
     this.#schedule()
-    return this.#newCall('').promise
+    if (!isOfStep) return this.#newCall('').promise
+    step.postpone(reason)
+    return ObservedPromise.reject(reason)
   }
 
   /** The handler is not idle before this has settled. */
@@ -89,6 +115,15 @@ export class HandlerSteps {
     }
     this.#holds += 1
     wait.then(release, release)
+  }
+
+  /** The job has woken, and its run was still in memory. */
+  resume(): void {
+    this.#isAsleep = false
+    this.#retryMs = undefined
+    this.#askAgain()
+    for (const ask of this.#deferred.splice(0)) ask()
+    this.#schedule()
   }
 
   /** Call it when the handler has ended. It begins no more steps, and resolves when those that run are stored. */
@@ -108,6 +143,7 @@ export class HandlerSteps {
   stop(reason?: unknown): void {
     this.#stopped ??= { reason: hasCode(reason, 'JOB_ASLEEP') ? undefined : reason }
     this.#draining?.resolve()
+    for (const step of this.#running) step.abandon(reason ?? lostLease(this.#parts.id))
     if (this.#stopped.reason !== undefined)
       for (const { reject } of this.#unsettled) reject(this.#stopped.reason)
     this.#unsettled.clear()
@@ -120,74 +156,107 @@ export class HandlerSteps {
     return call
   }
 
-  #call(name: string, decide: (call: Call) => Promise<Outcome | undefined>): Promise<unknown> {
+  #call(name: string, decide: (call: Call) => Promise<Decision>): Promise<unknown> {
     const call = this.#newCall(name)
+    const step = currentStep.getStore()
     const ask = async (): Promise<void> => {
-      if (this.#running.has(currentStep.getStore() as Call))
+      if (step?.isAbandoned && this.#stopped === undefined)
+        return call.reject(jobError('JOB_INPUT', 'a step cannot contain another step or a wait'))
+      if (step !== undefined && this.#running.has(step))
         throw jobError('JOB_INPUT', 'a step cannot contain another step or a wait')
-      if (this.#stopped || this.#draining || this.isRetrying) return
-      const outcome = await decide(call)
-      if (outcome !== undefined) this.#enqueue(call, outcome)
+      if (this.#stopped || this.#draining) return
+      if (this.isRetrying) return void this.#deferred.push(begin)
+      this.#take(call, await decide(call))
     }
-    this.hold(ask().catch(this.#fail))
+    const begin = (): void => this.hold(ask().catch(this.#fail))
+    begin()
     return call.promise
   }
 
-  async #run(call: Call, work: () => unknown): Promise<void> {
-    const isStopped = (): boolean => this.#stopped !== undefined || !this.#running.has(call)
-    const add = (part: unknown) => this.#replay.add(call.name, part).catch(this.#fail)
-    this.#running.add(call)
-    const ending = await currentStep.run(call, async (): Promise<StepEnding> => {
-      try {
-        const given = await work()
-        const sink = { clock: this.#clock, isStopped, add }
-        return { result: isParts(given) ? await streamParts(given, sink) : given }
-      } catch (error) {
-        call.cause = error
-        const isRefusal = error instanceof Refusal
-        return { error: isRefusal ? reasonOf(error.message) : redactedReasonOf(error), isRefusal }
-      }
+  #take(call: Call, decision: Decision): void {
+    if (decision === 'open') this.#open.set(call.name, call)
+    else if (decision === 'run') this.#stopped ?? void this.#run(call).catch(this.#fail)
+    else {
+      this.#ready.push({ call, outcome: decision })
+      this.#isSorted = false
+    }
+  }
+
+  #askAgain(): void {
+    this.#hasNews = false
+    for (const name of this.#replay.due()) {
+      const call = this.#open.get(name)
+      if (call === undefined) continue
+      this.#open.delete(name)
+      const asking = this.#replay.again(name).then((decision) => this.#take(call, decision))
+      this.hold(asking.catch(this.#fail))
+    }
+  }
+
+  async #run(call: Call): Promise<void> {
+    const { name } = call
+    const { steps } = this.#replay
+    const step = new StepExecution({
+      ...(call.step as NonNullable<Call['step']>),
+      clock: this.#parts.clock,
+      attempt: steps.attemptOf(name),
+      add: (part) => steps.add(name, part).catch((error: unknown) => this.#fail(error) ?? false),
     })
-    if (isStopped()) return
-    await this.#replay.finish(call.name, ending).then((one) => this.#enqueue(call, one), this.#fail)
-    this.#running.delete(call)
+    this.#running.add(step)
+    step.start()
+    const ending = await step.ended
+    if (this.#stopped !== undefined) return
+    call.thrown = 'thrown' in ending ? ending.thrown : undefined
+    if (step.isPostponed) this.#replay.postpone(name)
+    this.#take(call, step.isPostponed ? 'open' : await this.#replay.finish(name, ending))
+    this.#running.delete(step)
     this.#schedule()
   }
 
-  readonly #fail = (error: unknown): void => {
+  readonly #fail = (error: unknown): undefined => {
     if (this.#stopped === undefined) this.#replay.fail(error)
   }
 
-  #enqueue(call: Call, outcome: Outcome): void {
-    this.#ready.push({ call, outcome })
-    this.#isSorted = false
+  #cancel(): void {
+    const reason = cancelledJob(this.#parts.id)
+    for (const step of this.#running) if (!step.isCleanUp) step.abort(reason)
+    this.#parts.cancelled(reason)
   }
 
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
+    const { clock } = this.#parts
     const advance = (): void => {
       this.#isScheduled = false
       try {
-        if (this.#stopped === undefined && this.#holds === 0) this.#advance()
+        if (this.#stopped === undefined && this.#holds === 0 && !this.#isAsleep) this.#advance()
       } catch (error) {
         this.#fail(error)
       }
     }
-    if (this.#clock.deferLast === undefined) this.#clock.setTimer(0, advance)
-    else this.#clock.deferLast(advance)
+    if (clock.deferLast === undefined) clock.setTimer(0, advance)
+    else clock.deferLast(advance)
   }
 
   #advance(): void {
+    if (this.#hasNews && !this.#draining && !this.isRetrying) this.#askAgain()
+    if (this.#holds > 0) return
     if (!this.#isSorted) this.#ready.sort((a, b) => b.outcome.order - a.outcome.order)
     this.#isSorted = true
     const next = this.#ready.pop()
     if (next !== undefined) this.#settle(next.call, next.outcome)
     else if (this.#running.size > 0) return
-    else if (this.#retryMs !== undefined && !this.#hasFailed)
-      this.#replay.retryAfter(this.#retryMs, { isOfSteps: this.#isRetryOfSteps })
+    else if (this.#retryMs !== undefined && !this.#hasFailed) this.#sleep(this.#retryMs)
     else if (this.#draining !== undefined) this.#draining.resolve()
-    else if (this.#unsettled.size > 0) this.#replay.suspend()
+    else if (this.#unsettled.size > 0) this.#sleep(undefined)
+  }
+
+  #sleep(retryMs: number | undefined): void {
+    const isResumable = this.#draining === undefined && this.#parts.isResumable()
+    if (retryMs === undefined) this.#replay.suspend({ isResumable })
+    else this.#replay.retryAfter(retryMs, { isOfSteps: this.#isRetryOfSteps, isResumable })
+    this.#isAsleep = true
   }
 
   #settle(call: Call, { call: kind, value: bytes, fault, isRefusal, from }: Outcome): void {
@@ -195,10 +264,13 @@ export class HandlerSteps {
     this.delivered += 1
     this.#replay.deliver(call.name)
     this.#unsettled.delete(call)
-    if (fault !== undefined) call.promise.whenObserved(() => this.#replay.observe(call.name))
-    if (fault === undefined) call.resolve(kind === 'receive' ? from && { value, from } : value)
-    else if (isRefusal) call.reject(new Refusal(fault.message))
-    else call.reject(jobError(fault.code, fault.message, call.cause))
     this.#schedule()
+    if (fault === undefined)
+      return void call.resolve(kind === 'receive' ? from && { value, from } : value)
+    call.promise.whenObserved(() => this.#replay.observe(call.name))
+    if (fault.code === 'JOB_CANCELLED' && this.#replay.isCancelled) this.#cancel()
+    const cause = kind === 'step' ? causeFrom(value) : undefined
+    lendStacks(cause, call.thrown)
+    call.reject(isRefusal ? new Refusal(fault.message) : jobError(fault.code, fault.message, cause))
   }
 }

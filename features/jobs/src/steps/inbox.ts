@@ -1,77 +1,84 @@
-// The messages of a job, as one run takes them. Nothing that the store says about one is believed:
-// each run checks its signature and the right of its sender, and takes no copy of it a second time.
+// The messages of a job, and which wait may have which. Nothing that the store says about one is
+// believed: its signature is checked, and no copy of it is taken a second time.
 
-import type { AgentId } from '@myelin/identity'
 import type { JournalEntry } from '../backend.ts'
-import { recheckMsMin } from '../limits.ts'
-import { type Addressee, type VerifiedMessage, verifyMessage } from './signed-message.ts'
+import type { JournalIndex } from './journal-index.ts'
+import type { Ask } from './notes.ts'
+import {
+  type Addressee,
+  questionDigest,
+  type VerifiedMessage,
+  verifyMessage,
+} from './signed-message.ts'
 
-export interface Wanted {
-  readonly type: string
-  /** Whether the wait names who may answer. */
-  readonly hasSenders: boolean
-  accepts(sender: AgentId): Promise<boolean>
+/** A wait for a message. */
+export interface Wanted extends Pick<Ask, 'type' | 'question'> {
+  readonly name: string
 }
 
-const mendOfRight =
-  '; name that sender in the wait, or give it a role at the worker that sends "myelin-job-manage"'
-
 export class Inbox {
-  /** Why the last message that fitted a wait was left aside. */
-  refusal: string | undefined
-  /** When the newest message was stored whose sender has lacked the right. */
-  #refusedMs: number | undefined
-  readonly #messages = new Map<number, JournalEntry & { verified: VerifiedMessage | undefined }>()
+  readonly #job: Addressee
+  readonly #journal: JournalIndex
+  readonly #verified = new Map<number, VerifiedMessage | undefined>()
   /** The wait that has each message, by the id of that. */
   readonly #takers = new Map<string, string>()
+  #takersSeen = 0
 
-  /** `taken` has the index of the message of each wait that has ended with one. */
-  constructor(
-    job: Addressee,
-    entries: readonly JournalEntry[],
-    taken: ReadonlyMap<string, number>,
-  ) {
-    for (const [index, entry] of entries.entries())
-      if (entry.kind === 'message')
-        this.#messages.set(index, { ...entry, verified: verifyMessage(job, entry) })
-    for (const [wait, index] of taken) {
-      const id = this.#messages.get(index)?.verified?.id
-      if (id !== undefined && !this.#takers.has(id)) this.#takers.set(id, wait)
+  constructor(job: Addressee, journal: JournalIndex) {
+    this.#job = job
+    this.#journal = journal
+  }
+
+  /** Undefined without a valid signature. */
+  at(index: number): VerifiedMessage | undefined {
+    const entry = this.#journal.entries[index]
+    if (entry?.kind === 'message' && !this.#verified.has(index))
+      this.#verified.set(index, verifyMessage(this.#job, entry))
+    return this.#verified.get(index)
+  }
+
+  /** The indexes of the free messages for this wait that have come in time, the oldest first. They may have a `misfit`. */
+  *candidates({ name, type }: Wanted): Generator<number> {
+    const { entries, messages, takers, calls } = this.#journal
+    const { deadlineMs = Infinity, ask } = calls.get(name) ?? {}
+    for (const index of messages) {
+      const entry = entries[index] as JournalEntry
+      if (entry.name !== type || entry.atMs > deadlineMs || takers.has(index)) continue
+      const message = this.at(index)
+      // An answer counts only for the last asking of its wait.
+      const isForOther =
+        message?.answers !== undefined &&
+        (message.answers.wait !== name || index < (ask?.index ?? Infinity))
+      if (!isForOther && (message === undefined || this.isFree(message, name))) yield index
     }
   }
 
-  /** Takes the oldest free message that has come in time, and returns its index. */
-  async next(wait: string, wanted: Wanted, untilMs: number): Promise<number | undefined> {
-    for (const [index, { name, atMs }] of this.#messages)
-      if (name === wanted.type && atMs <= untilMs && (await this.take(wait, wanted, index)))
-        return index
-    return undefined
+  /** Why the message cannot end this wait, whoever has sent it. */
+  misfit({ name, type, question }: Wanted, index: number): string | undefined {
+    const message = this.at(index)
+    if (message === undefined) return 'lacks a valid signature'
+    if (message.type !== type) return `has the type "${message.type}"`
+    if (message.answers === undefined)
+      return question.length === 0
+        ? undefined
+        : `does not name the wait "${name}", which has a question; use answer in place of send`
+    const isSame =
+      message.answers.wait === name && message.answers.digest === questionDigest(question)
+    return isSame ? undefined : 'answers another question'
   }
 
-  /** Undefined unless this wait may have that message. */
-  async take(wait: string, wanted: Wanted, index: number): Promise<VerifiedMessage | undefined> {
-    const { name, verified, atMs = 0 } = this.#messages.get(index) ?? {}
-    if (name !== wanted.type || verified === undefined)
-      return this.#refuse(wanted, 'lacks a valid signature')
-    const isFree = (): boolean => (this.#takers.get(verified.id) ?? wait) === wait
-    if (isFree() && !(await wanted.accepts(verified.from))) {
-      this.#refusedMs = Math.max(this.#refusedMs ?? 0, atMs)
-      return this.#refuse(
-        wanted,
-        `is from ${verified.from}, whose messages this worker does not accept${wanted.hasSenders ? '' : mendOfRight}`,
-      )
-    }
-    if (!isFree()) return undefined
-    this.#takers.set(verified.id, wait)
-    return verified
+  isFree({ id }: VerifiedMessage, wait: string): boolean {
+    const { takers } = this.#journal
+    if (this.#takersSeen < takers.size)
+      for (const [index, taker] of takers.entries().drop(this.#takersSeen)) {
+        const taken = this.at(index)?.id
+        if (taken !== undefined && !this.#takers.has(taken)) this.#takers.set(taken, taker)
+      }
+    this.#takersSeen = takers.size
+    return (this.#takers.get(id) ?? wait) === wait
   }
 
-  /** Another worker or a new role may accept that message, so the job wakes after pauses that double. */
-  recheckMs(nowMs: number): number | undefined {
-    return this.#refusedMs && nowMs + Math.max(recheckMsMin, nowMs - this.#refusedMs)
-  }
-
-  #refuse({ type }: Wanted, why: string): undefined {
-    this.refusal = `a message "${type}" ${why}`
+  take({ id }: VerifiedMessage, wait: string): void {
+    this.#takers.set(id, wait)
   }
 }

@@ -1,6 +1,8 @@
-// The journal of a job as a run reads it at its start, by the names of its steps and waits.
+// The journal of a job by the names of its steps and waits. It grows as more entries are read.
 
-import type { JournalEntry, JournalView } from '../backend.ts'
+import { hexEncode, utf8Encode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
+import type { JournalEntry } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
 import { journalBytesMax } from '../limits.ts'
 import { decodeField, type Field } from '../rpc/fields.ts'
@@ -12,68 +14,164 @@ import {
   type StoredOutcome,
   timerField,
 } from './entries.ts'
+import { type Ask, type FailedAttempt, type Note, noteOf } from './notes.ts'
+
+/** What the journal has about one step or wait. Times are by the clock of the backend. */
+export interface CallRecord {
+  readonly firstIndex: number
+  readonly firstMs: number
+  outcome?: StoredOutcome
+  endedMs?: number
+  deadlineMs?: number | undefined
+  ask?: Ask & { readonly index: number }
+  /** The indexes of the messages that the wait has not accepted. */
+  aside?: Set<number>
+  failures?: (FailedAttempt & { readonly atMs: number })[]
+  /** How many of them count against the attempts of the step. */
+  countedFailures?: number
+  isChild?: boolean
+  /** Set while the last start of the child counts. It has the index of its end, once there is one. */
+  child?: { readonly end: number | undefined }
+}
+
+export interface IndexTerms {
+  /** The length of the journal at the last `retry` of the job. */
+  readonly retriedAt: number
+  readonly attempt: number
+}
 
 export class JournalIndex {
   readonly entries: JournalEntry[] = []
-  readonly #outcomes: Map<string, StoredOutcome> = new Map()
+  readonly calls: Map<string, CallRecord> = new Map()
   /** The failures of this attempt that are not final. */
   readonly unawaited: Map<string, StoredOutcome> = new Map()
-  /** By the clock of the backend. */
-  readonly deadlines: Map<string, number> = new Map()
-  /** The index of the end of each child, or undefined while it runs. */
-  readonly children: Map<string, number | undefined> = new Map()
-  /** The index of the message that each wait has got. */
-  readonly received: Map<string, number> = new Map()
+  /** The indexes of all messages, and the wait that has got each. It has no name if it was rewound. */
+  readonly messages: number[] = []
+  readonly takers: Map<number, string> = new Map()
   lastOrder = 0
+  bytes = 0
+  skippedMs = 0
+  cleansUp = false
+  isCancelled = false
+  /** A child that starts anew after a retry from a step needs a new id, and so a new name in the journal. */
+  readonly #aliases = new Map<string, string>()
+  readonly #names = new Map<string, string>()
 
-  /** Throws `JOB_PROTOCOL` for a journal that is malformed. */
+  /** Reads up to this length. Loads may overlap. Throws `JOB_PROTOCOL` for a journal that is malformed. */
   async load(
-    { length, retriedAt, attempt }: JournalView & { readonly attempt: number },
+    terms: IndexTerms & { readonly length: number },
     read: (index: number) => Promise<readonly JournalEntry[]>,
   ): Promise<void> {
-    for (let bytes = 0; this.entries.length < length; ) {
-      const page = (await read(this.entries.length)).slice(0, length - this.entries.length)
-      for (const entry of page) {
-        bytes += entry.data.length
-        this.#add(entry, retriedAt, attempt)
-      }
-      if (page.length === 0 || bytes > 2 * journalBytesMax) throw malformed()
+    for (let from = this.entries.length; from < terms.length; from = this.entries.length) {
+      const page = (await read(from)).slice(0, terms.length - from)
+      for (const entry of page.slice(this.entries.length - from)) this.#add(entry, terms)
+      if (page.length === 0 || this.bytes > 2 * journalBytesMax) throw malformed()
     }
   }
 
   outcomeOf(name: string): StoredOutcome | undefined {
-    return this.#outcomes.get(name) ?? this.unawaited.get(name)
+    return this.calls.get(name)?.outcome ?? this.unawaited.get(name)
   }
 
   childEnd(index: number): ChildEnd {
     return dataOf(childEndField, this.entries[index])
   }
 
-  #add(entry: JournalEntry, retriedAt: number, attempt: number): void {
+  /** The name of the entries that start and end this child. */
+  childName(name: string): string {
+    return this.#aliases.get(name) ?? name
+  }
+
+  #add(entry: JournalEntry, terms: IndexTerms): void {
     const { kind, name, atMs } = entry
     const index = this.entries.push(entry) - 1
-    // After a `retry` of the job, each child that has not succeeded is started again.
-    const counts = index >= retriedAt
-    if (kind === 'child' && counts) this.children.set(name, undefined)
-    if (kind === 'child-end' && (counts || this.childEnd(index).fault === undefined))
-      this.children.set(name, index)
-    if (kind === 'timer') this.deadlines.set(name, atMs + dataOf(timerField, entry))
-    if (kind === 'failure' && counts) this.#addFailure(entry, attempt)
-    if (kind !== 'outcome' || this.#outcomes.has(name)) return
+    // After a `retry` of the job, each step and child that has not succeeded begins again.
+    const counts = index >= terms.retriedAt
+    const note = noteOf(entry)
+    this.bytes += entry.data.length
+    if (note !== undefined) this.#addNote(name, note, counts)
+    else if (kind === 'message') this.messages.push(index)
+    else if (kind === 'timer') this.#call(name).deadlineMs = atMs + dataOf(timerField, entry)
+    else if (kind === 'outcome') this.#addOutcome(entry)
+    else if (kind === 'failure') counts && this.#addFailure(entry, terms.attempt)
+    else {
+      const call = this.#call(this.#names.get(name) ?? name)
+      call.isChild = true
+      if (kind === 'child' && counts) call.child = { end: undefined }
+      if (kind === 'child-end' && (counts || this.childEnd(index).fault === undefined))
+        call.child = { end: index }
+    }
+  }
+
+  #addOutcome(entry: JournalEntry): void {
+    const call = this.#call(entry.name)
+    if (call.outcome !== undefined) return
     const outcome = dataOf(outcomeField, entry)
-    this.#outcomes.set(name, outcome)
-    this.unawaited.delete(name)
+    call.outcome = outcome
+    call.endedMs = entry.atMs
+    this.unawaited.delete(entry.name)
     this.lastOrder = Math.max(this.lastOrder, outcome.order)
     if (outcome.call === 'receive' && outcome.source !== undefined)
-      this.received.set(name, outcome.source)
+      this.takers.set(outcome.source, this.takers.get(outcome.source) ?? entry.name)
   }
 
   #addFailure(entry: JournalEntry, current: number): void {
     const { attempt, outcome } = dataOf(failureField, entry)
-    if (attempt !== current || this.#outcomes.has(entry.name)) return
+    const call = this.calls.get(entry.name)
+    if (outcome === undefined && attempt > 0 && call !== undefined) call.countedFailures = 0
+    if (attempt !== current || call?.outcome !== undefined) return
     if (outcome === undefined) return void this.unawaited.delete(entry.name)
     this.unawaited.set(entry.name, outcome)
     this.lastOrder = Math.max(this.lastOrder, outcome.order)
+  }
+
+  #addNote(name: string, { tag, content }: Note, counts: boolean): void {
+    const index = this.entries.length - 1
+    if (tag === 'ask') this.#call(name).ask = { ...content, index }
+    else if (tag === 'aside') this.#call(name).aside = new Set(this.#call(name).aside).add(content)
+    else if (tag === 'attempt') this.#addAttempt(this.#call(name), content, counts)
+    else if (tag === 'rewind') this.#rewind(this.#call(name).firstIndex)
+    else if (tag === 'cleans-up') this.cleansUp ||= counts
+    else if (tag === 'cancel') this.isCancelled ||= counts
+    else {
+      this.skippedMs += content
+      for (const call of this.calls.values())
+        if (call.deadlineMs !== undefined && call.outcome === undefined) call.deadlineMs -= content
+    }
+  }
+
+  #addAttempt(call: CallRecord, failure: FailedAttempt, counts: boolean): void {
+    const { atMs } = this.entries.at(-1) as JournalEntry
+    call.failures ??= []
+    call.failures.push({ ...failure, atMs })
+    if (!counts) return
+    call.countedFailures = (call.countedFailures ?? 0) + 1
+    call.deadlineMs = failure.delayMs === undefined ? undefined : atMs + failure.delayMs
+  }
+
+  /** Forgets the calls that have begun at this index or later. Their messages stay taken. */
+  #rewind(from: number): void {
+    for (const [name, { firstIndex, isChild, outcome }] of this.calls) {
+      if (firstIndex < from) continue
+      this.calls.delete(name)
+      if (outcome?.call === 'receive' && outcome.source !== undefined)
+        this.takers.set(outcome.source, '')
+      if (!isChild) continue
+      const digest = hexEncode(sha256(utf8Encode(`${this.entries.length} ${name}`)).subarray(0, 8))
+      const alias = `${[...name].slice(0, 24).join('')} ${digest}`
+      this.#aliases.set(name, alias)
+      this.#names.set(alias, name)
+    }
+  }
+
+  #call(name: string): CallRecord {
+    const firstIndex = this.entries.length - 1
+    const call = this.calls.get(name) ?? {
+      firstIndex,
+      firstMs: (this.entries[firstIndex] as JournalEntry).atMs,
+    }
+    this.calls.set(name, call)
+    return call
   }
 }
 

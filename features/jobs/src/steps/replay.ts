@@ -1,156 +1,126 @@
 // The steps and waits of one run, for handlers in every language. It says what is stored and stores
-// what is new, and never waits for the future: a wait is decided by the journal and the time as they were
-// when the run began. Its caller hands out the outcomes in their order, and says when the handler is idle.
+// what is new, and never waits for the future: a call that cannot end now stays open, and is asked for
+// again after news. Its caller hands out the outcomes in their order, and says when the handler is idle.
 
-import { type Clock, describeError, emptyBytes } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
-import type { AttemptReports } from '../attempt-reports.ts'
-import type { JobOrder, Lease, NewEntry, Sleep } from '../backend.ts'
-import { hasCode, type JobError, jobError } from '../errors.ts'
+import { describeError } from '@myelin/base'
+import type { JobOrder, Sleep } from '../backend.ts'
+import { hasCode, jobError } from '../errors.ts'
 import * as limits from '../limits.ts'
-import { check, checkOptions, type ReceiveOptions, receiveRules, stepName } from '../options.ts'
-import { taskDigest } from '../result-proof.ts'
-import { encodeField } from '../rpc/fields.ts'
-import { encodeValue } from '../values.ts'
 import {
-  type CallKind,
-  childStartField,
-  type Output,
-  type StoredOutcome,
-  timerField,
-} from './entries.ts'
-import { Inbox } from './inbox.ts'
-import { JournalIndex } from './journal-index.ts'
+  check,
+  checkOptions,
+  type ReceiveOptions,
+  type StepOptions,
+  stepName,
+  stepRules,
+} from '../options.ts'
+import type { CallKind } from './entries.ts'
+import { JournalWatch } from './journal-watch.ts'
+import { noteEntry } from './notes.ts'
 import { ReplayedParts } from './replayed-parts.ts'
-import { outcomeEntry, RunFailures } from './run-failures.ts'
+import {
+  type Look,
+  type OpenCall,
+  type Outcome,
+  type RunHost,
+  RunJournal,
+  type RunTerms,
+} from './run-journal.ts'
+import { StepCalls, type StepEnding, type StepRequest } from './step-calls.ts'
+import { delayOf, WaitCalls } from './wait-calls.ts'
 
-export interface Answer {
-  /** Whether the wait names its sender. */
-  readonly isNamed: boolean
-  /** Whether a keeper has admitted the sender to a session, or an earlier attempt has taken the message. */
-  readonly wasAdmitted: boolean
+/** An outcome, or that the step has to run now, or that the call has not ended. */
+export type Decision = Outcome | 'run' | 'open'
+
+export interface Verdict {
+  /** Whether the job is dead at once. */
+  readonly isLast: boolean
+  readonly advice: string
 }
 
-export interface ReplayParts {
-  readonly queue: string
-  readonly lease: Lease
-  readonly reports: AttemptReports
-  readonly clock: Clock
-  /** When the lease arrived, by the monotonic clock. */
-  readonly startMs: number
-  readonly trace: string | undefined
-  /** `isNamed` says that the sender is in the option `from` of the wait. */
-  mayAnswer(sender: AgentId, wait: Answer): boolean
-  /** Ends the run, whatever its handler catches. So does the next. */
-  interrupt(outcome: 'failed' | 'refused', reason: JobError): void
-  suspend(sleep: Sleep, remark: string | undefined): void
-}
-
-export interface Outcome extends StoredOutcome {
-  /** The sender of a message. */
-  readonly from?: AgentId
-}
-
-export type StepEnding =
-  | { readonly result: unknown }
-  | { readonly error: string; readonly isRefusal: boolean }
-
-interface OpenWait {
-  readonly untilMs: number
-  readonly type?: string
-  readonly delivered?: number
-  readonly isChild?: boolean
-}
-
-const blank = {
-  value: emptyBytes,
-  fault: undefined,
-  isRefusal: false,
-  source: undefined,
-  output: undefined,
+interface Call {
+  readonly look: Look
+  /** Undefined while it is being looked at, and while its step runs. */
+  open: OpenCall | undefined
+  /** For a wait that takes plain messages, the number of outcomes that the handler had got before it. */
+  readonly rival?: { readonly type: string; readonly delivered: number } | undefined
 }
 
 export class Replay {
   readonly output: ReplayedParts
-  readonly #parts: ReplayParts
-  readonly #journal = new JournalIndex()
+  readonly steps: StepCalls
+  /** Set by a caller that asks for `due` calls `again`. It is called when there are some, or the job is cancelled. */
+  onNews: (() => void) | undefined
+  readonly #journal: RunJournal
+  readonly #waits: WaitCalls
   readonly #names = new Set<string>()
-  readonly #running = new Map<string, { parts: Output['parts'][number][]; bytes: number }>()
-  readonly #open = new Map<string, OpenWait>()
-  readonly #failures = new RunFailures(this.#journal.unawaited)
-  #inbox: Inbox | undefined
-  #turn: Promise<unknown> = Promise.resolve()
-  #stored: Promise<void> = Promise.resolve()
+  /** Those that have not ended, in the order of their calls. */
+  readonly #calls = new Map<string, Call>()
+  #watch: JournalWatch | undefined
+  #declaring: Promise<void> | undefined
 
-  constructor(parts: ReplayParts) {
-    this.#parts = parts
-    this.output = new ReplayedParts(parts.reports, parts.lease.checkpoint?.index ?? 0)
+  constructor(terms: RunTerms, host: RunHost) {
+    const journal = new RunJournal(terms, host)
+    this.#journal = journal
+    this.output = new ReplayedParts(() => journal.host.reports, host.lease.checkpoint?.index ?? 0)
+    this.steps = new StepCalls(journal, this.output)
+    this.#waits = new WaitCalls(journal)
+  }
+
+  /** Whether the job was cancelled, and only cleans up. */
+  get isCancelled(): boolean {
+    return this.#journal.index.isCancelled
+  }
+
+  /** The bytes of the journal that it has read. */
+  get bytes(): number {
+    return this.#journal.index.bytes
   }
 
   async load(): Promise<void> {
-    const { lease, reports } = this.#parts
-    if (lease.journal === undefined) return
-    await this.#journal.load({ ...lease.journal, attempt: lease.attempt }, (index) =>
-      reports.insist(() => lease.entries(index)),
-    )
+    const { lease, startMs } = this.#journal.host
+    if (lease.journal !== undefined) await this.#journal.load(lease.journal, startMs)
+  }
+
+  /** Goes on under the lease of a wake-up. After false, it is of no more use. */
+  async resume(host: RunHost): Promise<boolean> {
+    const journal = this.#journal
+    const isRetried = host.lease.attempt !== journal.host.lease.attempt
+    return !(isRetried && journal.failures.hasPending) && (await journal.moveTo(host))
   }
 
   /** Call it with whatever another method throws. A misuse would recur in each attempt, so it ends the job. */
   fail(error: unknown): void {
     const outcome = hasCode(error, 'JOB_INPUT') ? 'refused' : 'failed'
     const isOwn = hasCode(error, 'JOB_INPUT', 'JOB_PROTOCOL', 'JOB_FORBIDDEN')
-    this.#parts.interrupt(outcome, isOwn ? error : jobError('JOB_LOST', describeError(error)))
+    this.#journal.host.interrupt(
+      outcome,
+      isOwn ? error : jobError('JOB_LOST', describeError(error)),
+    )
   }
 
-  /** Undefined if the step has to run. */
-  async begin(name: string): Promise<Outcome | undefined> {
-    const outcome = this.#claim('step', name)
-    if (outcome?.output !== undefined) this.output.begin(outcome.output)
-    if (outcome !== undefined) return outcome
-    this.#running.set(name, { parts: [], bytes: 0 })
-    await this.storeCaught()
-    return undefined
+  async begin(
+    name: string,
+    options: StepOptions | undefined,
+    { canWait }: Pick<StepRequest, 'canWait'>,
+  ): Promise<Decision> {
+    this.#claim('step', name)
+    if (options !== undefined) checkOptions('job.step', options, stepRules)
+    return await this.#enter(name, this.steps.call(name, { ...options, canWait }))
   }
 
-  /** Takes a part of a running step. */
-  async add(name: string, part: unknown): Promise<void> {
-    const { reports } = this.#parts
-    const value = encodeValue('part', part)
-    const parts = this.#grow(name, value.length + limits.stepPartBytes)
-    this.output.flush()
-    parts.push({ index: reports.nextIndex, value })
-    reports.add(value)
-    if (reports.isFull) await reports.room()
+  async finish(name: string, ending: StepEnding): Promise<Decision> {
+    return this.#settle(name, await this.steps.finish(name, ending))
   }
 
-  async finish(name: string, ending: StepEnding): Promise<Outcome> {
-    const { lease, reports } = this.#parts
-    const value = 'result' in ending ? encodeValue('step result', ending.result) : emptyBytes
-    const parts = this.#grow(name, value.length)
-    const { checkpointAt } = reports
-    const output = parts.length === 0 ? undefined : { fence: lease.fence, checkpointAt, parts }
-    this.#running.delete(name)
-    if ('result' in ending) return await this.#decide('step', name, { value, output })
-    const { error, isRefusal } = ending
-    const text = isRefusal ? error : `the step "${name}" has failed: ${error}`
-    const message = text.slice(0, limits.reasonLengthMax).toWellFormed()
-    return await this.#decide('step', name, {
-      fault: { code: 'JOB_STEP', message },
-      isRefusal,
-      output,
-    })
+  /** The step has called `retryAfter`, and has unwound. */
+  postpone(name: string): void {
+    ;(this.#calls.get(name) as Call).open = this.steps.postpone(name)
   }
 
-  /** Undefined while the wait is open, as for the next two. */
-  async sleep(name: string, time: number | Date): Promise<Outcome | undefined> {
-    const outcome = this.#claim('sleep', name)
-    if (outcome !== undefined) return outcome
-    if (time instanceof Date && Number.isNaN(time.getTime()))
-      throw jobError('JOB_INPUT', `the sleep "${name}" has an invalid Date`)
-    const delayMs = time instanceof Date ? time.getTime() - this.#nowMs : time
-    const checkedMs = delayOf('a sleep', delayMs, limits.spanMsMax)
-    if (this.#isOver(name)) return await this.#decide('sleep', name, await this.#inTurn(() => ({})))
-    return void this.#open.set(name, { untilMs: await this.#deadline(name, checkedMs) })
+  async sleep(name: string, time: number | Date): Promise<Decision> {
+    this.#claim('sleep', name)
+    return await this.#enter(name, this.#waits.sleep(name, time))
   }
 
   /** `delivered` is the number of outcomes that the handler has got so far. */
@@ -158,143 +128,193 @@ export class Replay {
     name: string,
     options: ReceiveOptions | undefined,
     delivered: number,
-  ): Promise<Outcome | undefined> {
-    let outcome = this.#claim('receive', name)
-    checkOptions('job.receive', options ?? {}, receiveRules)
-    const { type = name, from, timeoutMs } = options ?? {}
-    const wanted = {
-      type,
-      hasSenders: from !== undefined,
-      accepts: (sender: AgentId) => this.#accepts(sender, from, outcome !== undefined),
-    }
-    const inbox = this.#openInbox()
-    if (outcome === undefined) {
-      this.#refuseRival(type, delivered)
-      const deadlineMs = this.#journal.deadlines.get(name) ?? Infinity
-      const source = await this.#inTurn(() => inbox.next(name, wanted, deadlineMs))
-      if (source === undefined && !this.#isOver(name))
-        return void this.#open.set(name, {
-          type,
-          delivered,
-          untilMs: await this.#deadline(name, timeoutMs),
-        })
-      outcome = await this.#decide('receive', name, { source })
-    }
-    // Only its order and its source are taken from the store.
-    const bare = { ...blank, call: outcome.call, order: outcome.order }
-    if (outcome.source === undefined && timeoutMs !== undefined) return bare
-    const message = await inbox.take(name, wanted, outcome.source ?? -1)
-    if (message !== undefined) return { ...bare, value: message.value, from: message.from }
-    const why = inbox.refusal ?? 'another wait has its message'
-    throw jobError('JOB_FORBIDDEN', `the wait "${name}" cannot be replayed: ${why}`)
+  ): Promise<Decision> {
+    this.#claim('receive', name)
+    const look = this.#waits.receive(name, options ?? {})
+    const isPlain = (options?.question ?? undefined) === undefined
+    const rival = isPlain ? { type: options?.type ?? name, delivered } : undefined
+    if (rival && this.#journal.index.outcomeOf(name) === undefined) this.#refuseRival(rival)
+    return await this.#enter(name, look, rival)
   }
 
-  async child(name: string, terms: Omit<JobOrder, 'id' | 'keepMs'>): Promise<Outcome | undefined> {
-    const outcome = this.#claim('child', name)
-    const source = outcome?.source ?? this.#journal.children.get(name)
-    if (source !== undefined) {
-      const end = this.#journal.childEnd(source)
-      const { value, fault } = end
-      const { lease, reports } = this.#parts
-      const verify = async (): Promise<void> => {
-        if (fault === undefined) await lease.checkChild?.({ ...end, name, queue: terms.queue })
-      }
-      await this.#inTurn(() => reports.insist(verify))
-      const { order } = outcome ?? (await this.#decide('child', name, { source, fault }))
-      return { ...blank, call: 'child', order, value, fault }
-    }
-    if (!this.#journal.children.has(name)) {
-      const { lease, trace } = this.#parts
-      const order = { ...terms, id: lease.id, keepMs: limits.keepMsMin, trace }
-      const data = encodeField(childStartField, { order, proof: undefined })
-      await this.#append(...this.#failures.takeCaught(), { kind: 'child', name, data })
-    }
-    return void this.#open.set(name, { untilMs: Infinity, isChild: true })
+  async child(name: string, terms: Omit<JobOrder, 'id' | 'keepMs'>): Promise<Decision> {
+    this.#claim('child', name)
+    return await this.#enter(name, this.#waits.child(name, terms))
+  }
+
+  /** The names of the open calls that may have ended, in the order of their calls. */
+  due(): readonly string[] {
+    const names: string[] = []
+    for (const [name, { open }] of this.#calls)
+      if (open && this.#isDue(name, open)) names.push(name)
+    return names
+  }
+
+  async again(name: string): Promise<Decision> {
+    const call = this.#calls.get(name)
+    if (call?.open === undefined) throw jobError('JOB_INPUT', `no call "${name}" is open`)
+    call.open = undefined
+    return this.#settle(name, await call.look())
   }
 
   /** The handler gets this outcome now. It matters only for one with parts. */
   deliver(name: string): void {
-    const output = this.#journal.outcomeOf(name)?.output
+    const output = this.#journal.index.outcomeOf(name)?.output
     if (output !== undefined) this.output.end(output)
   }
 
   /** The handler has got this failure, and awaits it. Call it once. */
   observe(name: string): void {
-    this.#failures.observe(name)
+    this.#journal.failures.observe(name)
   }
 
   /** The handler goes on, so the failures that it has awaited are final. */
   storeCaught(): Promise<void> | undefined {
-    const caught = this.#failures.takeCaught()
-    return caught.length === 0 ? undefined : this.#append(...caught)
+    return this.#journal.goOn()
   }
 
-  /** Ends the run until one of its open waits may be over. */
-  suspend(): void {
-    const open = [...this.#open.values()]
+  /** Undefined unless the error of the handler is one that another attempt would only throw again. */
+  verdictOn(error: string): Verdict | undefined {
+    const isIn = (messages: ReadonlySet<string>): boolean =>
+      messages.values().some((message) => error.includes(message.slice(0, 200)))
+    if (this.isCancelled) return { isLast: true, advice: '' }
+    const isLast = isIn(this.steps.spent)
+    if (!isIn(this.#journal.failures.final)) return isLast ? { isLast, advice: '' } : undefined
+    return { isLast, advice: '; the handler has gone on after that, so retry the job from a step' }
+  }
+
+  /** Ends the run until one of its open calls may be over. */
+  suspend({ isResumable }: { readonly isResumable: boolean }): void {
+    const journal = this.#journal
+    const open = [...this.#calls].flatMap(([name, { open }]) => (open ? { ...open, name } : []))
     if (open.length === 0) throw jobError('JOB_INPUT', 'the job has no open wait')
-    const untilMs = Math.min(
-      this.#inbox?.recheckMs(this.#nowMs) ?? Infinity,
-      ...open.map((wait) => wait.untilMs),
-    )
-    const leftMs = Math.min(Math.max(0, Math.ceil(untilMs - this.#nowMs)), limits.spanMsMax)
-    const sleep = {
-      delayMs: untilMs === Infinity ? undefined : leftMs,
-      messages: [...new Set(open.flatMap(({ type }) => type ?? []))].slice(
-        0,
-        limits.awaitedTypesMax,
-      ),
-      children: open.filter(({ isChild }) => isChild).length,
-      isRetry: false,
-    }
-    this.#endRun(sleep, 'keepAll', this.#inbox?.refusal)
+    const untilMs = open.reduce((least, call) => Math.min(least, call.untilMs()), Infinity)
+    const messages = [...new Set(open.flatMap(({ type }) => type ?? []))]
+    const children = open.filter(({ isChild }) => isChild).length
+    const isDue = open.some((call) => this.#isDue(call.name, call))
+    const leftMs = isDue ? 0 : Math.max(0, Math.ceil(untilMs - journal.nowMs))
+    const keptMs = messages.length > 0 ? limits.skippedWaitMs : 0
+    const skips = journal.terms.skipsTime && children === 0 && !this.steps.isLimited
+    const skippedMs = skips && leftMs < Infinity ? Math.max(0, leftMs - keptMs) : 0
+    if (skippedMs > 0) void journal.append(noteEntry('skip', 'skip', skippedMs))
+    const delayMs = leftMs === Infinity ? undefined : Math.min(leftMs - skippedMs, limits.spanMsMax)
+    const sleep = { delayMs, messages: messages.slice(0, limits.awaitedTypesMax), children }
+    this.#endRun({ ...sleep, isRetry: false }, 'keepAll', isResumable)
   }
 
   /** If only steps have asked for it, it is no answer to the failures that the handler has caught. */
-  retryAfter(givenMs: number, { isOfSteps }: { readonly isOfSteps: boolean }): void {
+  retryAfter(
+    givenMs: number,
+    terms: { readonly isOfSteps: boolean; readonly isResumable: boolean },
+  ): void {
     this.#requireJournal()
-    const delayMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
-    this.#endRun(
-      { delayMs, messages: [], children: 0, isRetry: true },
-      isOfSteps ? 'keepAll' : 'dropAll',
-    )
+    const checkedMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
+    const delayMs = this.#journal.terms.skipsTime ? 0 : checkedMs
+    const { isOfSteps, isResumable } = terms
+    const sleep = { delayMs, messages: [], children: 0, isRetry: true }
+    this.#endRun(sleep, isOfSteps ? 'keepAll' : 'dropAll', isOfSteps && isResumable)
   }
 
-  /** The time of the backend, or a little less. */
-  get #nowMs(): number {
-    const { lease, clock, startMs } = this.#parts
-    return (lease.journal?.nowMs ?? 0) + clock.monotonicMs() - startMs
+  /** The run has ended or sleeps. */
+  stopWatching(): void {
+    this.#watch?.stop()
+    this.#watch = undefined
   }
 
-  #endRun(sleep: Sleep, failures: 'keepAll' | 'dropAll', remark?: string): void {
-    const entries = this.#failures[failures](this.#parts.lease.attempt)
-    if (entries.length > 0) void this.#append(...entries)
-    this.#parts.suspend(sleep, remark)
+  #endRun(sleep: Sleep, failures: 'keepAll' | 'dropAll', mayResume: boolean): void {
+    const journal = this.#journal
+    const { steps } = this
+    void journal.append(...journal.failures[failures](journal.host.lease.attempt))
+    const isWaiting = this.#calls.values().some(({ open }) => open?.isStep)
+    const remark = (isWaiting ? steps.remark : undefined) ?? this.#waits.remark
+    const failure = isWaiting && !sleep.isRetry ? steps.pendingFailure : undefined
+    const isResumable =
+      mayResume &&
+      this.#names.size >= limits.keptCallsMin &&
+      this.#calls.values().every(({ open }) => open !== undefined && !open.needsRestart)
+    steps.pendingFailure = undefined
+    this.stopWatching()
+    journal.host.suspend({ sleep, remark, failure, isResumable })
+  }
+
+  #isDue(name: string, open: OpenCall): boolean {
+    const { index, knownMs } = this.#journal
+    if (open.needsRestart) return false
+    if (index.outcomeOf(name) !== undefined || (index.isCancelled && !open.isCleanUp)) return true
+    return open.untilMs() <= knownMs || open.hasNews?.() === true
+  }
+
+  async #enter(name: string, look: Look, rival?: Call['rival']): Promise<Decision> {
+    const journal = this.#journal
+    this.#calls.set(name, { look, open: undefined, rival })
+    if (journal.terms.cleansUp && !journal.index.cleansUp) {
+      this.#declaring ??= journal.append(noteEntry('cleans-up', 'clean-up', undefined))
+      await this.#declaring
+    }
+    return this.#settle(name, await look())
+  }
+
+  #settle(name: string, found: Awaited<ReturnType<Look>>): Decision {
+    if (found !== 'run' && !('isOpen' in found)) {
+      this.#calls.delete(name)
+      const { index, failures } = this.#journal
+      const { outcome, failures: attempts } = (found.fault && index.calls.get(name)) ?? {}
+      if (outcome?.fault) failures.final.add(outcome.fault.message)
+      if (outcome?.fault && attempts?.at(-1)?.isLast) this.steps.spent.add(outcome.fault.message)
+      return found
+    }
+    if (found !== 'run') (this.#calls.get(name) as Call).open = found
+    this.#listen(name, found === 'run' ? undefined : found)
+    return found === 'run' ? 'run' : 'open'
+  }
+
+  /** A run without a running step goes to sleep at once, and is woken by its backend. */
+  #listen(name: string, opened: OpenCall | undefined): void {
+    const journal = this.#journal
+    const { onNews } = this
+    if (onNews === undefined) return
+    if (opened !== undefined && this.#isDue(name, opened)) onNews()
+    if (this.#watch !== undefined) return void this.#watch.update(timeOf(opened))
+    const open = () => this.#calls.values().flatMap(({ open }) => (open ? [open] : []))
+    const hearsCancellation = (): boolean => journal.terms.cleansUp === true && !this.isCancelled
+    if (!this.steps.isAnyRunning || !(hearsCancellation() || open().some(() => true))) return
+    this.#watch = new JournalWatch({
+      journal,
+      untilMs: () => open().reduce((least, call) => Math.min(least, timeOf(call)), Infinity),
+      listens: () => hearsCancellation() || open().some(({ type, isChild }) => type ?? isChild),
+      heard: onNews,
+      failed: (error) => hasCode(error, 'JOB_PROTOCOL') && this.fail(error),
+    })
+    this.#watch.update()
   }
 
   #requireJournal(): void {
-    if (this.#parts.lease.journal === undefined)
+    if (this.#journal.host.lease.journal === undefined)
       throw jobError(
         'JOB_INPUT',
         'the keeper of the queue knows no steps or waits; upgrade it to 0.3.0',
       )
   }
 
-  #claim(call: CallKind, name: string): StoredOutcome | undefined {
+  #claim(call: CallKind, name: string): void {
     this.#requireJournal()
     check('the name of a step or wait', stepName, name)
-    const outcome = this.#journal.outcomeOf(name)
-    if (this.#names.has(name) || (outcome?.call ?? call) !== call)
+    const stored = this.#journal.index.outcomeOf(name)?.call ?? call
+    if (this.#names.has(name))
       throw jobError('JOB_INPUT', `the name "${name}" is used twice; in a loop, add a number to it`)
+    if (stored !== call)
+      throw jobError(
+        'JOB_INPUT',
+        `the ${call} "${name}" was stored as a ${stored}; give it a new name`,
+      )
     if (this.#names.add(name).size > limits.stepsMax)
       throw jobError('JOB_INPUT', `it has more than ${limits.stepsMax} steps and waits`)
-    return outcome
   }
 
   /** A wait that the handler has left behind, as in a lost race, would swallow the next message. */
-  #refuseRival(type: string, delivered: number): void {
-    for (const [name, wait] of this.#open)
-      if (wait.type === type && wait.delivered !== delivered) {
+  #refuseRival({ type, delivered }: NonNullable<Call['rival']>): void {
+    for (const [name, { open, rival }] of this.#calls)
+      if (open !== undefined && rival?.type === type && rival.delivered !== delivered) {
         const mend = 'give it a timeout in place of a race, or use another type'
         throw jobError(
           'JOB_INPUT',
@@ -302,86 +322,8 @@ export class Replay {
         )
       }
   }
-
-  /** Waits that are over together end in the order of their calls, however long their checks take. */
-  #inTurn<Value>(look: () => Value | Promise<Value>): Promise<Value> {
-    const looking = this.#turn.then(look)
-    this.#turn = looking.catch(() => {})
-    return looking
-  }
-
-  #grow(name: string, bytes: number): Output['parts'][number][] {
-    const step = this.#running.get(name)
-    if (step === undefined) throw jobError('JOB_INPUT', 'that step is not running')
-    step.bytes += bytes
-    if (step.bytes <= limits.stepBytesMax) return step.parts
-    const message = `the result and parts of the step "${name}" exceed ${limits.stepBytesMax} bytes`
-    throw jobError('JOB_INPUT', message)
-  }
-
-  /** Resolves in the order of its calls. */
-  async #decide(call: CallKind, name: string, facts: Partial<StoredOutcome>): Promise<Outcome> {
-    const outcome = { ...blank, ...facts, call, order: ++this.#journal.lastOrder }
-    if (outcome.fault !== undefined) this.#failures.add(name, outcome)
-    else
-      void this.#append(
-        ...(call === 'step' ? [] : this.#failures.takeCaught()),
-        outcomeEntry(name, outcome),
-      )
-    await this.#stored
-    return outcome
-  }
-
-  async #deadline(name: string, delayMs: number | undefined): Promise<number> {
-    const known = this.#journal.deadlines.get(name)
-    if (known !== undefined || delayMs === undefined) return known ?? Infinity
-    await this.#append({ kind: 'timer', name, data: encodeField(timerField, delayMs) })
-    return this.#nowMs + delayMs
-  }
-
-  #isOver(name: string): boolean {
-    return (
-      (this.#journal.deadlines.get(name) ?? Infinity) <= (this.#parts.lease.journal?.nowMs ?? 0)
-    )
-  }
-
-  #append(...entries: readonly NewEntry[]): Promise<void> {
-    this.#stored = this.#parts.reports.append(entries)
-    // The attempt learns of a refusal by itself.
-    this.#stored.catch(() => {})
-    return this.#stored
-  }
-
-  #openInbox(): Inbox {
-    const { queue, lease } = this.#parts
-    const { entries, received } = this.#journal
-    this.#inbox ??= new Inbox(
-      { id: lease.id, task: taskDigest(queue, lease.input) },
-      entries,
-      received,
-    )
-    return this.#inbox
-  }
-
-  async #accepts(
-    sender: AgentId,
-    from: ReceiveOptions['from'],
-    isTaken: boolean,
-  ): Promise<boolean> {
-    const { lease, reports, mayAnswer } = this.#parts
-    if (from?.includes(sender) === false) return false
-    const wasAdmitted = isTaken || lease.admits === undefined
-    const isAllowed = (): boolean => mayAnswer(sender, { isNamed: from !== undefined, wasAdmitted })
-    return await reports.insist(
-      async () => (await lease.admits?.(sender, isAllowed)) ?? isAllowed(),
-    )
-  }
 }
 
-/** A time in the past is no delay. */
-function delayOf(what: string, delayMs: unknown, maxMs: number): number {
-  if (typeof delayMs === 'number' && delayMs <= maxMs) return Math.max(0, Math.ceil(delayMs))
-  const days = maxMs / 86_400_000
-  const most = days === 1 ? '1 day' : `${days} days`
-  throw jobError('JOB_INPUT', `the delay of ${what} must be a number, and at most ${most}`)
+function timeOf(open: OpenCall | undefined): number {
+  return open === undefined || open.needsRestart ? Infinity : open.untilMs()
 }

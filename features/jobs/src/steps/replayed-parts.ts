@@ -8,13 +8,13 @@ import type { Output } from './entries.ts'
 type Part = Output['parts'][number] & Pick<Output, 'fence'>
 
 export class ReplayedParts {
-  readonly #reports: Pick<AttemptReports, 'add' | 'nextIndex'>
+  readonly #reports: () => Pick<AttemptReports, 'add' | 'nextIndex'>
   readonly #checkpointAt: number
   /** The next one last. */
   readonly #pending: Part[] = []
 
   /** The run begins behind the parts before `checkpointAt`. */
-  constructor(reports: Pick<AttemptReports, 'add' | 'nextIndex'>, checkpointAt: number) {
+  constructor(reports: () => Pick<AttemptReports, 'add' | 'nextIndex'>, checkpointAt: number) {
     this.#reports = reports
     this.#checkpointAt = checkpointAt
   }
@@ -35,7 +35,7 @@ export class ReplayedParts {
 
   /** Call it before the handler itself yields a part. */
   catchUp(): void {
-    this.#addWhile(({ index }) => index <= this.#reports.nextIndex)
+    this.#addWhile(({ index }) => index <= this.#reports().nextIndex)
   }
 
   flush(): void {
@@ -45,7 +45,7 @@ export class ReplayedParts {
   #addWhile(isDue: (part: Part) => boolean): void {
     for (let part = this.#pending.at(-1); part && isDue(part); part = this.#pending.at(-1)) {
       this.#pending.pop()
-      this.#reports.add(part.value)
+      this.#reports().add(part.value)
     }
   }
 }

@@ -7,13 +7,22 @@ import { encodeField } from '../rpc/fields.ts'
 import { failureField, outcomeField, type StoredOutcome, type UnawaitedFailure } from './entries.ts'
 
 export class RunFailures {
+  /** The messages of those that are stored for good. */
+  readonly final: Set<string> = new Set()
   readonly #earlier: ReadonlyMap<string, StoredOutcome>
   readonly #unawaited = new Map<string, StoredOutcome>()
-  readonly #awaited: NewEntry[] = []
+  readonly #awaited: { readonly name: string; readonly outcome: StoredOutcome }[] = []
+  /** The unawaited ones that a sleep has stored. */
+  readonly #kept = new Set<string>()
 
   /** `earlier` has those that earlier runs of the attempt have not awaited. */
   constructor(earlier: ReadonlyMap<string, StoredOutcome>) {
     this.#earlier = earlier
+  }
+
+  /** Whether another attempt would try something again that this run has seen fail. */
+  get hasPending(): boolean {
+    return this.#unawaited.size + this.#earlier.size > 0
   }
 
   add(name: string, outcome: StoredOutcome): void {
@@ -23,27 +32,30 @@ export class RunFailures {
   observe(name: string): void {
     const outcome = this.#unawaited.get(name) ?? this.#earlier.get(name)
     this.#unawaited.delete(name)
-    if (outcome !== undefined) this.#awaited.push(outcomeEntry(name, outcome))
+    if (outcome !== undefined) this.#awaited.push({ name, outcome })
   }
 
   /** What to store when the handler goes on. */
   takeCaught(): readonly NewEntry[] {
-    return this.#awaited.splice(0)
+    return this.#awaited.splice(0).map(({ name, outcome }) => {
+      if (outcome.fault !== undefined) this.final.add(outcome.fault.message)
+      return outcomeEntry(name, outcome)
+    })
   }
 
   /** What to store before a sleep, so that no failed step runs again. */
   keepAll(attempt: number): readonly NewEntry[] {
-    const unawaited = Array.from(this.#unawaited, ([name, outcome]) =>
-      failureEntry(name, { attempt, outcome }),
-    )
+    const fresh = [...this.#unawaited].filter(([name]) => !this.#kept.has(name))
+    for (const [name] of fresh) this.#kept.add(name)
+    const unawaited = fresh.map(([name, outcome]) => failureEntry(name, { attempt, outcome }))
     return [...this.takeCaught(), ...unawaited]
   }
 
-  /** What to store so that each runs again whose failure is not final. */
+  /** What to store so that each runs again, with all its attempts, whose failure is not final. */
   dropAll(attempt: number): readonly NewEntry[] {
-    return Array.from(this.#earlier.keys(), (name) =>
-      failureEntry(name, { attempt, outcome: undefined }),
-    )
+    const awaited = this.#awaited.map(({ name }) => name)
+    const names = new Set([...this.#earlier.keys(), ...this.#unawaited.keys(), ...awaited])
+    return Array.from(names, (name) => failureEntry(name, { attempt, outcome: undefined }))
   }
 }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { aborted, reaches, served } from '@myelin/fixtures/jobs/job-scene'
 import { type Job, Refusal } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { describeWait } from '../../src/job.ts'
+import { describeWait } from '../../src/describe-wait.ts'
 import { asleep, type Cases, range } from './cases.ts'
 
 const orderingKey = 'chat 1'

@@ -5,6 +5,9 @@ import { aborted } from '@myelin/fixtures/jobs/job-scene'
 import { Refusal, type RunningJob } from '@myelin/node'
 import { asleep, type Cases, hasSteps, quickly, range } from './cases.ts'
 
+/** With `attempts`, even at its default value, a step has none of its own. */
+const counted = { ...quickly, attempts: 5 }
+
 export const stepCases: Cases = {
   'a retry of one step does not repeat another that has failed': async ({ jobs, hand }) => {
     const calls = { pay: 0, ask: 0 }
@@ -58,7 +61,7 @@ export const stepCases: Cases = {
         .finally(() => setImmediate(failed.resolve))
         .then(() => {}),
     )
-    await (await jobs.submit('q', 0, quickly)).result()
+    await (await jobs.submit('q', 0, counted)).result()
     assert.deepEqual(calls, ['flaky', 'slow', 'flaky'])
   },
 
@@ -71,7 +74,7 @@ export const stepCases: Cases = {
       )
       await sleep('nap', 0)
     })
-    await (await jobs.submit('q')).result()
+    await (await jobs.submit('q', 0, counted)).result()
     assert.deepEqual(caught, Array(2).fill('JOB_STEP the step "a" has failed: call 1'))
   },
 
@@ -100,7 +103,7 @@ export const stepCases: Cases = {
       await late.catch(() => step('undo', () => {}))
       if (attempt === 1) throw new Error('a crash')
     })
-    await (await jobs.submit('q', 0, quickly)).result()
+    await (await jobs.submit('q', 0, counted)).result()
     assert.equal(calls, 1)
   },
 
@@ -188,7 +191,8 @@ export const stepCases: Cases = {
   'a misuse ends the job at once, whatever the handler catches': async ({ jobs, hand }) => {
     const misuses: Record<string, (job: RunningJob) => Promise<unknown>> = {
       'used twice': ({ step }) => step('a', () => 1).then(() => step('a', () => 2)),
-      'cannot be stored': ({ step }) => step('a', () => new Map()),
+      cleansUp: ({ step }) => step('a', () => 1, { isCleanUp: true }),
+      timeoutMs: ({ step }) => step('a', () => 1, { timeoutMs: 1 } as object),
       'cannot contain': ({ step, sleep }) => step('a', () => sleep('b', 1)),
       '128 bytes': ({ sleep }) => sleep('a'.repeat(129), 1),
       'delay of a sleep': ({ sleep }) => sleep('a', Number.NaN),

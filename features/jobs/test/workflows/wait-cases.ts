@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { aborted, reaches } from '@myelin/fixtures/jobs/job-scene'
 import { eventually } from '@myelin/testkit'
-import { describeWait } from '../../src/job.ts'
+import { describeWait } from '../../src/describe-wait.ts'
 import { asleep, type Cases, hasSteps, range } from './cases.ts'
 
 export const waitCases: Cases = {

@@ -39,10 +39,17 @@ export const jobRetry = defineCommand({
     'The exit code is 1 if a job that you name is in another state, and so stays as it is.',
     '--queue and --all leave out the children of handlers; a retry of their parent starts them again.',
   ],
-  options: optionsFor('dead jobs'),
+  options: {
+    from: {
+      kind: 'text',
+      value: 'NAME',
+      describes: 'Run this step or wait again, and all that were stored after it.',
+    },
+    ...optionsFor('dead jobs'),
+  },
   operands,
   examples: ['myelin job retry 019b5e3c8f00a1b2c3d4e5f60718293a', 'myelin job retry --queue shout'],
-  run: (context) => change('retry', context),
+  run: (context) => change('retry', context, context.options.from),
 })
 
 async function change(
@@ -54,16 +61,18 @@ async function change(
     output,
     signal,
   }: RunContext<ReturnType<typeof optionsFor>, typeof operands>,
+  from?: string,
 ): Promise<number> {
   const { queue, all, at } = options
   if ([ids.length > 0, queue !== undefined, all].filter(Boolean).length !== 1)
     throw usageError('name either jobs, or --queue QUEUE, or --all')
+  if (from !== undefined && ids.length === 0) throw usageError('--from needs the ids of jobs')
   for (const id of ids) checkId(id)
   return await withJobs({ host, options, signal }, async (calls) => {
     const isAsleep = !calls.isDaemon && (await calls.call('job-place', { at }, signal)).isOwn
     const changing =
       ids.length > 0
-        ? changeEach(calls, { step, ids: [...new Set(ids)], at, signal })
+        ? changeEach(calls, { step, ids: [...new Set(ids)], at, from, signal })
         : calls.call('job-change-all', { step, queue, at }, signal)
     const { changed, unchanged = [] }: Changes = await tellingStop(
       changing,
@@ -90,15 +99,26 @@ async function changeEach(
     step,
     ids,
     at,
+    from,
     signal,
-  }: { step: Step; ids: readonly string[]; at: string | undefined; signal: AbortSignal },
+  }: {
+    step: Step
+    ids: readonly string[]
+    at: string | undefined
+    from: string | undefined
+    signal: AbortSignal
+  },
 ): Promise<Changes> {
   const jobs = await statusesOf(calls, ids, { at, signal })
   const unchanged: Pick<JobStatus, 'id' | 'state'>[] = []
   for (const { id, state: before } of jobs) {
     const isDue = step === 'cancel' || before === 'dead' || before === 'cancelled'
-    const state = isDue ? (await calls.call(`job-${step}`, { id, at }, signal)).state : before
-    if (!isDue || (step === 'cancel' && state !== 'cancelled')) unchanged.push({ id, state })
+    const state = isDue
+      ? (await calls.call(`job-${step}`, { id, at, ...(from !== undefined && { from }) }, signal))
+          .state
+      : before
+    if (!isDue || (step === 'cancel' && (state === 'done' || state === 'dead')))
+      unchanged.push({ id, state })
   }
   return { changed: jobs.length - unchanged.length, unchanged }
 }

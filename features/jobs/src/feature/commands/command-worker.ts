@@ -57,7 +57,7 @@ export class CommandWorker {
       for await (const news of channel)
         if (news.kind === 'ready') this.#begin(news.worker, opened)
         else if (news.kind === 'job') this.#take(news)
-        else this.#runs.get(news.run)?.stop.abort(news.message)
+        else if (news.kind === 'abort') this.#runs.get(news.run)?.stop.abort(news.message)
     } finally {
       for (const { stop } of this.#runs.values()) stop.abort('the agent has stopped')
       await Promise.all(Array.from(this.#runs.values(), ({ over }) => over))

@@ -3,8 +3,9 @@
 import { base64urlEncode } from '@myelin/base'
 import { type OptionSpecs, type Output, printableReason, tellingStop } from '@myelin/command'
 import { isEnd } from '../../backend.ts'
+import { describeWait } from '../../describe-wait.ts'
 import { jobError } from '../../errors.ts'
-import { describeWait, type JobEvent } from '../../job.ts'
+import type { JobEvent } from '../../job.ts'
 import { jobIdPattern } from '../../job-rules.ts'
 import {
   codeOf,

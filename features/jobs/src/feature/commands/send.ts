@@ -1,7 +1,7 @@
 // myelin job send: a signed message for a job, such as an approval.
 
 import { defineCommand, printableReason, tellingStop, valueForms } from '@myelin/command'
-import { describeWait } from '../../job.ts'
+import { describeWait } from '../../describe-wait.ts'
 import { inputOf } from './given-value.ts'
 import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
 

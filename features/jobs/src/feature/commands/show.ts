@@ -1,17 +1,21 @@
 // myelin job show: the state of one job.
 
-import { base64urlEncode, utf8Decode } from '@myelin/base'
+import { base64urlEncode, describeError, utf8Decode } from '@myelin/base'
 import {
   agentNaming,
   alignColumns,
   defineCommand,
   payloadLine,
+  printableReason,
   showValue,
   storedLine,
 } from '@myelin/command'
 import { isEnd, type JobStatus } from '../../backend.ts'
-import { describeWait } from '../../job.ts'
+import { describeWait } from '../../describe-wait.ts'
+import type { HistoryEntry } from '../../steps/history.ts'
+import type { AboutJob } from '../protocol.ts'
 import { withoutAgent } from './following.ts'
+import { historyLines, shownEntry } from './history-lines.ts'
 import { codeOf, harmless, type JobCalls, jobOperand, placeOptions, withJobs } from './job-agent.ts'
 import { attemptText, bytesOf, shown } from './job-output.ts'
 
@@ -20,9 +24,12 @@ const lengthMax = 2000
 
 export const jobShow = defineCommand({
   name: 'job show',
-  summary: 'Show the state of a job, and its result or its last error.',
+  summary: 'Show the state of a job, its steps and waits, and its result or its last error.',
   details: ['"myelin job watch --wait" writes the result exactly.'],
-  options: { ...placeOptions },
+  options: {
+    all: { kind: 'flag', describes: 'List all steps and waits, and not only the last.' },
+    ...placeOptions,
+  },
   operands: { job: jobOperand },
   examples: ['myelin job show 019b5e3c8f00a1b2c3d4e5f60718293a --json'],
   run: async ({ operands, options, host, output, signal }) => {
@@ -32,12 +39,18 @@ export const jobShow = defineCommand({
       if (output.isJson || codeOf(error) !== 'JOB_FORBIDDEN') throw error
       refusal = error
     }
-    const { job, signed, isAsleep, nameOf, waiting } = await withJobs(
+    // An earlier keeper or agent does not tell it.
+    const unread = (error: unknown): undefined => {
+      signal.throwIfAborted()
+      output.note(printableReason(`its steps cannot be read: ${describeError(error)}`))
+    }
+    const { job, history, signed, isAsleep, nameOf, waiting } = await withJobs(
       { host, options, signal },
       async (calls) => {
         const job = await calls.call('job-status', asked, signal)
         return {
           job,
+          history: await historyOf(calls, asked).catch(unread),
           signed:
             job.state === 'done'
               ? await calls.call('job-result', asked, signal).catch(refused)
@@ -54,7 +67,7 @@ export const jobShow = defineCommand({
       worker: signed.worker,
       proof: base64urlEncode(signed.proof),
     }
-    output.result({ ...job, result }, () => {
+    output.result({ ...job, result, history: history?.map(shownEntry) }, () => {
       const time = (ms: number | undefined) => (ms === undefined ? ms : new Date(ms).toISOString())
       const count = (times: number) => (times > 0 ? `${times}` : undefined)
       const hasOwnReason = job.isBlocked || (job.sleep ?? job.schedule) !== undefined
@@ -94,12 +107,19 @@ export const jobShow = defineCommand({
         ),
       )
       const stack = job.stack === undefined ? [] : ['', ...job.stack.split('\n')]
-      return [...rows, ...stack.map((line) => storedLine(output, line, lengthMax))]
+      const steps = historyLines(history ?? [], { output, showsAll: options.all === true, nameOf })
+      return [...rows, ...steps, ...stack.map((line) => storedLine(output, line, lengthMax))]
     })
     if (refusal !== undefined) throw harmless(refusal)
     return 0
   },
 })
+
+async function historyOf(calls: JobCalls, asked: AboutJob): Promise<readonly HistoryEntry[]> {
+  const history: HistoryEntry[] = []
+  for await (const { entries } of await calls.follow('job-history', asked)) history.push(...entries)
+  return history
+}
 
 /** The newest jobs of each queue that starts none. */
 async function stuckJobs(

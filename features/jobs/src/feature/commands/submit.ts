@@ -9,7 +9,7 @@ import {
   valueForms,
 } from '@myelin/command'
 import { isEnd } from '../../backend.ts'
-import { describeWait } from '../../job.ts'
+import { describeWait } from '../../describe-wait.ts'
 import * as limits from '../../limits.ts'
 import { tracePattern } from '../../options.ts'
 import { exitDetails, followJob, waitOption, withoutAgent } from './following.ts'

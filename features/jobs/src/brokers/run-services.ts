@@ -1,0 +1,49 @@
+// What the steps of a running attempt ask at a broker, where no keeper answers.
+
+import { stepTermsOf } from '../attempt-rules.ts'
+import type { StepServices } from '../backend.ts'
+import { viewOf } from '../keeper/journal-state.ts'
+import { isNews } from '../steps/notes.ts'
+import type { BrokerRates } from './broker-rates.ts'
+import { type BrokerRun, passing } from './broker-run.ts'
+import type { JobNews } from './job-news.ts'
+import type { RecordStore } from './record-store.ts'
+
+interface ServiceParts {
+  readonly records: RecordStore
+  readonly rates: BrokerRates
+  readonly news: JobNews
+}
+
+export function runServices(run: BrokerRun, parts: ServiceParts): StepServices {
+  const { records, rates } = parts
+  const rethrow = (error: unknown): never => {
+    throw passing(error)
+  }
+  return {
+    news: async (after, signal) => {
+      if (after !== undefined) await untilNews(run, { after, signal }, parts).catch(rethrow)
+      // The time comes first, so that no message from before it is missing.
+      const nowMs = Math.floor(records.link.clock.wallMs())
+      return viewOf((await run.reread().catch(rethrow)).record.entry, nowMs)
+    },
+    stepTerms: async () => stepTermsOf(run.found.record.entry, records.policy),
+    takeStart: (limit) => rates.takeStart(limit).catch(rethrow),
+  }
+}
+
+async function untilNews(
+  run: BrokerRun,
+  { after, signal }: { readonly after: number; readonly signal: AbortSignal | undefined },
+  { records, news }: ServiceParts,
+): Promise<void> {
+  using changes = await news.follow(run.name)
+  let found = await run.reread()
+  for (let index = after; found.record.entry.state === 'running'; ) {
+    if (await records.hasEntry(found, { index, dataOf: 'none' }, isNews)) return
+    index = Math.max(index, found.record.entry.journal?.length ?? 0)
+    const stored = await changes.next(signal)
+    signal?.throwIfAborted()
+    found = (stored && records.open(stored)) ?? (await run.reread())
+  }
+}

@@ -1,0 +1,48 @@
+// myelin job answer: a signed answer to one wait of a job.
+
+import { defineCommand, tellingStop, valueForms } from '@myelin/command'
+import { inputOf } from './given-value.ts'
+import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
+
+export const jobAnswer = defineCommand({
+  name: 'job answer',
+  summary: 'Answer one wait of a job, and sign its question.',
+  details: [
+    '"myelin job show" lists the open waits with their questions and digests.',
+    'It fails if the wait has ended or has an answer already. The worker decides later whether your agent may answer.',
+    'An INPUT that is JSON is passed as such, and any other as text.',
+  ],
+  options: {
+    digest: {
+      kind: 'text',
+      value: 'DIGEST',
+      describes: 'Fail unless the wait still asks the question with this digest.',
+    },
+    as: {
+      kind: 'text',
+      value: 'FORM',
+      describes: 'Pass the input as text, json or bytes.',
+      values: valueForms,
+    },
+    ...placeOptions,
+  },
+  operands: {
+    job: jobOperand,
+    wait: { describes: 'Name of the wait.' },
+    input: { describes: 'Text or JSON, or "-" for the standard input.', optional: true },
+  },
+  examples: ['myelin job answer 019b5e3c8f00a1b2c3d4e5f60718293a "approve refund" yes'],
+  run: async (context) => {
+    const { operands, options, host, output } = context
+    const { job: id, wait } = operands
+    // Until `signal` is read, Ctrl-C ends the wait for the input.
+    const value = await inputOf(operands.input, options.as)
+    const { signal } = context
+    const asked = { id, at: options.at, wait, digest: options.digest, value }
+    await withJobs({ host, options, signal }, (calls) =>
+      tellingStop(calls.call('job-answer', asked, signal), 'the answer may have been stored'),
+    )
+    output.result({ id, wait }, () => [`stored the answer for ${id}`])
+    return 0
+  },
+})

@@ -1,0 +1,274 @@
+// One call of a handler. It lasts for one attempt, or for several if it stays in memory while its job sleeps.
+
+import { getEventListeners } from 'node:events'
+import { equalBytes } from '@myelin/base'
+import { Refusal } from '@myelin/fabric'
+import { hasCode, jobError } from './errors.ts'
+import type { RunningJob } from './handler.ts'
+import { isParts, type PartSink, streamParts } from './part-stream.ts'
+import { HandlerSteps, stepMethods } from './steps/handler-steps.ts'
+import { Replay, type Verdict } from './steps/replay.ts'
+import type { RunHost, RunTerms } from './steps/run-journal.ts'
+import { currentStep } from './steps/step-execution.ts'
+import { decodeValue, encodeValue, type ValueKind } from './values.ts'
+
+/** What a handler needs whose program runs the steps itself. */
+export interface Door {
+  replay(): Replay
+  /** Called when the run goes to sleep and stays in memory, and when it goes on. */
+  onSleep?: () => void
+  onWake?: () => void
+}
+
+export interface HandlerTerms extends RunTerms {
+  /** Only one with `decode` gets the second argument. */
+  handler(job: RunningJob, door?: Door): unknown
+  /** What the handler gets for its input and checkpoint. */
+  readonly decode?: typeof decodeValue | undefined
+}
+
+export type RunEnd = { readonly result: Uint8Array } | { readonly error: unknown }
+
+export interface HandlerHost extends RunHost {
+  /** Called when the handler has ended, and its steps are stored. */
+  ended(end: RunEnd): void
+}
+
+export class HandlerRun {
+  readonly #terms: HandlerTerms
+  readonly #door: Door = { replay: () => this.#openReplay() }
+  #host: HandlerHost
+  #replay: Replay | undefined
+  #steps: HandlerSteps | undefined
+  #stop: AbortController | undefined
+  #aborted: { readonly reason: unknown } | undefined
+  #cancellation: unknown
+  #hasEnded = false
+  /** While it sleeps in memory: the number of its parts. */
+  #asleep: { readonly parts: number } | undefined
+  /** Whether code outside of steps has read what differs between attempts, or listens to the signal. */
+  #hasReadAttempt = false
+  #hasListened = false
+
+  constructor(terms: HandlerTerms, host: HandlerHost) {
+    this.#terms = terms
+    this.#host = host
+  }
+
+  get isAborted(): boolean {
+    return this.#aborted !== undefined
+  }
+
+  /** About the memory that its journal takes. */
+  get bytes(): number {
+    return this.#host.lease.input.length + (this.#replay?.bytes ?? 0)
+  }
+
+  /** Never rejects. */
+  async start(): Promise<void> {
+    const end = await this.#work().then(
+      (result): RunEnd => ({ result }),
+      (error: unknown): RunEnd => ({ error }),
+    )
+    this.#act()
+    // Steps beside the one that has failed are paid for, so they are stored.
+    if (this.#steps !== undefined) await this.#steps.drain({ hasFailed: true })
+    this.#hasEnded = true
+    this.#replay?.stopWatching()
+    this.#host.ended(end)
+  }
+
+  /** See `Replay.verdictOn`. */
+  verdictOn(error: string): Verdict | undefined {
+    return this.#replay?.verdictOn(error)
+  }
+
+  abort(reason: unknown): void {
+    if (this.#aborted !== undefined) return
+    this.#aborted = { reason }
+    this.#replay?.stopWatching()
+    this.#steps?.stop(reason)
+    this.#stop?.abort(reason)
+  }
+
+  /** Its job sleeps, and the run is over. */
+  drop(): void {
+    this.abort(jobError('JOB_ASLEEP', `the job ${this.#host.lease.id} has gone to sleep`))
+  }
+
+  /** Its job sleeps, and the run may go on. */
+  keep(): void {
+    this.#asleep = { parts: this.#host.reports.nextIndex }
+    this.#door.onSleep?.()
+  }
+
+  /** Reads what the journal has gained. False if the handler has to begin again. It never rejects. */
+  async prepare(host: HandlerHost): Promise<boolean> {
+    const { lease } = host
+    const parts = this.#asleep?.parts ?? Infinity
+    if (lease.checkpoint !== undefined || lease.parts < parts) return false
+    if (this.isAborted || !equalBytes(lease.input, this.#host.lease.input)) return false
+    const isSame = await this.#replay?.resume(host).catch(() => false)
+    return isSame === true && !this.isAborted
+  }
+
+  /** Call it when `prepare` has resolved with true. */
+  resume(host: HandlerHost): void {
+    host.reports.continueAt(this.#asleep?.parts ?? 0)
+    this.#host = host
+    this.#asleep = undefined
+    this.#steps?.resume()
+    this.#door.onWake?.()
+  }
+
+  async #work(): Promise<Uint8Array> {
+    const { handler, decode } = this.#terms
+    if (this.#host.lease.journal?.length) await this.#openReplay().load()
+    if (this.#aborted !== undefined) throw this.#aborted.reason
+    const job = this.#describe()
+    const returned = await (decode ? handler(job, this.#door) : handler(job))
+    const value = isParts(returned) ? await streamParts(returned, this.#sink()) : returned
+    this.#act()
+    const result = encodeOrRefuse('result', value)
+    // A step that has lost a race may still be running.
+    if (this.#steps?.isRetrying) await this.#steps.drain({ hasFailed: false })
+    this.#steps?.stop()
+    return result
+  }
+
+  /** A handler that goes on by itself during a sleep has awaited something that the journal does not have. */
+  #act(): void {
+    if (this.#asleep !== undefined) this.drop()
+  }
+
+  #describe(): RunningJob {
+    const { id, from, submitter, input, checkpoint } = this.#host.lease
+    const { decode = decodeValue, queue } = this.#terms
+    const { step, sleep, receive, child, retryAfter } = stepMethods(() => this.#openSteps())
+    const current = (): HandlerHost => {
+      this.#hasReadAttempt ||= currentStep.getStore() === undefined
+      return this.#host
+    }
+    const traceOf = () => this.#host.trace
+    const signalOf = () => this.#signal
+    return {
+      id,
+      queue,
+      from,
+      submitter,
+      get attempt() {
+        return current().lease.attempt
+      },
+      get fence() {
+        return current().lease.fence
+      },
+      get trace() {
+        return traceOf()
+      },
+      input: refusing(() => decode('input', input)),
+      checkpoint: checkpoint && refusing(() => decode('checkpoint', checkpoint.value)),
+      // Most short handlers never ask for it.
+      get signal() {
+        return signalOf()
+      },
+      step,
+      sleep,
+      receive,
+      child,
+      retryAfter,
+      save: (value) => this.#save(value),
+    }
+  }
+
+  get #signal(): AbortSignal {
+    if (this.#stop === undefined) {
+      this.#stop = new AbortController()
+      const { signal } = this.#stop
+      const listen: AbortSignal['addEventListener'] = (...given: Parameters<typeof listen>) => {
+        this.#hasListened ||= currentStep.getStore() === undefined
+        AbortSignal.prototype.addEventListener.apply(signal, given)
+      }
+      Object.defineProperty(signal, 'addEventListener', {
+        value: listen,
+        configurable: true,
+        writable: true,
+      })
+    }
+    const reason = this.#aborted?.reason ?? this.#cancellation
+    if (reason !== undefined) this.#stop.abort(reason)
+    return this.#stop.signal
+  }
+
+  #save(value: unknown): Promise<void> {
+    this.#act()
+    const { lease, reports } = this.#host
+    void this.#replay?.storeCaught()
+    const saving = (async () => await reports.save(encodeValue('checkpoint', value)))()
+    // A handler may leave the promise alone. The loss of its lease must not end the process then.
+    saving.catch((error: unknown) => {
+      if (hasCode(error, 'JOB_INPUT'))
+        this.#terms.logger.log('warn', 'job-checkpoint-refused', {
+          job: lease.id,
+          reason: error.message,
+        })
+    })
+    this.#steps?.hold(saving)
+    return saving
+  }
+
+  #sink(): PartSink {
+    return {
+      clock: this.#terms.clock,
+      isStopped: () => {
+        this.#act()
+        return this.isAborted
+      },
+      add: (part) => {
+        const { reports } = this.#host
+        this.#replay?.output.catchUp()
+        reports.add(encodeOrRefuse('part', part))
+        return reports.isFull ? reports.room() : undefined
+      },
+      paused: (wait) => this.#steps?.hold(wait),
+    }
+  }
+
+  #openReplay(): Replay {
+    this.#act()
+    this.#replay ??= new Replay(this.#terms, this.#host)
+    return this.#replay
+  }
+
+  #openSteps(): HandlerSteps {
+    const replay = this.#openReplay()
+    this.#steps ??= new HandlerSteps({
+      id: this.#host.lease.id,
+      replay,
+      clock: this.#terms.clock,
+      isResumable: () => {
+        const listeners =
+          this.#hasListened && this.#stop ? getEventListeners(this.#stop.signal, 'abort') : []
+        return !this.#hasReadAttempt && listeners.length === 0
+      },
+      cancelled: (reason) => {
+        this.#cancellation ??= reason
+        this.#stop?.abort(reason)
+      },
+    })
+    if (this.#aborted !== undefined || this.#hasEnded) this.#steps.stop(this.#aborted?.reason)
+    return this.#steps
+  }
+}
+
+function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {
+  return refusing(() => encodeValue(kind, value))
+}
+
+/** Another attempt would fail at the same value. */
+function refusing<Value>(convert: () => Value): Value {
+  try {
+    return convert()
+  } catch (error) {
+    throw new Refusal((error as Error).message)
+  }
+}

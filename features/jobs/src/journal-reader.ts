@@ -1,0 +1,134 @@
+// What a handle does with the journal of its job: it reads the history, answers a wait and finds a step.
+
+import { isEnd, type JournalQuery } from './backend.ts'
+import { type JobError, jobError } from './errors.ts'
+import type { JobParts } from './job-parts.ts'
+import type { WaitOptions } from './options.ts'
+import { type HistoryEntry, historyOf, isAsking, type ReadJournal } from './steps/history.ts'
+import { Inbox } from './steps/inbox.ts'
+import { JournalIndex } from './steps/journal-index.ts'
+import { questionDigest, signMessage, verifyMessage } from './steps/signed-message.ts'
+import { decodeValue } from './values.ts'
+
+/** A wait by its name. With `digest`, it has to ask what it asked when that was read. */
+export interface WaitReference {
+  readonly name: string
+  readonly digest?: string | undefined
+}
+
+export class JournalReader {
+  readonly #parts: JobParts
+  readonly #options: WaitOptions
+
+  constructor(parts: JobParts, options: WaitOptions) {
+    this.#parts = parts
+    this.#options = options
+  }
+
+  async history(withResults: boolean): Promise<readonly HistoryEntry[]> {
+    return historyOf(await this.#read(withResults ? 'results' : 'outline'), withResults)
+  }
+
+  async waits(): Promise<readonly HistoryEntry[]> {
+    const journal = await this.#read('waits')
+    return historyOf(journal, false).filter(({ kind, name }) => {
+      const call = kind === 'wait' ? journal.index.calls.get(name) : undefined
+      return call !== undefined && isAsking(journal.status, call) && !answerTo(journal, name)
+    })
+  }
+
+  /** Throws `JOB_CONFLICT` unless the job can be retried from there. */
+  async requireCall(name: string): Promise<void> {
+    const { status, index } = await this.#read('waits')
+    if (!isEnd(status.state))
+      throw jobError('JOB_CONFLICT', `the job ${status.id} is ${status.state}; cancel it first`)
+    if (!index.calls.has(name))
+      throw jobError('JOB_CONFLICT', `the job ${status.id} has stored no step or wait "${name}"`)
+  }
+
+  async answer(wait: WaitReference, value: Uint8Array): Promise<void> {
+    const { id, backend, retrier, signer } = this.#parts
+    let journal = await this.#read('waits')
+    const { type, digest } = this.#openAsk(journal, wait)
+    const addressee = { id, task: journal.task }
+    const message = await signMessage(
+      addressee,
+      { type, value, answers: { wait: wait.name, digest } },
+      signer,
+    )
+    const own = verifyMessage(addressee, { ...message, kind: 'message' })
+    const { from } = journal.index.calls.get(wait.name)?.ask ?? {}
+    if (from?.includes(own?.from ?? '') === false)
+      throw jobError(
+        'JOB_FORBIDDEN',
+        `the wait "${wait.name}" takes answers only from ${from.join(', ')}`,
+      )
+    for (;;) {
+      const { entries, calls } = journal.index
+      const untilMs = calls.get(wait.name)?.deadlineMs
+      const answer = { ...message, wait: wait.name, since: entries.length, untilMs }
+      const terms = { ...this.#options, doubt: '; the answer may have been stored' }
+      if (await retrier.call(backend, () => backend.answer(answer), terms)) return
+      journal = await this.#read('waits')
+      // The reply to an earlier try may have been lost.
+      if (journal.index.messages.some((at) => journal.inbox.at(at)?.id === own?.id)) return
+      this.#openAsk(journal, { name: wait.name, digest })
+      if (journal.index.entries.length === answer.since)
+        throw jobError(
+          'JOB_PROTOCOL',
+          `the keeper refuses the answer to the open wait "${wait.name}"`,
+        )
+    }
+  }
+
+  #openAsk(
+    journal: ReadJournal,
+    { name, digest }: WaitReference,
+  ): { type: string; digest: string } {
+    const { status, index, inbox } = journal
+    const refusal = (why: string): JobError =>
+      jobError('JOB_CONFLICT', `the wait "${name}" of the job ${status.id} ${why}`)
+    const call = index.calls.get(name)
+    const source = call?.outcome?.call === 'receive' ? call.outcome.source : undefined
+    const taken = source === undefined ? answerTo(journal, name) : inbox.at(source)?.from
+    if (taken !== undefined) throw refusal(`has been answered by ${taken}`)
+    if (call?.outcome?.call === 'receive')
+      throw refusal(call.outcome.fault ? 'was cancelled' : 'has timed out')
+    if (isEnd(status.state)) throw refusal(`takes no answer, since the job is ${status.state}`)
+    if (call?.ask === undefined || !isAsking(status, call)) throw refusal('is not open')
+    const asked = questionDigest(call.ask.question)
+    if ((digest ?? asked) !== asked) throw refusal('now asks something else; read it again')
+    return { type: call.ask.type, digest: asked }
+  }
+
+  async #read(
+    detail: JournalQuery['detail'],
+  ): Promise<ReadJournal & { readonly task: Uint8Array }> {
+    const { id, backend, retrier, decode = decodeValue } = this.#parts
+    const call = <Value>(ask: () => Promise<Value>): Promise<Value> =>
+      retrier.call(backend, ask, this.#options)
+    const pageAt = (index: number) => call(() => backend.journal({ id, index, detail }))
+    const [status, task, first] = await Promise.all([
+      call(() => backend.status(id)),
+      this.#parts.task ?? call(() => backend.task(id)),
+      pageAt(0),
+    ])
+    const index = new JournalIndex()
+    await index.load({ ...first, attempt: status.attempt }, async (at) =>
+      at === 0 ? first.entries : (await pageAt(at)).entries,
+    )
+    return { status, task, index, inbox: new Inbox({ id, task }, index), decode }
+  }
+}
+
+/** The sender of a message that the worker has yet to take for this wait. */
+function answerTo({ index, inbox }: ReadJournal, name: string): string | undefined {
+  const { ask, aside } = index.calls.get(name) ?? {}
+  if (ask === undefined) return undefined
+  for (const at of inbox.candidates({ ...ask, name })) {
+    const { from = '' } = inbox.at(at) ?? {}
+    const fits = inbox.misfit({ ...ask, name }, at) === undefined
+    if (fits && !aside?.has(at) && ask.from?.includes(from) !== false) return from
+  }
+  return undefined
+}

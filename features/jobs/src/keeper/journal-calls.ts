@@ -1,0 +1,145 @@
+// What readers and running attempts ask a keeper about the journal of a job.
+
+import type { Clock } from '@myelin/base'
+import type { AttemptPolicy } from '../attempt-rules.ts'
+import { stepTermsOf } from '../attempt-rules.ts'
+import type {
+  JournalEntry,
+  JournalPage,
+  JournalQuery,
+  JournalView,
+  SentAnswer,
+  StepTerms,
+} from '../backend.ts'
+import { allowance, renewalMs, withStarts } from '../rate-window.ts'
+import type { Hold } from '../rpc/calls.ts'
+import { outlineOf } from '../steps/entries.ts'
+import { isNews } from '../steps/notes.ts'
+import { concernsAnswer } from '../steps/signed-message.ts'
+import { type Caller, findFor, heldBy, type Reporter } from './caller.ts'
+import type { JobEntry } from './job-entry.ts'
+import type { JobStates } from './job-states.ts'
+import { emptyJournal, viewOf } from './journal-state.ts'
+import { type ReopeningStore, rowBytes } from './reopening-store.ts'
+
+export interface JournalCallsParts extends AttemptPolicy {
+  readonly clock: Clock
+  store(): ReopeningStore
+}
+
+export class JournalCalls {
+  readonly #parts: JournalCallsParts
+  /** One for each running job whose attempt waits for news. Without an entry, it stops waiting. */
+  readonly #watchers = new Map<string, (entry?: JobEntry) => void>()
+
+  constructor(parts: JournalCallsParts) {
+    this.#parts = parts
+  }
+
+  /** `sized` gets the entries before it waits for the disk, as does the next. */
+  page(
+    caller: Caller,
+    { id, index, detail }: JournalQuery,
+    sized?: (entries: readonly JournalEntry[]) => void,
+  ): Promise<JournalPage> {
+    return this.#parts.store().confirm((states) => {
+      const job = findFor(states, caller, id)
+      const stored = states.rows.values.entries(job.seq, index)
+      const entries = detail === 'results' ? stored : stored.map(outlineOf)
+      sized?.(entries)
+      return { ...viewOf(job, this.#nowMs), entries }
+    })
+  }
+
+  entries(
+    worker: Reporter,
+    hold: Hold & { readonly index: number },
+    sized?: (entries: readonly JournalEntry[]) => void,
+  ): Promise<readonly JournalEntry[]> {
+    return this.#parts.store().confirm((states) => {
+      const entries = states.rows.values.entries(heldBy(states, worker, hold).seq, hold.index)
+      sized?.(entries)
+      return entries
+    })
+  }
+
+  answer(caller: Caller, answer: SentAnswer): Promise<boolean> {
+    const store = this.#parts.store()
+    return store.confirm((states) => {
+      const job = findFor(states, caller, answer.id)
+      for (const entry of states.rows.values.heads(job.seq, answer.since))
+        if (concernsAnswer(entry, answer)) return false
+      store.reserve(caller.agent, rowBytes + answer.data.length, 2)
+      return states.journals.answer(job, answer)
+    })
+  }
+
+  async news(
+    worker: Reporter,
+    { after, ...hold }: Hold & { readonly after: number | undefined },
+    signal?: AbortSignal,
+  ): Promise<JournalView> {
+    const store = this.#parts.store()
+    if (after !== undefined && signal?.aborted !== true) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      const stop = (): void => resolve()
+      const watcher = this.#watcher(after, stop)
+      const job = store.use((states) => heldBy(states, worker, hold))
+      this.#watchers.get(hold.id)?.()
+      this.#watchers.set(hold.id, watcher)
+      signal?.addEventListener('abort', stop)
+      watcher(job)
+      await promise
+      signal?.removeEventListener('abort', stop)
+      if (this.#watchers.get(hold.id) === watcher) this.#watchers.delete(hold.id)
+    }
+    return await store.confirm((states) => viewOf(heldBy(states, worker, hold), this.#nowMs))
+  }
+
+  async stepTerms(worker: Reporter, hold: Hold): Promise<StepTerms> {
+    const job = this.#parts.store().use((states) => heldBy(states, worker, hold))
+    return stepTermsOf(job, this.#parts)
+  }
+
+  /** The caller has checked the worker's right to that queue. */
+  takeStart(
+    worker: Reporter,
+    hold: Hold & { readonly limit: string },
+  ): Promise<number | undefined> {
+    return this.#parts.store().confirm((states) => {
+      heldBy(states, worker, hold)
+      const { limits } = states.rows
+      const [window, nowMs] = [limits.rates.get(hold.limit), this.#nowMs]
+      if (window === undefined) return undefined
+      if (allowance(window, nowMs) === 0) return renewalMs(window, nowMs)
+      limits.setRate(hold.limit, withStarts(window, 1, nowMs))
+      return 0
+    })
+  }
+
+  changed(job: JobEntry): void {
+    this.#watchers.get(job.id)?.(job)
+  }
+
+  /** The store has been opened again, or closes. */
+  wakeAll(): void {
+    for (const watcher of this.#watchers.values()) watcher()
+  }
+
+  get #nowMs(): number {
+    return Math.floor(this.#parts.clock.wallMs())
+  }
+
+  #watcher(after: number, stop: () => void): (job?: JobEntry) => void {
+    let seen = after
+    const hasNews = ({ rows }: JobStates, { seq, journal = emptyJournal }: JobEntry): boolean => {
+      const from = seen
+      seen = journal.length
+      return from < seen && rows.values.heads(seq, from).some(isNews)
+    }
+    return (job) => {
+      if (job?.state !== 'running' || this.#parts.store().use((states) => hasNews(states, job)))
+        stop()
+    }
+  }
+}

@@ -1,0 +1,258 @@
+// The steps of one run: whether each runs now, and what its end means.
+
+import { emptyBytes } from '@myelin/base'
+import { retryDelayMs } from '../attempt-rules.ts'
+import type { StepTerms } from '../backend.ts'
+import { hasCode, type JobError, jobError } from '../errors.ts'
+import * as limits from '../limits.ts'
+import type { StepOptions } from '../options.ts'
+import { encodeValue } from '../values.ts'
+import type { Output } from './entries.ts'
+import { type FailedAttempt, noteEntry } from './notes.ts'
+import type { ReplayedParts } from './replayed-parts.ts'
+import type { Look, OpenCall, Outcome, RunJournal } from './run-journal.ts'
+import { causeFrom, describeCause, lendStacks } from './step-errors.ts'
+
+export interface StepFailure {
+  readonly error: string
+  readonly thrown: unknown
+  readonly isRefusal: boolean
+  /** Whether another attempt would fail in the same way. */
+  readonly isLasting?: boolean
+}
+
+export type StepEnding = { readonly result: unknown } | StepFailure
+
+export interface StepRequest extends StepOptions {
+  /** False for a program that expects each `finish` to have an outcome. */
+  readonly canWait: boolean
+}
+
+interface Step {
+  readonly request: StepRequest
+  failures: number
+  /** The end of the delay after its last failure, until the journal has that. */
+  retryMs: number
+  running: { parts: Output['parts'][number][]; bytes: number; startMs: number } | undefined
+  /** Why a part could not be stored. */
+  refusal?: JobError | undefined
+}
+
+export class StepCalls {
+  /** The error of the last step that waits for another attempt, if that is one of the job too. */
+  pendingFailure: unknown
+  /** Why the last step waits. */
+  remark: string | undefined
+  /** The messages of the failures that no other attempt of the job would mend. */
+  readonly spent: Set<string> = new Set()
+  readonly #journal: RunJournal
+  readonly #output: ReplayedParts
+  readonly #steps = new Map<string, Step>()
+  /** When each rate limit that has refused a start may have one again. */
+  readonly #limitedMs = new Map<string, number>()
+  readonly #unlimited = new Set<string>()
+  #terms: Promise<StepTerms | undefined> | undefined
+  #runningCount = 0
+
+  constructor(journal: RunJournal, output: ReplayedParts) {
+    this.#journal = journal
+    this.#output = output
+  }
+
+  get isAnyRunning(): boolean {
+    return this.#runningCount > 0
+  }
+
+  /** Whether a step waits for a rate limit. */
+  get isLimited(): boolean {
+    return this.#limitedMs.values().some((untilMs) => untilMs > this.#journal.knownMs)
+  }
+
+  call(name: string, request: StepRequest): Look {
+    if (request.isCleanUp && !this.#journal.terms.cleansUp)
+      throw jobError('JOB_INPUT', `the clean-up "${name}" needs a worker with the option cleansUp`)
+    const step: Step = { request, failures: 0, retryMs: 0, running: undefined }
+    return () => this.#look(name, step)
+  }
+
+  /** Counts from 1. */
+  attemptOf(name: string): number {
+    return (this.#steps.get(name)?.failures ?? 0) + 1
+  }
+
+  /** Takes a part of a running step. False if it cannot be stored, which fails the step. */
+  async add(name: string, part: unknown): Promise<boolean> {
+    const { reports } = this.#journal.host
+    const step = this.#running(name)
+    const value = this.#stored(name, limits.stepPartBytes, () => encodeValue('part', part))
+    if (value === undefined) return false
+    this.#output.flush()
+    step.running.parts.push({ index: reports.nextIndex, value })
+    reports.add(value)
+    if (reports.isFull) await reports.room()
+    return true
+  }
+
+  async finish(name: string, ending: StepEnding): Promise<Outcome | OpenCall> {
+    const step = this.#running(name)
+    const { parts, startMs } = step.running
+    const { host, terms } = this.#journal
+    const value =
+      'result' in ending
+        ? this.#stored(name, 0, () => encodeValue('step result', ending.result))
+        : undefined
+    const { checkpointAt } = host.reports
+    const output = parts.length === 0 ? undefined : { fence: host.lease.fence, checkpointAt, parts }
+    const source = Math.round(terms.clock.monotonicMs() - startMs)
+    const { refusal } = step
+    this.#stop(name)
+    if (value !== undefined)
+      return await this.#journal.decide('step', name, { value, output, source })
+    if (this.#isCancelled(step)) return await this.#journal.decideCancelled('step', name)
+    const failure: StepFailure = refusal
+      ? { error: refusal.message, thrown: refusal, isRefusal: false, isLasting: true }
+      : (ending as StepFailure)
+    return await this.#fail(name, step, { ...failure, output, durationMs: source })
+  }
+
+  /** The step has asked for a retry of the run, and runs again after that. */
+  postpone(name: string): OpenCall {
+    const needsRestart = this.#running(name).running.parts.length > 0
+    this.#stop(name)
+    return { isOpen: true, untilMs: () => Infinity, hasNews: () => true, needsRestart }
+  }
+
+  async #look(name: string, step: Step): ReturnType<Look> {
+    const journal = this.#journal
+    const outcome = journal.index.outcomeOf(name)
+    if (outcome?.output !== undefined) this.#output.begin(outcome.output)
+    if (outcome !== undefined) return outcome
+    if (this.#isCancelled(step)) return await journal.decideCancelled('step', name)
+    const { countedFailures = 0, failures } = journal.index.calls.get(name) ?? {}
+    const last = countedFailures > 0 ? failures?.at(-1) : undefined
+    if (last?.isLast) return await this.#giveUp(name, last, {})
+    step.failures = Math.max(step.failures, countedFailures)
+    const delay = this.#delayOf(name, step)
+    if (step.request.canWait && delay.untilMs() > journal.knownMs) {
+      this.remark = last?.message ?? this.remark
+      return delay
+    }
+    await journal.goOn()
+    const { rateLimit } = step.request
+    const limited = rateLimit && (await journal.inTurn(() => this.#takeStart(rateLimit)))
+    if (limited) return { ...delay, untilMs: () => limited }
+    step.running = { parts: [], bytes: 0, startMs: journal.terms.clock.monotonicMs() }
+    step.refusal = undefined
+    this.#steps.set(name, step)
+    this.#runningCount += 1
+    return 'run'
+  }
+
+  async #fail(
+    name: string,
+    step: Step,
+    failure: StepFailure & Pick<FailedAttempt, 'durationMs'> & Pick<Outcome, 'output'>,
+  ): Promise<Outcome | OpenCall> {
+    const { error, thrown, isRefusal, isLasting = false, output, durationMs } = failure
+    const journal = this.#journal
+    const text = isRefusal ? error : `the step "${name}" has failed: ${error}`
+    const message = text.slice(0, limits.reasonLengthMax).toWellFormed()
+    const described = describeCause(thrown, journal.terms.sharesStacks ? undefined : 0)
+    const encoded = encodeValue('step result', described)
+    const cause = encoded.length <= limits.causeBytesMax ? encoded : emptyBytes
+    const { request } = step
+    this.#terms ??= journal.ask((services) => services.stepTerms())
+    const terms = request.canWait && !isRefusal ? await this.#terms : undefined
+    const attempts = isRefusal ? undefined : isLasting ? 1 : (request.attempts ?? terms?.attempts)
+    step.failures += 1
+    const isLast = step.failures >= (attempts ?? Infinity)
+    const firstMs = request.backoffMs ?? terms?.backoffMs ?? limits.backoffMsDefault
+    const delayMs =
+      attempts === undefined || isLast
+        ? undefined
+        : Math.min(retryDelayMs(step.failures, firstMs, journal.terms.random), limits.spanMsMax)
+    const attempt = { message, cause, durationMs, delayMs, isLast }
+    const storing = journal.append(noteEntry('attempt', name, attempt))
+    if (delayMs === undefined) return await this.#giveUp(name, attempt, { isRefusal, output })
+    await storing
+    step.retryMs = journal.nowMs + delayMs
+    this.remark = message
+    if (terms?.attempts !== undefined) {
+      const copy = causeFrom(described)
+      lendStacks(copy, thrown)
+      this.pendingFailure = jobError('JOB_STEP', message, copy)
+    }
+    // Its parts can only be replaced by a run that yields all parts again.
+    return { ...this.#delayOf(name, step), needsRestart: output !== undefined }
+  }
+
+  #giveUp(name: string, last: FailedAttempt, facts: Partial<Outcome>): Promise<Outcome> {
+    const { message, cause: value, durationMs: source, isLast } = last
+    if (isLast) this.spent.add(message)
+    const fault = { code: 'JOB_STEP', message } as const
+    return this.#journal.decide('step', name, { ...facts, fault, value, source })
+  }
+
+  #delayOf(name: string, step: Step): OpenCall {
+    const untilMs = (): number => {
+      const { countedFailures = 0, deadlineMs = 0 } = this.#journal.index.calls.get(name) ?? {}
+      return countedFailures >= step.failures ? deadlineMs : step.retryMs
+    }
+    return { isOpen: true, isStep: true, isCleanUp: step.request.isCleanUp, untilMs }
+  }
+
+  /** Resolves with the time of the next try, or with undefined if the step may start. */
+  async #takeStart(limit: string): Promise<number | undefined> {
+    const journal = this.#journal
+    if ((this.#limitedMs.get(limit) ?? 0) <= journal.knownMs) {
+      const answer = await journal.ask(async (services) => [await services.takeStart(limit)])
+      if (answer === undefined)
+        throw jobError(
+          'JOB_INPUT',
+          'the keeper of the queue has no rate limits for steps; upgrade it',
+        )
+      const [waitMs] = answer
+      if (waitMs === undefined && !this.#unlimited.has(limit)) {
+        this.#unlimited.add(limit)
+        journal.terms.logger.log('warn', 'job-step-unlimited', {
+          queue: journal.terms.queue,
+          limit,
+        })
+      }
+      if (!waitMs) return undefined
+      this.#limitedMs.set(limit, journal.nowMs + waitMs)
+    }
+    this.remark = `a step waits for the rate limit "${limit}"`
+    return this.#limitedMs.get(limit)
+  }
+
+  #isCancelled({ request }: Step): boolean {
+    return this.#journal.index.isCancelled && request.isCleanUp !== true
+  }
+
+  /** Undefined if the step has a value that cannot be stored. */
+  #stored(name: string, extraBytes: number, encode: () => Uint8Array): Uint8Array | undefined {
+    const step = this.#running(name)
+    try {
+      const value = encode()
+      step.running.bytes += value.length + extraBytes
+      if (step.running.bytes <= limits.stepBytesMax) return step.refusal ? undefined : value
+      throw jobError('JOB_INPUT', `its result and parts exceed ${limits.stepBytesMax} bytes`)
+    } catch (error) {
+      if (!hasCode(error, 'JOB_INPUT')) throw error
+      step.refusal ??= error
+      return undefined
+    }
+  }
+
+  #running(name: string): Step & { readonly running: NonNullable<Step['running']> } {
+    const step = this.#steps.get(name)
+    if (step?.running === undefined) throw jobError('JOB_INPUT', 'that step is not running')
+    return step as Step & { running: NonNullable<Step['running']> }
+  }
+
+  #stop(name: string): void {
+    this.#steps.delete(name)
+    this.#runningCount -= 1
+  }
+}
