@@ -15,6 +15,7 @@ import { childJobId } from '../job-rules.ts'
 import { adopt, type JobEntry, orderingTask } from '../keeper/job-entry.ts'
 import { childEndOf, needsFollowUp, scheduledChild } from '../keeper/job-family.ts'
 import { type ChildLink, childOf, emptyJournal, type NewChild } from '../keeper/journal-state.ts'
+import { reportedEntriesMax } from '../limits.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import { encodeField } from '../rpc/fields.ts'
 import { childStartField } from '../steps/entries.ts'
@@ -24,6 +25,9 @@ import type { JobDraft } from './job-draft.ts'
 import { childTask, orderLeaf } from './job-record.ts'
 import { followedChildrenMax } from './limits.ts'
 import type { Found, RecordStore } from './record-store.ts'
+import type { ReadEntry } from './stored-journal.ts'
+
+type Step = (draft: JobDraft) => void
 
 /** A worker signs only what its own handler has asked for, and never what it finds in a record. */
 export async function signIfChild(
@@ -59,6 +63,7 @@ export class BrokerFamily {
   readonly #records: RecordStore
   readonly #following = new Map<string, Promise<Found | undefined>>()
   readonly #changes = new InTurn()
+  readonly #batches = new Map<string, { steps: Step[]; done: Promise<Found | undefined> }>()
 
   constructor(records: RecordStore) {
     this.#records = records
@@ -88,10 +93,11 @@ export class BrokerFamily {
     const hasEnded = needsFollowUp(job)
     if (unstarted.length === 0 && !hasEnded) return found
     // Also after the end, since a slower agent would otherwise start a child that nothing cancels.
-    if (schedule === undefined) await this.#startAll(found, unstarted)
-    else for (const link of unstarted) await this.#startScheduled(found, link)
+    const inputs = schedule === undefined ? await this.#startAll(found, unstarted) : []
+    if (schedule !== undefined)
+      for (const link of unstarted) await this.#startScheduled(found, link)
     if (hasEnded) await Promise.all([this.#cancelAll(children), this.#tellParent(found)])
-    return await this.#records.change(found, ({ states, entry, record }) => {
+    return await this.#records.change(found, ({ states, entry, record, drops }) => {
       if (record.group !== group) return
       const isSameEnd =
         hasEnded &&
@@ -99,25 +105,47 @@ export class BrokerFamily {
         entry.endedMs === job.endedMs &&
         entry.journal?.parent?.index === parent?.index
       if (!isSameEnd && record.tail.startedLength >= length) return
+      // Each child has its own copy now.
+      drops.push(...inputs)
       record.tail = { ...record.tail, startedLength: Math.max(length, record.tail.startedLength) }
       states.journals.amend(entry, isSameEnd ? { children: [], isReported: true } : {})
     })
   }
 
-  async #startAll(parent: Found, children: readonly ChildLink[]): Promise<void> {
+  /** Resolves with the keys of the values that have their inputs. */
+  async #startAll(parent: Found, children: readonly ChildLink[]): Promise<readonly string[]> {
     const job = parent.record.entry
+    const keys: string[] = []
     for (let rest = children; rest[0] !== undefined; ) {
       const first = rest[0].index
-      const entries = await this.#records.entries(parent, first, 'children')
+      const entries = await this.#startsAt(parent, first)
+      if (typeof entries === 'number') {
+        rest = rest.filter(({ index }) => index >= entries)
+        continue
+      }
       if (entries.length === 0) throw this.#records.damaged('the start of a child')
       const starts = rest.flatMap(({ index }) => {
         const entry = entries[index - first]
+        if (entry?.key !== undefined) keys.push(entry.key)
         return (entry && childOf(job, entry, index)) ?? []
       })
       await Promise.all(starts.map((one) => one.order.orderingKey ?? this.#start(job, one)))
       // These take their places in the order of the handler's calls.
       for (const one of starts) if (one.order.orderingKey) await this.#start(job, one)
       rest = rest.filter(({ index }) => index >= first + entries.length)
+    }
+    return keys
+  }
+
+  /** Or the length up to which another agent has started the children meanwhile, and dropped their inputs. */
+  async #startsAt(parent: Found, index: number): Promise<readonly ReadEntry[] | number> {
+    try {
+      return await this.#records.entries(parent, index, 'children')
+    } catch (error) {
+      const now = hasCode(error, 'JOB_PROTOCOL') ? await this.#records.get(parent.name) : undefined
+      const length = now?.record.tail.startedLength ?? 0
+      if (length <= index) throw error
+      return length
     }
   }
 
@@ -161,11 +189,24 @@ export class BrokerFamily {
     )
   }
 
-  /** Undefined if there is no such job. */
-  #change(id: string, step: (draft: JobDraft) => void): Promise<Found | undefined> {
-    return this.#changes.run(id, async () => {
-      const found = await this.#records.get(this.#records.nameOf(id))
-      return found && (await this.#records.change(found, step))
+  /** Undefined if there is no such job. Steps that wait for their turn at one job share a write. */
+  #change(id: string, step: Step): Promise<Found | undefined> {
+    const waiting = this.#batches.get(id)
+    if (waiting !== undefined && waiting.steps.length < reportedEntriesMax) {
+      waiting.steps.push(step)
+      return waiting.done
+    }
+    const steps = [step]
+    const done = this.#changes.run(id, async () => {
+      const found = await this.#records.get(this.#records.nameOf(id)).finally(() => {
+        if (this.#batches.get(id)?.steps === steps) this.#batches.delete(id)
+      })
+      const takeAll = (draft: JobDraft): void => {
+        for (const one of steps) one(draft)
+      }
+      return found && (await this.#records.change(found, takeAll))
     })
+    this.#batches.set(id, { steps, done })
+    return done
   }
 }

@@ -39,6 +39,7 @@ export class JobDraft {
   #rows(random: Random): StateRows {
     const { record, entry, values } = this
     const nothing = () => {}
+    const storedLength = entry.journal?.length ?? 0
     return {
       tallies: new Map(),
       running: () => [],
@@ -66,7 +67,7 @@ export class JobDraft {
           record.proof = proof
         },
         putEntries: (_, __, entries) => {
-          record.tail = appendTo(record.tail, entries, { values, random })
+          record.tail = appendTo(record.tail, entries, { values, random, storedLength })
         },
         putParts: (_, index, parts) => this.#putParts(index, parts),
       },

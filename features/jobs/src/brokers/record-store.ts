@@ -21,7 +21,7 @@ import { JobDraft, keep } from './job-draft.ts'
 import { isPending, type JobRecord, type Kept, recordField } from './job-record.ts'
 import { damagedMs, followUpMs } from './limits.ts'
 import { formatOf, formatVersion, openHistory, sealExtension } from './record-extension.ts'
-import { emptyTail, readJournal } from './stored-journal.ts'
+import { emptyTail, type ReadEntry, readJournal } from './stored-journal.ts'
 import { StoredParts } from './stored-parts.ts'
 
 export interface Found extends Stored {
@@ -229,7 +229,7 @@ export class RecordStore {
     found: Found,
     index: number,
     dataOf: keyof typeof wantedKinds,
-  ): Promise<readonly JournalEntry[]> {
+  ): Promise<readonly ReadEntry[]> {
     const isWanted = ({ kind }: JournalEntry): boolean => wantedKinds[dataOf].includes(kind)
     return readJournal(found.record.tail, { index, isWanted }, (keys) => this.#values(found, keys))
   }

@@ -36,6 +36,11 @@ export interface KeptEntry extends JournalEntry {
   readonly isApart: boolean
 }
 
+export interface ReadEntry extends JournalEntry {
+  /** That of the value which has its data, if that is large. */
+  readonly key?: string
+}
+
 export interface JournalTail {
   /** The index of the first of `entries`. */
   readonly first: number
@@ -96,15 +101,23 @@ export const journalField: Field<JournalState> = record<JournalState>({
 const pageKey = (first: number): string => `journal-${first}`
 const dataKey = (name: Uint8Array): string => `entry-${hexEncode(name)}`
 
-/** Call it once for a change. It adds to `values` what leaves the record. */
+/** It adds to `values` what leaves the record. Only the entries below `storedLength` can. */
 export function appendTo(
   tail: JournalTail,
   added: readonly JournalEntry[],
-  { values, random }: { readonly values: Map<string, Uint8Array>; readonly random: Random },
+  {
+    values,
+    random,
+    storedLength,
+  }: {
+    readonly values: Map<string, Uint8Array>
+    readonly random: Random
+    readonly storedLength: number
+  },
 ): JournalTail {
   const entries = [...tail.entries]
   let { first } = tail
-  for (; entries.length >= journalPageLength; first += journalPageLength)
+  for (; storedLength - first >= journalPageLength; first += journalPageLength)
     values.set(pageKey(first), encodeField(entriesField, entries.splice(0, journalPageLength)))
   for (const entry of added) {
     const isApart = entry.data.length > inlineEntryBytesMax
@@ -120,7 +133,7 @@ export async function readJournal(
   tail: JournalTail,
   { index, isWanted }: { readonly index: number; isWanted(entry: JournalEntry): boolean },
   fetch: Fetch,
-): Promise<readonly JournalEntry[]> {
+): Promise<readonly ReadEntry[]> {
   const kept =
     index < tail.first
       ? await readPages(tail, index, fetch)
@@ -128,7 +141,9 @@ export async function readJournal(
   const apart = kept.filter((entry) => entry.isApart && isWanted(entry))
   const fetched = apart.length === 0 ? [] : await fetch(apart.map(({ data }) => dataKey(data)))
   return kept.map((entry) =>
-    entry.isApart ? { ...entry, data: fetched[apart.indexOf(entry)] ?? emptyBytes } : entry,
+    entry.isApart
+      ? { ...entry, key: dataKey(entry.data), data: fetched[apart.indexOf(entry)] ?? emptyBytes }
+      : entry,
   )
 }
 
