@@ -66,10 +66,13 @@ export class HandlerRun {
 
   /** Never rejects. */
   async start(): Promise<void> {
-    const end = await this.#work().then(
-      (result): RunEnd => ({ result }),
-      (error: unknown): RunEnd => ({ error }),
-    )
+    // The turn in which a job is dealt may have begun in the step of another.
+    const end = await currentStep
+      .run(undefined, () => this.#work())
+      .then(
+        (result): RunEnd => ({ result }),
+        (error: unknown): RunEnd => ({ error }),
+      )
     this.#act()
     // Steps beside the one that has failed are paid for, so they are stored.
     if (this.#steps !== undefined) await this.#steps.drain({ hasFailed: true })

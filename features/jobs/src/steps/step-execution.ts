@@ -21,7 +21,7 @@ export interface ExecutionParts {
 }
 
 /** Has the step whose function is calling. */
-export const currentStep: AsyncLocalStorage<StepExecution> = new AsyncLocalStorage()
+export const currentStep: AsyncLocalStorage<StepExecution | undefined> = new AsyncLocalStorage()
 
 export class StepExecution {
   /** Never rejects. It does not wait for a function that has used up its time. */

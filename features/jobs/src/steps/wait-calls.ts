@@ -150,9 +150,7 @@ export class WaitCalls {
           givenMs === undefined
             ? []
             : [{ kind: 'timer', name, data: encodeField(timerField, givenMs) }]
-        // A question that rests on a failure is shown only with it.
-        if (others.length > 0) await journal.goOn(...timers, ...others)
-        else if (timers.length > 0) await journal.append(...timers)
+        if (timers.length + others.length > 0) await journal.goOn(...timers, ...others)
         if (givenMs !== undefined) expectedMs = journal.nowMs + givenMs
       },
       untilMs: () => storedMs() ?? expectedMs ?? Infinity,
