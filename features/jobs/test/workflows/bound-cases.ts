@@ -60,6 +60,14 @@ export const boundCases: Cases = {
     ]),
   ),
 
+  'the inputs of children do not fill the journal': async ({ jobs, hand }) => {
+    hand.jobs.work<Uint8Array>('leaf', ({ input }) => input.length)
+    hand.jobs.work('q', async ({ child }) => {
+      for (const at of range(9)) await child(`${at}`, 'leaf', new Uint8Array(8_000_000))
+    })
+    await (await jobs.submit('q', 0, { attempts: 1 })).result()
+  },
+
   'messages are bounded in size and number': async ({ jobs }) => {
     const job = await jobs.submit('q')
     await job.send('a', new Uint8Array(limits.messageBytesMax - 3))

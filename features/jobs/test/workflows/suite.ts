@@ -2,8 +2,11 @@
 
 import { type TestContext, type TestOptions, test } from 'node:test'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
+import { answerCases } from './answer-cases.ts'
+import { attemptCases } from './attempt-cases.ts'
 import type { Agents, Cases } from './cases.ts'
 import { childCases } from './child-cases.ts'
+import { liveCases } from './live-cases.ts'
 import { queueCases } from './queue-cases.ts'
 import { stepCases } from './step-cases.ts'
 import { waitCases } from './wait-cases.ts'
@@ -12,7 +15,15 @@ export function workflowSuite(
   backend: string,
   cast: (t: TestContext) => Promise<Omit<Agents, 'jobs'>>,
   options: TestOptions,
-  cases: Cases = { ...stepCases, ...waitCases, ...childCases, ...queueCases },
+  cases: Cases = {
+    ...stepCases,
+    ...waitCases,
+    ...childCases,
+    ...queueCases,
+    ...attemptCases,
+    ...answerCases,
+    ...liveCases,
+  },
 ): void {
   for (const [title, run] of Object.entries(cases))
     test(`${backend}: ${title}`, options, async (t) => {

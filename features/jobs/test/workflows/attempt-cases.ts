@@ -1,0 +1,249 @@
+// The attempts, time limits, rate limits and stored errors of steps, cleaning up, and retries from a step.
+
+import assert from 'node:assert/strict'
+import { aborted, reaches } from '@myelin/fixtures/jobs/job-scene'
+import type { RunningJob } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
+import { asleep, type Cases, quickly, range } from './cases.ts'
+
+const isCleanUp = { isCleanUp: true }
+
+export const attemptCases: Cases = {
+  'passing failures of different steps add up only if the job has attempts': async ({
+    jobs,
+    hand,
+  }) => {
+    const failed = new Set<string>()
+    hand.jobs.work('q', async ({ step, id }) => {
+      for (const at of range(8))
+        await step(`${at}`, () => failed.has(id + at) || assert.ok(!failed.add(id + at)))
+    })
+    const job = await jobs.submit('q', 0, quickly)
+    await job.result()
+    assert.partialDeepStrictEqual(await job.status(), { attempt: 9, failures: 0, steps: 8 })
+    const counted = await jobs.submit('q', 0, { ...quickly, attempts: 5 })
+    await assert.rejects(counted.result(), /"4" has failed/)
+  },
+
+  'a child with the attempts of the default counts them as any other': async ({ jobs, hand }) => {
+    let calls = 0
+    hand.jobs.work('leaf', ({ step }) =>
+      step('a', () => assert.fail(`${++calls}`)).catch(() => calls),
+    )
+    hand.jobs.work('q', async ({ child }) => [
+      await child('set', 'leaf', 0, { ...quickly, attempts: 5 }),
+      await child('unset', 'leaf', 0, quickly),
+    ])
+    assert.deepEqual(await (await jobs.submit('q')).result(), [1, 6])
+  },
+
+  'a step that always fails runs five times, and five more after a retry': async ({
+    jobs,
+    hand,
+  }) => {
+    let calls = 0
+    hand.jobs.work('q', ({ step }) => step('a', () => Promise.reject(new Error(`call ${++calls}`))))
+    const job = await jobs.submit('q', 0, quickly)
+    await assert.rejects(job.result(), /"a" has failed: call 5$/)
+    assert.match(`${(await job.status()).stack}`, /attempt-cases/)
+    await job.retry()
+    await assert.rejects(job.result(), /call 10$/)
+  },
+
+  'a step with one attempt is not repeated by an attempt of its job': async ({ jobs, hand }) => {
+    let calls = 0
+    hand.jobs.work('q', ({ step }) =>
+      step('pay', () => assert.fail(`${++calls}`), { attempts: 1 }).catch(() =>
+        assert.fail('wrapped'),
+      ),
+    )
+    await assert.rejects((await jobs.submit('q', 0, quickly)).result(), /wrapped/)
+    assert.equal(calls, 1)
+  },
+
+  'a step is tried again beside one that is still running': async ({ jobs, hand }) => {
+    const passed = Promise.withResolvers<number>()
+    hand.jobs.work('q', ({ step }) =>
+      Promise.all([
+        step('long', () => passed.promise),
+        step('flaky', ({ attempt }) => (attempt < 3 ? assert.fail() : passed.resolve(attempt)), {
+          attempts: 3,
+          backoffMs: 5,
+        }),
+      ]),
+    )
+    assert.deepEqual(await (await jobs.submit('q', 0, { attempts: 1 })).result(), [3, null])
+  },
+
+  'a step that hangs is aborted at its time limit, and tried again': async ({ jobs, hand }) => {
+    const reasons: string[] = []
+    hand.jobs.work('q', ({ step }) =>
+      step(
+        'a',
+        ({ signal, attempt }) =>
+          attempt > 1 || new Promise(() => aborted(signal).then(({ code }) => reasons.push(code))),
+        { timeLimitMs: 200 },
+      ),
+    )
+    await (await jobs.submit('q', 0, quickly)).result()
+    assert.deepEqual(reasons, ['JOB_TIME_LIMIT'])
+  },
+
+  'readers get only the parts of the last attempt of a step': async ({ jobs, hand }) => {
+    hand.jobs.work('q', async ({ step }) => {
+      for (const at of range(20)) await step(`${at}`, () => at)
+      const talk = async function* ({ attempt }: { attempt: number }) {
+        yield `attempt ${attempt}`
+        assert.ok(attempt > 1)
+      }
+      await step('talk', talk, {})
+    })
+    const job = await jobs.submit('q', 0, quickly)
+    await job.result()
+    assert.deepEqual(await Array.fromAsync(job), ['attempt 2'])
+  },
+
+  'each run gets the same copy of an error, without its secrets': async ({ jobs, hand }) => {
+    const seen: unknown[] = []
+    const fields = { status: 402, code: 'card_declined', retryable: false }
+    const secrets = { apiKey: 'sk-1', config: { token: 'sk-2' } }
+    const thrown = Object.assign(
+      new TypeError('declined', { cause: new Error('inner') }),
+      fields,
+      secrets,
+    )
+    hand.jobs.work('q', async ({ step, sleep }) => {
+      await step('a', () => Promise.reject(thrown), { attempts: 1 }).catch(({ cause }) =>
+        seen.push([cause instanceof TypeError, cause.message, cause.cause.message, { ...cause }]),
+      )
+      await sleep('nap', 0)
+    })
+    await (await jobs.submit('q')).result()
+    assert.deepEqual(seen, Array(2).fill([true, 'declined', 'inner', fields]))
+  },
+
+  'a value that cannot be stored fails its step alone, and a cut text is mended': async ({
+    jobs,
+    hand,
+  }) => {
+    let calls = 0
+    const badPart = function* () {
+      yield ++calls && new Map()
+    }
+    hand.jobs.work('q', async ({ step }) => [
+      await step('map', () => ++calls && new Map()).catch(({ code }) => code),
+      await step('part', badPart).catch(({ code }) => code),
+      await step('cut', () => ({ pages: ['a😀'.slice(0, 2)] })),
+    ])
+    const result = await (await jobs.submit('q')).result()
+    assert.deepEqual([result, calls], [['JOB_STEP', 'JOB_STEP', { pages: ['a\ufffd'] }], 2])
+  },
+
+  'a step unwinds when it asks for a retry': async ({ jobs, hand }) => {
+    const seen: string[] = []
+    hand.jobs.work('q', ({ step, retryAfter }) =>
+      step('a', async () => {
+        try {
+          if (seen.push('take') === 1) await retryAfter(0).catch(() => seen.push('swallowed'))
+          return seen.length
+        } finally {
+          seen.push('give')
+        }
+      }),
+    )
+    assert.equal(await (await jobs.submit('q')).result(), 4)
+    assert.deepEqual(seen, ['take', 'swallowed', 'give', 'take', 'give'])
+  },
+
+  'the steps of all jobs share a rate limit': async ({ jobs, hand, manager }) => {
+    await manager.jobs.setRateLimit('model', { starts: 3, periodMs: 3_600_000 })
+    let calls = 0
+    hand.jobs.work('q', ({ step }) =>
+      Promise.all(range(2).map((at) => step(`${at}`, () => ++calls, { rateLimit: 'model' }))),
+    )
+    await (await jobs.submit('q')).result()
+    const late = await jobs.submit('q')
+    await asleep(late)
+    const { error, dueMs = 0, createdMs } = await late.status()
+    assert.deepEqual([calls, error], [3, 'a step waits for the rate limit "model"'])
+    assert.ok(dueMs - createdMs > 3_000_000)
+  },
+
+  'a job that is cancelled in a sleep or in a step cleans up, and runs no other step': async ({
+    jobs,
+    hand,
+  }) => {
+    const ran: string[] = []
+    const handler = async ({ step, receive, input, signal }: RunningJob) => {
+      await step('rent', () => ran.push('rent'))
+      try {
+        for (const at of range(3))
+          await (input
+            ? receive(`${at}`)
+            : step(`${at}`, () => ran.push('model') && aborted(signal).then(() => assert.fail()))
+          ).catch(() => {})
+      } finally {
+        await step('free', ({ signal }) => ran.push(`free ${signal.aborted}`), isCleanUp)
+      }
+    }
+    hand.jobs.work('q', handler, { cleansUp: true })
+    for (const isWaiting of [true, false]) {
+      const job = await jobs.submit('q', isWaiting)
+      await (isWaiting ? asleep(job) : eventually(() => ran.includes('model')))
+      assert.equal(await job.cancel(), true)
+      await assert.rejects(job.result(), { code: 'JOB_CANCELLED' })
+      assert.deepEqual(ran.splice(0), ['rent', ...(isWaiting ? [] : ['model']), 'free false'])
+    }
+  },
+
+  'a job that has cleaned up after a lasting failure is retried from a step': async ({
+    jobs,
+    hand,
+  }) => {
+    const ran: string[] = []
+    hand.jobs.work<number>('leaf', () => ran.push('child'))
+    hand.jobs.work('q', async ({ step, child }) => {
+      await step('plan', () => ran.push('plan'))
+      await step('rent', () => ran.push('rent'))
+      try {
+        await child('warm up', 'leaf')
+        await step('model', () => assert.ok(ran.includes('free')), { attempts: 2 })
+      } finally {
+        await step('free', () => ran.push('free'))
+      }
+    })
+    const job = await jobs.submit('q', 0, quickly)
+    await assert.rejects(job.result(), /retry the job from a step$/)
+    await assert.rejects(job.retry({ from: 'rnet' }), { code: 'JOB_CONFLICT', message: /"rnet"/ })
+    await job.retry({ from: 'rent' })
+    await job.result()
+    assert.deepEqual(ran, ['plan', 'rent', 'child', 'free', 'rent', 'child', 'free'])
+  },
+
+  'a retry from a wait asks again, and only for a job that has ended': async ({ jobs, hand }) => {
+    hand.jobs.work('q', async ({ receive, submitter }) => {
+      const answer = await receive<string>('amount', { from: [submitter] })
+      return BigInt(`${answer?.value}`) > 0
+    })
+    const job = await jobs.submit('q', 0, { attempts: 1 })
+    await asleep(job)
+    await assert.rejects(job.retry({ from: 'amount' }), /cancel it first/)
+    await job.send('amount', 'ten')
+    await reaches(job, 'dead')
+    await job.retry({ from: 'amount' })
+    await asleep(job)
+    await job.answer('amount', '10')
+    assert.equal(await job.result(), true)
+  },
+
+  'a worker that skips time ends sleeps and timeouts in their order': async ({ jobs, hand }) => {
+    const day = 86_400_000
+    const handler = async ({ sleep, receive, step }: RunningJob) => [
+      await Promise.race([sleep('week', 7 * day).then(() => 7), sleep('day', day).then(() => 1)]),
+      await step('a', ({ attempt }) => attempt > 1 || assert.fail(), { backoffMs: day }),
+      await receive('approval', { timeoutMs: day }),
+    ]
+    hand.jobs.work('q', handler, { skipsTime: true })
+    assert.deepEqual(await (await jobs.submit('q')).result(), [1, true, null])
+  },
+}
