@@ -13,7 +13,7 @@ import {
 } from './harness.ts'
 import { baselineTitle, besideBaseline } from './jobs/baseline.ts'
 import { Crew, type Place, type Turn } from './jobs/crew.ts'
-import { sleeping, stepping, stepsTitle } from './jobs/workflows.ts'
+import { growth, growthTitle, sleeping, stepping, stepsTitle } from './jobs/workflows.ts'
 
 const rivals = { bullmq: 'BullMQ', jetStream: 'JetStream' } as const
 const peers = Object.values(rivals)
@@ -45,13 +45,20 @@ async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
   const asleep = sleepers.filter(
     ({ title }) => only === '' || (/asleep/.test(only) && title.includes(only)),
   )
+  if (only.startsWith(growthTitle)) return yield* growth(options)
   if (
     only === '' ||
-    ![backlog, keyed, stepsTitle, baselineTitle, ...asleep.map(({ title }) => title)].some(
-      (title) => title.includes(only),
-    )
+    ![
+      backlog,
+      keyed,
+      stepsTitle,
+      baselineTitle,
+      growthTitle,
+      ...asleep.map(({ title }) => title),
+    ].some((title) => title.includes(only))
   )
     yield* running(options, ['submitter', 'third', 'Redis', 'NATS'])
+  if (growthTitle.includes(only)) yield* growth(options)
   const baseline = process.env.MYELIN_BASELINE
   if (baseline && baselineTitle.includes(only)) yield* besideBaseline(baseline)
   if (stepsTitle.includes(only)) yield* stepping(options)

@@ -42,6 +42,28 @@ async function takeSteps(step: Step, input: string): Promise<string> {
   return value
 }
 
+/** Each turn is a step of 4 kB, and a sleep that ends the run. */
+async function takeTurns({ input, step, sleep }: RunningJob<number>): Promise<number> {
+  let length = 0
+  for (let turn = 0; turn < input; turn += 1) {
+    length += (await step(`model ${turn}`, () => 'x'.repeat(4000))).length
+    await sleep(`pause ${turn}`, 0)
+  }
+  return length
+}
+
+async function fanOut(
+  count: number,
+  start: (name: string, input: string) => Promise<unknown>,
+): Promise<number> {
+  const given = Array.from({ length: count }, (_, at) => inputs[at % inputs.length] as string)
+  assert.deepEqual(
+    await Promise.all(given.map((input, at) => start(`${at}`, input))),
+    given.map(handle),
+  )
+  return count
+}
+
 async function* waitForAbort({ signal, attempt }: RunningJob): AsyncGenerator<unknown> {
   aborted = Promise.withResolvers()
   yield { pid: process.pid, attempt, atMs: nowMs() }
@@ -85,6 +107,12 @@ serve({
       concurrency,
       at,
     })
+    agent.jobs.work<number>('turns', takeTurns, { at })
+    agent.jobs.work<number>(
+      'fan-out',
+      ({ input, child }) => fanOut(input, (name, text) => child(name, 'bench', text)),
+      { at },
+    )
     agent.jobs.work('wait', waitForAbort, { at })
     agent.jobs.work<number>(
       'parts',
@@ -116,6 +144,13 @@ serve({
     const call = async (input: string) => assert.equal(await workflow(input), input)
     return stepsCount * (await repeat(flying, () => nowMs() >= untilMs, call)).perSecond
   },
+  async turns(count: number) {
+    assert.equal(await (await agent.jobs.submit('turns', count, { at })).result(), 4000 * count)
+  },
+  async children(count: number) {
+    assert.equal(await (await agent.jobs.submit('fan-out', count, { at })).result(), count)
+  },
+  plainJobs: (count: number) => fanOut(count, (_, input) => run(input)),
   /** Lets so many more jobs sleep, half of them with a deadline, and lists them. The worker stays. */
   async sleep(count: number) {
     const { jobs } = agent

@@ -2,7 +2,7 @@
 
 import { setTimeout } from 'node:timers/promises'
 import { describeError } from '@myelin/base'
-import type { BenchOptions, Contest } from '../harness.ts'
+import type { BenchOptions, Contender, Contest } from '../harness.ts'
 import { Crew, type Place } from './crew.ts'
 
 export const stepsTitle = 'stored steps'
@@ -33,6 +33,56 @@ export async function* stepping({ isQuick, note }: BenchOptions): AsyncGenerator
         ),
       }
     }
+  }
+}
+
+export const growthTitle = 'cost of long workflows'
+
+/** The processor time of a long loop beside a short one, and of children beside plain jobs, with that of a broker. */
+export async function* growth({ isQuick, note, only = '' }: BenchOptions): AsyncGenerator<Contest> {
+  const [turns, children] = isQuick ? [5, 50] : [300, 1000]
+  for (const place of ['submitter', 'Redis', 'NATS'] as const) {
+    const where = `${growthTitle} in ${place === 'submitter' ? 'SQLite' : place}`
+    if (!where.includes(only) && !only.startsWith(where)) continue
+    await using crew = await Crew.myelin(place).catch(
+      (error) => void note?.(`${where} is left out: ${describeError(error)}`),
+    )
+    if (crew === undefined) continue
+    const costOf = (call: string, count: number) => async (): Promise<number[]> => {
+      const beforeUs = crew.usedUs
+      await crew.submitter.ask(call, count)
+      return [(crew.usedUs - beforeUs) / 1000]
+    }
+    const contest = (
+      what: string,
+      own: () => Promise<number[]>,
+      peer: Contender,
+      atMost: number,
+    ): Contest => ({
+      title: `${where}, ${what}`,
+      metrics: [
+        {
+          metric: `processor time, ${where}, ${what}`,
+          unit: 'ms',
+          goals: [{ peer: peer.name, atMost }],
+        },
+      ],
+      contenders: [{ name: 'myelin', sample: own }, peer],
+    })
+    const tenth = { name: 'a tenth of the turns', sample: costOf('turns', turns) }
+    yield contest(
+      `${(10 * turns).toLocaleString('en-US')} turns`,
+      costOf('turns', 10 * turns),
+      tenth,
+      12,
+    )
+    const plain = { name: 'plain jobs', sample: costOf('plainJobs', children) }
+    yield contest(
+      `${children.toLocaleString('en-US')} children`,
+      costOf('children', children),
+      plain,
+      3,
+    )
   }
 }
 
