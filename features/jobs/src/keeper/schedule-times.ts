@@ -1,9 +1,10 @@
 // The times of a schedule, in every backend. Pure.
 
 import { describeError } from '@myelin/base'
-import { CronExpressionParser } from 'cron-parser'
+import { type CronExpression, CronExpressionParser } from 'cron-parser'
 import type { Schedule } from '../backend.ts'
 import { jobError } from '../errors.ts'
+import { ZoneTimes } from './zone-times.ts'
 
 /** How far back a schedule that has missed its time begins to count, and how many times it passes at most. */
 const lookBack = { ms: 3 * 3_600_000, times: 8 } as const
@@ -11,16 +12,21 @@ const lookBack = { ms: 3 * 3_600_000, times: 8 } as const
 /** The first time after this one. Throws `JOB_INPUT` for a schedule that is malformed or has none. */
 export function nextTimeMs({ cron, timeZone }: Schedule, afterMs: number): number {
   try {
-    // The library would also take "local", which differs between agents.
-    const tz = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
-    const options = { currentDate: new Date(afterMs), tz, hashSeed: cron }
-    const nextMs = CronExpressionParser.parse(cron, options).next().getTime()
+    const nextMs = nextIn(new ZoneTimes(timeZone), cron, afterMs)
     if (nextMs > afterMs) return nextMs
     throw new Error('it has no later time')
   } catch (cause) {
     const message = `the schedule "${cron}" in ${timeZone} cannot be used: ${describeError(cause)}`
     throw jobError('JOB_INPUT', message, cause)
   }
+}
+
+function nextIn(zone: ZoneTimes, cron: string, afterMs: number): number {
+  const parse = (wallMs: number): CronExpression =>
+    CronExpressionParser.parse(cron, { currentDate: new Date(wallMs), tz: 'UTC', hashSeed: cron })
+  const next = (wallMs: number): number => parse(wallMs).next().getTime()
+  const isHourly = parse(afterMs).fields.hour.values.length === 24
+  return isHourly ? zone.nextHourlyMs(next, afterMs) : zone.nextMs(next, afterMs)
 }
 
 /** It counts from before now, since from within an hour that repeats, a time would come a second time. */
