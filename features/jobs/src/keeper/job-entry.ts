@@ -7,7 +7,7 @@ import { isEnd } from '../backend.ts'
 import { orderingId } from '../job-rules.ts'
 import { journalLane } from '../limits.ts'
 import { emptyJournal, type JournalState } from './journal-state.ts'
-import { nextTimeMs } from './schedule-times.ts'
+import { nextTimeMs, withHashedTimes } from './schedule-times.ts'
 
 export interface JobEntry
   extends Pick<
@@ -93,7 +93,8 @@ function heldBack(
   order: JobOrder,
   nowMs: number,
 ): Pick<JobEntry, 'state' | 'dueMs' | 'journal'> | undefined {
-  const { queue, orderingKey, delayMs, schedule } = order
+  const { queue, orderingKey, delayMs } = order
+  const schedule = order.schedule && withHashedTimes(order.schedule, order.id)
   if (schedule !== undefined)
     return {
       state: 'delayed',
@@ -116,7 +117,8 @@ export function hasScheduleOf(entry: JobEntry, order: JobOrder): boolean {
   const [own, given] = [entry.journal?.schedule, order.schedule]
   if (own === undefined || given === undefined) return own === given
   const terms = ['priority', 'attempts', 'backoffMs', 'timeLimitMs', 'lane'] as const
-  const isSameTime = own.cron === given.cron && own.timeZone === given.timeZone
+  const crons = [given.cron, withHashedTimes(given, order.id).cron]
+  const isSameTime = crons.includes(own.cron) && own.timeZone === given.timeZone
   return isSameTime && terms.every((term) => entry[term] === order[term])
 }
 

@@ -4,6 +4,7 @@ import { describeError } from '@myelin/base'
 import { type CronExpression, CronExpressionParser } from 'cron-parser'
 import type { Schedule } from '../backend.ts'
 import { jobError } from '../errors.ts'
+import { cronBytesMax } from '../limits.ts'
 import { ZoneTimes } from './zone-times.ts'
 
 /** How far back a schedule that has missed its time begins to count, and how many times it passes at most. */
@@ -19,6 +20,28 @@ export function nextTimeMs({ cron, timeZone }: Schedule, afterMs: number): numbe
     const message = `the schedule "${cron}" in ${timeZone} cannot be used: ${describeError(cause)}`
     throw jobError('JOB_INPUT', message, cause)
   }
+}
+
+/**
+ * Replaces each `H` by values that follow from the id of the schedule. They are stored, so all agents agree
+ * on them. A stored `H` follows from its expression alone, and has to keep its times.
+ */
+export function withHashedTimes(schedule: Schedule, id: string): Schedule {
+  const given = schedule.cron.split(/ +/)
+  if (!given.some(isHashed)) return schedule
+  try {
+    const parsed = CronExpressionParser.parse(schedule.cron, { hashSeed: id, tz: 'UTC' })
+    const values = parsed.stringify(true).split(' ').slice(-given.length)
+    const cron = given.map((field, at) => (isHashed(field) ? values[at] : field)).join(' ')
+    return cron.length <= cronBytesMax ? { ...schedule, cron } : schedule
+  } catch {
+    // `nextTimeMs` says what is wrong with it.
+    return schedule
+  }
+}
+
+function isHashed(field: string): boolean {
+  return /(?:^|,)H/.test(field)
 }
 
 function nextIn(zone: ZoneTimes, cron: string, afterMs: number): number {

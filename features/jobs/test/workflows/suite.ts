@@ -8,6 +8,7 @@ import type { Agents, Cases } from './cases.ts'
 import { childCases } from './child-cases.ts'
 import { liveCases } from './live-cases.ts'
 import { queueCases } from './queue-cases.ts'
+import { scheduleCases } from './schedule-cases.ts'
 import { stepCases } from './step-cases.ts'
 import { waitCases } from './wait-cases.ts'
 
@@ -20,6 +21,7 @@ export function workflowSuite(
     ...waitCases,
     ...childCases,
     ...queueCases,
+    ...scheduleCases,
     ...attemptCases,
     ...answerCases,
     ...liveCases,
