@@ -169,7 +169,7 @@ export const retryLane = lanesCount + 1
 export const journalLane = retryLane + 1
 /** The next jobs of each lane with keys that a keeper has in memory. */
 export const cachedTurnsMax = 16
-/** The queues of one keeper, and the workers that one peer has there. */
+/** The queues with unfinished jobs at one keeper, and the workers that one peer has there. */
 export const queuesMax = 1000
 export const workersPerPeerMax = 256
 export const listedDefault = 100

@@ -2,7 +2,7 @@
 
 import { withDeadline } from '@myelin/base'
 import type { JobState, QueueBackend, QueueStatus } from '../backend.ts'
-import { tallyOf } from '../keeper/job-rows.ts'
+import { tallyOf } from '../keeper/queue-tallies.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
 import type { BrokerLink } from './broker-link.ts'
 import type { BrokerRates } from './broker-rates.ts'

@@ -41,7 +41,7 @@ export class JobDraft {
     const nothing = () => {}
     const storedLength = entry.journal?.length ?? 0
     return {
-      tallies: new Map(),
+      tallies: { isActive: () => true, hasRoomFor: () => true },
       running: () => [],
       due: () => [],
       lanes: () => new Set(),

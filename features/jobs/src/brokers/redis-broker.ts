@@ -3,7 +3,7 @@
 import type { RedisLink } from '@myelin/engines/brokers'
 import type { JobFilter } from '../backend.ts'
 import { hasCode } from '../errors.ts'
-import { tallyOf } from '../keeper/job-rows.ts'
+import { tallyOf } from '../keeper/queue-tallies.ts'
 import {
   type Broker,
   type Change,

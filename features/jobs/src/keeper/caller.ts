@@ -31,7 +31,10 @@ export function heldBy(states: JobStates, { agent, queue }: Reporter, hold: Hold
   return entry
 }
 
-export function maySee(caller: Caller, { queue, submitter }: JobEntry): boolean {
+export function maySee(
+  caller: Caller,
+  { queue, submitter }: Pick<JobEntry, 'queue' | 'submitter'>,
+): boolean {
   const reach = caller.reach(queue)
   return reach === 'all' || (reach === 'own' && submitter === caller.agent)
 }

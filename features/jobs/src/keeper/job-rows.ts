@@ -5,28 +5,28 @@
 
 import type { SQLInputValue } from 'node:sqlite'
 import { describeError } from '@myelin/base'
-import { Database, GroupCommit, type Row } from '@myelin/storage'
+import { Database, GroupCommit } from '@myelin/storage'
 import { type JobFilter, type JobState, jobStates } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
 import type { JobEntry } from './job-entry.ts'
 import { changingOf, entryOf, format, insert, update } from './job-schema.ts'
 import { JobValues } from './job-values.ts'
 import { QueueLimits } from './queue-limits.ts'
+import { QueueTallies } from './queue-tallies.ts'
 import { type Turn, TurnCache } from './turn-cache.ts'
 
 const newest = `SELECT seq FROM job INDEXED BY job_age
   WHERE state = ?1 AND queue = ?2 AND seq < ?3 AND (?4 IS NULL OR submitter = ?4) ORDER BY seq DESC LIMIT ?5`
 
-export type Tally = Record<JobState, number>
+const scannedMax = 1000
 
 export class JobRows {
   readonly values: JobValues
   readonly limits: QueueLimits
-  readonly tallies = new Map<string, Tally>()
+  readonly tallies: QueueTallies
   readonly paused = new Set<string>()
   readonly #database: Database
   readonly #commits: GroupCommit
-  readonly #changed = new Set<string>()
   readonly #turns = new TurnCache((queue, lane, limit) => this.#readTurns(queue, lane, limit))
   #lastSeq: number
 
@@ -39,7 +39,7 @@ export class JobRows {
     const parts = {
       database: database.sqlite,
       path: path ?? '',
-      flush: () => this.#writeTallies(),
+      flush: () => this.tallies.write(),
       committed: () => () => {},
       failed: (cause: unknown) => {
         const error = storeError('written', path, cause)
@@ -48,8 +48,7 @@ export class JobRows {
       },
     }
     const inMemory = { sync: async () => {}, close: () => {} }
-    for (const [queue, ...counts] of database.rows('SELECT * FROM tally'))
-      this.tallies.set(String(queue), tallyOf(counts))
+    this.tallies = new QueueTallies(database)
     for (const [queue] of database.rows('SELECT queue FROM paused')) this.paused.add(String(queue))
     this.#lastSeq = Number(database.rows('SELECT max(seq) FROM job')[0]?.[0] ?? 0)
     this.limits = new QueueLimits(database, (sql, values) => this.#run(sql, values))
@@ -108,7 +107,7 @@ export class JobRows {
     const fixed = [seq, id, queue, submitter, createdMs, lane, priority, attempts, backoffMs]
     const more = [entry.timeLimitMs ?? null, entry.keepMs, entry.trace ?? null]
     this.#run(insert, [...fixed, ...more, ...changingOf(entry)])
-    this.#count(queue, entry.state, 1)
+    this.tallies.count(queue, entry.state, 1)
     this.#turns.changed(entry)
   }
 
@@ -117,14 +116,14 @@ export class JobRows {
     this.#run(update, [...changingOf(entry), entry.seq])
     if (before === 'waiting' || entry.state === 'waiting') this.#turns.changed(entry)
     if (before === entry.state) return
-    this.#count(entry.queue, entry.state, 1)
-    this.#count(entry.queue, before, -1)
+    this.tallies.count(entry.queue, entry.state, 1)
+    this.tallies.count(entry.queue, before, -1)
   }
 
   delete(entry: JobEntry): void {
     this.#run('DELETE FROM job WHERE seq = ?', [entry.seq])
     this.values.delete(entry.seq)
-    this.#count(entry.queue, entry.state, -1)
+    this.tallies.count(entry.queue, entry.state, -1)
   }
 
   setPaused(queue: string, isPaused: boolean): void {
@@ -203,8 +202,7 @@ export class JobRows {
     const seqs: number[] = []
     for (const [queue, owner] of owners)
       for (const one of states) {
-        const count = this.tallies.get(queue)?.[one] ?? 0
-        if (count === 0) continue
+        if (this.tallies.of(queue)[one] === 0) continue
         const filter = [jobStates.indexOf(one), queue, beforeSeq, owner ?? null, limit]
         for (const [seq] of this.#database.rows(newest, filter)) seqs.push(seq as number)
       }
@@ -214,6 +212,30 @@ export class JobRows {
       .map((seq) => this.at(seq))
   }
 
+  /** The same without the names of the queues. It may have to look at every job. */
+  scan(
+    { state, limit }: Pick<JobFilter, 'state' | 'limit'>,
+    beforeSeq: number,
+    isWanted: (job: Pick<JobEntry, 'queue' | 'submitter'>) => boolean,
+  ): readonly JobEntry[] {
+    const sql = `SELECT seq, queue, submitter FROM job NOT INDEXED
+      WHERE seq < ?1 AND (?2 IS NULL OR state = ?2) ORDER BY seq DESC LIMIT ?3`
+    const found: JobEntry[] = []
+    for (let seq = beforeSeq; ; ) {
+      const rows = this.#database.rows(sql, [
+        seq,
+        state ? jobStates.indexOf(state) : null,
+        scannedMax,
+      ])
+      for (const [at, queue, submitter] of rows) {
+        seq = at as number
+        if (isWanted({ queue, submitter } as JobEntry)) found.push(this.at(seq))
+        if (found.length === limit) return found
+      }
+      if (rows.length < scannedMax) return found
+    }
+  }
+
   #entries(sql: string, values: readonly SQLInputValue[]): readonly JobEntry[] {
     return this.#database.rows(sql, values).map(entryOf)
   }
@@ -221,28 +243,6 @@ export class JobRows {
   #run(sql: string, values: readonly SQLInputValue[]): void {
     this.#commits.write(() => this.#database.run(sql, values))
   }
-
-  #count(queue: string, state: JobState, by: number): void {
-    const tally = this.tallies.get(queue) ?? tallyOf([])
-    tally[state] += by
-    if (tally[state] === 0 && jobStates.every((one) => tally[one] === 0)) this.tallies.delete(queue)
-    else this.tallies.set(queue, tally)
-    this.#changed.add(queue)
-  }
-
-  #writeTallies(): void {
-    for (const queue of this.#changed) {
-      const tally = this.tallies.get(queue)
-      const counts = tally && jobStates.map((state) => tally[state])
-      if (counts === undefined) this.#database.run('DELETE FROM tally WHERE queue = ?', [queue])
-      else this.#database.run('REPLACE INTO tally VALUES (?, ?, ?, ?, ?, ?, ?)', [queue, ...counts])
-    }
-    this.#changed.clear()
-  }
-}
-
-export function tallyOf(counts: Row): Tally {
-  return Object.fromEntries(jobStates.map((state, i) => [state, Number(counts[i] ?? 0)])) as Tally
 }
 
 function storeError(verb: string, path: string | undefined, cause: unknown): JobError {

@@ -48,8 +48,9 @@ import { emptyJournal, journalObjection, type Objection, type ParentLink } from 
 export interface StateRows
   extends Pick<
     JobRows,
-    'tallies' | 'running' | 'find' | 'lanes' | 'due' | 'nextSeq' | 'insert' | 'update' | 'delete'
+    'running' | 'find' | 'lanes' | 'due' | 'nextSeq' | 'insert' | 'update' | 'delete'
   > {
+  readonly tallies: Pick<JobRows['tallies'], 'isActive' | 'hasRoomFor'>
   readonly values: Pick<
     JobRows['values'],
     | `put${'Input' | 'Checkpoint' | 'Result' | 'Parts' | 'Entries'}`
@@ -97,8 +98,11 @@ export class JobStates<Rows extends StateRows = JobRows> {
 
   /** Those in which jobs may wait. The caller removes the empty ones. */
   lanesOf(queue: string): Set<number> {
+    const { tallies } = this.rows
+    if (this.#lanes.size > 2 * queuesMax)
+      for (const name of this.#lanes.keys()) if (!tallies.isActive(name)) this.#lanes.delete(name)
     const lanes = this.#lanes.get(queue) ?? this.rows.lanes(queue)
-    if (this.rows.tallies.has(queue)) this.#lanes.set(queue, lanes)
+    this.#lanes.set(queue, lanes)
     return lanes
   }
 
@@ -114,8 +118,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
 
   add(order: JobOrder, submitter: AgentId, parent?: ParentLink): void {
     const { rows } = this
-    if (rows.tallies.size >= queuesMax && !rows.tallies.has(order.queue))
-      throw jobError('JOB_FULL', `the keeper has ${queuesMax} queues; use one of them`)
+    this.#requireRoomFor(order.queue)
     const entry = newEntry(order, rows.nextSeq(), submitter, this.#nowMs)
     adopt(entry, parent)
     rows.insert(entry)
@@ -259,6 +262,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
   /** With `from`, the step or wait of that name and all that were stored after it begin again. */
   retry(entry: JobEntry, from?: string): void {
     if (entry.state !== 'dead' && entry.state !== 'cancelled') return
+    this.#requireRoomFor(entry.queue)
     if (from !== undefined) this.journals.append(entry, [noteEntry('rewind', from, undefined)])
     entry.attempt = 0
     entry.history = firstHistory(entry.history?.extras?.isAttemptsSet)
@@ -297,7 +301,6 @@ export class JobStates<Rows extends StateRows = JobRows> {
   delete(entry: JobEntry): void {
     this.cancel(entry)
     this.rows.delete(entry)
-    if (!this.rows.tallies.has(entry.queue)) this.#lanes.delete(entry.queue)
   }
 
   /** Whether a reader has something to learn. */
@@ -318,6 +321,12 @@ export class JobStates<Rows extends StateRows = JobRows> {
 
   get #nowMs(): number {
     return Math.floor(this.#parts.clock.wallMs())
+  }
+
+  #requireRoomFor(queue: string): void {
+    if (this.rows.tallies.hasRoomFor(queue)) return
+    const message = `the keeper has ${queuesMax} queues with unfinished jobs; use one of them`
+    throw jobError('JOB_FULL', message)
   }
 
   #sleep(entry: JobEntry, sleep: Sleep, remark: string | undefined): void {

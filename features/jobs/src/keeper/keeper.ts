@@ -27,7 +27,6 @@ import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } fro
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
 import { followUp, startChildren, startScheduled } from './job-family.ts'
-import { tallyOf } from './job-rows.ts'
 import type { JobStates } from './job-states.ts'
 import { JournalCalls } from './journal-calls.ts'
 import { Leases, type Registration } from './leases.ts'
@@ -159,17 +158,20 @@ export class Keeper {
 
   async list(caller: Caller, filter: JobFilter): Promise<readonly JobStatus[]> {
     return await this.#store.confirm((states) => {
-      const { queue, before } = filter
+      const { queue, before, state } = filter
+      const { rows } = states
       const owners = new Map<string, AgentId | undefined>()
-      for (const name of queue === undefined ? states.rows.tallies.keys() : [queue]) {
+      for (const name of queue === undefined ? rows.tallies.names : [queue]) {
         const reach = caller.reach(name)
         if (reach !== 'none') owners.set(name, reach === 'own' ? caller.agent : undefined)
       }
       const beforeSeq =
         before === undefined ? Number.MAX_SAFE_INTEGER : findFor(states, caller, before).seq
-      return states.rows
-        .list(filter, beforeSeq, owners)
-        .map((entry) => ({ ...this.#statusOf(entry), stack: undefined }))
+      const isNamed = rows.tallies.isComplete || queue !== undefined || (state && !isEnd(state))
+      const entries = isNamed
+        ? rows.list(filter, beforeSeq, owners)
+        : rows.scan(filter, beforeSeq, (job) => maySee(caller, job))
+      return entries.map((entry) => ({ ...this.#statusOf(entry), stack: undefined }))
     })
   }
 
@@ -213,13 +215,13 @@ export class Keeper {
     const { tallies, paused, limits } = this.#store.use(({ rows }) => rows)
     const { dispatchers } = this.#leases
     const names = [
-      ...new Set([...tallies.keys(), ...dispatchers.keys(), ...paused, ...limits.rates.keys()]),
+      ...new Set([...tallies.names, ...dispatchers.keys(), ...paused, ...limits.rates.keys()]),
     ].sort()
     return names
       .filter((queue) => caller?.reach(queue) !== 'none')
       .map((queue) => ({
         queue,
-        ...(tallies.get(queue) ?? tallyOf([])),
+        ...tallies.of(queue),
         isPaused: paused.has(queue),
         rateLimit: limits.rates.get(queue)?.limit,
         workers: Array.from(

@@ -82,7 +82,8 @@ export class Leases {
 
   /** Makes the leases agree with a store that has just been opened. */
   load(states: JobStates, { isStart }: { readonly isStart: boolean }): void {
-    if (isStart && states.rows.tallies.size > 0) this.#restartMs = this.#parts.clock.monotonicMs()
+    if (isStart && states.rows.tallies.names.length > 0)
+      this.#restartMs = this.#parts.clock.monotonicMs()
     const known = [...this.#ending, ...this.#runs.values()]
     for (const run of known) this.#drop(run)
     this.#ending.clear()
