@@ -3,10 +3,11 @@
 import { hexEncode, type Random, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
-import type { Position } from './backend.ts'
+import type { JobOrder, Position } from './backend.ts'
 import { batchBytes, batchPartsMax, lanesCount, marksMax } from './limits.ts'
 
 export const jobIdPattern = /^[0-9a-f]{32}$/
+const queueSchedulePrefix = 'ffffffff'
 
 /** It begins with the time, so that new jobs lie side by side in an index. */
 export function newJobId(nowMs: number, random: Random): string {
@@ -20,11 +21,29 @@ export function keyedJobId(submitter: AgentId, queue: string, key: string): stri
   return `f${hexEncode(sha256(utf8Encode(`myelin job ${submitter} ${queue} ${key}`))).slice(0, 31)}`
 }
 
+/** The id of a schedule that belongs to its queue. No submitter is part of it. */
+export function queueScheduleId(queue: string, key: string): string {
+  const hash = hexEncode(sha256(utf8Encode(`myelin schedule ${queue} ${key}`)))
+  return queueSchedulePrefix + hash.slice(0, 32 - queueSchedulePrefix.length)
+}
+
+/** Whether a schedule with this id belongs to its queue. */
+export function isQueueScheduleId(id: string): boolean {
+  return id.startsWith(queueSchedulePrefix)
+}
+
+export function belongsToQueue({ id, queue, idempotencyKey: key, schedule }: JobOrder): boolean {
+  return schedule !== undefined && key !== undefined && id === queueScheduleId(queue, key)
+}
+
 /** A later job with the parent's idempotency key has the same id, and other children. */
 export function childJobId(parent: { id: string; createdMs: number }, name: string): string {
   const text = `myelin child ${parent.id} ${parent.createdMs} ${name}`
   return `f${hexEncode(sha256(utf8Encode(text))).slice(0, 31)}`
 }
+
+/** What keepers of all versions answer if `isIdOfOrder` is false. */
+export const foreignId = 'the id does not belong to the job'
 
 export function isIdOfOrder(
   submitter: AgentId,

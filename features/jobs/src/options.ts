@@ -50,6 +50,11 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
   readonly cron?: string | undefined
   /** The IANA time zone of `cron`. The default is UTC. */
   readonly timeZone?: string | undefined
+  /**
+   * Whose name the `idempotencyKey` of a schedule is. With `'queue'`, all agents that submit it get one schedule,
+   * and need the right to manage the queue. The default is `'submitter'`.
+   */
+  readonly keyScope?: (typeof keyScopes)[number] | undefined
   /** The span that leads to the job, as the header `traceparent` has it. */
   readonly trace?: string | undefined
 }
@@ -120,6 +125,7 @@ export interface ReceiveOptions {
   readonly timeoutMs?: number | undefined
 }
 
+export const keyScopes = ['submitter', 'queue'] as const
 export const deletableStates = jobStates.filter((state) => state !== 'running')
 
 export const queuePattern = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.:/-]*$/u
@@ -209,6 +215,7 @@ export const submitRules: OptionRules<SubmitOptions> = {
     zonePattern,
     limits.cronBytesMax,
   ),
+  keyScope: is.oneOf(...keyScopes),
   trace: text('the value of a header traceparent', tracePattern),
 }
 

@@ -25,7 +25,7 @@ import {
   type SentMessage,
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
-import { resume } from '../job-rules.ts'
+import { belongsToQueue, resume } from '../job-rules.ts'
 import { hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { viewOf } from '../keeper/journal-state.ts'
@@ -45,6 +45,7 @@ import { JobNews } from './job-news.ts'
 import { orderLeaf, scheduleTask } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
 import { Maintenance } from './maintenance.ts'
+import { takeOver } from './queue-schedules.ts'
 import { type Found, RecordStore } from './record-store.ts'
 import { canReplay, WorkerRegistry } from './worker-registry.ts'
 
@@ -112,16 +113,35 @@ export class BrokerBackend implements QueueBackend {
       const found = written ?? (await records.get(name))
       if (found === undefined) throw records.undecided()
       const { entry, task: known } = found.record
+      const isSame = equalConstantTime(known, task) && hasScheduleOf(entry, order)
       if (records.isExpired(found)) await records.remove(found)
-      else if (
-        entry.submitter !== this.#parts.self ||
-        !equalConstantTime(known, task) ||
-        !hasScheduleOf(entry, order)
-      )
-        throw conflict(order)
+      else if (belongsToQueue(order) && entry.submitter !== this.#parts.self) {
+        if (await this.#share(found, order, isSame ? signed : undefined)) return
+      } else if (entry.submitter !== this.#parts.self || !isSame) throw conflict(order)
       // A job with an ordering key has its place before the next is submitted.
       else return void (await records.followUp(found))
     }
+  }
+
+  /** Takes over a schedule of the queue that another agent has submitted, if `signed` fits it. False asks for another look. */
+  async #share(found: Found, order: JobOrder, signed: Uint8Array | undefined): Promise<boolean> {
+    const { self, mayManage, credentials } = this.#parts
+    const { id, state, submitter } = found.record.entry
+    if (signed !== undefined) {
+      // Workers would refuse the signature of this agent.
+      const hasLapsed = credentials.own && credentials.expiresMs <= this.link.clock.wallMs()
+      if (hasLapsed || this.#exchange.isRevoked(self)) return true
+      return (
+        (await takeOver(this.#records, found, { order, submitter: self, signed })) !== undefined
+      )
+    }
+    const isManager = await this.#exchange.admits(submitter, () =>
+      mayManage(submitter, order.queue),
+    )
+    // An agent that is unknown here, or has left, may have had the right.
+    if (isManager || credentials.refusalOf(submitter) !== undefined) throw conflict(order)
+    await this.#records.delete({ id, state })
+    return false
   }
 
   async read({ id, from }: PageQuery, signal: AbortSignal | undefined): Promise<Page> {

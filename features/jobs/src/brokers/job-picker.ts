@@ -26,6 +26,7 @@ export interface PickerParts {
   readonly exchange: CredentialExchange
   /** Whether the rules of this agent let its workers run the jobs of that one. */
   mayGive(submitter: AgentId, queue: string): boolean
+  mayManage(agent: AgentId, queue: string): boolean
 }
 
 interface Rest extends Omit<Picked, 'jobs'> {

@@ -13,7 +13,7 @@ import { jobError } from '../errors.ts'
 import { Job } from '../job.ts'
 import { termsOf } from '../job-order.ts'
 import type { JobParts } from '../job-parts.ts'
-import { keyedJobId, newJobId } from '../job-rules.ts'
+import { keyedJobId, newJobId, queueScheduleId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
 import { LocalBackend } from '../keeper/local-backend.ts'
 import * as limits from '../limits.ts'
@@ -383,10 +383,12 @@ export class Jobs {
     checkQueue(queue)
     checkOptions('jobs.submit', options, submitRules)
     const { fabric, clock, random, settings } = this.#host
-    const { idempotencyKey: key } = options
+    const { idempotencyKey: key, keyScope } = options
+    const idOf = (name: string) =>
+      keyScope === 'queue' ? queueScheduleId(queue, name) : keyedJobId(fabric.id, queue, name)
     return {
       ...termsOf(queue, input, options),
-      id: key === undefined ? newJobId(clock.wallMs(), random) : keyedJobId(fabric.id, queue, key),
+      id: key === undefined ? newJobId(clock.wallMs(), random) : idOf(key),
       keepMs: options.keepMs ?? settings.jobs.keepMs,
     }
   }

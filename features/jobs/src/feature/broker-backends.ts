@@ -6,7 +6,7 @@ import type { BrokerBackend } from '../brokers/broker-backend.ts'
 import type { Overview } from '../overview.ts'
 import { signingInTurns } from '../result-signing.ts'
 import type { JobsHost } from './host.ts'
-import { isBrokerAddress, workType } from './names.ts'
+import { isBrokerAddress, manageType, workType } from './names.ts'
 import { mayGive, maySend } from './rights.ts'
 
 /** How long health waits for new figures, in ms. A whole report may take two seconds. */
@@ -95,6 +95,7 @@ export class BrokerBackends {
       credentials: this.#host.core.credentials,
       sign: signingInTurns(home.keys, clock),
       mayGive: (agent, queue) => mayGive(this.#host, agent, queue),
+      mayManage: maySend(this.#host, manageType),
       mayWork: maySend(this.#host, workType),
     })
     this.#open.add(backend)

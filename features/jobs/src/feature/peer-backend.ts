@@ -20,7 +20,8 @@ import type {
   SentAnswer,
   SentMessage,
 } from '../backend.ts'
-import { closed, jobError } from '../errors.ts'
+import { closed, hasCode, jobError } from '../errors.ts'
+import { belongsToQueue, foreignId } from '../job-rules.ts'
 import { rpcIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
 import { ReadAhead } from '../rpc/page-chains.ts'
@@ -62,10 +63,16 @@ export class PeerBackend implements QueueBackend {
       (order.orderingKey ?? order.schedule) === undefined ? calls.submit : calls.submitExtended
     const submit = (form: typeof call): Promise<void> =>
       this.#call(form, order, { queue: order.queue })
-    if (!order.isAttemptsSet) return submit(call)
-    return submit(calls.submitCounted).catch((error: unknown) =>
-      isUnknownCall(error) ? submit(call) : Promise.reject(error),
-    )
+    const submitting = order.isAttemptsSet
+      ? submit(calls.submitCounted).catch((error: unknown) =>
+          isUnknownCall(error) ? submit(call) : Promise.reject(error),
+        )
+      : submit(call)
+    return submitting.catch((error: unknown) => {
+      if (!belongsToQueue(order) || !hasCode(error, 'JOB_INPUT') || error.message !== foreignId)
+        throw error
+      throw jobError('JOB_INPUT', 'the keeper knows no schedules of a queue; upgrade it', error)
+    })
   }
 
   /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */

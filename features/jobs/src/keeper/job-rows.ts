@@ -126,6 +126,10 @@ export class JobRows {
     this.tallies.count(entry.queue, entry.state, -1)
   }
 
+  setSubmitter(id: string, submitter: string): void {
+    this.#run('UPDATE job SET submitter = ? WHERE id = ?', [submitter, id])
+  }
+
   setPaused(queue: string, isPaused: boolean): void {
     const sql = isPaused ? 'REPLACE INTO paused VALUES (?)' : 'DELETE FROM paused WHERE queue = ?'
     this.#run(sql, [queue])

@@ -24,7 +24,7 @@ import {
   type Sleep,
 } from '../backend.ts'
 import { cancelledJob, hasCode, jobError, lostLease } from '../errors.ts'
-import { nextFence, resume, withMark } from '../job-rules.ts'
+import { belongsToQueue, nextFence, resume, withMark } from '../job-rules.ts'
 import {
   cleanUpMsMin,
   freeRetriesMax,
@@ -111,7 +111,9 @@ export class JobStates<Rows extends StateRows = JobRows> {
     const entry = this.find(order.id)
     if (entry === undefined) return false
     const isOwn =
-      entry.submitter === submitter && entry.queue === order.queue && hasScheduleOf(entry, order)
+      (entry.submitter === submitter || belongsToQueue(order)) &&
+      entry.queue === order.queue &&
+      hasScheduleOf(entry, order)
     if (isOwn && equalBytes(this.rows.values.input(entry.seq), order.input)) return true
     throw conflict(order)
   }

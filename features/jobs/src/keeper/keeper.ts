@@ -18,7 +18,7 @@ import {
   type SentMessage,
 } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import { isIdOfOrder } from '../job-rules.ts'
+import { belongsToQueue, foreignId, isIdOfOrder, isQueueScheduleId } from '../job-rules.ts'
 import { queuesMax, sweptMax } from '../limits.ts'
 import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
@@ -90,9 +90,13 @@ export class Keeper {
 
   async submit({ agent, reach }: Caller, order: JobOrder): Promise<void> {
     requireRight(reach(order.queue) !== 'none', 'submit', order.queue)
-    if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', 'the id does not belong to the job')
+    if (belongsToQueue(order)) requireRight(reach(order.queue) === 'all', 'manage', order.queue)
+    else if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', foreignId)
     const isNew = await this.#store.confirm((states) => {
-      if (states.knows(order, agent)) return false
+      if (states.knows(order, agent)) {
+        if (belongsToQueue(order)) states.rows.setSubmitter(order.id, agent)
+        return false
+      }
       this.#store.reserve(agent, rowBytes + order.input.length)
       states.add(order, agent)
       return true
@@ -307,10 +311,10 @@ export class Keeper {
     for (let [count, afterSeq] = [0, 0]; ; ) {
       const entries = await this.#store.confirm((states) => {
         const found = states.rows.unfinishedOf(submitter, afterSeq, sweptMax)
-        for (const { id } of found) states.cancel(states.find(id) as JobEntry)
+        for (const { id } of found.filter(isOwned)) states.cancel(states.find(id) as JobEntry)
         return found
       })
-      count += entries.length
+      count += entries.filter(isOwned).length
       if (entries.length < sweptMax) return count
       afterSeq = (entries.at(-1) as JobEntry).seq
     }
@@ -367,4 +371,9 @@ export class Keeper {
     for (const readers of [...this.#readers.values()])
       for (const reader of [...readers]) reader(undefined)
   }
+}
+
+/** A schedule that belongs to its queue waits for its next submitter. */
+function isOwned({ id, journal }: JobEntry): boolean {
+  return journal?.schedule === undefined || !isQueueScheduleId(id)
 }

@@ -11,7 +11,7 @@ export interface Agents {
   readonly hand: NodeAgent
   /** An agent that may manage the queues. */
   readonly manager: NodeAgent
-  worker(): Promise<NodeAgent>
+  worker(roles?: string[]): Promise<NodeAgent>
 }
 
 export type Cases = Readonly<Record<string, (agents: Agents) => Promise<void>>>

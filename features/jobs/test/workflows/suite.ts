@@ -40,7 +40,7 @@ export async function keeperCast(t: TestContext) {
   const jobs = { at: keeper.id }
   return {
     manager: keeper,
-    worker: () => guestOf(keeper, 'hand', { jobs, roles: ['worker'] }),
+    worker: (roles = ['worker']) => guestOf(keeper, 'hand', { jobs, roles }),
     submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
     hand: await guestOf(keeper, 'hand', { jobs, roles: ['worker', 'coordinator'] }),
   }

@@ -108,6 +108,7 @@ class Jobs:
         ordering_key: str | None = None,
         cron: str | None = None,
         time_zone: str | None = None,
+        key_scope: str | None = None,
         trace: str | None = None,
         timeout: float | None = None,
     ) -> Job:
@@ -126,6 +127,8 @@ class Jobs:
         :param ordering_key: jobs of the queue with the same key run one at a time, in order.
         :param cron: makes the job a schedule, which starts a copy of it at these times until it is deleted.
             It needs an ``idempotency_key``. The default for ``time_zone`` is UTC.
+        :param key_scope: with ``"queue"``, all agents that submit the key get one schedule. They need the
+            right to manage the queue. The default is ``"submitter"``.
         :param trace: the ``traceparent`` of the span that leads to the job.
         :param timeout: how long to try to reach the keeper. The default is 30.
         """
@@ -133,7 +136,7 @@ class Jobs:
         params |= given(delayMs=span(delay), backoffMs=span(backoff), keepMs=span_from(1, "keep", keep))
         params |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
         params |= given(idempotencyKey=idempotency_key, affinity=affinity, trace=trace)
-        params |= given(orderingKey=ordering_key, cron=cron, timeZone=time_zone)
+        params |= given(orderingKey=ordering_key, cron=cron, timeZone=time_zone, keyScope=key_scope)
         submitted = await self._call("job-submit", timeout, **params)
         return Job(self._agent, submitted["id"], queue, at)
 
