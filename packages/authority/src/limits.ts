@@ -37,6 +37,8 @@ export const listLifetimeMs = dayMs
 export const rootListLifetimeMs = 30 * dayMs
 /** Revoked certificates in one list. Each takes about 40 bytes. */
 export const listEntriesMax = 1_000_000
+/** Expired certificates that a list names besides, the latest first. */
+export const expiredEntriesMax = 10_000
 /** How long an OCSP response is valid. */
 export const ocspLifetimeMs = hourMs
 

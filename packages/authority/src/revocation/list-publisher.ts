@@ -17,6 +17,7 @@ import type { Issuer } from '../issuing/issuer.ts'
 import { issuerError } from '../issuing/issuer-table.ts'
 import type { IssuingParts } from '../issuing/issuing-parts.ts'
 import { clockSkewMs, listEntriesMax, listLifetimeMs, rootListLifetimeMs } from '../limits.ts'
+import { expiredEntries } from './expired-entries.ts'
 
 /** A signed revocation list. */
 export interface PublishedList {
@@ -133,12 +134,15 @@ export class ListPublisher {
     // §5.1.2.4).
     const thisUpdateMs = nowMs - clockSkewMs
     const nextUpdateMs = nowMs + (isRoot ? rootListLifetimeMs : listLifetimeMs)
-    const { number, revocations, rows } = await register.write(() => this.#take(label))
-    const revoked = rows.map(({ serial, revoked_ms, reason }) => ({
+    const { number, revocations, rows, expired } = await register.write(() =>
+      this.#take(label, nowMs),
+    )
+    const unexpired = rows.map(({ serial, revoked_ms, reason }) => ({
       serialNumber: serial as Uint8Array,
       revokedMs: Number(revoked_ms),
       reason: reason as RevocationReason,
     }))
+    const revoked = [...unexpired, ...expired.entries]
     const encoded = await encodeRevocationList(
       {
         issuer: certificate.subject.encoded,
@@ -146,6 +150,7 @@ export class ListPublisher {
         number,
         thisUpdateMs,
         nextUpdateMs,
+        expiredSinceMs: expired.sinceMs,
         revoked: [...revoked, ...(this.#parts.members?.unregistered(issuer, revoked) ?? [])],
       },
       key,
@@ -162,7 +167,7 @@ export class ListPublisher {
   }
 
   /** Returns the next number and the content of the list. */
-  #take(label: string) {
+  #take(label: string, nowMs: number) {
     const { register } = this.#parts
     register.run('UPDATE issuers SET list_number = list_number + 1 WHERE label = ?', label)
     const issuer = register.get(
@@ -175,15 +180,22 @@ export class ListPublisher {
       'SELECT this_update_ms FROM lists WHERE issuer = ? ORDER BY number DESC LIMIT 1',
       label,
     )
+    const listedFromMs = Number(last?.this_update_ms ?? 0)
     const rows = register.all(
       'SELECT serial, revoked_ms, reason FROM certificates WHERE issuer = ? AND revoked_ms IS NOT NULL AND not_after_ms >= ? LIMIT ?',
-      ...[label, Number(last?.this_update_ms ?? 0), listEntriesMax + 1],
+      ...[label, listedFromMs, listEntriesMax + 1],
     )
     if (rows.length > listEntriesMax) {
       const message = `${label} has revoked more than ${listEntriesMax} certificates; distrust it and create another issuer`
       throw new AuthorityError('AUTHORITY_ISSUER', message, { kind: 'usage' })
     }
-    return { number: Number(issuer?.list_number), revocations: Number(issuer?.revocations), rows }
+    const expired = expiredEntries(register, label, { listedFromMs, nowMs })
+    return {
+      number: Number(issuer?.list_number),
+      revocations: Number(issuer?.revocations),
+      rows,
+      expired,
+    }
   }
 }
 

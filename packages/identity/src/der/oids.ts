@@ -23,6 +23,8 @@ export const extensionOids = {
   extendedKeyUsage: '2.5.29.37',
   freshestCrl: '2.5.29.46',
   inhibitAnyPolicy: '2.5.29.54',
+  /** ITU-T X.509 §9.5.2.8. */
+  expiredCertsOnCrl: '2.5.29.60',
   authorityInfoAccess: '1.3.6.1.5.5.7.1.1',
   /** RFC 7633 §3. */
   tlsFeature: '1.3.6.1.5.5.7.1.24',

@@ -32,6 +32,8 @@ export interface RevocationListTemplate {
    */
   readonly nextUpdateMs: number
   readonly revoked: Iterable<RevokedEntry>
+  /** States that the list keeps the revoked certificates that have expired since this time. */
+  readonly expiredSinceMs?: number | undefined
 }
 
 /** Returns the DER of the CertificateList. */
@@ -39,10 +41,14 @@ export function encodeRevocationList(
   template: RevocationListTemplate,
   issuerKey: SigningKey,
 ): Promise<Uint8Array> {
+  const { expiredSinceMs } = template
   const entries = Array.from(template.revoked, encodeEntry)
   const extensions = der.sequence(
     extension.authorityKeyId(template.issuerKeyId ?? keyIdOf(issuerKey.publicKey)),
     extension.of(extensionOids.crlNumber, der.integer(template.number)),
+    ...(expiredSinceMs === undefined
+      ? []
+      : [extension.of(extensionOids.expiredCertsOnCrl, der.generalizedTime(expiredSinceMs))]),
   )
   const toBeSigned = der.sequence(
     // Version 2 is the number 1.

@@ -144,6 +144,22 @@ export class CertificateVerifier {
   }
 
   /**
+   * Verifies a certificate that may have expired, for what its holder has signed earlier. Its
+   * authorities have to be valid today. In the mode `soft` too, it returns `revocation_unknown` if a
+   * list may have dropped the certificate after its end.
+   */
+  verifyExpired(
+    chain: readonly Uint8Array[],
+    { lacksLists }: Pick<VerifyOptions, 'lacksLists'> = {},
+  ): Result<VerifiedCertificate, CertificateFault> {
+    const terms = { chain, purpose: 'session', staples: [], mayHaveExpired: true } as const
+    const result = judgeChain(this.#trust, { ...terms, nowMs: this.#clock.wallMs(), lacksLists })
+    if (!result.ok) return result
+    for (const authority of result.value.verified.path.slice(1, -1)) this.#meet(authority)
+    return ok(result.value.verified)
+  }
+
+  /**
    * Adds a revocation list in DER. It applies from now on if its authority is known, and otherwise
    * from the first chain with that authority on. Older lists than the present one are refused, and
    * the same list again changes nothing. A list that breaks the rules, for example without a

@@ -85,6 +85,7 @@ export interface Case {
   readonly purpose: CertificatePurpose
   readonly staples: readonly Uint8Array[]
   readonly nowMs: number
+  readonly mayHaveExpired?: boolean
   readonly lacksLists?: ((path: readonly Certificate[]) => void) | undefined
 }
 
@@ -96,7 +97,7 @@ export interface Judgement {
 
 export function judgeChain(
   trust: Trust,
-  { chain, purpose, staples, nowMs, lacksLists }: Case,
+  { chain, purpose, staples, nowMs, lacksLists, mayHaveExpired }: Case,
 ): Result<Judgement, CertificateFault> {
   const decoded = decodeChain(chain, trust.authorities)
   if (!decoded.ok) return decoded
@@ -131,7 +132,13 @@ export function judgeChain(
     freshUntilMs = revoked.untilMs
     return undefined
   }
-  const path = findPath<PathFault | RevocationFault | PolicyRefusal>({ ...search, leaf, judge })
+  const expired = mayHaveExpired ? leaf : undefined
+  const path = findPath<PathFault | RevocationFault | PolicyRefusal>({
+    ...search,
+    leaf,
+    expired,
+    judge,
+  })
   if (!path.ok) return path
   return ok({ verified: describe(path.value, grant as Grant), freshUntilMs })
 }

@@ -36,6 +36,8 @@ export interface Search<Fault extends string> {
   /** The certificates that came with the leaf, and other known ones. */
   readonly others: readonly Certificate[]
   readonly nowMs: number
+  /** The one certificate that may have expired. */
+  readonly expired?: Certificate | undefined
   readonly algorithms: AlgorithmPolicy
   /** The rules for issuing certificates. Undefined if any readable certificate is accepted. */
   readonly issuance: IssuanceRules | undefined
@@ -166,13 +168,14 @@ function checkLink(
 
 function checkAlone(
   certificate: Certificate,
-  { nowMs, algorithms, issuance, isDistrusted }: Omit<Search<string>, 'judge'>,
+  { nowMs, expired, algorithms, issuance, isDistrusted }: Omit<Search<string>, 'judge'>,
   isAnchor: boolean,
 ): LinkFault | undefined {
   if (isDistrusted(certificate)) return 'issuer_distrusted'
   if (nowMs < certificate.notBeforeMs) return 'certificate_not_yet_valid'
   // To the second: in §4.1.2.5, notAfter is the last valid second.
-  if (nowMs >= certificate.notAfterMs + 1000) return 'certificate_expired'
+  if (nowMs >= certificate.notAfterMs + 1000 && certificate !== expired)
+    return 'certificate_expired'
   for (const { oid, isCritical } of certificate.extensions.values())
     if (isCritical && !understood.has(oid)) return 'critical_extension'
   const key = checkPublicKey(certificate, algorithms)

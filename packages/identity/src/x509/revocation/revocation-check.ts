@@ -76,6 +76,7 @@ export class RevocationCheck {
     for (let i = 0; i < path.length - 1; i += 1) {
       const found = this.#statusOf(path, i)
       if (found.status === 'revoked') return { fault: 'certificate_revoked', untilMs }
+      if (found.mayBeDropped) return { fault: 'revocation_unknown', untilMs }
       if (found.status === 'good') untilMs = Math.min(untilMs, found.untilMs)
       else isUnknown = true
     }

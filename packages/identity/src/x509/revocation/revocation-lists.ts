@@ -10,6 +10,7 @@ import { sha256 } from '@myelin/crypto'
 import { revocationListsMax, revocationListsPendingMax } from '../../limits.ts'
 import type { AlgorithmPolicy } from '../certificate/algorithm-policy.ts'
 import type { Certificate } from '../certificate/certificate.ts'
+import { ExtensionReader } from '../certificate/extension.ts'
 import type { Rulebook } from '../certificate/rulebook.ts'
 import { checkSignature } from '../certificate/signature-check.ts'
 import { clockSkewMs } from '../limits.ts'
@@ -38,6 +39,8 @@ export type RevocationUpdateFault =
 export interface RevocationStatus {
   readonly status: 'good' | 'revoked' | 'unknown'
   readonly untilMs: number
+  /** The certificate has expired, and a later list may have dropped its entry for that reason. */
+  readonly mayBeDropped?: boolean
 }
 
 export interface RevocationQuery {
@@ -123,6 +126,7 @@ export class RevocationLists {
   statusOf(query: RevocationQuery): RevocationStatus {
     const { certificate, nowMs, rules } = query
     let covered = 0
+    let mayBeDropped = false
     let untilMs = Number.POSITIVE_INFINITY
     const bases: SignedList[] = []
     const deltas: SignedList[] = []
@@ -137,6 +141,10 @@ export class RevocationLists {
       // future. The issuer has signed it, and a slow clock must not make the certificate valid
       // again.
       if (entry !== undefined) return { status: 'revoked', untilMs: Number.POSITIVE_INFINITY }
+      if (nowMs >= certificate.notAfterMs + 1000 && !wouldName(list, certificate)) {
+        mayBeDropped = true
+        continue
+      }
       if (list.thisUpdateMs > nowMs + clockSkewMs || nowMs >= list.nextUpdateMs + 1000) continue
       if (signer.status !== 'good' || checkList(list, rules.rulebook) !== undefined) continue
       covered |= coveredReasons(certificate, list.issuer, list.scope)
@@ -144,7 +152,7 @@ export class RevocationLists {
     }
     return covered === allReasons
       ? { status: 'good', untilMs }
-      : { status: 'unknown', untilMs: nowMs }
+      : { status: 'unknown', untilMs: nowMs, ...(mayBeDropped && { mayBeDropped }) }
   }
 
   /** Returns the lists that cover the certificate and were signed by an allowed authority. */
@@ -195,6 +203,15 @@ export class RevocationLists {
     this.#byIssuer.set(list.issuer.key, ofIssuer.add(held))
     return undefined
   }
+}
+
+/** An entry may leave the lists after the end of its certificate (§3.3), unless they say that it stays. */
+function wouldName(list: RevocationList, { notAfterMs }: Certificate): boolean {
+  const reader = new ExtensionReader(list.extensions)
+  const sinceMs = reader.read('expiredCertsOnCrl', (value) => value.time())
+  return (
+    Math.min(list.thisUpdateMs, (reader.isValid ? sinceMs : undefined) ?? Infinity) <= notAfterMs
+  )
 }
 
 /** Lists of one key with the same slot replace each other. */
