@@ -16,6 +16,11 @@ export function newJobId(nowMs: number, random: Random): string {
   )
 }
 
+/** When a job was submitted, as far as its id tells. Unlike the times in a store, the id is signed. */
+export function submittedMs(id: string): number {
+  return id.startsWith('f') ? 0 : Number.parseInt(id.slice(0, 12), 16)
+}
+
 /** Only these ids and those of children begin with `f`, so no submitter can take the id that another's key will have. */
 export function keyedJobId(submitter: AgentId, queue: string, key: string): string {
   return `f${hexEncode(sha256(utf8Encode(`myelin job ${submitter} ${queue} ${key}`))).slice(0, 31)}`

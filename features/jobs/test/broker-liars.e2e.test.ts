@@ -199,7 +199,8 @@ test(
       logger: silentLogger,
       credentials: { documents: new Map() } as never,
       mayGive: () => true,
-      mayWork: () => true,
+      rules: { allows: () => true, allowsWithRoles: () => false },
+      peers: () => [],
       sign: signingInTurns(AgentKeys.generate(systemRandom), clock),
     })
     const id = newJobId(clock.wallMs(), systemRandom)

@@ -15,8 +15,7 @@ import {
   withKey,
 } from '@myelin/fixtures/rights/requirements'
 import type { JobsHost } from '../src/feature/host.ts'
-import { workType } from '../src/feature/names.ts'
-import { mayAnswer, mayGive, maySend } from '../src/feature/rights.ts'
+import { allows, mayAnswer } from '../src/feature/rights.ts'
 
 async function scene(t: TestContext, required: AgentOptions) {
   const clock = noonClock(systemClock)
@@ -35,8 +34,8 @@ async function scene(t: TestContext, required: AgentOptions) {
 test('jobs, results and approvals count only when a required key is known', async (t) => {
   const { worker, peer, host, approves } = await scene(t, requires.key)
   const rights = () => [
-    mayGive(host, peer.id, 'q'),
-    maySend(host, workType)(peer.id, 'q'),
+    allows(host, { agent: peer.id, right: 'give', queue: 'q' }),
+    allows(host, { agent: peer.id, right: 'work', queue: 'q' }),
     approves(),
   ]
   assert.deepEqual(rights(), [false, false, false])

@@ -25,7 +25,7 @@ import {
   type SentMessage,
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
-import { belongsToQueue, resume } from '../job-rules.ts'
+import { belongsToQueue, resume, submittedMs } from '../job-rules.ts'
 import { hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { viewOf } from '../keeper/journal-state.ts'
@@ -45,14 +45,21 @@ import { JobNews } from './job-news.ts'
 import { orderLeaf, scheduleTask } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
 import { Maintenance } from './maintenance.ts'
+import { type PeerListParts, PeerLists } from './peer-lists.ts'
 import { takeOver } from './queue-schedules.ts'
 import { type Found, RecordStore } from './record-store.ts'
+import { type DeedRules, SignerRights } from './signer-rights.ts'
 import { canReplay, WorkerRegistry } from './worker-registry.ts'
 
 export interface BrokerBackendParts
   extends AttemptPolicy,
-    Omit<SourceParts, 'records' | 'registry' | 'maintenance' | 'exchange' | 'rates' | 'news'> {
+    Omit<
+      SourceParts,
+      'records' | 'registry' | 'maintenance' | 'exchange' | 'rates' | 'rights' | 'news'
+    >,
+    PeerListParts {
   readonly credentials: AgentCredentials
+  readonly rules: DeedRules
 }
 
 export class BrokerBackend implements QueueBackend {
@@ -63,6 +70,8 @@ export class BrokerBackend implements QueueBackend {
   readonly #registry: WorkerRegistry
   readonly #maintenance: Maintenance
   readonly #exchange: CredentialExchange
+  readonly #lists: PeerLists
+  readonly #rights: SignerRights
   readonly #rates: BrokerRates
   readonly #news: JobNews
   readonly #sources = new Set<BrokerSource>()
@@ -88,7 +97,10 @@ export class BrokerBackend implements QueueBackend {
     )
     this.#news = new JobNews(link)
     this.#exchange = new CredentialExchange(link, parts.self, parts.credentials)
+    this.#lists = new PeerLists(link, parts)
+    this.#rights = new SignerRights(parts.rules, this.#exchange, this.#lists)
     this.#maintenance = new Maintenance({
+      lists: this.#lists,
       exchange: this.#exchange,
       records: this.#records,
       registry: this.#registry,
@@ -101,7 +113,7 @@ export class BrokerBackend implements QueueBackend {
     const records = this.#records
     const name = records.nameOf(order.id)
     const task = taskDigest(order.queue, order.input)
-    await this.#exchange.sync()
+    await Promise.all([this.#exchange.sync(), this.#lists.publish()])
     if (order.orderingKey !== undefined) await this.#family.ordering.requireRoom(order)
     const watched = this.#news.expect(name)
     const signed = await this.link.use(() =>
@@ -125,7 +137,7 @@ export class BrokerBackend implements QueueBackend {
 
   /** Takes over a schedule of the queue that another agent has submitted, if `signed` fits it. False asks for another look. */
   async #share(found: Found, order: JobOrder, signed: Uint8Array | undefined): Promise<boolean> {
-    const { self, mayManage, credentials } = this.#parts
+    const { self, credentials } = this.#parts
     const { id, state, submitter } = found.record.entry
     if (signed !== undefined) {
       // Workers would refuse the signature of this agent.
@@ -135,9 +147,12 @@ export class BrokerBackend implements QueueBackend {
         (await takeOver(this.#records, found, { order, submitter: self, signed })) !== undefined
       )
     }
-    const isManager = await this.#exchange.admits(submitter, () =>
-      mayManage(submitter, order.queue),
-    )
+    const isManager = await this.#rights.allows({
+      agent: submitter,
+      right: 'manage',
+      queue: order.queue,
+      atMs: 0,
+    })
     // An agent that is unknown here, or has left, may have had the right.
     if (isManager || credentials.refusalOf(submitter) !== undefined) throw conflict(order)
     await this.#records.delete({ id, state })
@@ -276,6 +291,7 @@ export class BrokerBackend implements QueueBackend {
       records: this.#records,
       registry: this.#registry,
       exchange: this.#exchange,
+      rights: this.#rights,
       rates: this.#rates,
       news: this.#news,
       maintenance: this.#maintenance,
@@ -351,8 +367,9 @@ export class BrokerBackend implements QueueBackend {
     const proven = checkResult(proof, { id, task, result })
     if (!proven.ok || proven.value.fence === 0)
       throw jobError('JOB_PROTOCOL', `the result of the job ${id} is not what a worker has signed`)
-    const { worker } = proven.value
-    if (await this.#exchange.admits(worker, () => this.#parts.mayWork(worker, queue))) return
+    const { worker, fence } = proven.value
+    const atMs = Math.max(fence, submittedMs(id))
+    if (await this.#rights.allows({ agent: worker, right: 'work', queue, atMs })) return
     const refusal = this.#exchange.refusalOf(worker)
     const why =
       refusal === undefined

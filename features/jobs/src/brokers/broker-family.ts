@@ -11,7 +11,7 @@ import { emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { ChildResult, NewEntry } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
-import { childJobId } from '../job-rules.ts'
+import { childJobId, submittedMs } from '../job-rules.ts'
 import { adopt, type JobEntry, orderingTask } from '../keeper/job-entry.ts'
 import { childEndOf, needsFollowUp, scheduledChild } from '../keeper/job-family.ts'
 import { type ChildLink, childOf, emptyJournal, type NewChild } from '../keeper/journal-state.ts'
@@ -46,11 +46,13 @@ export async function signIfChild(
 export async function checkChild(
   parent: JobEntry,
   { name, queue, value: result, proof = emptyBytes }: ChildResult,
-  mayWork: (worker: AgentId) => Promise<boolean>,
+  mayWork: (worker: AgentId, atMs: number) => Promise<boolean>,
 ): Promise<void> {
   const proven = checkResult(proof, { id: childJobId(parent, name), task: undefined, result })
-  const worker = proven.ok && proven.value.fence > 0 ? proven.value.worker : undefined
-  if (worker !== undefined && (await mayWork(worker))) return
+  const { worker, fence = 0 } = proven.ok && proven.value.fence > 0 ? proven.value : {}
+  // A fence is the time at which its attempt began.
+  if (worker !== undefined && (await mayWork(worker, Math.max(fence, submittedMs(parent.id)))))
+    return
   const why =
     worker === undefined
       ? 'lacks a valid signature'

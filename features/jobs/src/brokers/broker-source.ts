@@ -1,7 +1,6 @@
 // One worker at a broker: its registration, its lease and its attempts.
 
 import { type Random, sleep, type Timer } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
 import type { Consumer, JobSource, Report, Transit } from '../backend.ts'
 import { closed, lostLease } from '../errors.ts'
 import { Holds, isPassing } from '../holds.ts'
@@ -25,8 +24,6 @@ export interface SourceParts extends PickerParts {
   readonly random: Random
   readonly maintenance: Maintenance
   readonly news: JobNews
-  /** Whether the rules of this agent accept the results of that one. */
-  mayWork(worker: AgentId, queue: string): boolean
   sign(leaf: Uint8Array): Promise<Uint8Array>
 }
 
@@ -279,7 +276,7 @@ export class BrokerSource implements JobSource, Member {
   }
 
   async #begin(found: Found): Promise<void> {
-    const { records, self, sign, exchange, mayWork } = this.#parts
+    const { records, self, sign, exchange, rights } = this.#parts
     // The job has come again while its first beginning has no answer.
     for (const other of this.#beginning.keys()) if (other.name === found.name) return
     // A new attempt would fence off the result that this worker is about to report.
@@ -321,8 +318,8 @@ export class BrokerSource implements JobSource, Member {
       entries: (_, index) => run.entries(index).catch(ended),
       services: () => runServices(run, this.#parts),
       checkChild: (child) =>
-        checkChild(found.record.entry, child, (agent) =>
-          exchange.admits(agent, () => mayWork(agent, child.queue)),
+        checkChild(found.record.entry, child, (agent, atMs) =>
+          rights.allows({ agent, right: 'work', queue: child.queue, atMs }, assignment.submitter),
         ),
       admits: (agent, isAllowed) => exchange.admits(agent, isAllowed),
     })

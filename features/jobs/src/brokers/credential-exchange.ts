@@ -6,7 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import { hasCode } from '../errors.ts'
 import { queuesMax } from '../limits.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { authorityMs, credentialsMs, documentKeptMs, pollMs } from './limits.ts'
+import { authorityMs, certificateKeptMs, credentialsMs, documentKeptMs, pollMs } from './limits.ts'
 
 /** The certificates of this agent and of others. */
 export interface AgentCredentials {
@@ -19,7 +19,10 @@ export interface AgentCredentials {
   readonly documents: ReadonlyMap<string, Uint8Array | undefined>
   /** Takes a stored document if it is genuine and newer. Resolves with whether the fetched one should replace it. */
   merge(url: string, stored: Uint8Array, fetched: Uint8Array | undefined): Promise<boolean>
-  /** Returns why a certificate is refused. The lists of its issuers are among the documents from then on. */
+  /**
+   * Returns why a certificate is refused. The lists of its issuers are among the documents from then on, and
+   * an expired one counts for what its holder has signed earlier.
+   */
   check(agent: AgentId, certificate: Uint8Array): string | undefined
   /** The agent's rules use the certificate from now on, if it is valid. */
   learn(agent: AgentId, certificate: Uint8Array): void
@@ -27,6 +30,8 @@ export interface AgentCredentials {
   knows(agent: AgentId): boolean
   /** Why the agent's rules do not admit that one. */
   refusalOf(agent: AgentId): string | undefined
+  /** Why an expired certificate does not count for what its holder has signed earlier. */
+  pastRefusalOf(agent: AgentId): string | undefined
   /** Tries a session with an agent that lacks only the proof of its post-quantum key. */
   meet?(agent: AgentId): Promise<void>
 }
@@ -80,7 +85,7 @@ export class CredentialExchange {
   refusalOf(agent: AgentId): string | undefined {
     const reason = this.isRevoked(agent) ? revoked : this.#credentials.refusalOf(agent)
     if (reason === undefined) return undefined
-    const fault = this.#faults.get(agent) ?? reason
+    const fault = this.#credentials.pastRefusalOf(agent) ?? this.#faults.get(agent) ?? reason
     return `is not admitted here (${fault})${advice[fault] ?? ''}`
   }
 
@@ -216,7 +221,8 @@ export class CredentialExchange {
     const nowMs = link.clock.monotonicMs()
     if (nowMs - (this.#storedMs.get(content) ?? -Infinity) < pollMs) return
     const sealed = link.key.seal(`document ${name}`, content)
-    const untilMs = Math.max(expiresMs, link.clock.wallMs()) + documentKeptMs
+    const keptMs = kind === 'certificate' ? certificateKeptMs : documentKeptMs
+    const untilMs = Math.max(expiresMs, link.clock.wallMs()) + keptMs
     try {
       await link.use((broker) => broker.putDocument(name, sealed, untilMs))
     } catch (error) {

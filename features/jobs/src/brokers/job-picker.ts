@@ -5,15 +5,18 @@ import type { Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { waitingLane } from '../attempt-rules.ts'
 import type { Consumer } from '../backend.ts'
+import { hasCode } from '../errors.ts'
 import { filedLane } from '../keeper/job-entry.ts'
 import { dealAgainMs, queuesMax, retryLane } from '../limits.ts'
 import type { Feed, Picked, PickRequest, Stored } from './broker.ts'
 import type { BrokerRates } from './broker-rates.ts'
 import type { CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
-import { signerOf } from './job-record.ts'
 import * as limits from './limits.ts'
+import { lackingRight } from './order-check.ts'
+import { noteRefusal } from './queue-schedules.ts'
 import type { Found, RecordStore } from './record-store.ts'
+import type { Deed, SignerRights } from './signer-rights.ts'
 import { isActive, type RegistryView, type WorkerRegistry } from './worker-registry.ts'
 import type { WorkerStanding } from './worker-standing.ts'
 
@@ -24,9 +27,9 @@ export interface PickerParts {
   readonly registry: WorkerRegistry
   readonly rates: BrokerRates
   readonly exchange: CredentialExchange
+  readonly rights: SignerRights
   /** Whether the rules of this agent let its workers run the jobs of that one. */
   mayGive(submitter: AgentId, queue: string): boolean
-  mayManage(agent: AgentId, queue: string): boolean
 }
 
 interface Rest extends Omit<Picked, 'jobs'> {
@@ -165,8 +168,8 @@ export class JobPicker {
 
   /** Resolves with `own` for a job that this worker should begin, and deals with any other. */
   async #consider(found: Found, lanes: string, declined: Found[]): Promise<unknown> {
-    const { records, mayGive, exchange } = this.#parts
-    const { state, fence, queue, submitter, journal } = found.record.entry
+    const { records } = this.#parts
+    const { state, fence, queue } = found.record.entry
     if (state === 'running')
       return await records.change(found, ({ states, entry }) => {
         if (entry.state === 'running' && entry.fence === fence)
@@ -178,16 +181,28 @@ export class JobPicker {
       })
     if (state !== 'waiting' || queue !== this.#consumer.queue)
       return await this.#putBack(found, limits.damagedMs)
-    // A child needs the rights of its submitter, and of the worker that has started it.
-    const starter = journal?.parent && signerOf(found.record)
-    for (const agent of starter === undefined ? [submitter] : [submitter, starter])
-      if (!(await exchange.admits(agent, () => mayGive(agent, queue))))
-        return await this.#exclude(found, agent)
+    const lacking = await lackingRight(found.record, this.#parts)
+    if (lacking !== undefined) return await this.#refuse(found, lacking)
     const lane = waitingLane(found.record.entry)
     if (lane === retryLane && !(await this.#work.standing.takesRetry(found.record.entry)))
       return declined.push(found)
     const isOwn = lane === retryLane || lanes[filedLane(found.record.entry)] === '1'
     return isOwn ? 'own' : await this.#putBack(found, 0)
+  }
+
+  async #refuse(found: Found, { agent, right, queue }: Deed): Promise<void> {
+    const { records, exchange } = this.#parts
+    const type = right === 'manage' ? 'send "myelin-job-manage"' : 'receive "myelin-job-work"'
+    const why = exchange.refusalOf(agent) ?? `has no role there to ${type} about "job/${queue}"`
+    // The other jobs of an agent that only lacks the right to manage go on.
+    await (right === 'manage'
+      ? this.#putBack(found, limits.damagedMs)
+      : this.#exclude(found, agent))
+    await noteRefusal(records, found.record.entry, `its submitter ${agent} ${why}`).catch(
+      (error: unknown) => {
+        if (!hasCode(error, 'JOB_PROTOCOL')) throw error
+      },
+    )
   }
 
   #exclude(found: Found, submitter: AgentId): Promise<void> {

@@ -50,8 +50,13 @@ export const credentialsMs = 60_000
 export const authorityMs = 2000
 /** How long a worker leaves out a refused submitter before it looks whether that still has jobs, in ms. */
 export const excludedMs = 120_000
-/** How long a broker keeps a revocation list, and a certificate after its end, in ms. */
+/** How long a broker keeps a revocation list, in ms. */
 export const documentKeptMs = 7 * 86_400_000
+/** How long it keeps a certificate after its end, for what its holder has signed, in ms. Issuers last as long. */
+export const certificateKeptMs = 5 * 365 * 86_400_000
+/** The agents in the list of one submitter, and the lists that a worker remembers (peer-lists.ts). */
+export const listedPeersMax = 1000
+export const peerListsMax = 256
 /** A value up to this size is kept in the record of its job. */
 export const inlineBytesMax = kib
 /** The same for the data of an entry in a journal, and the entries that leave the record together. */

@@ -7,6 +7,7 @@ import type { BrokerLink } from './broker-link.ts'
 import type { CredentialExchange } from './credential-exchange.ts'
 import { DueJobSweeper } from './due-job-sweeper.ts'
 import { pollMs, probeMs, settleMs, tickMs } from './limits.ts'
+import type { PeerLists } from './peer-lists.ts'
 import type { RecordStore } from './record-store.ts'
 import { type Ring, StalledJobChecker } from './stalled-job-checker.ts'
 import { type RegistryView, registryChanged, type WorkerRegistry } from './worker-registry.ts'
@@ -24,6 +25,7 @@ export interface MaintenanceParts {
   readonly records: RecordStore
   readonly registry: WorkerRegistry
   readonly exchange: CredentialExchange
+  readonly lists: PeerLists
   readonly random: Random
   /** Whether this agent waits for a job. */
   isWaiting(): boolean
@@ -53,6 +55,7 @@ export class Maintenance {
       if (text === registryChanged) registry.invalidate()
       this.sweeper.heard(text)
       parts.exchange.heard(text)
+      parts.lists.heard(text)
     })
     this.#schedule()
   }
@@ -90,6 +93,7 @@ export class Maintenance {
       times.some((atMs) => this.#polledMs <= atMs && atMs <= nowMs)
     // Those who need it wait for it, and see its failure.
     this.#parts.exchange.sync().catch(() => {})
+    this.#parts.lists.sync().catch(() => {})
     if (isPoll) return await this.#poll(nowMs)
     // This sends nothing, and fails when there is no connection.
     await this.#announcements.ready

@@ -44,8 +44,8 @@ import type { JobsHost } from './host.ts'
 import { measureQueues } from './job-gauges.ts'
 import { jobsHealth } from './jobs-health.ts'
 import { KeeperServer } from './keeper-server.ts'
-import { callType, jobsFile, submitType } from './names.ts'
-import { maySend } from './rights.ts'
+import { callType, jobsFile } from './names.ts'
+import { allows } from './rights.ts'
 import { type StartedWorker, type WorkerHooks, Workers } from './workers.ts'
 
 export async function openJobs(host: JobsHost): Promise<Jobs> {
@@ -87,7 +87,8 @@ export class Jobs {
           random: host.random,
           logger: host.logger,
           isRemoved: (submitter) => blockOf(host.guard, submitter) === 'removed',
-          maySubmit: maySend(host, submitType),
+          // The keeper has admitted the submitter of each job that it has.
+          maySubmit: (agent, queue) => allows(host, { agent, right: 'submit', queue, atMs: 0 }),
           isHeld: restoreHold(host.home.path, 'jobs'),
           waits: () => search.start(),
         }),

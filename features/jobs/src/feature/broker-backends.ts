@@ -6,8 +6,8 @@ import type { BrokerBackend } from '../brokers/broker-backend.ts'
 import type { Overview } from '../overview.ts'
 import { signingInTurns } from '../result-signing.ts'
 import type { JobsHost } from './host.ts'
-import { isBrokerAddress, manageType, workType } from './names.ts'
-import { mayGive, maySend } from './rights.ts'
+import { isBrokerAddress } from './names.ts'
+import { allows, deedRules, trustedPeers } from './rights.ts'
 
 /** How long health waits for new figures, in ms. A whole report may take two seconds. */
 const refreshMs = 1200
@@ -94,9 +94,9 @@ export class BrokerBackends {
       logger,
       credentials: this.#host.core.credentials,
       sign: signingInTurns(home.keys, clock),
-      mayGive: (agent, queue) => mayGive(this.#host, agent, queue),
-      mayManage: maySend(this.#host, manageType),
-      mayWork: maySend(this.#host, workType),
+      mayGive: (agent, queue) => allows(this.#host, { agent, right: 'give', queue }),
+      rules: deedRules(this.#host),
+      peers: trustedPeers(this.#host),
     })
     this.#open.add(backend)
     return backend

@@ -3,6 +3,7 @@
 import type { Tracer } from '@myelin/base'
 import type { CommandHost, ServiceHost } from '@myelin/command'
 import type { FeatureHost, Group, ValueOf } from '@myelin/feature'
+import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { AgentCredentials } from '../brokers/credential-exchange.ts'
 import type { settings } from './settings.ts'
@@ -17,6 +18,20 @@ export interface JobsCore {
   readonly credentials: AgentCredentials
   /** Whether an agent that the program names meets every requirement but trust. */
   admitsNamed(agent: AgentId): boolean
+  /** The rights that count for what an agent has signed earlier. */
+  readonly past: {
+    /** Undefined unless the last certificate of the agent has expired. */
+    of(
+      agent: AgentId,
+    ):
+      | { readonly gate: Gate; readonly endMs: number; readonly refusal?: undefined }
+      | { readonly gate?: undefined; readonly refusal: string }
+      | undefined
+    /** The gate of a stranger, if it had these roles. */
+    gateWithRoles(agent: AgentId, roles: readonly string[]): Gate | undefined
+    /** Undefined for an agent that would be refused. */
+    rolesOf(agent: AgentId): readonly string[] | undefined
+  }
   openTracer(): Promise<{ readonly tracer: Tracer } & AsyncDisposable>
 }
 

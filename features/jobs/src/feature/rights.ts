@@ -1,31 +1,79 @@
 // What the roles at this agent allow others to do with the jobs of a queue.
 
+import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import type { ListedPeer } from '../brokers/peer-lists.ts'
+import type { DeedRules, Right } from '../brokers/signer-rights.ts'
+import { submittedMs } from '../job-rules.ts'
 import type { Answer } from '../steps/run-journal.ts'
 import type { JobsHost } from './host.ts'
-import { manageType, resourceOf, workType } from './names.ts'
+import { manageType, resourceOf, submitType, workType } from './names.ts'
 
-export function maySend(
-  { fabric, judge }: JobsHost,
-  type: string,
-): (agent: AgentId, queue: string) => boolean {
-  return (agent, queue) =>
-    agent === fabric.id || judge.gateOf(agent)?.maySend(type, resourceOf(queue)) === true
+const grants: Readonly<Record<Right | 'submit', (gate: Gate, resource: string) => boolean>> = {
+  give: (gate, resource) => gate.hears(workType, resource) === 'allowed',
+  work: (gate, resource) => gate.maySend(workType, resource),
+  manage: (gate, resource) => gate.maySend(manageType, resource),
+  submit: (gate, resource) => gate.maySend(submitType, resource),
 }
 
-/** Whether the workers of this agent run the jobs of that one. */
-export function mayGive({ fabric, judge }: JobsHost, agent: AgentId, queue: string): boolean {
-  return (
-    agent === fabric.id || judge.gateOf(agent)?.hears(workType, resourceOf(queue)) === 'allowed'
-  )
+interface Claim {
+  readonly agent: AgentId
+  readonly right: keyof typeof grants
+  readonly queue: string
+  /** With it, a certificate that has expired since this time counts too. */
+  readonly atMs?: number | undefined
 }
 
-/** Whether a message to a job counts. Being its submitter gives no right, because the store says who that is. */
+export function allows({ fabric, judge, core }: JobsHost, claim: Claim): boolean {
+  const { agent, right, queue, atMs } = claim
+  if (agent === fabric.id) return true
+  const isGranted = (gate: Gate | undefined): boolean =>
+    gate !== undefined && grants[right](gate, resourceOf(queue))
+  if (isGranted(judge.gateOf(agent))) return true
+  if (atMs === undefined) return false
+  const past = core.past.of(agent)
+  return past?.gate !== undefined && atMs <= past.endMs && isGranted(past.gate)
+}
+
+export function deedRules(host: JobsHost): DeedRules {
+  return {
+    allows: (deed) => allows(host, deed),
+    allowsWithRoles: ({ agent, right, queue }, roles) => {
+      const gate = host.core.past.gateWithRoles(agent, roles)
+      return gate !== undefined && grants[right](gate, resourceOf(queue))
+    },
+  }
+}
+
+/** Lists the agents that this one trusts. The result is the same object until a rule changes. */
+export function trustedPeers({ home, guard, core }: JobsHost): () => readonly ListedPeer[] {
+  let known: { readonly revision: number; readonly peers: readonly ListedPeer[] } | undefined
+  const list = (): readonly ListedPeer[] =>
+    home.trust
+      .list()
+      .toSorted((a, b) => a.addedMs - b.addedMs)
+      .flatMap(({ agent }) => {
+        const roles = core.past.rolesOf(agent)
+        return roles === undefined ? [] : { agent, roles }
+      })
+  return () => {
+    if (known?.revision !== guard.revision) known = { peers: list(), revision: guard.revision }
+    return known.peers
+  }
+}
+
+/**
+ * Whether a message to a job counts. Being its submitter gives no right, because the store says who that is.
+ * With the `id` of the job, a certificate that had expired before the job was submitted gives none either.
+ */
 export function mayAnswer(
   host: JobsHost,
   queue: string,
-  { sender, isNamed, wasAdmitted }: Answer & { readonly sender: AgentId },
+  answer: Answer & { readonly sender: AgentId },
 ): boolean {
-  if (!isNamed) return maySend(host, manageType)(sender, queue)
-  return wasAdmitted ? !host.judge.isShut(sender) : host.core.admitsNamed(sender)
+  const { sender: agent, isNamed, wasAdmitted, id } = answer
+  const atMs = wasAdmitted ? (id === undefined ? 0 : submittedMs(id)) : undefined
+  if (!isNamed) return allows(host, { agent, right: 'manage', queue, atMs })
+  if (!wasAdmitted) return host.core.admitsNamed(agent)
+  return !host.judge.isShut(agent) && host.core.past.of(agent)?.refusal !== 'certificate_revoked'
 }

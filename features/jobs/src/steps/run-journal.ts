@@ -15,6 +15,8 @@ export interface Answer {
   readonly isNamed: boolean
   /** Whether a keeper has admitted the sender to a session, or an earlier attempt has taken the message. */
   readonly wasAdmitted: boolean
+  /** That of the job. */
+  readonly id?: string
 }
 
 /** What a worker gives all its runs. */

@@ -212,7 +212,8 @@ export class WaitCalls {
     const accepts = (wasTaken: boolean): Promise<boolean> => {
       const { lease, reports } = journal.host
       const wasAdmitted = wasTaken || lease.admits === undefined
-      const isAllowed = (): boolean => journal.terms.mayAnswer(sender, { isNamed, wasAdmitted })
+      const isAllowed = (): boolean =>
+        journal.terms.mayAnswer(sender, { isNamed, wasAdmitted, id: lease.id })
       return reports.insist(async () => (await lease.admits?.(sender, isAllowed)) ?? isAllowed())
     }
     const isAccepted = await accepts(isTaken)

@@ -67,7 +67,16 @@ export class CarriedCredentials {
     const decoded = decodeCredentials(encoded)
     if (!decoded.ok) return decoded.fault
     const judged = this.#certificates.peers?.judge(agent, decoded.value)
-    return judged?.isValid === false ? judged.refusal.reason : undefined
+    if (judged?.isValid !== false) return undefined
+    const { reason } = judged.refusal
+    if (reason === 'certificate_expired' && decoded.value)
+      this.#judge.past.learn(agent, decoded.value)
+    return reason
+  }
+
+  /** Why an expired certificate does not count for what its holder has signed earlier. */
+  pastRefusalOf(agent: AgentId): string | undefined {
+    return this.#judge.past.of(agent)?.refusal
   }
 
   knows(agent: AgentId): boolean {

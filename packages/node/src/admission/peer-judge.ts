@@ -21,6 +21,7 @@ import type { Admission, Candidate, Credentials, Session } from '@myelin/session
 import type { AdmissionAudit } from './admission-audit.ts'
 import type { HybridPins } from './hybrid-pins.ts'
 import { JudgementCache } from './judgement-cache.ts'
+import { PastRights } from './past-rights.ts'
 import { explainPeer, type PeerExplanation } from './peer-explanation.ts'
 import {
   certificateOf,
@@ -65,6 +66,7 @@ interface ShownCertificate {
 const unconfirmed: Refused = { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
 
 export class PeerJudge {
+  readonly past: PastRights
   readonly #parts: PeerJudgeParts
   readonly #keys: PostQuantumCheck
   readonly #kept: JudgementCache
@@ -75,6 +77,11 @@ export class PeerJudge {
       this.#judge(agent, this.#factsOfAbsent(agent)),
     )
     this.#keys = new PostQuantumCheck(parts)
+    this.past = new PastRights({
+      ...parts,
+      factsOf: (agent) => this.#factsOfAbsent(agent),
+      judge: (agent, facts) => this.#judge(agent, facts),
+    })
   }
 
   get postQuantum(): PostQuantumRule {
@@ -229,6 +236,7 @@ export class PeerJudge {
   /** Call this when more is known of an agent: its record with a mesh pass, or its post-quantum key. */
   forget(agent: AgentId): void {
     this.#kept.delete(agent)
+    this.past.forget(agent)
   }
 
   /** Whether no peer is heard or told anything, because a restore is not confirmed. */
@@ -280,7 +288,7 @@ export class PeerJudge {
   #remember(agent: AgentId, credentials: Credentials): void {
     if (this.#parts.excusesLapse) return
     this.#parts.known?.remember(agent, credentials)
-    this.#kept.delete(agent)
+    this.forget(agent)
   }
 
   /** The roles that the trust store gives a peer now; undefined if it has no entry. */

@@ -96,6 +96,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     admitsNamed: (peer: AgentId) => access.judge.admitsNamed(peer),
+    past: access.judge.past,
     checkAnonymousPath: anonymousPathCheck({ ...state, guard: access.guard }),
     judgeVisitor: access.judge.visitor.bind(access.judge),
     isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,

@@ -64,6 +64,16 @@ export class PeerCertificates {
     return { isValid: true, certificate: verified.value }
   }
 
+  /** The same for what the agent has signed earlier. It proves no key, so it admits no session. */
+  judgeExpired(agent: AgentId, { chain }: Pick<Credentials, 'chain'>): CertificateJudgement {
+    const verified = this.#verifier.verifyExpired(chain, { lacksLists: this.#parts.followLists })
+    if (!verified.ok) return refused(codeOf(verified.fault), verified.fault)
+    if (verified.value.agent !== agent)
+      return refused('SESSION_CERTIFICATE', 'certificate_of_another_agent')
+    this.#parts.followLists(verified.value.path)
+    return { isValid: true, certificate: verified.value }
+  }
+
   /** The post-quantum key that a valid certificate of the agent names. */
   certifiedKey(agent: AgentId, credentials: Credentials | undefined): CertifiedKey | undefined {
     const leaf = credentials?.chain[0]
