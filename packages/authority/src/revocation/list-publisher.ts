@@ -142,7 +142,7 @@ export class ListPublisher {
       revokedMs: Number(revoked_ms),
       reason: reason as RevocationReason,
     }))
-    const revoked = [...unexpired, ...expired.entries]
+    const revoked = [...unexpired, ...(expired?.entries ?? [])]
     const encoded = await encodeRevocationList(
       {
         issuer: certificate.subject.encoded,
@@ -150,7 +150,7 @@ export class ListPublisher {
         number,
         thisUpdateMs,
         nextUpdateMs,
-        expiredSinceMs: expired.sinceMs,
+        expiredSinceMs: expired?.sinceMs,
         revoked: [...revoked, ...(this.#parts.members?.unregistered(issuer, revoked) ?? [])],
       },
       key,
@@ -168,7 +168,7 @@ export class ListPublisher {
 
   /** Returns the next number and the content of the list. */
   #take(label: string, nowMs: number) {
-    const { register } = this.#parts
+    const { register, members } = this.#parts
     register.run('UPDATE issuers SET list_number = list_number + 1 WHERE label = ?', label)
     const issuer = register.get(
       'SELECT list_number, revocations FROM issuers WHERE label = ?',
@@ -189,7 +189,8 @@ export class ListPublisher {
       const message = `${label} has revoked more than ${listEntriesMax} certificates; distrust it and create another issuer`
       throw new AuthorityError('AUTHORITY_ISSUER', message, { kind: 'usage' })
     }
-    const expired = expiredEntries(register, label, { listedFromMs, nowMs })
+    // Members forget a revocation after its certificate has ended, so they cannot vouch for such a list.
+    const expired = members ? undefined : expiredEntries(register, label, { listedFromMs, nowMs })
     return {
       number: Number(issuer?.list_number),
       revocations: Number(issuer?.revocations),
