@@ -19,8 +19,9 @@ const run = promisify(execFile)
  */
 export async function bundleReleased(
   programs: Readonly<Record<string, string>>,
+  commit: string = releasedCommit,
 ): Promise<string | undefined> {
-  const tree = await installed()
+  const tree = await installed(commit)
   if (tree === undefined) return undefined
   // Inside the tree, so that imports find its packages.
   const work = mkdtempSync(join(tree, 'storm-'))
@@ -35,14 +36,14 @@ export async function bundleReleased(
   return folder
 }
 
-async function installed(): Promise<string | undefined> {
+async function installed(commit: string): Promise<string | undefined> {
   // In a user namespace every user is root, so the name does not come from the user id.
   const user = createHash('sha256').update(homedir()).digest('hex').slice(0, 8)
-  const tree = join(tmpdir(), `myelin-${releasedCommit}-${user}`)
+  const tree = join(tmpdir(), `myelin-${commit}-${user}`)
   if (!existsSync(tree)) {
-    const found = run('git', ['cat-file', '-e', `${releasedCommit}^{commit}`], { cwd: root })
+    const found = run('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root })
     if ((await found.catch(() => undefined)) === undefined) return undefined
-    await install(tree)
+    await install(tree, commit)
   }
   if (process.getuid !== undefined && statSync(tree).uid !== process.getuid())
     throw new Error(`${tree} belongs to another user; set TMPDIR to a folder of your own`)
@@ -50,11 +51,11 @@ async function installed(): Promise<string | undefined> {
 }
 
 /** The tree gets its name when it is complete, so that a run that is cut off leaves none half made. */
-async function install(tree: string): Promise<void> {
+async function install(tree: string, commit: string): Promise<void> {
   const partial = mkdtempSync(`${tree}-`)
   try {
     const archive = join(partial, 'sources.tar')
-    await run('git', ['archive', '--output', archive, releasedCommit], { cwd: root })
+    await run('git', ['archive', '--output', archive, commit], { cwd: root })
     await run('tar', ['-xf', archive], { cwd: partial })
     rmSync(archive)
     const words = ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']
