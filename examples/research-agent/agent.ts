@@ -25,7 +25,7 @@ agent.jobs.work<string>('question', async function* (job) {
   const notes = await Promise.all(
     plan.split('\n').map((topic, at) => job.child<string>(`topic ${at}`, 'topic', topic)),
   )
-  yield `${notes.join('\n')}\nTo approve these notes: myelin job send ${job.id} approval yes\n`
+  yield `${notes.join('\n')}\nTo approve these notes: myelin job answer ${job.id} approval yes\n`
 
   const approval = await job.receive('approval', { timeoutMs: 86_400_000 })
   if (approval?.value !== 'yes') return 'The notes were not approved.'

@@ -90,7 +90,7 @@ test('no stored model call is made twice, whichever process is killed', {
     }
     if (step === 12) {
       await until('the question', (jobs) => jobs.at(-1)?.sleep?.messages.includes('approval'))
-      await myelin(`job send ${id} approval yes`)
+      await myelin(`job answer ${id} approval yes`)
     }
     write('permit', '200')
     await until(`step ${step}`, (jobs) =>

@@ -97,3 +97,43 @@ test('job send points out a type that the job does not wait for', async (t) => {
   assert.equal(sent.stdout, `sent to ${job.id}\n`)
   assert.match(sent.stderr, /keeps it for later, since it sleeps until a message "approval"/)
 })
+
+test('a person reads a question and the history, answers once and retries from a step', async (t) => {
+  const { run, place } = await folder(t)
+  const myelin = (...words: string[]) => run('job', ...words, '--home', 'asker')
+  const workUntil = async (state: string, id?: string) => {
+    await using agent = await createAgent({ home: join(place.cwd, 'asker') })
+    agent.jobs.work('q', async ({ step, receive }) => {
+      const euros = await step('price', () => 50)
+      const answer = await receive('approve', { question: `Refund ${euros} euros?` })
+      await step('pay', () => assert.equal(answer?.value, 'yes'))
+    })
+    const job = id ? await agent.jobs.get(id) : await agent.jobs.submit('q', 0, { attempts: 1 })
+    await reaches(job, state)
+    return job.id
+  }
+  const id = await workUntil('delayed')
+  const asking = /wait +approve +open; asks: Refund 50 euros\?; digest (\w{64})$/m
+  const [, digest = ''] = asking.exec((await myelin('show', id)).stdout) ?? []
+  const stale = await myelin('answer', id, 'approve', 'yes', '--digest', '0'.repeat(64))
+  assert.match(stale.stderr, /now asks something else/)
+  assert.equal((await myelin('answer', id, 'approve', 'yse', '--digest', digest)).code, 0)
+  const second = await myelin('answer', id, 'approve', 'yes')
+  assert.deepEqual([second.code === 0, /has been answered/.test(second.stderr)], [false, true])
+  await workUntil('dead', id)
+  const { stdout } = await myelin('show', id)
+  assert.match(
+    stdout,
+    /step +price +done after .*\n.*approve +done after .* has sent: yse\n.*pay +failed/,
+  )
+  const { history } = JSON.parse((await myelin('show', id, '--json')).stdout)
+  assert.partialDeepStrictEqual(history[1], {
+    question: { value: 'Refund 50 euros?' },
+    value: 'yse',
+  })
+  assert.match((await myelin('retry', id, '--from', 'aprove')).stderr, /no step or wait "aprove"/)
+  assert.equal((await myelin('retry', id, '--from', 'approve')).stdout, 'retried 1 job\n')
+  await workUntil('delayed', id)
+  await myelin('answer', id, 'approve', 'yes')
+  await workUntil('done', id)
+})

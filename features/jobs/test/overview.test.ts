@@ -81,3 +81,27 @@ test('the error body of an API keeps its status and message, and nothing else', 
   const cause = { status: 401, error: { message: 'bad key' }, headers: { authorization: 'secret' } }
   assert.equal(detailsOf(new Error('no answer', { cause })).error, 'no answer: 401 bad key')
 })
+
+test('an answer from the dashboard signs the question that the page has shown', async (t) => {
+  const agent = await scene(t).boot('ann')
+  const runner = runnerOf(agent)
+  agent.jobs.work('q', async ({ receive }) => [
+    (await receive('list', { type: 'approval' }))?.value,
+    (await receive('drop', { type: 'approval', question: { table: 'users\u202e' } }))?.value,
+  ])
+  const job = await agent.jobs.submit('q')
+  const rowOf = (start: string) =>
+    eventually(async () => {
+      const [section] = await runner.dashboard(() => 'ann')
+      return section?.tables[0]?.rows.find(
+        ({ value, question }) => question && value.startsWith(start),
+      )
+    })
+  const { question: first = '' } = await rowOf('q: list')
+  await runner.answer('jobs', first, 'yes')
+  const { value, question = '' } = await rowOf('q: drop')
+  assert.equal(value, String.raw`q: drop: {"table":"users\u202e"}`)
+  await assert.rejects(runner.answer('jobs', first, 'yes'), /has been answered/)
+  await runner.answer('jobs', question, 'no')
+  assert.deepEqual(await job.result(), ['yes', 'no'])
+})

@@ -5,6 +5,7 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
+import { setTimeout } from 'node:timers/promises'
 import { systemRandom as random, systemClock } from '@myelin/base/system'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { AgentKeys } from '@myelin/identity'
@@ -13,11 +14,13 @@ import { eventually } from '@myelin/testkit'
 import { changeAll } from '../../src/feature/change-all.ts'
 import { jobs as jobsFeature } from '../../src/feature/index.ts'
 import { restoreJobs } from '../../src/feature/restored-jobs.ts'
+import { keptCallsMin } from '../../src/limits.ts'
 import { taskDigest } from '../../src/result-proof.ts'
 import { signingInTurns } from '../../src/result-signing.ts'
+import { noteEntry } from '../../src/steps/notes.ts'
 import { signMessage } from '../../src/steps/signed-message.ts'
 import { encodeValue } from '../../src/values.ts'
-import { asleep, hasSteps } from './cases.ts'
+import { asleep, hasSteps, range } from './cases.ts'
 import { keeperCast, workflowSuite } from './suite.ts'
 
 const slow = { tags: ['slow'] }
@@ -88,6 +91,64 @@ test('an approval that was written into the store does not count', slow, async (
     await eventually(async () => /delayed|done/.test((await again.status()).state))
     assert.equal((await again.status()).steps, steps, name)
   }
+})
+
+test('a store that shows another question gets no answer to the true one', slow, async (t) => {
+  const { bootAtHome, folder } = scene(t)
+  const paying = ({ receive }: RunningJob) => receive('pay', { question: '9000 euros' })
+  const before = await bootAtHome('solo')
+  before.jobs.work('q', paying)
+  const { id } = await before.jobs.submit('q')
+  await asleep(await before.jobs.get(id))
+  await before.close()
+  const question = encodeValue('question', '10 euros')
+  const { data } = noteEntry('ask', 'pay', { type: 'pay', question, from: undefined })
+  const file = new DatabaseSync(join(folder, 'solo', 'jobs.sqlite'))
+  file.prepare('UPDATE journal SET data = ?').run(data)
+  file.close()
+  const { jobs } = await bootAtHome('solo')
+  const job = await jobs.get(id)
+  await job.answer('pay', 'yes')
+  jobs.work('q', paying)
+  await asleep(job)
+  assert.partialDeepStrictEqual(await job.waits(), [{ question: '9000 euros' }])
+})
+
+test('a run in memory does not outlast the right of its approver', slow, async (t) => {
+  const { boot, guestOf } = scene(t)
+  const keeper = await boot('hub')
+  const boss = await guestOf(keeper, 'boss')
+  keeper.jobs.work('q', async (job) => {
+    for (const at of range(keptCallsMin)) await job.step(`${at}`, () => at)
+    await approveTwice(job)
+  })
+  const job = await keeper.jobs.submit('q', 0, { attempts: 1 })
+  await (await boss.jobs.get(job.id, { at: keeper.id })).send('approval')
+  await hasSteps(job, keptCallsMin + 1)
+  await asleep(job)
+  await keeper.trust.remove(boss.id)
+  await job.send('approval')
+  await assert.rejects(job.result(), /"first" cannot be replayed/)
+})
+
+test('a loop hears a message that comes after a restart of its keeper', slow, async (t) => {
+  const { bootAtHome, guestOf } = scene(t)
+  const keeper = await bootAtHome('hub')
+  const hand = await guestOf(keeper, 'hand')
+  let starts = 0
+  const handler = async ({ step, receive }: RunningJob) => {
+    let isStopped = !++starts
+    void receive('stop').then(() => (isStopped = true))
+    for (let turn = 0; !isStopped; turn += 1) await step(`${turn}`, () => setTimeout(10))
+  }
+  hand.jobs.work('q', handler, { at: keeper.id })
+  const first = await keeper.jobs.submit('q')
+  await eventually(async () => (await first.status()).steps > 2)
+  await keeper.close()
+  const job = await (await bootAtHome('hub')).jobs.get(first.id)
+  await job.send('stop')
+  await job.result()
+  assert.equal(starts, 1)
 })
 
 test('a keeper cannot approve by naming itself the submitter', slow, async (t) => {
