@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { type TestContext, test } from 'node:test'
 import { brokerScene, nats, redis } from '@myelin/fixtures/jobs/broker-scene'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
-import type { Job, NodeAgent } from '@myelin/node'
+import type { Job, NodeAgent, RunningJob } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { review } from '../faults/job-workers/workflow.ts'
 import { bundleReleased } from '../faults/storm/released.ts'
@@ -79,4 +79,36 @@ for (const store of [undefined, redis, nats])
     await job.send('second', 'no')
     work(agent, ran)
     assert.deepEqual([await job.result(), ran], [result, ['draft', 'draft', 'second']])
+  })
+
+for (const store of [redis, nats])
+  test(`${store.name}: a job still cleans up after a worker of the preview has slept past an answer`, {
+    skip: store.skip,
+    tags: ['slow'],
+  }, async (t) => {
+    await using server = await store.start()
+    const { settings: jobs } = await brokerScene(t, server.url)
+    const agent = await scene(t).boot('own', { listen, jobs })
+    const ran: string[] = []
+    const handler = (job: RunningJob) =>
+      review(
+        ran,
+        false,
+      )(job).finally(() => job.step('free', () => ran.push('free'), { isCleanUp: true }))
+    agent.jobs.work<string>('length', ({ input }) => input.length)
+    const first = agent.jobs.work('review', handler, { cleansUp: true })
+    const job = await agent.jobs.submit('review', 0, { backoffMs: 1 })
+    await waitsFor(job, 'first')
+    await first.close()
+    const old = await preview(t, { token: await agent.invite(), jobs })
+    if (!old) return
+    await job.answer('first', 'yes')
+    await waitsFor(job, 'first')
+    await old.stop()
+    agent.jobs.work('review', handler, { cleansUp: true })
+    await assert.rejects(job.answer('first', 'yes'), /has been answered/)
+    await waitsFor(job, 'second')
+    await job.cancel()
+    await assert.rejects(job.result(), { code: 'JOB_CANCELLED' })
+    assert.deepEqual(ran, ['draft', 'first', 'free'])
   })

@@ -5,7 +5,14 @@
 
 import { backoffMs, hexEncode, type Random } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import type { Isolation, JobState, Outcome, Report, StepTerms } from './backend.ts'
+import {
+  type Isolation,
+  isEnd,
+  type JobState,
+  type Outcome,
+  type Report,
+  type StepTerms,
+} from './backend.ts'
 import * as limits from './limits.ts'
 
 /** How the earlier attempts of a job have ended. */
@@ -31,7 +38,7 @@ export interface AttemptHistory {
   readonly extras?: JobExtras | undefined
 }
 
-/** What few jobs have, and what an agent of an earlier version may drop. */
+/** What few jobs have. */
 export interface JobExtras {
   /** That of its order. */
   readonly isAttemptsSet: boolean
@@ -101,6 +108,11 @@ export function historyOf({ history, state, attempt }: AttemptedJob): AttemptHis
 export function withExtras(history: AttemptHistory, changes: Partial<JobExtras>): AttemptHistory {
   const none = { isAttemptsSet: false, cleansUp: false, cancelledMs: undefined }
   return { ...history, extras: { ...none, ...history.extras, ...changes } }
+}
+
+/** Whether the job was cancelled, and has not ended because its handler cleans up. */
+export function isCleaningUp({ state, history }: AttemptedJob): boolean {
+  return history?.extras?.cancelledMs !== undefined && !isEnd(state)
 }
 
 /** That of a job that is new or retried. */

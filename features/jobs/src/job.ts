@@ -1,10 +1,19 @@
 // The handle of a job. It holds no state of the job, so any number of handles can exist, in any process.
 
-import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { JobEnd, JobStatus, Page, PageReader, Position } from './backend.ts'
 import { describeWait } from './describe-wait.ts'
 import { cancelledJob, hasCode, JobError, jobError, unknownJob } from './errors.ts'
+import {
+  cursorPattern,
+  digestRule,
+  type EventOptions,
+  eventRules,
+  type HistoryOptions,
+  historyRules,
+  type PartOptions,
+  partRules,
+} from './handle-options.ts'
 import type { JobParts } from './job-parts.ts'
 import { JournalReader, type WaitReference } from './journal-reader.ts'
 import {
@@ -13,13 +22,12 @@ import {
   type RetryOptions,
   retryRules,
   stepName,
-  text,
   type WaitOptions,
   waitRules,
 } from './options.ts'
 import { checkResult } from './result-proof.ts'
 import type { HistoryEntry } from './steps/history.ts'
-import { digestPattern, signMessage } from './steps/signed-message.ts'
+import { signMessage } from './steps/signed-message.ts'
 import { decodeValue, encodeValue } from './values.ts'
 
 /** `cursor` can be stored. `events({ after: cursor })` goes on right behind the event. */
@@ -27,23 +35,6 @@ export type JobEvent<Part = unknown> =
   | { readonly kind: 'part'; readonly index: number; readonly value: Part; readonly cursor: string }
   /** A later attempt has yielded something else: keep the first `index` parts, and drop the others. */
   | { readonly kind: 'rewind'; readonly index: number; readonly cursor: string }
-
-export interface EventOptions {
-  readonly after?: string | undefined
-  /** Ends the loop with its reason. The job goes on. */
-  readonly signal?: AbortSignal | undefined
-}
-
-export interface PartOptions {
-  readonly signal?: AbortSignal | undefined
-  /** Gets the number of parts that still count. Without it, the loop throws `JOB_REWOUND`. */
-  readonly onRewind?: ((index: number) => void) | undefined
-}
-
-export interface HistoryOptions extends WaitOptions {
-  /** Also reads the results of steps and children. */
-  readonly withResults?: boolean | undefined
-}
 
 /** A result whose signature has been checked. */
 export interface SignedResult<Result = unknown> {
@@ -53,18 +44,6 @@ export interface SignedResult<Result = unknown> {
   readonly proof: Uint8Array
 }
 
-const cursorPattern = /^(\d{1,15})\.(\d{1,15})$/
-const { signal } = waitRules
-const eventRules: OptionRules<EventOptions> = {
-  signal,
-  after: text('the cursor of an event of this job', cursorPattern),
-}
-const partRules: OptionRules<PartOptions> = {
-  signal,
-  onRewind: is.callback,
-}
-const historyRules: OptionRules<HistoryOptions> = { ...waitRules, withResults: is.flag }
-const digestRule = text('the digest of a wait, which has 64 hexadecimal digits', digestPattern)
 /** How long a wait that has timed out asks why, in ms. */
 const explanationMs = 500
 
@@ -295,16 +274,15 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
    * Gives a dead or cancelled job all its attempts again. The job keeps its checkpoint, and its
    * steps before `from`.
    *
-   * It rejects with `JOB_CONFLICT` if the job is done or has no such step, and otherwise as `status` does.
+   * It rejects with `JOB_CONFLICT` if the job is done, still cleans up or has no such step, and otherwise as `status` does.
    *
    * @example
    * await job.retry()
    */
   async retry(options: RetryOptions = {}): Promise<void> {
     checkOptions('job.retry', options, retryRules)
-    if (this.#isDeleted) throw unknownJob(this.id)
     this.#cancelling = undefined
-    if ((await retryJob(this.#parts, options)).state !== 'done') return
+    if ((await this.#reader(options).retry(options.from)).state !== 'done') return
     throw jobError('JOB_CONFLICT', `the job ${this.id} is done; submit a new one`)
   }
 
@@ -404,12 +382,4 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
           )
     return jobError('JOB_TIMEOUT', `the job ${this.id} has not ended in ${timeoutMs} ms: ${why}`)
   }
-}
-
-/** The options have been checked. */
-export async function retryJob(parts: JobParts, options: RetryOptions): Promise<JobStatus> {
-  const { id, backend, retrier } = parts
-  const { from } = options
-  if (from !== undefined) await new JournalReader(parts, options).requireCall(from)
-  return await retrier.call(backend, () => backend.retry(id, from), options)
 }

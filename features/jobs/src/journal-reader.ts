@@ -1,6 +1,6 @@
-// What a handle does with the journal of its job: it reads the history, answers a wait and finds a step.
+// What a handle does with the journal of its job: it reads the history, answers a wait and retries from a step.
 
-import { isEnd, type JournalQuery } from './backend.ts'
+import { isEnd, type JobStatus, type JournalQuery } from './backend.ts'
 import { type JobError, jobError } from './errors.ts'
 import type { JobParts } from './job-parts.ts'
 import type { WaitOptions } from './options.ts'
@@ -33,12 +33,21 @@ export class JournalReader {
     const journal = await this.#read('waits')
     return historyOf(journal, false).filter(({ kind, name }) => {
       const call = kind === 'wait' ? journal.index.calls.get(name) : undefined
-      return call !== undefined && isAsking(journal.status, call) && !answerTo(journal, name)
+      return (
+        call !== undefined &&
+        isAsking(journal.status, call) &&
+        pendingAnswer(journal, name) === undefined
+      )
     })
   }
 
-  /** Throws `JOB_CONFLICT` unless the job can be retried from there. */
-  async requireCall(name: string): Promise<void> {
+  async retry(from: string | undefined): Promise<JobStatus> {
+    const { id, backend, retrier } = this.#parts
+    if (from !== undefined) await this.#requireCall(from)
+    return await retrier.call(backend, () => backend.retry(id, from), this.#options)
+  }
+
+  async #requireCall(name: string): Promise<void> {
     const { status, index } = await this.#read('waits')
     if (!isEnd(status.state))
       throw jobError('JOB_CONFLICT', `the job ${status.id} is ${status.state}; cancel it first`)
@@ -49,6 +58,7 @@ export class JournalReader {
   async answer(wait: WaitReference, value: Uint8Array): Promise<void> {
     const { id, backend, retrier, signer } = this.#parts
     let journal = await this.#read('waits')
+    await this.#wakeForOverlooked(journal, wait.name)
     const { type, digest } = this.#openAsk(journal, wait)
     const addressee = { id, task: journal.task }
     const message = await signMessage(
@@ -81,6 +91,15 @@ export class JournalReader {
     }
   }
 
+  /** An earlier worker sleeps past an answer. A copy of that wakes the job, and counts only once. */
+  async #wakeForOverlooked(journal: ReadJournal, name: string): Promise<void> {
+    const { id, backend, retrier } = this.#parts
+    const entry = journal.index.entries[pendingAnswer(journal, name) ?? -1]
+    if (entry === undefined || journal.status.sleep === undefined) return
+    if ((journal.status.startedMs ?? 0) > entry.atMs)
+      await retrier.call(backend, () => backend.send({ ...entry, id }), this.#options)
+  }
+
   #openAsk(
     journal: ReadJournal,
     { name, digest }: WaitReference,
@@ -90,7 +109,7 @@ export class JournalReader {
       jobError('JOB_CONFLICT', `the wait "${name}" of the job ${status.id} ${why}`)
     const call = index.calls.get(name)
     const source = call?.outcome?.call === 'receive' ? call.outcome.source : undefined
-    const taken = source === undefined ? answerTo(journal, name) : inbox.at(source)?.from
+    const taken = inbox.at(source ?? pendingAnswer(journal, name) ?? -1)?.from
     if (taken !== undefined) throw refusal(`has been answered by ${taken}`)
     if (call?.outcome?.call === 'receive')
       throw refusal(call.outcome.fault ? 'was cancelled' : 'has timed out')
@@ -121,14 +140,14 @@ export class JournalReader {
   }
 }
 
-/** The sender of a message that the worker has yet to take for this wait. */
-function answerTo({ index, inbox }: ReadJournal, name: string): string | undefined {
-  const { ask, aside } = index.calls.get(name) ?? {}
-  if (ask === undefined) return undefined
+/** The index of a message that the worker has yet to take for this wait. */
+function pendingAnswer({ index, inbox }: ReadJournal, name: string): number | undefined {
+  const { ask, aside, outcome } = index.calls.get(name) ?? {}
+  if (ask === undefined || outcome !== undefined) return undefined
   for (const at of inbox.candidates({ ...ask, name })) {
     const { from = '' } = inbox.at(at) ?? {}
     const fits = inbox.misfit({ ...ask, name }, at) === undefined
-    if (fits && !aside?.has(at) && ask.from?.includes(from) !== false) return from
+    if (fits && !aside?.has(at) && ask.from?.includes(from) !== false) return at
   }
   return undefined
 }

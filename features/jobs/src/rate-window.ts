@@ -1,7 +1,7 @@
-// The recent starts of a queue with a rate limit, as a sliding window, in every backend. Pure.
+// The recent starts of a queue with a rate limit, as a sliding window, in every backend.
 
 import type { RateLimit } from './backend.ts'
-import { rateSlices } from './limits.ts'
+import { rateSlices, spanMsMax } from './limits.ts'
 
 export interface RateWindow {
   readonly limit: RateLimit
@@ -38,4 +38,20 @@ export function withStarts(window: RateWindow, count: number, nowMs: number): Ra
 /** Starts far in the future are from before the clock was set back, and must not stop the queue. */
 function recent({ limit, slices }: RateWindow, nowMs: number): RateWindow['slices'] {
   return slices.filter(({ atMs }) => Math.abs(nowMs - atMs) <= limit.periodMs)
+}
+
+/** Spreads the steps that wait for a limit over its next starts, so that they do not all wake for the first. */
+export class StartSpacing {
+  readonly #nextMs = new Map<string, number>()
+
+  /** How long a step waits that has found no start now, in ms. */
+  waitMs(name: string, window: RateWindow, nowMs: number): number {
+    const { starts, periodMs } = window.limit
+    for (const [other, nextMs] of this.#nextMs) if (nextMs < nowMs) this.#nextMs.delete(other)
+    // A limit that is changed begins anew.
+    const key = `${name} ${starts} ${periodMs}`
+    const atMs = Math.max(nowMs + renewalMs(window, nowMs), this.#nextMs.get(key) ?? 0)
+    this.#nextMs.set(key, atMs + periodMs / starts)
+    return Math.min(Math.ceil(atMs - nowMs), spanMsMax)
+  }
 }

@@ -179,7 +179,7 @@ export class BrokerBackend implements QueueBackend {
   }
 
   cancel(id: string): Promise<JobStatus> {
-    return this.#act(id, ({ states, entry }) => states.askToCancel(entry))
+    return this.#act(id, ({ states, entry }) => states.askToCancel(entry, { isOfUser: true }))
   }
 
   retry(id: string, from?: string): Promise<JobStatus> {
@@ -330,6 +330,7 @@ export class BrokerBackend implements QueueBackend {
     })
     if (after === undefined) throw unknownJob(id)
     await this.#records.followUp(after)
+    await this.#family.cancelChildren(after)
     return await this.#statusOf(after)
   }
 

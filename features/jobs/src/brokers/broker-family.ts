@@ -9,6 +9,7 @@
 
 import { emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { isCleaningUp } from '../attempt-rules.ts'
 import type { ChildResult, NewEntry } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
 import { childJobId, submittedMs } from '../job-rules.ts'
@@ -78,6 +79,11 @@ export class BrokerFamily {
       this.#following.get(key) ?? this.#followUp(found).finally(() => this.#following.delete(key))
     this.#following.set(key, following)
     return following
+  }
+
+  /** The children of a job that cleans up do not wait for its end. */
+  async cancelChildren({ record: { entry } }: Found): Promise<void> {
+    if (isCleaningUp(entry)) await this.#cancelAll(entry.journal?.children ?? [])
   }
 
   /** Resolves when nothing is under way. */
@@ -173,10 +179,12 @@ export class BrokerFamily {
     const cancel = ({ id, index }: ChildLink) =>
       this.#change(id, ({ states, entry }) => {
         if (entry.journal?.parent?.index === index) states.askToCancel(entry)
-      }).catch((error: unknown) => {
-        // A damaged child cannot run either.
-        if (!hasCode(error, 'JOB_PROTOCOL')) throw error
       })
+        .then((child) => child && this.cancelChildren(child))
+        .catch((error: unknown) => {
+          // A damaged child cannot run either.
+          if (!hasCode(error, 'JOB_PROTOCOL')) throw error
+        })
     for (let at = 0; at < children.length; at += followedChildrenMax)
       await Promise.all(children.slice(at, at + followedChildrenMax).map(cancel))
   }

@@ -4,7 +4,7 @@
 import type { RateLimit } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { rateSlices } from '../limits.ts'
-import { allowance, type RateWindow, renewalMs, withStarts } from '../rate-window.ts'
+import { allowance, type RateWindow, renewalMs, StartSpacing, withStarts } from '../rate-window.ts'
 import { rateLimitField } from '../rpc/calls.ts'
 import { listOf, record, whole } from '../rpc/fields.ts'
 import type { BrokerLink } from './broker-link.ts'
@@ -20,6 +20,7 @@ const windowField = record<RateWindow>({
 export class BrokerRates {
   readonly #link: BrokerLink
   readonly #registry: WorkerRegistry
+  readonly #spacing = new StartSpacing()
   readonly #windows: Registers<RateWindow>
 
   constructor(link: BrokerLink, registry: WorkerRegistry) {
@@ -61,13 +62,13 @@ export class BrokerRates {
 
   /** As `StepServices.takeStart`. */
   async takeStart(queue: string): Promise<number | undefined> {
-    let waitMs: number | undefined
-    await this.#windows.change(queue, (window) => {
-      const nowMs = this.#link.clock.wallMs()
-      waitMs = window && (allowance(window, nowMs) > 0 ? 0 : renewalMs(window, nowMs))
-      return window && waitMs === 0 ? withStarts(window, 1, nowMs) : window
+    const { clock } = this.#link
+    let isTaken = false
+    const after = await this.#windows.change(queue, (window) => {
+      isTaken = window !== undefined && allowance(window, clock.wallMs()) > 0
+      return window && isTaken ? withStarts(window, 1, clock.wallMs()) : window
     })
-    return waitMs
+    return after && (isTaken ? 0 : Math.max(1, this.#spacing.waitMs(queue, after, clock.wallMs())))
   }
 
   /** Resolves with how many of these starts the worker may make. */

@@ -12,15 +12,14 @@ import type { JobEntry } from '../keeper/job-entry.ts'
 import { failedWorkersMax, isolationMs } from '../limits.ts'
 import { stackField } from '../rpc/calls.ts'
 import {
+  absent,
   decodeField,
   encodeField,
-  flag,
   listOf,
   oneOf,
   optional,
   record,
   text,
-  trailing,
   whole,
 } from '../rpc/fields.ts'
 import type { Stored } from './broker.ts'
@@ -43,9 +42,7 @@ const historyField = record<AttemptHistory>({
   isolationMs: whole(0, isolationMs.max),
   lease: optional(oneOf(['unconfirmed', 'reclaimed'])),
   stack: stackField,
-  extras: trailing(
-    record<JobExtras>({ isAttemptsSet: flag, cleansUp: flag, cancelledMs: optional(count) }),
-  ),
+  extras: absent<JobExtras | undefined>(undefined),
 })
 
 export function formatOf({ extension }: Stored): number {
@@ -59,7 +56,10 @@ export function sealExtension(
 ): Uint8Array {
   const versionByte = Uint8Array.of(journal === undefined ? 2 : formatVersion)
   if (history === undefined) return versionByte
-  return concatBytes(versionByte, key.seal(bindingOf(sealed), encodeField(historyField, history)))
+  return concatBytes(
+    versionByte,
+    key.seal(bindingOf(sealed), encodeField(historyField, packed(history))),
+  )
 }
 
 export function openHistory(
@@ -68,7 +68,24 @@ export function openHistory(
 ): AttemptHistory | undefined {
   if (extension === undefined || extension.length <= 1) return undefined
   const plain = key.open(bindingOf(sealed), extension.subarray(1))
-  return plain && decodeField(historyField, plain)
+  const history = plain && decodeField(historyField, plain)
+  return history && unpacked(history)
+}
+
+/** The extras follow the hash of the checkpoint, because earlier versions keep that text as it is. */
+function packed(history: AttemptHistory): AttemptHistory {
+  if (history.extras === undefined) return history
+  const { isAttemptsSet, cleansUp, cancelledMs } = history.extras
+  const words = [history.checkpointHash, Number(isAttemptsSet), Number(cleansUp), cancelledMs]
+  return { ...history, checkpointHash: words.join(' ') }
+}
+
+function unpacked(history: AttemptHistory): AttemptHistory {
+  const [hash, isSet, cleansUp, cancelled] = history.checkpointHash?.split(' ') ?? []
+  if (isSet === undefined) return history
+  const cancelledMs = cancelled ? Number(cancelled) : undefined
+  const extras = { isAttemptsSet: isSet === '1', cleansUp: cleansUp === '1', cancelledMs }
+  return { ...history, checkpointHash: hash || undefined, extras }
 }
 
 /** A sealed record begins with an HMAC of its content. */

@@ -4,8 +4,9 @@ import { resolve } from 'node:path'
 import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/feature'
 import type { JobStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
-import { Job, retryJob } from '../job.ts'
+import { Job } from '../job.ts'
 import type { JobParts } from '../job-parts.ts'
+import { JournalReader } from '../journal-reader.ts'
 import { programLeaseMsMin, spanMsMax } from '../limits.ts'
 import {
   callRules,
@@ -52,7 +53,7 @@ const calls: MethodCalls<JobMethods, Call> = {
     const options = { from, timeoutMs: asked.timeoutMs, signal: call.signal }
     const parts = await partsOf(asked, call)
     checkOptions('job.retry', options, retryRules)
-    return await retryJob(parts, options)
+    return await new JournalReader(parts, options).retry(from)
   },
   'job-history': async ({ withResults, ...asked }, call) => {
     const options = { withResults, timeoutMs: asked.timeoutMs, signal: call.signal }

@@ -3,6 +3,7 @@
 
 import { emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { isCleaningUp } from '../attempt-rules.ts'
 import { isEnd, type JobOrder, type NewEntry } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
 import { shortened } from '../handler-errors.ts'
@@ -88,12 +89,25 @@ export function followUp(states: JobStates, job: JobEntry): void {
   states.journals.amend(job, { children: [], isReported: true })
   for (const { id } of children) {
     const child = states.find(id)
-    if (child !== undefined) states.askToCancel(child)
+    if (child !== undefined) cancelFamily(states, child)
   }
   const parent = link && states.find(link.id)
   if (link === undefined || parent === undefined) return
   const result = job.state === 'done' ? states.rows.values.result(job.seq).result : emptyBytes
   states.journals.childEnded(parent, { id: job.id, link }, childEndOf(job, result))
+}
+
+/** The children of a job that cleans up do not wait for its end. */
+export function cancelFamily(
+  states: JobStates,
+  job: JobEntry,
+  terms?: { readonly isOfUser: boolean },
+): void {
+  states.askToCancel(job, terms)
+  for (const { id } of isCleaningUp(job) ? (job.journal?.children ?? []) : []) {
+    const child = states.find(id)
+    if (child !== undefined) cancelFamily(states, child)
+  }
 }
 
 function keepOrder(states: JobStates, job: JobEntry): void {

@@ -8,6 +8,7 @@ import {
   type AttemptPolicy,
   type Failure,
   firstHistory,
+  isCleaningUp,
   isolationOf,
   judgeFailure,
   withCheckpoint,
@@ -253,16 +254,22 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (!isEnd(entry.state)) this.#end(entry, 'cancelled')
   }
 
-  /** A job whose handler cleans up gets runs for that first. A later call ends it, in case that they hang. */
-  askToCancel(entry: JobEntry): void {
+  /** A job whose handler cleans up gets runs for that first. A later call by a user ends it, in case that they hang. */
+  askToCancel(entry: JobEntry, { isOfUser = false } = {}): void {
     const { cleansUp, cancelledMs } = entry.history?.extras ?? {}
     if (isEnd(entry.state)) return
-    if (!cleansUp || this.#nowMs - (cancelledMs ?? Infinity) >= cleanUpMsMin) this.cancel(entry)
+    const isLate = isOfUser && this.#nowMs - (cancelledMs ?? Infinity) >= cleanUpMsMin
+    if (!cleansUp || isLate) this.cancel(entry)
     else if (cancelledMs === undefined) this.journals.cancel(entry)
   }
 
   /** With `from`, the step or wait of that name and all that were stored after it begin again. */
   retry(entry: JobEntry, from?: string): void {
+    if (isCleaningUp(entry))
+      throw jobError(
+        'JOB_CONFLICT',
+        `the job ${entry.id} still cleans up; retry it when it has ended`,
+      )
     if (entry.state !== 'dead' && entry.state !== 'cancelled') return
     this.#requireRoomFor(entry.queue)
     if (from !== undefined) this.journals.append(entry, [noteEntry('rewind', from, undefined)])
@@ -275,6 +282,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
   /** The parent was retried, and has started the child again. One that is done only tells it so. */
   restartChild(child: JobEntry, parent: ParentLink): void {
     if (parent.index <= (child.journal?.parent?.index ?? Infinity)) return
+    if (isCleaningUp(child)) this.cancel(child)
     this.retry(child)
     this.journals.amend(child, { parent, isReported: false })
   }

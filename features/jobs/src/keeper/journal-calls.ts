@@ -11,7 +11,7 @@ import type {
   SentAnswer,
   StepTerms,
 } from '../backend.ts'
-import { allowance, renewalMs, withStarts } from '../rate-window.ts'
+import { allowance, StartSpacing, withStarts } from '../rate-window.ts'
 import type { Hold } from '../rpc/calls.ts'
 import { outlineOf } from '../steps/entries.ts'
 import { isNews } from '../steps/notes.ts'
@@ -29,6 +29,7 @@ export interface JournalCallsParts extends AttemptPolicy {
 
 export class JournalCalls {
   readonly #parts: JournalCallsParts
+  readonly #spacing = new StartSpacing()
   /** One for each running job whose attempt waits for news. Without an entry, it stops waiting. */
   readonly #watchers = new Map<string, (entry?: JobEntry) => void>()
 
@@ -111,7 +112,7 @@ export class JournalCalls {
       const { limits } = states.rows
       const [window, nowMs] = [limits.rates.get(hold.limit), this.#nowMs]
       if (window === undefined) return undefined
-      if (allowance(window, nowMs) === 0) return renewalMs(window, nowMs)
+      if (allowance(window, nowMs) === 0) return this.#spacing.waitMs(hold.limit, window, nowMs)
       limits.setRate(hold.limit, withStarts(window, 1, nowMs))
       return 0
     })

@@ -26,7 +26,7 @@ import type { Hold } from '../rpc/calls.ts'
 import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'
-import { followUp, startChildren, startScheduled } from './job-family.ts'
+import { cancelFamily, followUp, startChildren, startScheduled } from './job-family.ts'
 import type { JobStates } from './job-states.ts'
 import { JournalCalls } from './journal-calls.ts'
 import { Leases, type Registration } from './leases.ts'
@@ -139,7 +139,7 @@ export class Keeper {
   ): Promise<JobStatus> {
     return await this.#store.confirm((states) => {
       const entry = findFor(states, caller, id)
-      if (step === 'cancel') states.askToCancel(entry)
+      if (step === 'cancel') cancelFamily(states, entry, { isOfUser: true })
       if (step === 'retry') states.retry(entry, from)
       return this.#statusOf(entry)
     })

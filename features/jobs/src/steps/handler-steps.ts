@@ -61,6 +61,8 @@ export class HandlerSteps {
   /** Calls that the handler has made while a retry was pending. */
   readonly #deferred: (() => void)[] = []
   #isSorted = true
+  /** That of the last outcome that the handler has got. */
+  #lastOrder = 0
   /** Calls whose outcome may yet come before those that are ready, and pauses of the handler. */
   #holds = 0
   #retryMs: number | undefined
@@ -77,7 +79,6 @@ export class HandlerSteps {
     this.#replay = parts.replay
     this.#replay.onNews = () => {
       this.#hasNews = true
-      if (this.#replay.isCancelled && this.#running.size > 0) this.#cancel()
       this.#schedule()
     }
   }
@@ -240,6 +241,9 @@ export class HandlerSteps {
   }
 
   #advance(): void {
+    // A handler that is still being replayed has yet to enter the block that cleans up.
+    const isReplayed = this.#running.size > 0 || this.#lastOrder >= this.#replay.lastOrder
+    if (this.#replay.isCancelled && isReplayed) this.#cancel()
     if (this.#hasNews && !this.#draining && !this.isRetrying) this.#askAgain()
     if (this.#holds > 0) return
     if (!this.#isSorted) this.#ready.sort((a, b) => b.outcome.order - a.outcome.order)
@@ -259,7 +263,8 @@ export class HandlerSteps {
     this.#isAsleep = true
   }
 
-  #settle(call: Call, { call: kind, value: bytes, fault, isRefusal, from }: Outcome): void {
+  #settle(call: Call, { call: kind, value: bytes, fault, isRefusal, from, order }: Outcome): void {
+    this.#lastOrder = order
     const value = decodeValue('step result', bytes)
     this.delivered += 1
     this.#replay.deliver(call.name)

@@ -38,6 +38,7 @@ export interface FailedAttempt {
   readonly delayMs: number | undefined
   /** Whether only a `retry` of the job lets it run again. */
   readonly isLast: boolean
+  readonly isRefusal: boolean
 }
 
 interface Contents {
@@ -72,6 +73,7 @@ const forms: { readonly [Tag in keyof Contents]: Field<Contents[Tag]> } = {
     durationMs: whole(),
     delayMs: optional(span),
     isLast: flag,
+    isRefusal: flag,
   }),
   rewind: nothing as Field<undefined>,
   'cleans-up': nothing as Field<undefined>,

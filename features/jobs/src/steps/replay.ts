@@ -72,9 +72,14 @@ export class Replay {
     return this.#journal.index.isCancelled
   }
 
-  /** The bytes of the journal that it has read. */
+  /** The order of the last outcome that is decided. */
+  get lastOrder(): number {
+    return this.#journal.index.lastOrder
+  }
+
+  /** Of its journal. */
   get bytes(): number {
-    return this.#journal.index.bytes
+    return this.#journal.bytes
   }
 
   async load(): Promise<void> {
@@ -260,7 +265,11 @@ export class Replay {
       const { index, failures } = this.#journal
       const { outcome, failures: attempts } = (found.fault && index.calls.get(name)) ?? {}
       if (outcome?.fault) failures.final.add(outcome.fault.message)
-      if (outcome?.fault && attempts?.at(-1)?.isLast) this.steps.spent.add(outcome.fault.message)
+      const isCancellation =
+        outcome?.fault?.code === 'JOB_CANCELLED' && outcome.source === undefined
+      if (outcome?.fault && (isCancellation || attempts?.at(-1)?.isLast))
+        this.steps.spent.add(outcome.fault.message)
+      if (this.#journal.terms.cleansUp) this.#listen(name, undefined)
       return found
     }
     if (found !== 'run') (this.#calls.get(name) as Call).open = found
@@ -274,18 +283,24 @@ export class Replay {
     const { onNews } = this
     if (onNews === undefined) return
     if (opened !== undefined && this.#isDue(name, opened)) onNews()
-    if (this.#watch !== undefined) return void this.#watch.update(timeOf(opened))
+    if (this.#watch !== undefined) return void this.#watch.update(this.#timeOf(opened))
     const open = () => this.#calls.values().flatMap(({ open }) => (open ? [open] : []))
     const hearsCancellation = (): boolean => journal.terms.cleansUp === true && !this.isCancelled
-    if (!this.steps.isAnyRunning || !(hearsCancellation() || open().some(() => true))) return
+    if (!hearsCancellation() && !(this.steps.isAnyRunning && open().some(() => true))) return
     this.#watch = new JournalWatch({
       journal,
-      untilMs: () => open().reduce((least, call) => Math.min(least, timeOf(call)), Infinity),
+      untilMs: () => open().reduce((least, call) => Math.min(least, this.#timeOf(call)), Infinity),
       listens: () => hearsCancellation() || open().some(({ type, isChild }) => type ?? isChild),
       heard: onNews,
       failed: (error) => hasCode(error, 'JOB_PROTOCOL') && this.fail(error),
     })
     this.#watch.update()
+  }
+
+  /** A time that the run knows to have passed needs no further look at the backend. */
+  #timeOf(open: OpenCall | undefined): number {
+    const untilMs = open === undefined || open.needsRestart ? Infinity : open.untilMs()
+    return untilMs > this.#journal.knownMs ? untilMs : Infinity
   }
 
   #requireJournal(): void {
@@ -322,8 +337,4 @@ export class Replay {
         )
       }
   }
-}
-
-function timeOf(open: OpenCall | undefined): number {
-  return open === undefined || open.needsRestart ? Infinity : open.untilMs()
 }

@@ -86,6 +86,8 @@ export class RunJournal {
   /** The rights on which outcomes rest, to be checked again at each wake-up. */
   readonly rights: Map<string, () => Promise<boolean>> = new Map()
   #view: { readonly nowMs: number; readonly seenMs: number }
+  /** Of its own entries since the last wake-up, which the index may lack. */
+  #addedBytes = 0
   #stored: Promise<void> = Promise.resolve()
   #turn: Promise<unknown> = Promise.resolve()
   /** The last own entry, and the least index that it can have. */
@@ -95,6 +97,10 @@ export class RunJournal {
     this.terms = terms
     this.host = host
     this.#view = { nowMs: host.lease.journal?.nowMs ?? 0, seenMs: host.startMs }
+  }
+
+  get bytes(): number {
+    return this.index.bytes + this.#addedBytes
   }
 
   /** The time of the backend up to which the run knows all entries. */
@@ -131,6 +137,7 @@ export class RunJournal {
       if (last?.atMs !== entries[known - 1]?.atMs) return false
     }
     await this.load(view, startMs)
+    this.#addedBytes = 0
     if (written && !entries.slice(written.from).some((one) => isSame(one, written.entry)))
       return false
     for (const holds of this.rights.values()) if (!(await holds())) return false
@@ -152,6 +159,7 @@ export class RunJournal {
   append(...entries: readonly NewEntry[]): Promise<void> {
     const entry = entries.at(-1)
     if (entry === undefined) return this.#stored
+    for (const { kind, data } of entries) if (kind !== 'child') this.#addedBytes += data.length
     this.#written = { entry, from: this.index.entries.length }
     this.#stored = this.host.reports.append(entries)
     // The attempt learns of a refusal by itself.

@@ -53,6 +53,8 @@ export class StepCalls {
   readonly #unlimited = new Set<string>()
   #terms: Promise<StepTerms | undefined> | undefined
   #runningCount = 0
+  /** From this time on no step begins, so that the run ends for a step that needs a new one. */
+  #restartMs = Infinity
 
   constructor(journal: RunJournal, output: ReplayedParts) {
     this.#journal = journal
@@ -71,6 +73,11 @@ export class StepCalls {
   call(name: string, request: StepRequest): Look {
     if (request.isCleanUp && !this.#journal.terms.cleansUp)
       throw jobError('JOB_INPUT', `the clean-up "${name}" needs a worker with the option cleansUp`)
+    if (request.rateLimit === this.#journal.terms.queue)
+      throw jobError(
+        'JOB_INPUT',
+        `the step "${name}" has the rate limit of its own queue, which its wake-ups would use up; choose another name`,
+      )
     const step: Step = { request, failures: 0, retryMs: 0, running: undefined }
     return () => this.#look(name, step)
   }
@@ -130,13 +137,15 @@ export class StepCalls {
     if (this.#isCancelled(step)) return await journal.decideCancelled('step', name)
     const { countedFailures = 0, failures } = journal.index.calls.get(name) ?? {}
     const last = countedFailures > 0 ? failures?.at(-1) : undefined
-    if (last?.isLast) return await this.#giveUp(name, last, {})
+    if (last?.isLast) return await this.#giveUp(name, last, undefined)
     step.failures = Math.max(step.failures, countedFailures)
     const delay = this.#delayOf(name, step)
     if (step.request.canWait && delay.untilMs() > journal.knownMs) {
       this.remark = last?.message ?? this.remark
       return delay
     }
+    if (step.request.canWait && this.#restartMs <= journal.nowMs)
+      return { ...delay, needsRestart: true }
     await journal.goOn()
     const { rateLimit } = step.request
     const limited = rateLimit && (await journal.inTurn(() => this.#takeStart(rateLimit)))
@@ -162,8 +171,9 @@ export class StepCalls {
     const cause = encoded.length <= limits.causeBytesMax ? encoded : emptyBytes
     const { request } = step
     this.#terms ??= journal.ask((services) => services.stepTerms())
-    const terms = request.canWait && !isRefusal ? await this.#terms : undefined
-    const attempts = isRefusal ? undefined : isLasting ? 1 : (request.attempts ?? terms?.attempts)
+    const terms = request.canWait ? await this.#terms : undefined
+    const own = request.attempts ?? terms?.attempts
+    const attempts = isLasting || (isRefusal && own !== undefined) ? 1 : own
     step.failures += 1
     const isLast = step.failures >= (attempts ?? Infinity)
     const firstMs = request.backoffMs ?? terms?.backoffMs ?? limits.backoffMsDefault
@@ -171,9 +181,9 @@ export class StepCalls {
       attempts === undefined || isLast
         ? undefined
         : Math.min(retryDelayMs(step.failures, firstMs, journal.terms.random), limits.spanMsMax)
-    const attempt = { message, cause, durationMs, delayMs, isLast }
+    const attempt = { message, cause, durationMs, delayMs, isLast, isRefusal }
     const storing = journal.append(noteEntry('attempt', name, attempt))
-    if (delayMs === undefined) return await this.#giveUp(name, attempt, { isRefusal, output })
+    if (delayMs === undefined) return await this.#giveUp(name, attempt, output)
     await storing
     step.retryMs = journal.nowMs + delayMs
     this.remark = message
@@ -183,14 +193,15 @@ export class StepCalls {
       this.pendingFailure = jobError('JOB_STEP', message, copy)
     }
     // Its parts can only be replaced by a run that yields all parts again.
+    if (output !== undefined) this.#restartMs = Math.min(this.#restartMs, step.retryMs)
     return { ...this.#delayOf(name, step), needsRestart: output !== undefined }
   }
 
-  #giveUp(name: string, last: FailedAttempt, facts: Partial<Outcome>): Promise<Outcome> {
-    const { message, cause: value, durationMs: source, isLast } = last
+  #giveUp(name: string, last: FailedAttempt, output: Output | undefined): Promise<Outcome> {
+    const { message, cause: value, durationMs: source, isLast, isRefusal } = last
     if (isLast) this.spent.add(message)
     const fault = { code: 'JOB_STEP', message } as const
-    return this.#journal.decide('step', name, { ...facts, fault, value, source })
+    return this.#journal.decide('step', name, { fault, isRefusal, value, source, output })
   }
 
   #delayOf(name: string, step: Step): OpenCall {

@@ -1,12 +1,9 @@
-// The attempts, time limits, rate limits and stored errors of steps, cleaning up, and retries from a step.
+// The attempts, time limits, rate limits and stored errors of steps.
 
 import assert from 'node:assert/strict'
-import { aborted, reaches } from '@myelin/fixtures/jobs/job-scene'
-import type { RunningJob } from '@myelin/node'
-import { eventually } from '@myelin/testkit'
+import { aborted } from '@myelin/fixtures/jobs/job-scene'
+import { Refusal, type RunningJob } from '@myelin/node'
 import { asleep, type Cases, quickly, range } from './cases.ts'
-
-const isCleanUp = { isCleanUp: true }
 
 export const attemptCases: Cases = {
   'passing failures of different steps add up only if the job has attempts': async ({
@@ -169,71 +166,42 @@ export const attemptCases: Cases = {
     assert.ok(dueMs - createdMs > 3_000_000)
   },
 
-  'a job that is cancelled in a sleep or in a step cleans up, and runs no other step': async ({
-    jobs,
-    hand,
-  }) => {
-    const ran: string[] = []
-    const handler = async ({ step, receive, input, signal }: RunningJob) => {
-      await step('rent', () => ran.push('rent'))
-      try {
-        for (const at of range(3))
-          await (input
-            ? receive(`${at}`)
-            : step(`${at}`, () => ran.push('model') && aborted(signal).then(() => assert.fail()))
-          ).catch(() => {})
-      } finally {
-        await step('free', ({ signal }) => ran.push(`free ${signal.aborted}`), isCleanUp)
+  'a step that has streamed and failed is tried again beside a loop': async ({ jobs, hand }) => {
+    hand.jobs.work('q', async ({ step }) => {
+      let isOver = false
+      const talk = function* ({ attempt }: { attempt: number }) {
+        yield attempt
+        assert.ok(attempt > 1)
       }
-    }
-    hand.jobs.work('q', handler, { cleansUp: true })
-    for (const isWaiting of [true, false]) {
-      const job = await jobs.submit('q', isWaiting)
-      await (isWaiting ? asleep(job) : eventually(() => ran.includes('model')))
-      assert.equal(await job.cancel(), true)
-      await assert.rejects(job.result(), { code: 'JOB_CANCELLED' })
-      assert.deepEqual(ran.splice(0), ['rent', ...(isWaiting ? [] : ['model']), 'free false'])
-    }
+      void step('talk', talk, {}).then(() => (isOver = true))
+      for (let turn = 0; !isOver; turn += 1) await step(`${turn}`, () => turn)
+    })
+    await (await jobs.submit('q', 0, quickly)).result()
   },
 
-  'a job that has cleaned up after a lasting failure is retried from a step': async ({
-    jobs,
-    hand,
-  }) => {
-    const ran: string[] = []
-    hand.jobs.work<number>('leaf', () => ran.push('child'))
-    hand.jobs.work('q', async ({ step, child }) => {
-      await step('plan', () => ran.push('plan'))
-      await step('rent', () => ran.push('rent'))
-      try {
-        await child('warm up', 'leaf')
-        await step('model', () => assert.ok(ran.includes('free')), { attempts: 2 })
-      } finally {
-        await step('free', () => ran.push('free'))
-      }
+  'a refusal is not repeated when another step is': async ({ jobs, hand }) => {
+    let calls = 0
+    hand.jobs.work('q', async ({ step }) => {
+      const paying = step('pay', () => ++calls > 1 || Promise.reject(new Refusal('no')))
+      await step('flaky', ({ attempt }) => assert.ok(attempt > 1), {})
+      await paying
     })
-    const job = await jobs.submit('q', 0, quickly)
-    await assert.rejects(job.result(), /retry the job from a step$/)
-    await assert.rejects(job.retry({ from: 'rnet' }), { code: 'JOB_CONFLICT', message: /"rnet"/ })
-    await job.retry({ from: 'rent' })
-    await job.result()
-    assert.deepEqual(ran, ['plan', 'rent', 'child', 'free', 'rent', 'child', 'free'])
+    await assert.rejects((await jobs.submit('q', 0, quickly)).result(), /failed: no$/)
+    assert.equal(calls, 1)
   },
 
-  'a retry from a wait asks again, and only for a job that has ended': async ({ jobs, hand }) => {
-    hand.jobs.work('q', async ({ receive, submitter }) => {
-      const answer = await receive<string>('amount', { from: [submitter] })
-      return BigInt(`${answer?.value}`) > 0
-    })
-    const job = await jobs.submit('q', 0, { attempts: 1 })
-    await asleep(job)
-    await assert.rejects(job.retry({ from: 'amount' }), /cancel it first/)
-    await job.send('amount', 'ten')
-    await reaches(job, 'dead')
-    await job.retry({ from: 'amount' })
-    await asleep(job)
-    await job.answer('amount', '10')
-    assert.equal(await job.result(), true)
+  'steps that wait for a rate limit wake one after the other': async ({ jobs, hand, manager }) => {
+    await manager.jobs.setRateLimit('model', { starts: 1, periodMs: 3_600_000 })
+    hand.jobs.work('q', ({ step }) => step('a', () => 1, { rateLimit: 'model' }))
+    await (await jobs.submit('q')).result()
+    const hours = []
+    for (const _ of range(3)) {
+      const job = await jobs.submit('q')
+      await asleep(job)
+      const { dueMs = 0, createdMs } = await job.status()
+      hours.push(Math.round((dueMs - createdMs) / 3_600_000))
+    }
+    assert.deepEqual(hours, [1, 2, 3])
   },
 
   'a worker that skips time ends sleeps and timeouts in their order': async ({ jobs, hand }) => {

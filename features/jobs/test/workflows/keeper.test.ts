@@ -14,6 +14,8 @@ import { eventually } from '@myelin/testkit'
 import { changeAll } from '../../src/feature/change-all.ts'
 import { jobs as jobsFeature } from '../../src/feature/index.ts'
 import { restoreJobs } from '../../src/feature/restored-jobs.ts'
+import { JournalCalls } from '../../src/keeper/journal-calls.ts'
+import { KeptRuns } from '../../src/kept-runs.ts'
 import { keptCallsMin } from '../../src/limits.ts'
 import { taskDigest } from '../../src/result-proof.ts'
 import { signingInTurns } from '../../src/result-signing.ts'
@@ -149,6 +151,33 @@ test('a loop hears a message that comes after a restart of its keeper', slow, as
   await job.send('stop')
   await job.result()
   assert.equal(starts, 1)
+})
+
+test(
+  'a run that waits for its last step does not ask its keeper again and again',
+  slow,
+  async (t) => {
+    const news = t.mock.method(JournalCalls.prototype, 'news')
+    const { jobs } = await scene(t).boot('solo')
+    jobs.work('q', async ({ step, sleep }) => {
+      void [sleep('nap', 10), step('long', () => setTimeout(300))]
+      await step('short', () => 1)
+      throw new Refusal('no')
+    })
+    await assert.rejects((await jobs.submit('q')).result())
+    assert.ok(news.mock.callCount() < 10, `${news.mock.callCount()} calls`)
+  },
+)
+
+test('a run in memory counts the results that it has stored itself', slow, async (t) => {
+  const add = t.mock.method(KeptRuns.prototype, 'add')
+  const { jobs } = await scene(t).boot('solo')
+  jobs.work('q', async ({ step, receive }) => {
+    for (const at of range(keptCallsMin)) await step(`${at}`, () => new Uint8Array(1000))
+    await receive('go')
+  })
+  await asleep(await jobs.submit('q'))
+  assert.ok(Number(add.mock.calls[0]?.arguments[1].bytes) > 1000 * keptCallsMin)
 })
 
 test('a keeper cannot approve by naming itself the submitter', slow, async (t) => {

@@ -191,6 +191,7 @@ export const stepCases: Cases = {
   'a misuse ends the job at once, whatever the handler catches': async ({ jobs, hand }) => {
     const misuses: Record<string, (job: RunningJob) => Promise<unknown>> = {
       'used twice': ({ step }) => step('a', () => 1).then(() => step('a', () => 2)),
+      'its own queue': ({ step }) => step('a', () => 1, { rateLimit: 'q' }),
       cleansUp: ({ step }) => step('a', () => 1, { isCleanUp: true }),
       timeoutMs: ({ step }) => step('a', () => 1, { timeoutMs: 1 } as object),
       'cannot contain': ({ step, sleep }) => step('a', () => sleep('b', 1)),

@@ -6,6 +6,7 @@ import { answerCases } from './answer-cases.ts'
 import { attemptCases } from './attempt-cases.ts'
 import type { Agents, Cases } from './cases.ts'
 import { childCases } from './child-cases.ts'
+import { cleanUpCases } from './clean-up-cases.ts'
 import { liveCases } from './live-cases.ts'
 import { queueCases } from './queue-cases.ts'
 import { scheduleCases } from './schedule-cases.ts'
@@ -23,6 +24,7 @@ export function workflowSuite(
     ...queueCases,
     ...scheduleCases,
     ...attemptCases,
+    ...cleanUpCases,
     ...answerCases,
     ...liveCases,
   },

@@ -1,7 +1,7 @@
 // myelin job answer: a signed answer to one wait of a job.
 
-import { defineCommand, tellingStop, valueForms } from '@myelin/command'
-import { inputOf } from './given-value.ts'
+import { defineCommand, tellingStop } from '@myelin/command'
+import { asOption, inputOf, inputOperand } from './given-value.ts'
 import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
 
 export const jobAnswer = defineCommand({
@@ -18,18 +18,13 @@ export const jobAnswer = defineCommand({
       value: 'DIGEST',
       describes: 'Fail unless the wait still asks the question with this digest.',
     },
-    as: {
-      kind: 'text',
-      value: 'FORM',
-      describes: 'Pass the input as text, json or bytes.',
-      values: valueForms,
-    },
+    as: asOption,
     ...placeOptions,
   },
   operands: {
     job: jobOperand,
     wait: { describes: 'Name of the wait.' },
-    input: { describes: 'Text or JSON, or "-" for the standard input.', optional: true },
+    input: inputOperand,
   },
   examples: ['myelin job answer 019b5e3c8f00a1b2c3d4e5f60718293a "approve refund" yes'],
   run: async (context) => {

@@ -4,6 +4,18 @@ import { printable, textOrInput, typedValue, usageError, valueForms } from '@mye
 import * as limits from '../../limits.ts'
 import { textOrBytes } from './job-output.ts'
 
+export const asOption = {
+  kind: 'text',
+  value: 'FORM',
+  describes: 'Pass the input as text, json or bytes.',
+  values: valueForms,
+} as const
+
+export const inputOperand = {
+  describes: 'Text or JSON, or "-" for the standard input.',
+  optional: true,
+} as const
+
 export async function inputOf(word: string | undefined, as: string | undefined): Promise<unknown> {
   const form = valueForms.find((name) => name === as)
   if (as !== form)

@@ -1,8 +1,8 @@
 // myelin job send: a signed message for a job, such as an approval.
 
-import { defineCommand, printableReason, tellingStop, valueForms } from '@myelin/command'
+import { defineCommand, printableReason, tellingStop } from '@myelin/command'
 import { describeWait } from '../../describe-wait.ts'
-import { inputOf } from './given-value.ts'
+import { asOption, inputOf, inputOperand } from './given-value.ts'
 import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
 
 export const jobSend = defineCommand({
@@ -14,18 +14,13 @@ export const jobSend = defineCommand({
     'An INPUT that is JSON is passed as such, and any other as text.',
   ],
   options: {
-    as: {
-      kind: 'text',
-      value: 'FORM',
-      describes: 'Pass the input as text, json or bytes.',
-      values: valueForms,
-    },
+    as: asOption,
     ...placeOptions,
   },
   operands: {
     job: jobOperand,
     type: { describes: 'Type of the message.' },
-    input: { describes: 'Text or JSON, or "-" for the standard input.', optional: true },
+    input: inputOperand,
   },
   examples: ['myelin job send 019b5e3c8f00a1b2c3d4e5f60718293a approval yes'],
   run: async (context) => {
