@@ -5,10 +5,11 @@
 // attempts have stored, they are left out, so readers see them once. The first that differs replaces the rest.
 
 import { type Clock, equalBytes } from '@myelin/base'
-import type { Checkpoint, Lease, NewEntry, Report } from './backend.ts'
+import type { Checkpoint, Lease, Report } from './backend.ts'
 import { jobError } from './errors.ts'
 import { isPassing } from './holds.ts'
 import { batchLength, bytesOf } from './job-rules.ts'
+import type { NewEntry } from './journal.ts'
 import {
   batchBytes,
   batchPartsMax,

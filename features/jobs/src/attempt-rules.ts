@@ -5,14 +5,8 @@
 
 import { backoffMs, hexEncode, type Random } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import {
-  type Isolation,
-  isEnd,
-  type JobState,
-  type Outcome,
-  type Report,
-  type StepTerms,
-} from './backend.ts'
+import { type Isolation, isEnd, type JobState, type Outcome, type Report } from './backend.ts'
+import type { StepTerms } from './journal.ts'
 import * as limits from './limits.ts'
 
 /** How the earlier attempts of a job have ended. */

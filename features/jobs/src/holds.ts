@@ -1,19 +1,11 @@
 // The attempts that a worker has from one source, until each has ended there.
 
 import type { Clock, Timer } from '@myelin/base'
-import type {
-  Assignment,
-  Consumer,
-  JobSource,
-  JournalEntry,
-  Lease,
-  LeasedAttempt,
-  Report,
-  StepServices,
-} from './backend.ts'
+import type { Assignment, Consumer, JobSource, Lease, LeasedAttempt, Report } from './backend.ts'
 import { hasCode, type JobError, lostLease } from './errors.ts'
+import type { JournalEntry, StepServices } from './journal.ts'
 import { retentionMs } from './limits.ts'
-import type { Hold } from './rpc/calls.ts'
+import type { Hold } from './rpc/records.ts'
 
 /** How the attempts of a source reach their backend. */
 export interface HoldCalls {

@@ -1,8 +1,9 @@
 // What a handle does with the journal of its job: it reads the history, answers a wait and retries from a step.
 
-import { isEnd, type JobStatus, type JournalQuery } from './backend.ts'
+import { isEnd, type JobStatus } from './backend.ts'
 import { type JobError, jobError } from './errors.ts'
 import type { JobParts } from './job-parts.ts'
+import type { JournalQuery } from './journal.ts'
 import type { WaitOptions } from './options.ts'
 import { type HistoryEntry, historyOf, isAsking, type ReadJournal } from './steps/history.ts'
 import { Inbox } from './steps/inbox.ts'

@@ -1,7 +1,7 @@
 // Well-formed entries of a job's journal, which the liars change.
 
-import type { JournalEntry } from '../../../features/jobs/src/backend.ts'
 import { termsOf } from '../../../features/jobs/src/job-order.ts'
+import type { JournalEntry } from '../../../features/jobs/src/journal.ts'
 import { encodeField } from '../../../features/jobs/src/rpc/fields.ts'
 import {
   childEndField,

@@ -12,20 +12,22 @@ import {
   type JobOrder,
   type JobSource,
   type JobStatus,
-  type JournalEntry,
-  type JournalPage,
-  type JournalQuery,
   type Page,
   type PageQuery,
   type Position,
   type QueueBackend,
   type QueueStatus,
   type RateLimit,
-  type SentAnswer,
-  type SentMessage,
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
 import { belongsToQueue, resume, submittedMs } from '../job-rules.ts'
+import type {
+  JournalEntry,
+  JournalPage,
+  JournalQuery,
+  SentAnswer,
+  SentMessage,
+} from '../journal.ts'
 import { hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { viewOf } from '../keeper/journal-state.ts'

@@ -10,7 +10,6 @@ import { concatBytes, hexEncode } from '@myelin/base'
 import type { AttemptHistory, JobExtras } from '../attempt-rules.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
 import { failedWorkersMax, isolationMs } from '../limits.ts'
-import { stackField } from '../rpc/calls.ts'
 import {
   absent,
   decodeField,
@@ -22,6 +21,7 @@ import {
   text,
   whole,
 } from '../rpc/fields.ts'
+import { stackField } from '../rpc/records.ts'
 import type { Stored } from './broker.ts'
 import type { QueueKey } from './queue-key.ts'
 

@@ -3,15 +3,9 @@
 import { hexEncode, type Logger, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type AttemptPolicy, waitingLane } from '../attempt-rules.ts'
-import {
-  entryKinds,
-  isEnd,
-  type JobInState,
-  type JobOrder,
-  type JobState,
-  type JournalEntry,
-} from '../backend.ts'
+import { isEnd, type JobInState, type JobOrder, type JobState } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
+import { entryKinds, type JournalEntry } from '../journal.ts'
 import { filedLane, newEntry } from '../keeper/job-entry.ts'
 import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'

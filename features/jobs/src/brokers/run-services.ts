@@ -1,7 +1,7 @@
 // What the steps of a running attempt ask at a broker, where no keeper answers.
 
 import { stepTermsOf } from '../attempt-rules.ts'
-import type { StepServices } from '../backend.ts'
+import type { StepServices } from '../journal.ts'
 import { viewOf } from '../keeper/journal-state.ts'
 import { isNews } from '../steps/notes.ts'
 import type { BrokerRates } from './broker-rates.ts'

@@ -4,9 +4,9 @@
 // has only entries that an earlier record had, and large data has a random key: no key gets two values.
 
 import { emptyBytes, hexEncode, type Random } from '@myelin/base'
-import { entryKinds, type JournalEntry } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { jobIdPattern } from '../job-rules.ts'
+import { entryKinds, type JournalEntry } from '../journal.ts'
 import {
   type ChildLink,
   type JournalState,
@@ -15,7 +15,6 @@ import {
   type ParentLink,
 } from '../keeper/journal-state.ts'
 import { childDepthMax, childrenMax, reportedEntriesMax } from '../limits.ts'
-import { expectedField, nameField, scheduleField } from '../rpc/calls.ts'
 import {
   bytes,
   decodeField,
@@ -29,6 +28,7 @@ import {
   text,
   whole,
 } from '../rpc/fields.ts'
+import { expectedField, nameField, scheduleField } from '../rpc/records.ts'
 import { inlineEntryBytesMax, journalPageLength, journalPagesMax } from './limits.ts'
 
 export interface KeptEntry extends JournalEntry {

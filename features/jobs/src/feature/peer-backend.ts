@@ -9,19 +9,16 @@ import type {
   JobOrder,
   JobSource,
   JobStatus,
-  JournalPage,
-  JournalQuery,
   Page,
   PageQuery,
   PageReader,
   QueueBackend,
   QueueStatus,
   RateLimit,
-  SentAnswer,
-  SentMessage,
 } from '../backend.ts'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { belongsToQueue, foreignId } from '../job-rules.ts'
+import type { JournalPage, JournalQuery, SentAnswer, SentMessage } from '../journal.ts'
 import { rpcIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
 import { ReadAhead } from '../rpc/page-chains.ts'

@@ -7,15 +7,9 @@ import type { Consumer, JobSource, Report, Transit } from '../backend.ts'
 import { closed, hasCode, jobError, lostLease } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
 import { callMsDefault, pipelinedBatchesMax } from '../limits.ts'
-import {
-  beat,
-  type Call,
-  type Hold,
-  keeperNotices,
-  type LeaseTerms,
-  workerCalls,
-} from '../rpc/calls.ts'
+import { beat, type Call, keeperNotices, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
+import type { Hold, LeaseTerms } from '../rpc/records.ts'
 import type { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { resourceOf, workType } from './names.ts'

@@ -2,7 +2,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import { jobError, lostLease, unknownJob } from '../errors.ts'
-import type { Hold } from '../rpc/calls.ts'
+import type { Hold } from '../rpc/records.ts'
 import type { JobEntry } from './job-entry.ts'
 import type { JobStates } from './job-states.ts'
 

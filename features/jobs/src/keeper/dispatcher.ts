@@ -6,7 +6,7 @@ import type { Assignment, Transit } from '../backend.ts'
 import type { JobError } from '../errors.ts'
 import { laneWeights } from '../job-rules.ts'
 import { journalLane, retriesLookedMax, retryLane, rpcBytesMax } from '../limits.ts'
-import type { Hold } from '../rpc/calls.ts'
+import type { Hold } from '../rpc/records.ts'
 import {
   type Candidate,
   Departures,

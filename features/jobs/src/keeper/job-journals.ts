@@ -8,18 +8,10 @@ import {
   withExtras,
   withStep,
 } from '../attempt-rules.ts'
-import {
-  isEnd,
-  type JobState,
-  type JournalEntry,
-  type NewEntry,
-  type Schedule,
-  type SentAnswer,
-  type SentMessage,
-  type Sleep,
-} from '../backend.ts'
+import { isEnd, type JobState, type Schedule } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { childJobId } from '../job-rules.ts'
+import type { JournalEntry, NewEntry, SentAnswer, SentMessage, Sleep } from '../journal.ts'
 import type { ChildEnd } from '../steps/entries.ts'
 import { noteEntry, noteOf } from '../steps/notes.ts'
 import { isBlocked, type JobEntry } from './job-entry.ts'

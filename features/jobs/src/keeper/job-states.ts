@@ -22,28 +22,27 @@ import {
   type Page,
   type Position,
   type Report,
-  type Sleep,
 } from '../backend.ts'
 import { cancelledJob, hasCode, jobError, lostLease } from '../errors.ts'
 import { belongsToQueue, nextFence, resume, withMark } from '../job-rules.ts'
+import type { Sleep } from '../journal.ts'
 import {
   cleanUpMsMin,
   freeRetriesMax,
-  partsBytesMax,
-  partsMax,
   queuesMax,
   reasonLengthMax,
   spanMsMax,
   sweptMax,
 } from '../limits.ts'
-import { checkResult, taskDigest } from '../result-proof.ts'
-import type { Hold } from '../rpc/calls.ts'
+import { taskDigest } from '../result-proof.ts'
+import type { Hold } from '../rpc/records.ts'
 import { noteEntry } from '../steps/notes.ts'
 import { warnOfExtraStart } from '../warnings.ts'
 import { adopt, filedLane, hasScheduleOf, type JobEntry, newEntry } from './job-entry.ts'
 import { JobJournals } from './job-journals.ts'
 import type { JobRows } from './job-rows.ts'
-import { emptyJournal, journalObjection, type Objection, type ParentLink } from './journal-state.ts'
+import { emptyJournal, journalObjection, type ParentLink } from './journal-state.ts'
+import { reportObjection } from './report-checks.ts'
 
 /** What a store needs of its file. */
 export interface StateRows
@@ -193,7 +192,11 @@ export class JobStates<Rows extends StateRows = JobRows> {
   report(entry: JobEntry, report: Report, blame: Blame = {}): void {
     const { outcome, parts, checkpoint, result = emptyBytes, proof = emptyBytes } = report
     const bytes = parts.reduce((sum, part) => sum + part.length + 4, 0)
-    const objection = journalObjection(entry, report) ?? this.#objection(entry, report, bytes)
+    const task = (): Uint8Array =>
+      this.#running.get(entry.id)?.task ??
+      taskDigest(entry.queue, this.rows.values.input(entry.seq))
+    const objection =
+      journalObjection(entry, report) ?? reportObjection(entry, report, { bytes, task })
     if (objection !== undefined) {
       this.fail(entry, { ...objection, ...blame })
       throw jobError('JOB_LOST', objection.reason)
@@ -345,36 +348,6 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (sleep.isRetry && (entry.journal?.freeRetries ?? 0) >= freeRetriesMax)
       this.fail(entry, { outcome: 'refused', reason })
     else this.journals.sleep(entry, sleep)
-  }
-
-  #objection(
-    entry: JobEntry,
-    { outcome, index, parts, checkpoint, serial, result = emptyBytes, proof = emptyBytes }: Report,
-    bytes: number,
-  ): Objection | undefined {
-    // An attempt replaces neither its own parts nor those before the checkpoint.
-    const floor =
-      entry.marks.at(-1)?.fence === entry.fence ? entry.parts : (entry.checkpointAt ?? 0)
-    const isInOrder =
-      index >= floor &&
-      index <= entry.parts &&
-      (checkpoint === undefined ||
-        (checkpoint.index >= (entry.checkpointAt ?? 0) &&
-          checkpoint.index <= index + parts.length)) &&
-      (outcome !== 'returned' || (serial === 1 && parts.length === 0 && checkpoint === undefined))
-    if (!isInOrder)
-      return { outcome: 'failed', reason: 'the report of its worker does not fit its stored parts' }
-    if (parts.length > 0 && index + parts.length > partsMax)
-      return { outcome: 'refused', reason: `it has more than ${partsMax} parts; write larger ones` }
-    if (entry.partBytes + bytes > partsBytesMax)
-      return { outcome: 'refused', reason: `its parts exceed the limit of ${partsBytesMax} bytes` }
-    if (outcome !== 'done') return undefined
-    const { id, queue, seq } = entry
-    const task = this.#running.get(id)?.task ?? taskDigest(queue, this.rows.values.input(seq))
-    const proven = checkResult(proof, { id, task, result })
-    if (proven.ok && proven.value.worker === entry.worker && proven.value.fence === entry.fence)
-      return undefined
-    return { outcome: 'failed', reason: 'its worker has sent a result without its valid signature' }
   }
 
   #write(entry: JobEntry, { index, parts }: Report): void {

@@ -3,11 +3,11 @@
 import type { SQLInputValue } from 'node:sqlite'
 import { emptyBytes } from '@myelin/base'
 import type { Database } from '@myelin/storage'
-import { entryKinds, type JournalEntry, type NewEntry } from '../backend.ts'
 import { batchLength } from '../job-rules.ts'
+import { entryKinds, type JournalEntry, type NewEntry } from '../journal.ts'
 import { batchBytes, batchPartsMax, pageEntriesMax } from '../limits.ts'
-import { partsField } from '../rpc/calls.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
+import { partsField } from '../rpc/records.ts'
 
 /** A row of `part` has the parts of one report, from the index `first` on. */
 export const valuesSchema = `

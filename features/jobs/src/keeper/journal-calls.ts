@@ -10,9 +10,9 @@ import type {
   JournalView,
   SentAnswer,
   StepTerms,
-} from '../backend.ts'
+} from '../journal.ts'
 import { allowance, StartSpacing, withStarts } from '../rate-window.ts'
-import type { Hold } from '../rpc/calls.ts'
+import type { Hold } from '../rpc/records.ts'
 import { outlineOf } from '../steps/entries.ts'
 import { isNews } from '../steps/notes.ts'
 import { concernsAnswer } from '../steps/signed-message.ts'

@@ -1,8 +1,9 @@
 // What a backend knows of the journal of a job without reading it, and the rules for that. Pure.
 
 import { emptyBytes } from '@myelin/base'
-import type { JobOrder, JobStatus, JournalView, NewEntry, Report } from '../backend.ts'
+import type { JobOrder, JobStatus, Report } from '../backend.ts'
 import { childJobId, orderingId } from '../job-rules.ts'
+import type { JournalView, NewEntry } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 import { type ChildEnd, type ChildStart, childEndField, childStartField } from '../steps/entries.ts'

@@ -15,14 +15,14 @@ import {
   type QueueStatus,
   type RateLimit,
   type Report,
-  type SentMessage,
 } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { belongsToQueue, foreignId, isIdOfOrder, isQueueScheduleId } from '../job-rules.ts'
+import type { SentMessage } from '../journal.ts'
 import { queuesMax, sweptMax } from '../limits.ts'
 import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
-import type { Hold } from '../rpc/calls.ts'
+import type { Hold } from '../rpc/records.ts'
 import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { type JobEntry, statusOf } from './job-entry.ts'

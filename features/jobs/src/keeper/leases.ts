@@ -17,7 +17,7 @@ import {
   transitBytes,
 } from '../limits.ts'
 import { allowance, renewalMs, withStarts } from '../rate-window.ts'
-import type { Hold } from '../rpc/calls.ts'
+import type { Hold } from '../rpc/records.ts'
 import { Dispatcher, RegisteredWorker, type WorkerLink } from './dispatcher.ts'
 import type { JobEntry } from './job-entry.ts'
 import type { Blame, JobStates } from './job-states.ts'

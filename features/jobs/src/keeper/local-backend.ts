@@ -8,18 +8,15 @@ import type {
   JobOrder,
   JobSource,
   JobStatus,
-  JournalPage,
-  JournalQuery,
   Page,
   PageQuery,
   QueueBackend,
   QueueStatus,
   RateLimit,
-  SentAnswer,
-  SentMessage,
 } from '../backend.ts'
 import { closed, hasCode, jobError, unknownJob } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
+import type { JournalPage, JournalQuery, SentAnswer, SentMessage } from '../journal.ts'
 import type { Caller } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import type { Keeper } from './keeper.ts'

@@ -7,7 +7,7 @@ import type { Page, PageQuery, PageReader, Position, QueueBackend } from '../bac
 import { hasCode, jobError } from '../errors.ts'
 import { isFullBatch } from '../job-rules.ts'
 import { pageChainsMax, pipelinedBatchesMax } from '../limits.ts'
-import type { ChainedQuery } from './calls.ts'
+import type { ChainedQuery } from './records.ts'
 
 export interface ReadAheadParts extends Pick<QueueBackend, 'read'> {
   /** Returns the number of a new chain, or undefined if the keeper is too near for one to pay. */

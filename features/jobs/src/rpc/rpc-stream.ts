@@ -14,9 +14,10 @@ import {
   turnMs,
   unreadAnswersMax,
 } from '../limits.ts'
-import { type Call, type Fault, faultField, latestVersion, type Version } from './calls.ts'
+import type { Call } from './calls.ts'
 import { type Field, nothing, readField } from './fields.ts'
 import { Frames } from './frames.ts'
+import { type Fault, faultField, latestVersion, type Version } from './records.ts'
 
 const kinds = { answer: 255, fault: 254, abandon: 253 } as const
 /** Callers recognise it by its text. */

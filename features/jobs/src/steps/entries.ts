@@ -1,10 +1,10 @@
 // What the entries in the journal of a job contain (docs/decisions/0034-jobs.md). Pure.
 
 import { emptyBytes } from '@myelin/base'
-import type { JobOrder, NewEntry } from '../backend.ts'
+import type { JobOrder } from '../backend.ts'
+import type { NewEntry } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { proofBytesMax } from '../result-proof.ts'
-import { type Fault, faultField, orderField } from '../rpc/calls.ts'
 import {
   bytes,
   decodeField,
@@ -18,6 +18,7 @@ import {
   trailing,
   whole,
 } from '../rpc/fields.ts'
+import { type Fault, faultField, orderField } from '../rpc/records.ts'
 
 /** The calls of a handler that have a name. */
 const callKinds = ['step', 'sleep', 'receive', 'child'] as const

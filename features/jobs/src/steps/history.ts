@@ -1,8 +1,9 @@
 // The journal of a job as people and programs read it. Pure.
 
 import type { AgentId } from '@myelin/identity'
-import { isEnd, type JobStatus, type JournalEntry } from '../backend.ts'
+import { isEnd, type JobStatus } from '../backend.ts'
 import { childJobId } from '../job-rules.ts'
+import type { JournalEntry } from '../journal.ts'
 import { awaitedTypesMax } from '../limits.ts'
 import type { decodeValue } from '../values.ts'
 import type { Inbox } from './inbox.ts'

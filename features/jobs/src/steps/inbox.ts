@@ -1,7 +1,7 @@
 // The messages of a job, and which wait may have which. Nothing that the store says about one is
 // believed: its signature is checked, and no copy of it is taken a second time.
 
-import type { JournalEntry } from '../backend.ts'
+import type { JournalEntry } from '../journal.ts'
 import type { JournalIndex } from './journal-index.ts'
 import type { Ask } from './notes.ts'
 import {

@@ -2,8 +2,8 @@
 
 import { hexEncode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import type { JournalEntry } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
+import type { JournalEntry } from '../journal.ts'
 import { journalBytesMax } from '../limits.ts'
 import { decodeField, type Field } from '../rpc/fields.ts'
 import {

@@ -3,7 +3,7 @@
 // A note is stored as a `failure` of the attempt 0, which no run has. So earlier keepers store it, and
 // earlier workers pass over it.
 
-import type { NewEntry } from '../backend.ts'
+import type { NewEntry } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { agentPattern } from '../options.ts'
 import {

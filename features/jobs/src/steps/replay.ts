@@ -3,8 +3,9 @@
 // again after news. Its caller hands out the outcomes in their order, and says when the handler is idle.
 
 import { describeError } from '@myelin/base'
-import type { JobOrder, Sleep } from '../backend.ts'
+import type { JobOrder } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
+import type { Sleep } from '../journal.ts'
 import * as limits from '../limits.ts'
 import {
   check,

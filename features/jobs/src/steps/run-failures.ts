@@ -2,7 +2,7 @@
 // it and goes on. One that it has not awaited lasts over the sleeps of its attempt, so that no wake-up
 // repeats the step. In every other case, the next attempt tries again.
 
-import type { NewEntry } from '../backend.ts'
+import type { NewEntry } from '../journal.ts'
 import { encodeField } from '../rpc/fields.ts'
 import { failureField, outcomeField, type StoredOutcome, type UnawaitedFailure } from './entries.ts'
 

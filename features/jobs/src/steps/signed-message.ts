@@ -5,11 +5,11 @@
 import { concatBytes, hexEncode, type Random, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
-import type { NewEntry, SentAnswer, SentMessage } from '../backend.ts'
+import type { NewEntry, SentAnswer, SentMessage } from '../journal.ts'
 import { messageBytesMax } from '../limits.ts'
 import { checkResult, proofBytesMax, resultLeaf } from '../result-proof.ts'
-import { nameField } from '../rpc/calls.ts'
 import { bytes, decodeField, encodeField, record, text, trailing } from '../rpc/fields.ts'
+import { nameField } from '../rpc/records.ts'
 import { decodeValue } from '../values.ts'
 
 export interface Addressee {

@@ -2,8 +2,8 @@
 
 import { emptyBytes } from '@myelin/base'
 import { retryDelayMs } from '../attempt-rules.ts'
-import type { StepTerms } from '../backend.ts'
 import { hasCode, type JobError, jobError } from '../errors.ts'
+import type { StepTerms } from '../journal.ts'
 import * as limits from '../limits.ts'
 import type { StepOptions } from '../options.ts'
 import { encodeValue } from '../values.ts'

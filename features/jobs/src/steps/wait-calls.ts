@@ -2,8 +2,9 @@
 
 import { emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { JobOrder, NewEntry } from '../backend.ts'
+import type { JobOrder } from '../backend.ts'
 import { hasCode, type JobError, jobError } from '../errors.ts'
+import type { NewEntry } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { checkOptions, type ReceiveOptions, receiveRules } from '../options.ts'
 import { signerKeyOf, taskDigest } from '../result-proof.ts'
