@@ -54,7 +54,7 @@ export class Replay {
   onNews: (() => void) | undefined
   readonly #journal: RunJournal
   readonly #waits: WaitCalls
-  readonly #names = new Set<string>()
+  readonly #names = new Map<string, CallKind>()
   /** Those that have not ended, in the order of their calls. */
   readonly #calls = new Map<string, Call>()
   #watch: JournalWatch | undefined
@@ -122,6 +122,19 @@ export class Replay {
   /** The step has called `retryAfter`, and has unwound. */
   postpone(name: string): void {
     ;(this.#calls.get(name) as Call).open = this.steps.postpone(name)
+  }
+
+  /** The handler has cancelled a call that is open or running. That is stored as a caught failure is. */
+  async abandon(name: string): Promise<void> {
+    const [call, kind] = [this.#calls.get(name), this.#names.get(name)]
+    if (call === undefined || kind === undefined)
+      throw jobError('JOB_INPUT', `no call "${name}" is open`)
+    if (call.open === undefined) this.steps.postpone(name)
+    this.#calls.delete(name)
+    const fault = { code: 'JOB_CANCELLED', message: abandonmentOf(name) } as const
+    const deciding = this.#journal.decide(kind, name, { fault })
+    this.observe(name)
+    await deciding
   }
 
   async sleep(name: string, time: number | Date): Promise<Decision> {
@@ -323,7 +336,7 @@ export class Replay {
         'JOB_INPUT',
         `the ${call} "${name}" was stored as a ${stored}; give it a new name`,
       )
-    if (this.#names.add(name).size > limits.stepsMax)
+    if (this.#names.set(name, call).size > limits.stepsMax)
       throw jobError('JOB_INPUT', `it has more than ${limits.stepsMax} steps and waits`)
   }
 
@@ -338,4 +351,8 @@ export class Replay {
         )
       }
   }
+}
+
+export function abandonmentOf(name: string): string {
+  return `the handler has cancelled "${name}"`
 }
