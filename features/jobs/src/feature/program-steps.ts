@@ -3,7 +3,7 @@
 import type { CallValues } from '@myelin/feature'
 import { redactedReasonOf } from '../handler-errors.ts'
 import { childTermsOf } from '../job-order.ts'
-import type { Decision, Replay } from '../steps/replay.ts'
+import { abandonmentOf, type Decision, type Replay } from '../steps/replay.ts'
 import type { StepFailure } from '../steps/step-calls.ts'
 import { causeFrom } from '../steps/step-errors.ts'
 import { programFailure } from './program-failure.ts'
@@ -14,7 +14,7 @@ type Action = (
   replay: Replay,
   asked: StepCall,
   packed: Uint8Array | undefined,
-) => Promise<Decision> | undefined
+) => Promise<Decision | undefined> | undefined
 
 const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
   begin: (replay, { name = '', options, isLive = false }) =>
@@ -36,6 +36,7 @@ const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
     replay.child(name, childTermsOf(queue, fromProgram('input', packed), options)),
   again: (replay, { name = '' }) => replay.again(name),
   postpone: (replay, { name = '' }) => void replay.postpone(name),
+  abandon: (replay, { name = '' }) => replay.abandon(name).then(() => undefined),
   deliver: (replay, { name = '' }) => void replay.deliver(name),
   observe: (replay, { name = '' }) => void replay.observe(name),
   suspend: (replay, { isResumable = false }) => void replay.suspend({ isResumable }),
@@ -55,6 +56,8 @@ export async function takeStep(
   if (decision === 'open') return { isOpen: true }
   if (decision === 'run') return { attempt: replay.steps.attemptOf(name) }
   const { order, from, fault, isRefusal, output } = decision
+  if (fault?.code === 'JOB_CANCELLED' && fault.message === abandonmentOf(name))
+    return { order, isAbandoned: true, message: fault.message }
   return {
     order,
     value: toProgram(values, 'step result', decision.value),

@@ -58,6 +58,7 @@ const stepActions = [
   'due',
   'again',
   'postpone',
+  'abandon',
 ] as const
 
 export interface StepCall extends Omit<Finishing, 'result'> {
@@ -86,6 +87,8 @@ export interface StepAnswer {
   readonly due?: readonly string[]
   /** Whether the job only cleans up. */
   readonly isCancelled?: boolean
+  /** Whether an earlier run has sent `abandon` for this call. */
+  readonly isAbandoned?: boolean
   readonly order?: number
   readonly value?: unknown
   readonly from?: AgentId | undefined
