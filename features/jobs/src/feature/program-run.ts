@@ -77,6 +77,8 @@ export class ProgramRun {
     let answer: Answer | undefined
     const act = async (): Promise<void> => {
       const replay = this.#door.replay()
+      // That has dropped a run that was asleep, so no step of it may begin.
+      if (this.#failure !== undefined) throw this.#failure.reason
       if (isLive) replay.onNews ??= this.#tellNews
       try {
         answer = await use(replay)
