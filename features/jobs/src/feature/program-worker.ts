@@ -27,6 +27,9 @@ interface Terms {
 /** Silence is counted in looks, so a pause of the agent itself is not taken for one of the program. */
 const looksPerLease = 4
 
+/** A program unwinds a run when it is dropped, so a run in memory holds what its handler has locked. */
+const keepRunsMsDefault = 30_000
+
 /** The workers and runs of one connection by their numbers. */
 export const programOf = perConnection(() => ({
   workers: new Map<number, ProgramWorker>(),
@@ -96,7 +99,7 @@ export class ProgramWorker {
     const started = this.#jobs.startWorker(
       queue,
       (job, door) => this.#handle(job, door as Door),
-      options,
+      { ...options, keepRunsMs: options.keepRunsMs ?? keepRunsMsDefault },
       {
         program: this.#own,
         decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
