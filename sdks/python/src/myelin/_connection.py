@@ -9,6 +9,7 @@ from typing import Any
 
 from . import _fork
 from . import _frames as f
+from ._threads import running_loop
 from ._watchdog import Watchdog
 from .errors import AgentGone, MyelinError
 
@@ -79,7 +80,7 @@ class Connection(f.FrameProtocol):
 
     def check_loop(self) -> None:
         # Unlike get_running_loop, this returns None where there is no loop.
-        if asyncio._get_running_loop() is not self.loop:
+        if running_loop() is not self.loop:
             raise RuntimeError(
                 "the agent belongs to another event loop; if that has ended, start() the agent in this one, "
                 "and to call it from several threads use myelin.sync.Agent"

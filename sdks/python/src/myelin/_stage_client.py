@@ -14,6 +14,7 @@ from . import sync
 from ._loop import _result_of
 from ._piece_client import SESSION_ENDS
 from ._stage_server import BACKWARD, FORWARD
+from ._threads import running_loop
 from .agent import Agent
 from .errors import AgentGone, MyelinError
 from .messages import Message
@@ -139,7 +140,7 @@ class StageClient:
         link = agent._life._link
         if link is None or not link.loop.is_running():
             raise AgentGone("the agent is not running; start it with: async with agent")
-        if asyncio._get_running_loop() is link.loop:
+        if running_loop() is link.loop:
             raise RuntimeError(
                 "a RemoteModule would block the event loop of its agent; "
                 "use await asyncio.to_thread(model, x), or myelin.sync.Agent"

@@ -3,6 +3,7 @@ program, and a function that waits for the agent makes room for the next."""
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import os
 import threading
@@ -22,6 +23,14 @@ class _Here(threading.local):
 
 
 _here = _Here()
+
+
+def running_loop() -> asyncio.AbstractEventLoop | None:
+    """The event loop that runs in this thread."""
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
 
 
 def waiting() -> AbstractContextManager[None]:

@@ -9,7 +9,7 @@ import threading
 from collections.abc import Callable, Generator
 from typing import Any
 
-from ._threads import waiting
+from ._threads import running_loop, waiting
 from .errors import MyelinError
 
 
@@ -41,7 +41,7 @@ class Signal:
 
     def wait(self, timeout: float | None = None) -> bool:
         """Blocks the thread until the signal is set, or for ``timeout`` seconds. True if it is set."""
-        if asyncio._get_running_loop() is not None:
+        if running_loop() is not None:
             raise RuntimeError(
                 "wait() would block the event loop; in a coroutine, write: await message.signal"
             )
