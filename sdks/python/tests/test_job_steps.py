@@ -68,7 +68,8 @@ class Steps(JobCase):
                 order.extend(await job.step(name, talk, name))
                 fast_is_over.set()
 
-            await asyncio.gather(branch("slow"), branch("fast"), job.sleep("nap", 0))
+            await asyncio.gather(branch("slow"), branch("fast"))
+            await job.sleep("nap", 0)
 
         self.assertEqual(await read(await self.run_job(handler)), ["fast", "slow"])
         self.assertEqual(order, ["fast", "slow"] * 2)
@@ -91,7 +92,7 @@ class Steps(JobCase):
             await asyncio.gather(job.step("slow", work, "slow", False), flaky)
             return caught
 
-        result = await (await self.run_job(handler, backoff=0)).result()
+        result = await (await self.run_job(handler, attempts=2, backoff=0)).result()
         self.assertEqual(result, 'JOB_STEP: the step "caught" has failed: ValueError: caught')
         self.assertEqual(sorted(calls), ["caught", "flaky", "flaky", "slow"])
 

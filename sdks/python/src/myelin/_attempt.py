@@ -17,6 +17,7 @@ import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
 from concurrent.futures import Future
 from contextvars import ContextVar, copy_context
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
@@ -27,11 +28,13 @@ from ._failures import reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
 from ._link import Link
 from ._reports import Reports
-from ._step_scheduler import StepScheduler
+from ._run_facts import RunFacts
+from ._step_calls import RunHost
+from ._step_execution import current_step
+from ._steps import Steps
 from ._threads import Threads
 from .errors import AgentGone, MyelinError, Refused
 from .running_job import RunningJob
-from .signals import Signal
 
 log = logging.getLogger("myelin")
 
@@ -51,16 +54,28 @@ current: ContextVar[Attempt | None] = ContextVar("attempt", default=None)
 """The attempt whose handler is calling."""
 
 
+@dataclass(frozen=True)
+class WorkerFacts:
+    cleans_up: bool
+    is_closing: Callable[[], bool]
+    can_spare_thread: Callable[[], bool]
+    """Whether a further plain handler may stay in memory while its job sleeps."""
+
+
 class Attempt:
-    def __init__(self, link: Link, told: dict[str, Any], is_closing: Callable[[], bool]) -> None:
-        self._is_closing = is_closing
+    def __init__(self, link: Link, told: dict[str, Any], worker: WorkerFacts) -> None:
+        self._worker = worker
         self._link = link
         self._run: int = told["run"]
         self._stack_separator: str | None = told.get("stackSeparator")
         self._shares_stacks: bool = told.get("sharesStacks", True)
         self._reports = Reports(link, self._run, self.abort)
-        self._scheduler = StepScheduler(self._reports, link.loop, self.abort)
-        self.job = RunningJob(told, Signal(), self._reports, self._scheduler)
+        self._facts = RunFacts(told)
+        is_live = told.get("canBeLive", False)
+        host = RunHost(link.loop, is_live, worker.cleans_up, self.abort, self._clean_up, self._is_resumable)
+        self._steps = Steps(told, self._reports, host, self._facts.signal)
+        self._scheduler = self._steps.scheduler
+        self.job = RunningJob(told, self._facts, self._reports, self._steps)
         self._aborted: MyelinError | None = None
         self._task: asyncio.Task[Any] | None = None
         self.is_dropped = False
@@ -68,9 +83,16 @@ class Attempt:
         self.is_stalled = False
         """Whether nothing works on the job at the moment, so that a drain need not wait for it."""
         self.has_thread = False
+        self.is_asleep = False
+        """Whether the run stays in memory, without a slot, while its job sleeps."""
+
+    @property
+    def is_aborted(self) -> bool:
+        return self._aborted is not None
 
     async def run(self, handler: JobHandler, threads: Threads, spawn: Spawn) -> None:
         current.set(self)
+        current_step.set(None)
         ending: dict[str, Any]
         try:
             ending = {"result": pack_or_refuse("result", await self._work(handler, threads, spawn))}
@@ -82,6 +104,7 @@ class Attempt:
             await self._scheduler.drain()
         ended = MyelinError("JOB_LOST", "the attempt has ended", "recoverable")
         self._scheduler.stop(ended)
+        self._steps.close()
         await self._reports.flush()
         if self._aborted is not None:
             ending = {"error": self._aborted.message, "isFinal": self._aborted.code == "JOB_INPUT"}
@@ -102,9 +125,27 @@ class Attempt:
 
     async def _hand_over_if_closing(self) -> None:
         """The signal that stops a service reaches its subprocesses too. The job is not at fault then."""
-        if self._aborted is None and await until(self._is_closing, _SIGNAL_LAG_SECONDS):
+        if self._aborted is None and await until(self._worker.is_closing, _SIGNAL_LAG_SECONDS):
             self.is_stalled = True
             await self.job.signal
+
+    def hear(self, told: dict[str, Any]) -> None:
+        """Takes what the agent says about this run, other than an abort."""
+        if told["kind"] == "asleep":
+            self.is_asleep = True
+        elif told["kind"] == "awake":
+            self.is_asleep = False
+            self._facts.renew(told)
+            self._scheduler.hear(has_woken=True)
+        elif told["kind"] == "news":
+            self._scheduler.hear()
+
+    def _is_resumable(self) -> bool:
+        return self._facts.allow_resuming and (not self.has_thread or self._worker.can_spare_thread())
+
+    def _clean_up(self) -> None:
+        reason = MyelinError("JOB_CANCELLED", f"the job {self.job.id} was cancelled", "usage")
+        self._steps.set_signals(reason, spares_clean_ups=True)
 
     def abort(self, reason: MyelinError) -> None:
         if self._aborted is not None:
@@ -113,7 +154,7 @@ class Attempt:
             # A report that is under way can learn of the end before the worker does.
             reason = MyelinError("JOB_CLOSED", "its worker has stopped", "usage")
         self._aborted = reason
-        self.job.signal.set(reason)
+        self._steps.set_signals(reason)
         if (task := self._task) is not None:
             with contextlib.suppress(RuntimeError):
                 task.get_loop().call_soon_threadsafe(self._cancel)
@@ -140,6 +181,7 @@ class Attempt:
     async def _in_thread(self, work: Callable[[], Any], threads: Threads) -> Any:
         def begin() -> Any:
             self.is_stalled, self.has_thread = False, True
+            self._scheduler.tasks.enter()
             return work()
 
         self.is_stalled = True
@@ -163,6 +205,7 @@ class Attempt:
     async def _work_in_task(self, work: Any) -> tuple[Any, Exception | None]:
         """Gives a result or an error. It takes the cancellation, so that its caller sees the true end."""
         self._task = asyncio.current_task()
+        self._scheduler.tasks.enter()
         try:
             if self._aborted is not None and inspect.iscoroutine(work):
                 work.close()

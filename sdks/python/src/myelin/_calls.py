@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import re
 from collections import deque
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Generator, Mapping
 from typing import Any, Generic, TypeVar
 
 from . import _frames as f
 from . import _msgpack
 from ._link import CREDIT_PART, Link
+from .errors import MyelinError
 
 Item = TypeVar("Item")
 
@@ -33,6 +35,17 @@ async def follow(
     flow = Flow(link, make)
     await _begin(f.FOLLOW, method, params, flow)
     return flow
+
+
+@contextlib.contextmanager
+def needing(what: str) -> Generator[None, None, None]:
+    """Surrounds a call that an earlier agent refuses by a name that Python does not have."""
+    try:
+        yield
+    except MyelinError as error:
+        if error.code.startswith("NODE_") and re.search("there is no call|has no parameter", error.message):
+            raise MyelinError(error.code, f"the agent knows no {what}; upgrade it", "usage") from None
+        raise
 
 
 def given(**params: Any) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""The exception of a job's handler, as the job keeps it."""
+"""The exception of a job's handler or step, as the job keeps it."""
 
 from __future__ import annotations
 
@@ -13,8 +13,14 @@ _CAUSES_MAX = 8
 
 def reason_of(error: BaseException, *, with_causes: bool = True) -> str:
     """The class and text of the exception and of its causes. A refusal has only its own words."""
+    chain = chain_of(error) if with_causes and not isinstance(error, Refused) else [error]
+    return _storable("; caused by ".join(map(_text, chain))[:_REASON_CHARACTERS_MAX])
+
+
+def chain_of(error: BaseException) -> list[BaseException]:
+    """The exception and its causes."""
     chain = [error]
-    while with_causes and len(chain) <= _CAUSES_MAX and not isinstance(error, Refused):
+    while len(chain) <= _CAUSES_MAX:
         last = chain[-1]
         cause = last.__cause__ if last.__suppress_context__ else last.__context__
         if cause is None:
@@ -24,7 +30,14 @@ def reason_of(error: BaseException, *, with_causes: bool = True) -> str:
         if not isinstance(cause, BaseException) or any(cause is one for one in chain):
             break
         chain.append(cause)
-    return _storable("; caused by ".join(map(_text, chain))[:_REASON_CHARACTERS_MAX])
+    return chain
+
+
+def message_of(error: BaseException) -> str:
+    try:
+        return _storable(str(error)[:_REASON_CHARACTERS_MAX])
+    except Exception:
+        return ""
 
 
 def stack_of(error: BaseException) -> str:
@@ -40,11 +53,7 @@ def stack_of(error: BaseException) -> str:
 
 
 def _text(error: BaseException) -> str:
-    name = type(error).__name__
-    try:
-        text = str(error)
-    except Exception:
-        text = ""
+    name, text = type(error).__name__, message_of(error)
     if text and not isinstance(error, Refused):
         text = f"{name}: {text}"
     return text or name

@@ -10,7 +10,7 @@ from ._msgpack import Packed, encode
 from ._plain import plain, refused_field
 from .errors import MyelinError, Refused
 
-Kind = Literal["input", "part", "checkpoint", "result", "step result", "message"]
+Kind = Literal["input", "part", "checkpoint", "result", "step result", "message", "question"]
 
 # The limits of docs/reference/jobs.md.
 _KIB_MAX: dict[Kind, int] = {
@@ -20,6 +20,7 @@ _KIB_MAX: dict[Kind, int] = {
     "result": 8192,
     "step result": 8192,
     "message": 64,
+    "question": 64,
 }
 
 
@@ -30,7 +31,7 @@ class Unstorable(Refused):
 def pack(kind: Kind, value: Any) -> Packed:
     """Raises ``JOB_INPUT`` for a value that is too large, or has no plain form."""
     try:
-        data = _encode(value)
+        data = _encode_mended(value) if kind == "step result" else _encode(value)
     except (TypeError, ValueError) as error:
         place = refused_field(value, lambda field: exact(plain(field, is_converted=True)))
         place = place or refused_field(value, _encode)
@@ -56,6 +57,22 @@ def _encode(value: Any) -> bytes:
         return encode(exact(value))
     except TypeError:
         return encode(exact(plain(value)))
+
+
+def _encode_mended(value: Any) -> bytes:
+    """A text that was cut in the middle of a character is no reason to lose the work of a step."""
+    try:
+        return _encode(value)
+    except ValueError:
+        return _encode(_with_whole_texts(plain(value)))
+
+
+def _with_whole_texts(value: Any) -> Any:
+    if isinstance(value, str):
+        return value.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
+    if isinstance(value, dict):
+        return {_with_whole_texts(key): _with_whole_texts(item) for key, item in value.items()}
+    return [_with_whole_texts(item) for item in value] if isinstance(value, list) else value
 
 
 def span(seconds: float | None) -> int | None:

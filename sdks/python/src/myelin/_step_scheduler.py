@@ -1,135 +1,130 @@
 """When the steps and waits of one run end, and when its job goes to sleep.
 
 The agent decides and stores their outcomes. The handler gets one at a time, in their stored order, and its
-event loop runs as far as it can before the next. When only open waits are left, the job goes to sleep.
+event loop runs as far as it can before the next. Open calls are asked for again after news. When only they
+are left, the job goes to sleep, and the agent either aborts the run or wakes it later.
 """
 
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import copy
 import heapq
-import threading
 from collections.abc import Callable
 from concurrent.futures import Future
-from dataclasses import dataclass, field
 from functools import partial
+from itertools import count
 from typing import Any
 
+from ._handler_tasks import HandlerTasks
+from ._pace import Pace
 from ._reports import Reports, promise
-from ._task_state import has_unawaited_exception
+from ._step_calls import Call, Failures, RunHost, refusal_of_abandoned, refusal_of_timeouts
+from ._threads import running_loop
 from .errors import MyelinError
-
-# An outcome passes through nested tasks and ``gather`` to the handler's next call within so many turns.
-_TURNS = 32
-
-
-@dataclass(eq=False)
-class Call:
-    name: str
-    answer: Future[Any] = field(default_factory=promise)
-    """Gets the outcome, or None if the step has to run."""
-    task: asyncio.Task[Any] | None = None
 
 
 class StepScheduler:
     """Any thread may use it."""
 
-    def __init__(
-        self, reports: Reports, loop: asyncio.AbstractEventLoop, abort: Callable[[MyelinError], None]
-    ) -> None:
-        self.running: set[Call] = set()
+    def __init__(self, reports: Reports, host: RunHost) -> None:
+        self.tasks = HandlerTasks()
         self._reports = reports
-        self._agent_loop = loop
-        self._handler_loop: asyncio.AbstractEventLoop | None = None
-        self._abort = abort
-        self._lock = threading.RLock()
-        self._waiting: set[Call] = set()
-        self._ready: dict[Call, dict[str, Any]] = {}
+        self._host = host
+        self._pace = Pace(self._has_work, self._advance)
+        self._lock = self._pace.lock
+        # Those whose caller waits for an answer, in the order of the calls.
+        self._waiting: dict[Call, None] = {}
+        self._open: dict[str, Call] = {}
+        self._running: set[Call] = set()
         # A heap by stored order. It may still have calls that have left.
-        self._order: list[tuple[int, int, Call]] = []
-        self._failed: list[Call] = []
-        self._holds = 0
-        self._changes = 0
+        self._ready: list[tuple[int, int, Call, dict[str, Any]]] = []
+        self._failures = Failures(self.tasks)
+        self._numbers = count()
         self._delivered = 0
+        self._has_news = False
+        self._has_new_wait = False
         self._is_retry_of_steps = True
         self._retry_ms: int | None = None
         self._draining: Future[None] | None = None
         self._stopped: MyelinError | None = None
 
-    def ask(self, call: Call, action: str, **params: Any) -> None:
+    def ask(self, call: Call) -> None:
         with self._lock:
-            is_open = self._retry_ms is None and self._draining is None
-            if self._enter(call) and (call in self.running if action == "finish" else is_open):
-                if action != "finish":
-                    self.report_awaited()
-                if action == "receive":
-                    params["delivered"] = self._delivered
-                self._holds += 1
-                asked = self._reports.ask("job-step", action=action, name=call.name, **params)
-                asked.add_done_callback(partial(self._answered, call, action))
+            if self._enter(call) and self._retry_ms is None and self._draining is None:
+                self._ask_first(call)
+            self._pace.changed()
 
-    def report_awaited(self) -> None:
-        """Call it before the handler goes on, since that makes the failures final that it has awaited."""
+    def finish(self, call: Call, action: str, params: dict[str, Any]) -> None:
+        """The function of a step has ended. ``action`` is ``finish`` or ``postpone``."""
         with self._lock:
-            failed, self._failed = self._failed, []
-            for call in failed:
-                if has_unawaited_exception(call.task):
-                    self._failed.append(call)
-                else:
-                    self._reports.ask("job-step", action="observe", name=call.name)
+            if not self._enter(call):
+                return
+            if action == "finish" or self._host.is_live:
+                self._ask_about(call, action, params)
+            else:
+                self._take(call, action, {})
+                self._pace.changed()
 
-    def retry(self, call: Call, delay_ms: int, step: Call | None) -> None:
+    def report_seen(self) -> None:
+        """Call it before the handler goes on, since that makes the failures final that it has seen."""
         with self._lock:
-            self._enter(call)
+            for name in self._failures.take_seen():
+                self._reports.ask("job-step", action="observe", name=name)
+
+    def retry(self, delay_ms: int, *, is_of_step: bool) -> None:
+        with self._lock:
             self._retry_ms = max(self._retry_ms or 0, delay_ms)
-            self._is_retry_of_steps &= step in self.running
-            self.running -= {step}
-            self._schedule()
+            self._is_retry_of_steps &= is_of_step
 
-    def refuse(self, call: Call, reason: MyelinError) -> None:
+    def refuse(self, message: str) -> None:
         """Ends the run, whatever the handler catches."""
-        with self._lock:
-            if self._enter(call):
-                self._agent_loop.call_soon_threadsafe(self._abort, reason)
-                self.stop(reason)
+        self._fail(MyelinError("JOB_INPUT", message, "usage"))
 
     def leave(self, call: Call) -> None:
         """The call has returned, or its task was cancelled."""
         with self._lock:
-            self.running.discard(call)
-            self._waiting.discard(call)
-            self._ready.pop(call, None)
-            self._schedule()
+            self._forget(call)
+            self._pace.changed()
+
+    def hear(self, *, has_woken: bool = False) -> None:
+        """Open calls may have ended."""
+        with self._lock:
+            self._has_news = True
+            if has_woken:
+                self._retry_ms, self._is_retry_of_steps = None, True
+                self._ask_due()
+                for call in [one for one in self._waiting if one.state == "unasked"]:
+                    self._ask_first(call)
+                self._pace.release()
+            self._pace.changed()
 
     def hold(self, wait: Future[None] | None) -> None:
         """The handler is not idle now, nor before ``wait`` has ended."""
 
         def release() -> None:
             with self._lock:
-                self._holds -= 1
-                self._schedule()
+                self._pace.release()
 
         if wait is not None:
             with self._lock:
-                self._holds += 1
+                self._pace.hold()
             # The reports may hold their own lock when they end the wait.
-            wait.add_done_callback(lambda _: self._agent_loop.call_soon_threadsafe(release))
+            wait.add_done_callback(lambda _: self._host.loop.call_soon_threadsafe(release))
         elif self._waiting:
             with self._lock:
-                self._schedule()
+                self._pace.changed()
 
     def close(self) -> None:
         """The handler has ended, so tasks that it has left begin no step, and their waits do not count."""
         with self._lock:
-            if self._waiting or self.running:
+            if self._waiting or self._running:
                 self._draining = self._draining or promise()
 
     async def drain(self) -> None:
         """Returns when the steps that run are stored."""
         with self._lock:
-            if self._stopped is not None or not self.running:
+            if self._stopped is not None or not self._running:
                 return
             self._draining = self._draining or promise()
         await asyncio.wrap_future(self._draining)
@@ -137,88 +132,145 @@ class StepScheduler:
     def stop(self, reason: MyelinError) -> None:
         with self._lock:
             self._stopped = self._stopped or reason
-            # The handler gets these in a later run, so asyncio must not log them as lost.
-            for call in self._failed:
-                if call.task is not None and has_unawaited_exception(call.task):
-                    call.task.exception()
-            while self._waiting:
-                self._waiting.pop().answer.set_exception(copy.copy(self._stopped))
+            waiting, self._waiting = self._waiting, {}
+            for call in waiting:
+                if call.task is None:
+                    call.answer.set_exception(copy.copy(self._stopped))
+                else:
+                    self.tasks.unwind(call.task, call.is_unfinished)
             if self._draining is not None and not self._draining.done():
                 self._draining.set_result(None)
 
+    def _fail(self, reason: MyelinError) -> None:
+        with self._lock:
+            if self._stopped is None:
+                self._host.loop.call_soon_threadsafe(self._host.abort, reason)
+                self.stop(reason)
+
     def _enter(self, call: Call) -> bool:
         call.answer = promise()
-        self._handler_loop = asyncio._get_running_loop()
-        call.task = asyncio.current_task() if self._handler_loop else None
-        self._waiting.add(call)
+        self._pace.loop = running_loop()
+        call.task = asyncio.current_task() if self._pace.loop else None
+        self._waiting[call] = None
         if self._stopped is not None:
             self.stop(self._stopped)
         return self._stopped is None
 
-    def _answered(self, call: Call, action: str, asked: Future[Any]) -> None:
-        with self._lock:
-            if isinstance(error := asked.exception(), MyelinError):
-                if self._stopped is None:
-                    self._agent_loop.call_soon_threadsafe(self._abort, error)
-                return
-            self._holds -= 1
-            if call in self._waiting and asked.result() is not None:
-                self._ready[call] = asked.result()
-                heapq.heappush(self._order, (asked.result()["order"], self._changes, call))
-            elif call in self._waiting and action == "begin":
-                self.running.add(call)
-                self._waiting.discard(call)
-                call.answer.set_result(None)
-            self._schedule()
+    def _forget(self, call: Call) -> None:
+        self._running.discard(call)
+        self._waiting.pop(call, None)
+        if self._open.get(call.name) is call:
+            del self._open[call.name]
+        state, call.state = call.state, "over"
+        if state in ("open", "running"):
+            self._abandon(call)
 
-    def _schedule(self) -> None:
-        self._changes += 1
-        if self._holds > 0 or self._stopped is not None or not (self._waiting or self._draining):
-            return
-        loop = self._handler_loop
-        if loop is None or not loop.is_running():
-            self._advance()
-            return
-        with contextlib.suppress(RuntimeError):
-            loop.call_soon_threadsafe(self._turn, self._changes, _TURNS)
+    def _ask_first(self, call: Call) -> None:
+        for cancelled in [one for one in self._open.values() if one.is_cancelled]:
+            self._forget(cancelled)
+        self.report_seen()
+        self._has_new_wait |= call.is_wait
+        params, call.params = call.params, {}
+        delivered = {"delivered": self._delivered} if call.action == "receive" else {}
+        self._ask_about(call, call.action, params | delivered)
 
-    def _turn(self, changes: int, left: int) -> None:
-        with self._lock:
-            if changes != self._changes or self._holds > 0 or self._stopped is not None:
-                return
-            if left > 0:
-                asyncio.get_running_loop().call_soon(self._turn, changes, left - 1)
-            else:
-                self._advance()
+    def _ask_about(self, call: Call, action: str, params: dict[str, Any]) -> None:
+        call.state = "asked"
+        self._send(action, {"name": call.name, **params}, partial(self._take, call, action))
+
+    def _ask_due(self) -> None:
+        def ask_again(answer: dict[str, Any]) -> None:
+            if answer["isCancelled"] and self._running:
+                self._host.cancel()
+            for name in answer["due"]:
+                if name in self._open:
+                    self._ask_about(self._open.pop(name), "again", {})
+
+        self._has_news = False
+        self.report_seen()
+        self._send("due", {}, ask_again)
+
+    def _abandon(self, call: Call) -> None:
+        if self._host.is_live and self._stopped is None and self._draining is None:
+            self._send("abandon", {"name": call.name}, lambda _: None)
+
+    def _send(self, action: str, params: dict[str, Any], take: Callable[[dict[str, Any]], None]) -> None:
+        def answered(asked: Future[Any]) -> None:
+            with self._lock:
+                if isinstance(error := asked.exception(), MyelinError):
+                    self._fail(error)
+                elif self._stopped is None:
+                    take(asked.result() or {})
+                self._pace.release()
+
+        live = {"isLive": True} if self._host.is_live else {}
+        self._pace.hold()
+        self._reports.ask("job-step", action=action, **params, **live).add_done_callback(answered)
+
+    def _take(self, call: Call, action: str, answer: dict[str, Any]) -> None:
+        self._running.discard(call)
+        if call not in self._waiting:
+            if "order" not in answer:
+                self._abandon(call)
+        elif answer.get("isAbandoned") and call.is_wait:
+            call.state = "abandoned"
+        elif "order" in answer:
+            call.state = "ready"
+            heapq.heappush(self._ready, (answer["order"], next(self._numbers), call, answer))
+        elif "attempt" in answer or (action == "begin" and not self._host.is_live):
+            call.state = "running"
+            self._running.add(call)
+            del self._waiting[call]
+            call.answer.set_result({"attempt": answer.get("attempt", 1)})
+        else:
+            call.state = "open"
+            self._open[call.name] = call
+
+    def _has_work(self) -> bool:
+        has_work = self._waiting or self._draining or (self._has_news and self._running)
+        return self._stopped is None and bool(has_work)
 
     def _advance(self) -> None:
-        if self._ready:
-            while (call := heapq.heappop(self._order)[2]) not in self._ready:
-                pass
-            self._settle(call)
-        elif self.running:
+        while self._ready and self._ready[0][2].state != "ready":
+            heapq.heappop(self._ready)
+        is_idle = not (self._ready or self._running)
+        if (self._has_new_wait or is_idle) and self._draining is None:
+            self._has_new_wait = False
+            if refusal := refusal_of_timeouts(self._waiting, self.tasks):
+                return self.refuse(refusal)
+        if self._has_news and self._draining is None and self._retry_ms is None:
+            self._ask_due()
+        elif self._ready:
+            self._settle(*heapq.heappop(self._ready)[2:])
+        elif self._running:
             return
-        elif self._draining is None and self._retry_ms is not None:
-            self._end_run("retry", delayMs=self._retry_ms, isOfSteps=self._is_retry_of_steps)
         elif self._draining is None:
-            self._end_run("suspend")
+            self._sleep()
         elif not self._draining.done():
             self._draining.set_result(None)
 
-    def _settle(self, call: Call) -> None:
+    def _settle(self, call: Call, outcome: dict[str, Any]) -> None:
         """The next outcome follows when this call leaves."""
-        outcome = self._ready.pop(call)
+        call.state = "over"
         self._delivered += 1
-        self._waiting.discard(call)
-        if outcome["needsDelivery"]:
+        del self._waiting[call]
+        if outcome.get("needsDelivery"):
             self._reports.ask("job-step", action="deliver", name=call.name)
+        if outcome.get("isCancelled"):
+            self._host.cancel()
         if "code" in outcome:
-            self._failed.append(call)
+            self._failures.add(call)
         call.answer.set_result(outcome)
 
-    def _end_run(self, action: str, **params: Any) -> None:
-        self.report_awaited()
-        # One hold stays until the agent aborts the run.
-        self._holds += 2
-        asked = self._reports.ask("job-step", action=action, **params)
-        asked.add_done_callback(partial(self._answered, Call(""), action))
+    def _sleep(self) -> None:
+        if self._retry_ms is None and not self._open:
+            return self.refuse(refusal_of_abandoned(self._waiting))
+        self.report_seen()
+        params = {"isResumable": self._host.is_resumable()} if self._host.is_live else {}
+        retry = {"delayMs": self._retry_ms, "isOfSteps": self._is_retry_of_steps}
+        # This hold stays until the agent wakes the run.
+        self._pace.hold()
+        if self._retry_ms is None:
+            self._send("suspend", params, lambda _: None)
+        else:
+            self._send("retry", params | retry, lambda _: None)

@@ -4,60 +4,106 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import inspect
+import logging
+import threading
 from collections.abc import Callable, Generator
 from concurrent.futures import Future
-from contextvars import ContextVar
 from functools import partial
 from typing import Any
 
-from ._failures import reason_of
+from ._failures import reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
+from ._msgpack import Packed
 from ._reports import Reports
-from ._step_scheduler import Call, StepScheduler
-from ._task_state import is_under_timeout
+from ._step_calls import Call, RunHost
+from ._step_errors import copy_from, describe
+from ._step_execution import Asleep, StepExecution, StepWork, current_step
+from ._step_scheduler import StepScheduler
+from ._threads import Threads, running_loop
 from .errors import MyelinError, Refused
 from .signals import Signal
 
-_current: ContextVar[Call | None] = ContextVar("step", default=None)
+log = logging.getLogger("myelin")
 
 Read = Callable[[dict[str, Any]], Any]
 
-
-class Asleep(BaseException):
-    """Unwinds the thread of a handler whose job has gone to sleep."""
+_NESTING = "a step cannot contain another step or a wait"
 
 
 class _Retrying:
     """Unlike a coroutine, it need not be awaited."""
 
-    def __init__(self, call: Call) -> None:
+    def __init__(self, steps: Steps, call: Call) -> None:
+        self._steps = steps
         self._call = call
 
     def __await__(self) -> Generator[Any, None, Any]:
-        return _awaited(self._call).__await__()
+        return self._steps._wait_in_task(self._call, dict).__await__()
 
 
 class Steps:
-    def __init__(self, scheduler: StepScheduler, reports: Reports, signal: Signal) -> None:
-        self.scheduler = scheduler
+    def __init__(self, told: dict[str, Any], reports: Reports, host: RunHost, signal: Signal) -> None:
+        self.scheduler = StepScheduler(reports, host)
+        self._job_id: str = told["id"]
+        self._stack_separator: str | None = told.get("stackSeparator") if told.get("sharesStacks") else None
         self._reports = reports
+        self._host = host
         self._signal = signal
+        # It also keeps the parts of a step that has lost its thread from following the end of that step.
+        self._lock = threading.Lock()
+        self._executions: set[StepExecution] = set()
+        self._threads: Threads | None = None
 
-    def step(self, name: str, work: Callable[[], Any]) -> Any:
+    def step(self, name: str, function: Callable[[], Any], options: dict[str, Any]) -> Any:
         self._refuse_nesting()
-        is_plain = asyncio._get_running_loop() is None
-        return (self._step_plainly if is_plain else self._step_in_task)(Call(name), work)
+        if options:
+            self.require_live("options for steps")
+        if options.get("isCleanUp") and not self._host.cleans_up:
+            self.scheduler.refuse(f'the clean-up "{name}" needs a worker with the option cleans_up')
+        call = Call(name, "begin", {"options": options} if options else {})
+        limit_ms, is_clean_up = options.get("timeLimitMs"), bool(options.get("isCleanUp"))
+        work = StepWork(function, partial(self._add, name), self._open_threads, limit_ms, is_clean_up)
+        if running_loop() is None:
+            return self._step_plainly(call, work)
+        return self.scheduler.tasks.bare(self._step_in_task(call, work))
 
     def wait(self, action: str, name: str, params: dict[str, Any], read: Read | None = None) -> Any:
         self._refuse_nesting()
-        call = Call(name)
-        return self._wait(call, partial(self.scheduler.ask, call, action, **params), read or _value_of)
+        call = Call(name, action, params)
+        if running_loop() is not None:
+            return self.scheduler.tasks.bare(self._wait_in_task(call, read or value_of))
+        with self._calling(call):
+            return (read or value_of)(_blocking(call))
 
     def retry(self, delay_ms: int) -> Any:
-        call = Call("")
-        self.scheduler.retry(call, delay_ms, _current.get())
-        return _blocking(call) if asyncio._get_running_loop() is None else _Retrying(call)
+        step = current_step.get()
+        if step is not None and step.is_abandoned:
+            raise Asleep
+        is_of_step = step in self._executions
+        self.scheduler.retry(delay_ms, is_of_step=is_of_step)
+        if step is not None and is_of_step:
+            step.is_postponed = True
+            raise Asleep
+        call = Call("", "retry")
+        if running_loop() is not None:
+            return _Retrying(self, call)
+        with self._calling(call):
+            return _blocking(call)
+
+    def require_live(self, what: str) -> None:
+        if not self._host.is_live:
+            self.scheduler.refuse(f"the agent of this worker knows no {what}; upgrade it")
+
+    def set_signals(self, reason: MyelinError, *, spares_clean_ups: bool = False) -> None:
+        with self._lock:
+            self._signal.set(reason)
+            for step in self._executions:
+                if not (spares_clean_ups and step.work.is_clean_up):
+                    step.signal.set(reason)
+
+    def close(self) -> None:
+        if self._threads is not None:
+            self._threads.close()
 
     @contextlib.contextmanager
     def checking(self, method: str) -> Generator[None, None, None]:
@@ -65,101 +111,111 @@ class Steps:
         try:
             yield
         except (TypeError, ValueError, OverflowError, MyelinError) as error:
-            self._refuse(Call(""), f"{method}: {getattr(error, 'message', error)}")
+            self.scheduler.refuse(f"{method}: {getattr(error, 'message', error)}")
             raise
-
-    def _wait(self, call: Call, begin: Callable[[], None], read: Read) -> Any:
-        async def in_task() -> Any:
-            if (task := asyncio.current_task()) is not None and is_under_timeout(task):
-                mend = "pass a timeout to receive, or race the wait against job.sleep"
-                self._refuse(Call(""), f'a timeout of asyncio cannot end the wait "{call.name}"; {mend}')
-            with self._calling(call, begin):
-                return read(await _awaited(call))
-
-        if asyncio._get_running_loop() is not None:
-            return in_task()
-        with self._calling(call, begin):
-            return read(_blocking(call))
 
     def _refuse_nesting(self) -> None:
         """At once, since a plain step of an ``async`` handler cannot await what it calls."""
-        if _current.get() in self.scheduler.running:
-            self._refuse(Call(""), "a step cannot contain another step or a wait")
-
-    def _refuse(self, call: Call, message: str) -> None:
-        self.scheduler.refuse(call, MyelinError("JOB_INPUT", message, "usage"))
+        step = current_step.get()
+        if step is not None and step.is_abandoned:
+            raise MyelinError("JOB_INPUT", _NESTING, "usage")
+        if step in self._executions:
+            self.scheduler.refuse(_NESTING)
 
     @contextlib.contextmanager
-    def _calling(self, call: Call, begin: Callable[[], None]) -> Generator[None, None, None]:
+    def _calling(self, call: Call) -> Generator[None, None, None]:
         try:
-            begin()
+            self.scheduler.ask(call)
             yield
         finally:
             self.scheduler.leave(call)
 
-    @contextlib.contextmanager
-    def _working(self, call: Call) -> Generator[dict[str, Any], None, None]:
-        """Tells the agent the ``value`` that the block sets, or its exception, which is the ``cause``."""
+    async def _wait_in_task(self, call: Call, read: Read) -> Any:
+        with self._calling(call):
+            return read(await call.next_answer())
+
+    def _step_plainly(self, call: Call, work: StepWork) -> Any:
         ending: dict[str, Any] = {}
-        token = _current.set(call)
+        with self._calling(call):
+            while "attempt" in (answer := _blocking(call)):
+                with self._working(call, work, answer["attempt"], ending) as step:
+                    ending["value"] = step.run_plainly()
+            return self._result_of(answer, ending.get("raised"))
+
+    async def _step_in_task(self, call: Call, work: StepWork) -> Any:
+        ending: dict[str, Any] = {}
+        with self._calling(call):
+            while "attempt" in (answer := await call.next_answer()):
+                is_main = self.scheduler.tasks.is_main(call.task)
+                with self._working(call, work, answer["attempt"], ending) as step:
+                    ending["value"] = await step.run(may_block=is_main, is_cancellable=self._host.cleans_up)
+            return self._result_of(answer, ending.get("raised"))
+
+    @contextlib.contextmanager
+    def _working(
+        self, call: Call, work: StepWork, attempt: int, ending: dict[str, Any]
+    ) -> Generator[StepExecution, None, None]:
+        """Tells the agent the ``value`` that the block sets, or its exception, which is then ``raised``."""
+        has_signal = work.is_clean_up or work.time_limit_ms is not None
+        step = StepExecution(work, attempt, Signal() if has_signal else self._signal)
+        ending.clear()
+        with self._lock:
+            self._executions.add(step)
+            if self._signal.reason is not None and not work.is_clean_up:
+                step.signal.set(self._signal.reason)
+        token = current_step.set(step)
         try:
-            yield ending
-            self.scheduler.ask(call, "finish", value=pack_or_refuse("step result", ending["value"]))
-        except Unstorable as error:
-            self._refuse(call, str(error))
-        except Exception as error:
-            ending["cause"] = error
-            reason = reason_of(error, with_causes=False)
-            self.scheduler.ask(call, "finish", error=reason, isFinal=isinstance(error, Refused))
+            yield step
+            params = {} if step.is_postponed else {"value": pack_or_refuse("step result", ending["value"])}
+        except BaseException as error:
+            is_failure = isinstance(error, Exception)
+            if isinstance(error, asyncio.CancelledError) or not (is_failure or step.is_postponed):
+                raise
+            ending["raised"] = error
+            params = {} if step.is_postponed else self._failure(call.name, step, error)
         finally:
-            _current.reset(token)
+            current_step.reset(token)
+            with self._lock:
+                step.is_over = True
+                self._executions.discard(step)
+        self.scheduler.finish(call, "finish" if params else "postpone", params)
 
-    def _step_plainly(self, call: Call, work: Callable[[], Any]) -> Any:
-        with self._calling(call, partial(self.scheduler.ask, call, "begin")):
-            if (stored := _blocking(call)) is not None:
-                return _value_of(stored)
-            with self._working(call) as ending:
-                given = work()
-                ending["value"] = self._stream_plainly(call, given) if inspect.isgenerator(given) else given
-            return _value_of(_blocking(call), ending.get("cause"))
+    def _failure(self, name: str, step: StepExecution, error: BaseException) -> dict[str, Any]:
+        text, is_lasting = reason_of(error, with_causes=False), isinstance(error, Unstorable)
+        is_refusal = isinstance(error, Refused) and not is_lasting
+        if not self._host.is_live:
+            if is_lasting:
+                self.scheduler.refuse(text)
+            return {"error": text, "isFinal": is_refusal}
+        if not is_refusal and not self._signal.is_set():
+            what = "attempt %d of the step %r of the job %s has failed"
+            log.warning(what, step.attempt, name, self._job_id, exc_info=error)
+        if self._stack_separator is not None and not is_refusal:
+            text += self._stack_separator + stack_of(error)
+        stored = MyelinError("JOB_INPUT", str(error), "usage") if is_lasting else error
+        return {"error": text, "isFinal": is_refusal, "isLasting": is_lasting, "value": describe(stored)}
 
-    async def _step_in_task(self, call: Call, work: Callable[[], Any]) -> Any:
-        with self._calling(call, partial(self.scheduler.ask, call, "begin")):
-            if (stored := await _awaited(call)) is not None:
-                return _value_of(stored)
-            with self._working(call) as ending:
-                ending["value"] = await self._result_of(call, work())
-            return _value_of(await _awaited(call), ending.get("cause"))
+    def _result_of(self, outcome: dict[str, Any], raised: BaseException | None) -> Any:
+        if outcome.get("isAbandoned"):
+            # A race would have cancelled it again by now, so it was a timeout.
+            raise asyncio.TimeoutError(f"{outcome['message']} in an earlier run")
+        if "code" not in outcome:
+            return outcome.get("value")
+        return value_of(outcome, copy_from(outcome.get("value"), raised) if self._host.is_live else raised)
 
-    async def _result_of(self, call: Call, given: Any) -> Any:
-        if inspect.isgenerator(given):
-            return await asyncio.to_thread(self._stream_plainly, call, given)
-        if not inspect.isasyncgen(given):
-            return await given if inspect.isawaitable(given) else given
-        parts = []
-        async with contextlib.aclosing(given):
-            async for part in given:
-                parts.append(part)
-                room = self._add(call, part)
-                await (asyncio.sleep(0) if room is None else asyncio.wrap_future(room))
-        return parts
+    def _add(self, name: str, part: Packed) -> Future[None] | None:
+        with self._lock:
+            if current_step.get() not in self._executions:
+                raise Asleep
+            return self._reports.add(part, name)
 
-    def _stream_plainly(self, call: Call, parts: Generator[Any, Any, Any]) -> Any:
-        with contextlib.closing(parts):
-            while True:
-                try:
-                    part = next(parts)
-                except StopIteration as end:
-                    return end.value
-                if (room := self._add(call, part)) is not None:
-                    room.result()
-
-    def _add(self, call: Call, part: Any) -> Future[None] | None:
-        self._signal.raise_if_set()
-        return self._reports.add(pack_or_refuse("part", part), call.name)
+    def _open_threads(self) -> Threads:
+        with self._lock:
+            self._threads = self._threads or Threads()
+            return self._threads
 
 
-def _blocking(call: Call) -> Any:
+def _blocking(call: Call) -> dict[str, Any]:
     try:
         return call.answer.result()
     except MyelinError as error:
@@ -168,15 +224,7 @@ def _blocking(call: Call) -> Any:
         raise
 
 
-async def _awaited(call: Call) -> Any:
-    try:
-        return await asyncio.wrap_future(call.answer)
-    except MyelinError:
-        # An abort cancels the handler's own task, and this may be another.
-        raise asyncio.CancelledError from None
-
-
-def _value_of(outcome: dict[str, Any], cause: Exception | None = None) -> Any:
+def value_of(outcome: dict[str, Any], cause: BaseException | None = None) -> Any:
     if "code" not in outcome:
         return outcome.get("value")
     if outcome["isFinal"]:

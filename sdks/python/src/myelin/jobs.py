@@ -42,6 +42,14 @@ class WorkOptions(TypedDict, total=False):
     lease: float | None
     """The jobs go to other workers if this program stands still for so long. The default is 30. Pass None
     if a handler blocks the event loop, or holds the GIL, for longer."""
+    keep_runs: float
+    """How long a long run stays in memory while its job sleeps, so that it need not be replayed. Its ``with``
+    and ``finally`` wait meanwhile. The default is 30."""
+    cleans_up: bool
+    """A cancellation does not abort the handler. Its steps and waits raise ``JOB_CANCELLED``, and only steps
+    with ``is_clean_up`` still run."""
+    skips_time: bool
+    """For tests: sleeps, timeouts and the delays between attempts of steps pass at once."""
 
 
 @dataclass(frozen=True)
@@ -305,11 +313,18 @@ def _work_params(
     at: str | None = None,
     grace: float = GRACE_SECONDS,
     lease: float | None = LEASE_SECONDS,
+    keep_runs: float | None = None,
+    cleans_up: bool = False,
+    skips_time: bool = False,
 ) -> dict[str, Any]:
     if not isinstance(queue, str):
         raise TypeError('the queue must be a text, as in: @agent.jobs.worker("summarise")')
     lease_ms = span_from(0.2, "lease", lease)
-    return given(queue=queue, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=lease_ms)
+    params = given(queue=queue, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=lease_ms)
+    # An earlier agent refuses these, so the agent has their defaults.
+    return params | given(
+        keepRunsMs=span(keep_runs), cleansUp=cleans_up or None, skipsTime=skips_time or None
+    )
 
 
 def _queue_from(told: dict[str, Any]) -> QueueStatus:

@@ -14,8 +14,10 @@ from typing import Any
 from ._calls import given
 from ._job_values import pack, pack_or_refuse, span, span_from
 from ._reports import Reports
-from ._step_scheduler import StepScheduler
-from ._steps import Steps
+from ._run_facts import RunFacts
+from ._step_execution import current_step
+from ._steps import Steps, value_of
+from ._threads import running_loop
 from .signals import Signal
 
 
@@ -32,36 +34,55 @@ class RunningJob:
     and have to be awaited in an ``async`` one. Each needs a name that is unique in its job."""
 
     __slots__ = (
-        *("_reports", "_result", "_steps", "attempt", "checkpoint", "fence", "id"),
-        *("input", "keeper", "queue", "signal", "submitter", "trace"),
+        *("_facts", "_reports", "_result", "_steps"),
+        *("checkpoint", "id", "input", "keeper", "queue", "submitter"),
     )
 
-    def __init__(
-        self, told: dict[str, Any], signal: Signal, reports: Reports, scheduler: StepScheduler
-    ) -> None:
+    def __init__(self, told: dict[str, Any], facts: RunFacts, reports: Reports, steps: Steps) -> None:
         self.id: str = told["id"]
         self.queue: str = told["queue"]
         self.input: Any = told.get("input")
-        self.signal = signal
-        """Aborts when the job is cancelled, its time is over, its lease is lost or the worker closes."""
         self.keeper: str = told["from"]
         """The agent that has given this worker the job. Its identity is proved."""
         self.submitter: str = told["submitter"]
         """The agent that has submitted the job, on the word of the keeper."""
-        self.attempt: int = told["attempt"]
-        """Counts from 1."""
-        self.fence: int = told["fence"]
-        """Larger than that of each earlier attempt, so that other systems can refuse stale writes."""
         self.checkpoint: Any = told.get("checkpoint")
         """What an earlier attempt has saved last, or None."""
-        self.trace: str | None = told.get("trace")
-        """The span of this attempt, as the header ``traceparent`` has it."""
+        self._facts = facts
         self._reports = reports
-        self._steps = Steps(scheduler, reports, signal)
+        self._steps = steps
         self._result: Any = None
 
     def __repr__(self) -> str:
-        return f"<RunningJob {self.id} of {self.queue!r}, attempt {self.attempt}>"
+        return f"<RunningJob {self.id} of {self.queue!r}, attempt {self._facts.attempt}>"
+
+    @property
+    def signal(self) -> Signal:
+        """Is set when the job is cancelled, its time is over, its lease is lost or the worker closes. In a
+        step, it is also set at the ``time_limit`` of that step. In a clean-up, a cancellation is left out."""
+        step = current_step.get()
+        return self._facts.signal if step is None else step.signal
+
+    @property
+    def attempt(self) -> int:
+        """Counts from 1."""
+        return self._facts.read().attempt
+
+    @property
+    def step_attempt(self) -> int | None:
+        """Counts the attempts of the step that reads it from 1. It is None outside of a step."""
+        step = current_step.get()
+        return None if step is None else step.attempt
+
+    @property
+    def fence(self) -> int:
+        """Larger than that of each earlier attempt, so that other systems can refuse stale writes."""
+        return self._facts.read().fence
+
+    @property
+    def trace(self) -> str | None:
+        """The span of this attempt, as the header ``traceparent`` has it."""
+        return self._facts.trace
 
     def save(self, checkpoint: Any) -> Awaitable[None]:
         """Stores a checkpoint. The next attempt gets it, and its parts follow those yielded before this call.
@@ -69,10 +90,10 @@ class RunningJob:
         In a plain function, it returns when the checkpoint and those parts are on disk. In an ``async``
         one, await it for that.
         """
-        self._steps.scheduler.report_awaited()
+        self._steps.scheduler.report_seen()
         saved = self._reports.save(pack("checkpoint", checkpoint))
         self._steps.scheduler.hold(saved)
-        if asyncio._get_running_loop() is None:
+        if running_loop() is None:
             saved.result()
         return _Saving(saved)
 
@@ -81,12 +102,36 @@ class RunningJob:
         that copy without the call. A step that was cut off before it was stored runs again.
 
         A generator yields parts of the job first. An asynchronous one has the list of them as its result.
-        Raises ``JOB_STEP`` if ``work`` raises.
+        Raises ``JOB_STEP`` if ``work`` raises in its last attempt, or gives a value that cannot be stored.
+        The ``__cause__`` is the stored copy of the exception.
         """
-        return self._steps.step(name, partial(work, *args, **kwargs))
+        return self._steps.step(name, partial(work, *args, **kwargs), {})
+
+    def with_options(
+        self,
+        *,
+        attempts: int | None = None,
+        backoff: float | timedelta | None = None,
+        time_limit: float | timedelta | None = None,
+        rate_limit: str | None = None,
+        is_clean_up: bool = False,
+    ) -> StepsWithOptions:
+        """Options for steps, as in ``job.with_options(attempts=3).step("plan", ask, job.input)``.
+
+        :param attempts: how often the step may fail before the handler sees that.
+        :param backoff: the delay after its first failure, which doubles with each.
+        :param time_limit: how long one attempt of the step may run.
+        :param rate_limit: the name of a queue whose rate limit each attempt counts against.
+        :param is_clean_up: the step also runs after a cancellation, if the worker has ``cleans_up``.
+        """
+        options = given(attempts=attempts, rateLimit=rate_limit, isCleanUp=is_clean_up or None)
+        with self._steps.checking("with_options"):
+            options |= given(backoffMs=span(_seconds(backoff)))
+            options |= given(timeLimitMs=span_from(0.001, "time_limit", _seconds(time_limit)))
+        return StepsWithOptions(self._steps, options)
 
     def sleep(self, name: str, time: float | timedelta | datetime) -> Any:
-        """Sleeps for so many seconds, or until a time, without a slot. The handler then begins again."""
+        """Sleeps for so many seconds, or until a time, without a slot. The handler may then begin again."""
         with self._steps.checking("sleep"):
             if isinstance(time, datetime):
                 params = {"untilMs": max(0, math.ceil(time.timestamp() * 1000))}
@@ -99,12 +144,14 @@ class RunningJob:
         name: str,
         *,
         type: str | None = None,
+        question: Any = None,
         senders: Sequence[str] | None = None,
         timeout: float | timedelta | None = None,
     ) -> Any:
         """Sleeps until the job has a message, and returns it as a ``JobMessage``, or None after ``timeout``.
 
         :param type: the default is the name of the wait.
+        :param question: what is to be decided. An ``answer`` signs it, and counts for no other question.
         :param senders: the ids of the agents whose message counts. By default, the roles decide.
         """
         with self._steps.checking("receive"):
@@ -112,8 +159,11 @@ class RunningJob:
             named = [senders] if isinstance(senders, str) else senders
             if named is not None and not named:
                 raise ValueError("senders must have the id of an agent, or be None")
-        options = given(type=type, timeoutMs=timeout_ms, **{"from": named})
-        return self._steps.wait("receive", name, {"options": options}, _message_from)
+            params = {"options": given(type=type, timeoutMs=timeout_ms, **{"from": named})}
+            asked = {} if question is None else {"value": pack("question", question)}
+        if asked:
+            self._steps.require_live("questions")
+        return self._steps.wait("receive", name, params | asked, _message_from)
 
     def child(
         self,
@@ -140,7 +190,7 @@ class RunningJob:
 
     def retry_after(self, seconds: float | timedelta) -> Any:
         """Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step that
-        calls it runs again."""
+        calls it is unwound by a ``BaseException``, and runs again."""
         with self._steps.checking("retry_after"):
             delay_ms = _delay_ms(seconds)
         return self._steps.retry(delay_ms)
@@ -148,6 +198,18 @@ class RunningJob:
     def set_result(self, value: Any) -> None:
         """Sets the result of a handler that returns none, as an asynchronous generator has to."""
         self._result = value
+
+
+class StepsWithOptions:
+    """What ``job.with_options`` returns. You can use it for any number of steps."""
+
+    def __init__(self, steps: Steps, options: dict[str, Any]) -> None:
+        self._steps = steps
+        self._options = options
+
+    def step(self, name: str, work: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
+        """Works as ``job.step`` does."""
+        return self._steps.step(name, partial(work, *args, **kwargs), self._options)
 
 
 def _seconds(time: Any) -> Any:
@@ -162,7 +224,8 @@ def _delay_ms(time: float | timedelta) -> int:
 
 
 def _message_from(outcome: dict[str, Any]) -> JobMessage | None:
-    return JobMessage(outcome.get("value"), outcome["from"]) if outcome.get("from") else None
+    value = value_of(outcome)
+    return JobMessage(value, outcome["from"]) if outcome.get("from") else None
 
 
 class _Saving:

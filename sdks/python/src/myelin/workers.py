@@ -12,8 +12,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ._attempt import Attempt, JobHandler, Spawn, current
-from ._calls import Flow, call, follow
+from ._attempt import Attempt, JobHandler, Spawn, WorkerFacts, current
+from ._calls import Flow, call, follow, needing
 from ._job_values import span
 from ._life import Life
 from ._link import Link
@@ -32,6 +32,8 @@ _BEAT_TURNS = 8
 _LOOK_SECONDS = 0.1
 # Before a drain is cut short, the agent has this time to sign the last results.
 _LAST_RESULTS_SECONDS = 0.25
+# Well below THREADS_MAX, so that dropping them all does not pause the worker.
+_SLEEPING_THREADS_MAX = 64
 # A pause aborts no job that runs.
 _PAUSE_DRAIN_SECONDS = 365 * 86_400
 
@@ -78,7 +80,7 @@ class WorkerSession:
 
     @property
     def running(self) -> int:
-        return len(self._running)
+        return sum(not attempt.is_asleep for attempt, _ in self._running.values())
 
     @property
     def is_over(self) -> bool:
@@ -119,6 +121,8 @@ class WorkerSession:
                 # Its slot may get the next job while it keeps its thread.
                 if attempt.has_thread and not self._threads.reserve():
                     self._lacks_thread()
+            elif told.get("run") in self._running:
+                self._running[told["run"]][0].hear(told)
 
     async def _let_beat_leave(self) -> None:
         """Handlers that begin in one turn of the loop would add up the times for which they block it."""
@@ -129,12 +133,14 @@ class WorkerSession:
 
     def _is_crowded(self, slots: int) -> bool:
         """Whether too many aborted handlers hold threads, beyond the attempts that may have a slot."""
-        if self.running - slots < THREADS_MAX:
+        if len(self._running) - slots < THREADS_MAX:
             return False
-        return (
-            sum(one.has_thread and one.job.signal.is_set() for one, _ in self._running.values())
-            >= THREADS_MAX
-        )
+        return sum(one.has_thread and one.is_aborted for one, _ in self._running.values()) >= THREADS_MAX
+
+    def _can_spare_thread(self) -> bool:
+        """A plain handler that stays in memory keeps its thread. Any thread may ask."""
+        attempts = [attempt for attempt, _ in self._running.copy().values()]
+        return sum(one.has_thread and one.is_asleep for one in attempts) < _SLEEPING_THREADS_MAX
 
     def _lacks_thread(self) -> None:
         # A thread may outlive the loop.
@@ -161,7 +167,9 @@ class WorkerSession:
         return False
 
     def _begin(self, told: dict[str, Any]) -> None:
-        attempt, run = Attempt(self.offers.link, told, lambda: self._is_closing), told["run"]
+        cleans_up = self._terms.params.get("cleansUp", False)
+        facts = WorkerFacts(cleans_up, lambda: self._is_closing, self._can_spare_thread)
+        attempt, run = Attempt(self.offers.link, told, facts), told["run"]
         task = asyncio.ensure_future(attempt.run(self._terms.handler, self._threads, self._terms.spawn))
         self._running[run] = attempt, task
         task.add_done_callback(lambda _: self._running.pop(run))
@@ -206,7 +214,7 @@ class WorkerSession:
         async def shorten() -> None:
             while True:
                 await asyncio.sleep(_LOOK_SECONDS)
-                left = [one for one, _ in self._running.values() if not one.job.signal.is_set()]
+                left = [one for one, _ in self._running.values() if not (one.is_aborted or one.is_asleep)]
                 if left and all(one.is_stalled for one in left):
                     return await ask(_LAST_RESULTS_SECONDS)
 
@@ -219,7 +227,8 @@ class WorkerSession:
 
 async def _open_channel(terms: Terms, link: Link) -> tuple[Flow[Any], int]:
     """Starts a worker in the agent, and returns its offers and its number."""
-    offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
+    with needing("keep_runs, cleans_up or skips_time"):
+        offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
     try:
         ready = await anext(offers, None)
         if ready is None:

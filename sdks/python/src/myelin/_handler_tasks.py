@@ -1,0 +1,101 @@
+"""The asyncio tasks of one run of a handler, and how they unwind when the run is over.
+
+A wait that has not ended never raises by itself: ``TaskGroup``, ``asyncio.wait`` and ``gather`` would take
+that for its end, and the code behind them would run. The tasks around it are cancelled, the outermost first.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import threading
+import weakref
+from collections.abc import Callable, Collection
+from contextvars import ContextVar
+from typing import Any, TypeVar
+
+from ._task_graph import Task, awaited_by, context_of, held_by, timed_by
+from ._threads import running_loop
+
+Awaited = TypeVar("Awaited")
+Loop = asyncio.AbstractEventLoop
+
+# How long the tasks of one level have to cancel those of the next by themselves.
+_LEVEL_SECONDS = 0.005
+
+_owner: ContextVar[object] = ContextVar("handler", default=None)
+
+
+class HandlerTasks:
+    def __init__(self) -> None:
+        self._main: Task | None = None
+        self._thread: threading.Thread | None = None
+        self._bare: weakref.WeakSet[Any] = weakref.WeakSet()
+        self._lock = threading.Lock()
+        self._left: dict[Loop, dict[Task, Callable[[], bool]]] = {}
+
+    def enter(self) -> None:
+        """Call it in the task or thread of the handler, before that begins."""
+        _owner.set(object())
+        if running_loop() is None:
+            self._thread = threading.current_thread()
+        else:
+            self._main = asyncio.current_task()
+
+    def bare(self, call: Awaited) -> Awaited:
+        """Marks the coroutine of a step or wait. A task that has nothing else needs no look."""
+        self._bare.add(call)
+        return call
+
+    def is_main(self, task: Task | None) -> bool:
+        """Whether the task is the handler's own, or the only one of its ``asyncio.run``."""
+        return task is self._main if self._main is not None else len(asyncio.all_tasks()) == 1
+
+    def is_awaited(self, task: Task) -> bool:
+        return task is self._main or any(task in awaited_by(other) for other in self._beside(task))
+
+    def under_timeout(self, waiting: Collection[Task]) -> Task | None:
+        """One of the tasks that a timeout of asyncio is set to end."""
+        for other in self._beside(next(iter(waiting))) if waiting else ():
+            for task in timed_by(other):
+                if task in waiting:
+                    return task
+        return None
+
+    def unwind(self, task: Task, is_waiting: Callable[[], bool]) -> None:
+        """Ends a task whose call will get no answer. Any thread may call it."""
+        loop = task.get_loop()
+        with self._lock:
+            is_first = loop not in self._left
+            self._left.setdefault(loop, {})[task] = is_waiting
+        if is_first:
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(loop.call_later, _LEVEL_SECONDS, self._begin_unwinding, loop)
+
+    def _begin_unwinding(self, loop: Loop) -> None:
+        with self._lock:
+            left = self._left.pop(loop)
+        self._cancel_level(left, set())
+
+    def _cancel_level(self, left: dict[Task, Callable[[], bool]], cancelled: set[Task]) -> None:
+        around = {task for task, is_waiting in left.items() if is_waiting()}
+        if not around:
+            return
+        held = {task: held_by(task) for task in self._beside(next(iter(around)))}
+        if threading.current_thread() is self._thread:
+            # The handler has begun this loop, and cannot return before its main task has ended.
+            around |= held.keys()
+        while outer := {task for task, inner in held.items() if task not in around and inner & around}:
+            around |= outer
+        around -= cancelled
+        level = around.difference(*(held.get(task, ()) for task in around)) or around
+        for task in level:
+            task.cancel()
+        if level:
+            asyncio.get_running_loop().call_later(_LEVEL_SECONDS, self._cancel_level, left, cancelled | level)
+
+    def _beside(self, task: Task) -> list[Task]:
+        """The tasks of its loop that the same handler has begun."""
+        owner = context_of(task).get(_owner)
+        tasks = (one for one in asyncio.all_tasks(task.get_loop()) if one.get_coro() not in self._bare)
+        return [one for one in tasks if context_of(one).get(_owner) is owner]

@@ -1,0 +1,105 @@
+"""The calls that a handler makes for its steps and waits, and what it may not do with them."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from ._handler_tasks import HandlerTasks
+from ._reports import promise
+from ._task_graph import Task
+from .errors import MyelinError
+
+State = Literal["unasked", "asked", "open", "running", "ready", "abandoned", "over"]
+"""``abandoned`` is a wait that an earlier run has cancelled, so it never ends."""
+
+
+@dataclass(eq=False)
+class Call:
+    name: str
+    action: str
+    params: dict[str, Any] = field(default_factory=dict)
+    state: State = "unasked"
+    answer: Future[dict[str, Any]] = field(default_factory=promise)
+    """Gets the outcome, or the ``attempt`` of a step that has to run."""
+    task: Task | None = None
+    waiter: asyncio.Future[dict[str, Any]] | None = None
+
+    @property
+    def is_wait(self) -> bool:
+        return self.action in ("sleep", "receive", "child")
+
+    @property
+    def is_cancelled(self) -> bool:
+        """True from the call of ``cancel``, although the task learns of it only in its next turn."""
+        return self.waiter is not None and self.waiter.cancelled()
+
+    def next_answer(self) -> asyncio.Future[dict[str, Any]]:
+        self.waiter = asyncio.wrap_future(self.answer)
+        return self.waiter
+
+    def is_unfinished(self) -> bool:
+        return self.state != "over"
+
+
+@dataclass(frozen=True)
+class RunHost:
+    """What the steps of a run need of its attempt."""
+
+    loop: asyncio.AbstractEventLoop
+    """That of the agent, in which ``abort`` is called."""
+    is_live: bool
+    """False for an earlier agent, which has no options for steps, no news and no runs in memory."""
+    cleans_up: bool
+    abort: Callable[[MyelinError], None]
+    cancel: Callable[[], None]
+    """Tells the handler that it only cleans up."""
+    is_resumable: Callable[[], bool]
+
+
+class Failures:
+    """A failure is final once the handler has seen it and goes on. It may lie unseen in a task."""
+
+    def __init__(self, tasks: HandlerTasks) -> None:
+        self._tasks = tasks
+        self._unreported: list[tuple[str, Task | None]] = []
+
+    def add(self, call: Call) -> None:
+        task = None if call.task is None or self._tasks.is_awaited(call.task) else call.task
+        self._unreported.append((call.name, task))
+        if task is not None:
+            # The handler may get it in a later run, so asyncio must not log it as lost.
+            task.add_done_callback(_has_unseen_exception)
+
+    def take_seen(self) -> Iterator[str]:
+        unreported, self._unreported = self._unreported, []
+        for name, task in unreported:
+            if task is not None and _has_unseen_exception(task):
+                self._unreported.append((name, task))
+            else:
+                yield name
+
+
+def refusal_of_timeouts(calls: Iterable[Call], tasks: HandlerTasks) -> str | None:
+    """The journal does not have such a timeout, and it would begin again in each run."""
+    waits = {call.task: call.name for call in calls if call.is_wait and call.task is not None}
+    if (task := tasks.under_timeout(waits)) is None:
+        return None
+    mend = "pass timeout to job.receive, time_limit to job.child, or a shorter time to job.sleep"
+    return f'a timeout of asyncio cannot end the wait "{waits[task]}"; {mend}'
+
+
+def refusal_of_abandoned(calls: Iterable[Call]) -> str:
+    name = next((call.name for call in calls if call.state == "abandoned"), "")
+    mend = "give it a new name, or retry the job from that wait"
+    return f'an earlier run has cancelled the wait "{name}", and this one still needs it; {mend}'
+
+
+def _has_unseen_exception(task: Task) -> bool:
+    """An exception that was raised again has a further frame at the head of its traceback."""
+    error = task.exception() if task.done() and not task.cancelled() else None
+    frames = None if error is None else error.__traceback__
+    return frames is not None and frames.tb_frame.f_code is getattr(task.get_coro(), "cr_code", None)

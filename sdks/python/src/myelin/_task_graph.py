@@ -1,0 +1,112 @@
+"""Which tasks a suspended task waits for, and whether a timeout of asyncio limits that.
+
+asyncio has no call for either, so this follows the coroutines of a task with what ``inspect`` and ``gc``
+document. It reads no field of a task or a loop, and so gives the same answers in every event loop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import sys
+from collections.abc import Callable, Iterable, Iterator
+from contextvars import Context
+from types import AsyncGeneratorType, CoroutineType, FrameType, FunctionType, GeneratorType, MethodType
+from typing import Any, TypeAlias
+
+Task: TypeAlias = "asyncio.Task[Any]"
+
+# Python 3.10 has neither.
+_GROUP: Any = getattr(asyncio, "TaskGroup", ())
+_TIMEOUT: Any = getattr(asyncio, "Timeout", ())
+_TIMED_CODES = (asyncio.wait.__code__, asyncio.wait_for.__code__)
+# What ``await`` makes of a future or a generator. These types have no public names.
+_WRAPPERS = {
+    *("FutureIter", "anext_awaitable", "coroutine_wrapper"),
+    *("async_generator_asend", "async_generator_athrow"),
+}
+
+
+def context_of(task: Task) -> Context:
+    if sys.version_info >= (3, 12):
+        return task.get_context()
+    return next((one for one in gc.get_referents(task) if isinstance(one, Context)), Context())
+
+
+def awaited_by(task: Task) -> set[Task]:
+    """Directly, or through ``gather``, ``wait``, ``wait_for``, ``shield`` or the end of a task group."""
+    return _tasks_among(_walk([task.get_coro()], _awaited)) - {task}
+
+
+def held_by(task: Task) -> set[Task]:
+    """Also those that it may await later: the members of its groups, and the tasks in its variables."""
+    return _tasks_among(_walk([task.get_coro()], _held)) - {task}
+
+
+def timed_by(task: Task) -> set[Task]:
+    """The tasks that a timeout in this one would stop waiting for, including itself."""
+    timed = [one for one in _walk([task.get_coro()], _awaited) if _has_timeout(one)]
+    if not timed:
+        return set()
+    inner = _walk(timed, lambda one: [one.get_coro()] if isinstance(one, asyncio.Task) else _awaited(one))
+    return _tasks_among(inner) | {task}
+
+
+def _tasks_among(things: Iterable[Any]) -> set[Task]:
+    return {one for one in things if isinstance(one, asyncio.Task)}
+
+
+def _walk(starts: Iterable[Any], inner: Callable[[Any], Iterable[Any]]) -> Iterator[Any]:
+    todo = list(starts)
+    seen: dict[int, Any] = {}
+    while todo:
+        if id(one := todo.pop()) not in seen:
+            seen[id(one)] = one
+            yield one
+            todo.extend(inner(one))
+
+
+def _suspension(one: Any) -> tuple[FrameType | None, Any]:
+    """The frame of a coroutine or generator, and what it awaits."""
+    if isinstance(one, CoroutineType):
+        return one.cr_frame, one.cr_await
+    if isinstance(one, AsyncGeneratorType):
+        return one.ag_frame, one.ag_await
+    return (one.gi_frame, one.gi_yieldfrom) if isinstance(one, GeneratorType) else (None, None)
+
+
+def _awaited(one: Any) -> Iterable[Any]:
+    frame, awaited = _suspension(one)
+    if frame is not None:
+        is_of_asyncio = frame.f_globals.get("__package__") == "asyncio"
+        return [awaited, *frame.f_locals.values()] if is_of_asyncio else [awaited]
+    if isinstance(one, asyncio.Future):
+        return () if isinstance(one, asyncio.Task) or one.done() else gc.get_referents(one)
+    if isinstance(one, FunctionType):
+        # Only a callback links the future of ``shield`` with its task.
+        is_of_asyncio = one.__module__ == "asyncio.tasks"
+        return gc.get_referents(*one.__closure__ or ()) if is_of_asyncio else ()
+    is_open = isinstance(one, (list, set, tuple, dict, _GROUP)) or type(one).__name__ in _WRAPPERS
+    return gc.get_referents(one) if is_open else ()
+
+
+def _held(one: Any) -> Iterator[Any]:
+    yield from _awaited(one)
+    if (frame := _suspension(one)[0]) is not None:
+        for value in frame.f_locals.values():
+            items = gc.get_referents(value) if isinstance(value, (list, set, tuple, dict)) else [value]
+            yield from (item for item in items if isinstance(item, (asyncio.Future, _GROUP)))
+
+
+def _has_timeout(one: Any) -> bool:
+    frame = _suspension(one)[0]
+    if frame is None:
+        return False
+    if frame.f_code in _TIMED_CODES:
+        return frame.f_locals["timeout"] is not None
+    # Inside ``async with``, a frame keeps the method that ends the block. From Python 3.14 it is unbound.
+    kept = gc.get_referents(one)
+    entered = [item.__self__ for item in kept if isinstance(item, MethodType)]
+    if _TIMEOUT and any(item is _TIMEOUT.__aexit__ for item in kept):
+        entered = kept
+    return any(isinstance(item, _TIMEOUT) and item.when() is not None for item in entered)
