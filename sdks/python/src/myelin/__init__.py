@@ -16,6 +16,7 @@ from .agent import Agent
 from .channels import Inbox, Reader, Reply, Stream, Topic
 from .errors import AgentGone, MyelinError, Refused
 from .groups import Group
+from .history import HistoryEntry
 from .job import Job, JobEvent, JobStatus, SignedResult
 from .locks import LockLost
 from .messages import Mail, Message, Publication
@@ -31,6 +32,7 @@ __all__ = [
     "AgentGone",
     "Extension",
     "Group",
+    "HistoryEntry",
     "Inbox",
     "Job",
     "JobEvent",

@@ -35,6 +35,9 @@ class Job(Twin[job.Job], of=job.Job):
 
     status = blocking(job.Job.status)
     send = blocking(job.Job.send)
+    history = blocking(job.Job.history)
+    waits = blocking(job.Job.waits)
+    answer = blocking(job.Job.answer)
     cancel = blocking(job.Job.cancel)
     retry = blocking(job.Job.retry)
     delete = blocking(job.Job.delete)

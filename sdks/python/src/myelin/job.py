@@ -10,9 +10,10 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._attempt import current
-from ._calls import call, follow, given
+from ._calls import Flow, call, follow, given, needing
 from ._job_values import pack, span
 from .errors import MyelinError
+from .history import HistoryEntry, entry_from
 
 if TYPE_CHECKING:
     from .agent import Agent
@@ -161,16 +162,48 @@ class Job:
         if the job has ended."""
         await self._call("job-send", timeout, type=type, value=pack("message", value))
 
+    async def history(
+        self, timeout: float | None = None, *, with_results: bool = False
+    ) -> list[HistoryEntry]:
+        """Returns the steps, waits and children of the job in the order in which they have begun, and the
+        messages that no wait has taken. Raises what ``status`` would."""
+        params = given(id=self.id, at=self._at, timeoutMs=span(timeout), withResults=with_results)
+        with needing("history of jobs"):
+            pages: Flow[Any] = await follow(self._agent.link, "job-history", params, dict)
+        async with pages:
+            return [entry_from(one) async for page in pages for one in page["entries"]]
+
+    async def waits(self, timeout: float | None = None) -> list[HistoryEntry]:
+        """Returns the waits of the job that still need a message, with their questions."""
+        with needing("history of jobs"):
+            return [entry_from(one) for one in (await self._call("job-waits", timeout))["waits"]]
+
+    async def answer(
+        self, wait: HistoryEntry | str, value: Any = None, *, timeout: float | None = None
+    ) -> None:
+        """Signs an answer to one open wait and its question, and returns when it is stored. Pass an entry of
+        ``waits`` to answer exactly what you have read, or a name to answer what it asks now. Raises
+        ``JOB_CONFLICT`` if the wait is not open, has an answer or asks something else."""
+        name, digest = (wait.name, wait.digest) if isinstance(wait, HistoryEntry) else (wait, None)
+        with needing("answers to waits"):
+            await self._call("job-answer", timeout, wait=name, digest=digest, value=pack("message", value))
+
     async def cancel(self, timeout: float | None = None) -> bool:
         """Aborts the handler. False if the job is done or dead. Loops over this handle then end without
         an error."""
         self._is_cancelled_here = True
         return bool((await self._call("job-cancel", timeout))["state"] == "cancelled")
 
-    async def retry(self, timeout: float | None = None) -> None:
-        """Gives a dead or cancelled job all its attempts again. Raises ``JOB_CONFLICT`` if it is done."""
+    async def retry(self, timeout: float | None = None, *, from_step: str | None = None) -> None:
+        """Gives a dead or cancelled job all its attempts again. Raises ``JOB_CONFLICT`` if it is done, or has
+        no such step.
+
+        :param from_step: this step or wait runs again, with all that have begun after it.
+        """
         self._is_cancelled_here = False
-        if (await self._call("job-retry", timeout))["state"] == "done":
+        with needing("retry from a step"):
+            status = await self._call("job-retry", timeout, **{"from": from_step})
+        if status["state"] == "done":
             raise MyelinError("JOB_CONFLICT", f"the job {self.id} is done; submit a new one", "usage")
 
     async def delete(self, timeout: float | None = None) -> None:
