@@ -85,6 +85,7 @@ export const wheels: readonly Wheel[] = [
   { package: 'cryptography', for: 'a peer in Python' },
   { package: 'a2a-sdk', extra: 'http-server', for: 'A2A as the SDK for Python speaks it' },
   { package: 'uvicorn', for: 'an A2A server in Python' },
+  { package: 'uvloop', for: 'workflows in another event loop' },
   { package: 'cwt', for: 'receipts' },
   { package: 'aioquic', for: 'QUIC as others speak it' },
   { package: 'bumble', for: 'Bluetooth controllers' },

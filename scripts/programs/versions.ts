@@ -30,6 +30,7 @@ export const versions = {
     tenseal: '0.3.16',
     transformers: '5.27.1',
     uvicorn: '0.49.0',
+    uvloop: '0.24.0',
     vega_datasets: '0.9.0',
     zstandard: '0.26.0',
   },

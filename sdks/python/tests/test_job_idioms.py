@@ -1,0 +1,231 @@
+"""The idioms of asyncio around steps and waits, in its own event loop and in uvloop."""
+
+import asyncio
+import contextlib
+import importlib.util
+import threading
+import unittest
+from unittest import mock
+
+from .fake_door import PATIENCE
+from .job_case import JobCase
+
+
+async def in_group(job):
+    async with asyncio.TaskGroup() as group:
+        group.create_task(job.receive("go"))
+
+
+async def in_busy_group(job):
+    async with asyncio.TaskGroup() as group:
+        group.create_task(job.receive("go"))
+        await asyncio.sleep(0.2)
+
+
+async def awaited_later(job):
+    waits = [asyncio.create_task(job.receive("go"))]
+    await asyncio.sleep(0.2)
+    await asyncio.wait(waits)
+
+
+async def through_event(job):
+    ended = asyncio.Event()
+    wait = asyncio.create_task(job.receive("go"))
+    wait.add_done_callback(lambda _: ended.set())
+    await ended.wait()
+
+
+async def in_finally(job):
+    try:
+        await job.receive("go")
+    finally:
+        async with asyncio.TaskGroup() as group:
+            group.create_task(job.step("last", int))
+        job.input.append("passed")
+
+
+async def shielded(job):
+    await asyncio.gather(asyncio.shield(job.receive("go")), return_exceptions=True)
+
+
+async def gathered(job):
+    await asyncio.gather(job.receive("go"), return_exceptions=True)
+
+
+async def waited(job):
+    await asyncio.wait([asyncio.create_task(job.receive("go"))])
+
+
+async def in_timeout(wait):
+    async with asyncio.timeout(60):
+        await wait
+
+
+def new_uvloop():
+    import uvloop
+
+    return uvloop.new_event_loop()
+
+
+class Idioms(JobCase):
+    """Each handler runs as a task, and under ``asyncio.run`` in a plain one."""
+
+    def forms_of(self, handler):
+        async def checked(job):
+            self.assertEqual("uvloop" in repr(type(asyncio.get_running_loop())), type(self) is not Idioms)
+            return await handler(job)
+
+        return checked, lambda job: asyncio.run(checked(job))
+
+    async def test_no_code_runs_past_a_wait_that_has_not_ended(self):
+        idioms = (
+            in_group,
+            in_busy_group,
+            awaited_later,
+            through_event,
+            in_finally,
+            shielded,
+            gathered,
+            waited,
+        )
+        for idiom in idioms:
+            for outer in (lambda task: task, lambda task: asyncio.wait([task])):
+                with self.subTest(idiom.__name__):
+                    await self.holds_back(idiom, outer)
+
+    async def holds_back(self, idiom, outer):
+        events = []
+
+        async def branch(job):
+            job.input = events
+            try:
+                await idiom(job)
+                events.append("passed")
+            finally:
+                events.append("unwound")
+
+        async def handler(job):
+            await outer(asyncio.create_task(branch(job)))
+            events.append("passed")
+
+        for form in self.forms_of(handler):
+            events.clear()
+            job = await self.run_job(form, attempts=1)
+            await self.until(lambda: "unwound" in events)
+            await self.asleep(job, "go")
+            self.assertEqual(events, ["unwound"])
+            await job.send("go")
+            await job.result(PATIENCE)
+
+    async def test_a_timeout_around_a_wait_is_refused_at_once(self):
+        async def indirect(job):
+            await job.receive("go")
+
+        async def streamed(job):
+            yield await in_timeout(job.receive("go"))
+
+        for name, idiom in {
+            "timeout": lambda job: in_timeout(job.receive("go")),
+            "timeout of a group": lambda job: in_timeout(in_group(job)),
+            "timeout in a generator": lambda job: anext(streamed(job)),
+            "wait_for": lambda job: asyncio.wait_for(job.receive("go"), 60),
+            "wait_for of gather": lambda job: asyncio.wait_for(asyncio.gather(indirect(job)), 60),
+            "gather of wait_for": lambda job: asyncio.gather(asyncio.wait_for(indirect(job), 60)),
+            "wait_for of shield": lambda job: asyncio.wait_for(asyncio.shield(indirect(job)), 60),
+            "wait": lambda job: asyncio.wait([asyncio.create_task(waited(job))], timeout=60),
+        }.items():
+
+            async def handler(job, idiom=idiom):
+                await idiom(job)
+
+            for form in self.forms_of(handler):
+                with self.subTest(name):
+                    job = await self.run_job(form, backoff=3600)
+                    await self.fails("JOB_DEAD", job.result(PATIENCE), 'the wait "go"; pass timeout to')
+
+    async def test_a_timeout_beside_a_wait_is_left_alone(self):
+        async def handler(job):
+            other = asyncio.create_task(in_timeout(asyncio.sleep(60)))
+            async with asyncio.timeout(60) as over:
+                pass
+            async with asyncio.TaskGroup() as group, asyncio.timeout(None):
+                group.create_task(asyncio.wait_for(job.sleep("nap", 0.2), None))
+                await in_timeout(job.step("work", asyncio.sleep, 0.05))
+            other.cancel()
+            return over.expired()
+
+        for form in self.forms_of(handler):
+            self.assertFalse(await (await self.run_job(form, attempts=1)).result(PATIENCE))
+
+    async def test_a_step_that_has_timed_out_does_so_in_each_run(self):
+        calls = []
+
+        async def slow_at_first():
+            calls.append("step")
+            await asyncio.sleep(3600 if len(calls) == 1 else 0)
+
+        async def handler(job):
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(asyncio.gather(job.step("slow", slow_at_first)), 0.3)
+                calls.append("in time")
+            await job.sleep("nap", 0)
+
+        for form in self.forms_of(handler):
+            calls.clear()
+            await (await self.run_job(form, attempts=1)).result(PATIENCE)
+            self.assertEqual(calls, ["step"])
+
+    async def test_a_wait_that_is_cancelled_takes_no_later_message(self):
+        async def handler(job):
+            for turn in range(2):
+                message = asyncio.create_task(job.receive(f"message {turn}", type="ok"))
+                nap = asyncio.create_task(job.sleep(f"nap {turn}", 0))
+                _, [loser] = await asyncio.wait({message, nap}, return_when=asyncio.FIRST_COMPLETED)
+                loser.cancel()
+            return (await job.receive("message 2", type="ok")).value
+
+        for form in self.forms_of(handler):
+            job = await self.run_job(form, attempts=1)
+            while [wait.name for wait in await job.waits()] != ["message 2"]:
+                self.assertIsNone((await job.status()).ended)
+            await self.fails("JOB_CONFLICT", job.answer("message 0"))
+            await job.send("ok", "yes")
+            self.assertEqual(await job.result(PATIENCE), "yes")
+
+    async def test_changed_code_does_not_pass_a_wait_that_was_cancelled(self):
+        runs = []
+
+        async def handler(job):
+            runs.append(1)
+            approval = asyncio.create_task(job.receive("approval"))
+            await job.step("work", int)
+            if len(runs) % 2:
+                approval.cancel()
+                await job.receive("go")
+            await asyncio.wait([approval])
+
+        for form in self.forms_of(handler):
+            job = await self.run_job(form)
+            await self.asleep(job, "go")
+            await job.send("go")
+            await self.fails("JOB_DEAD", job.result(PATIENCE), 'has cancelled the wait "approval"')
+
+    async def test_gathered_plain_functions_run_at_the_same_time(self):
+        together = threading.Barrier(8, timeout=PATIENCE)
+
+        async def handler(job):
+            steps = [job.step(f"block {at}", together.wait) for at in range(8)]
+            needs_loop = job.step("loop", lambda: asyncio.get_running_loop().run_in_executor(None, int, 8))
+            *places, last = await asyncio.gather(*steps, needs_loop)
+            here = threading.get_ident()
+            return [*sorted(places), last, await job.step("alone", threading.get_ident) == here]
+
+        for form in self.forms_of(handler):
+            self.assertEqual(await (await self.run_job(form, attempts=1)).result(PATIENCE), [*range(9), True])
+
+
+@unittest.skipUnless(importlib.util.find_spec("uvloop"), "uvloop is not installed")
+class IdiomsInUvloop(Idioms):
+    def run(self, result=None):
+        with mock.patch.object(asyncio.events, "new_event_loop", new_uvloop):
+            return super().run(result)
