@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import traceback
+from types import TracebackType
 
 from .errors import Refused
 
@@ -40,13 +41,18 @@ def message_of(error: BaseException) -> str:
         return ""
 
 
-def stack_of(error: BaseException) -> str:
-    """The traceback from the handler on. Of a long one, the end says most."""
+def frames_of(error: BaseException) -> TracebackType | None:
+    """The traceback from the handler or step on."""
     frames = error.__traceback__
     while frames is not None and frames.tb_frame.f_globals.get("__package__") == __package__:
         frames = frames.tb_next
+    return frames
+
+
+def stack_of(error: BaseException) -> str:
+    """Of a long traceback, the end says most."""
     # A long message must not push the frames out.
-    pieces = traceback.format_exception(type(error), error, frames)
+    pieces = traceback.format_exception(type(error), error, frames_of(error))
     most = _STACK_CHARACTERS_MAX // 4
     text = "".join(piece if len(piece) <= most else f"{piece[:most]}...\n" for piece in pieces)
     return _storable(text.rstrip()[-_STACK_CHARACTERS_MAX:])

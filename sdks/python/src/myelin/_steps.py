@@ -11,7 +11,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import Any
 
-from ._failures import reason_of, stack_of
+from ._failures import frames_of, reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
 from ._msgpack import Packed
 from ._reports import Reports
@@ -189,7 +189,9 @@ class Steps:
             return {"error": text, "isFinal": is_refusal}
         if not is_refusal and not self._signal.is_set():
             what = "attempt %d of the step %r of the job %s has failed"
-            log.warning(what, step.attempt, name, self._job_id, exc_info=error)
+            log.warning(
+                what, step.attempt, name, self._job_id, exc_info=(type(error), error, frames_of(error))
+            )
         if self._stack_separator is not None and not is_refusal:
             text += self._stack_separator + stack_of(error)
         stored = MyelinError("JOB_INPUT", str(error), "usage") if is_lasting else error
