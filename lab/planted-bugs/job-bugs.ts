@@ -14,7 +14,7 @@ export const plantedJobBugs = [
         replace: 'const isOwn = entry !== undefined',
       },
       {
-        file: states,
+        file: 'features/jobs/src/keeper/report-checks.ts',
         find: 'proven.ok && proven.value.worker === entry.worker && proven.value.fence === entry.fence',
         replace: 'proven.ok',
       },
