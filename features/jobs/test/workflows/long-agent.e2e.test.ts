@@ -1,4 +1,4 @@
-// An agent loop at the size of days of work, with the defaults but for the delay after a failure.
+// An agent loop at the size of days of work.
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
@@ -8,8 +8,6 @@ import { brokerCast } from './broker-cast.ts'
 import { keeperCast } from './suite.ts'
 
 const turns = 3000
-/** `MYELIN_DEFAULT_BACKOFF=1` waits the default second after each failure. */
-const options = process.env.MYELIN_DEFAULT_BACKOFF ? {} : { backoffMs: 10 }
 
 const stores = [
   { name: 'SQLite', skip: false, cast: keeperCast },
@@ -50,6 +48,8 @@ for (const { name, skip, cast } of stores)
       void worker.close({ drainMs: 0 })
       worker = hand.jobs.work('agent', handler)
     }
+    // The default delays add up to a minute, which one store is enough to show.
+    const options = name === 'SQLite' ? {} : { backoffMs: 10 }
     const job = await submitter.jobs.submit('agent', 'a task', options)
     assert.equal(await job.result(), turns)
     assert.deepEqual([deploys, new Set(answered).size], [30, turns])
