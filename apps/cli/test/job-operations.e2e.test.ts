@@ -113,9 +113,10 @@ test('a person reads a question and the history, answers once and retries from a
     return job.id
   }
   const id = await workUntil('delayed')
-  const asking = /wait +approve +open; asks: Refund 50 euros\?; digest (\w{64})$/m
+  const asking = /wait +approve +open; asks: Refund 50 euros\?; digest (\w{32})$/m
   const [, digest = ''] = asking.exec((await myelin('show', id)).stdout) ?? []
-  const stale = await myelin('answer', id, 'approve', 'yes', '--digest', '0'.repeat(64))
+  assert.match((await myelin('answer', id, 'approve', 'yes')).stderr, /has a question/)
+  const stale = await myelin('answer', id, 'approve', 'yes', '--digest', '0'.repeat(32))
   assert.match(stale.stderr, /now asks something else/)
   assert.equal((await myelin('answer', id, 'approve', 'yse', '--digest', digest)).code, 0)
   const second = await myelin('answer', id, 'approve', 'yes')
@@ -134,6 +135,7 @@ test('a person reads a question and the history, answers once and retries from a
   assert.match((await myelin('retry', id, '--from', 'aprove')).stderr, /no step or wait "aprove"/)
   assert.equal((await myelin('retry', id, '--from', 'approve')).stdout, 'retried 1 job\n')
   await workUntil('delayed', id)
-  await myelin('answer', id, 'approve', 'yes')
+  const [, anew = ''] = asking.exec((await myelin('show', id)).stdout) ?? []
+  await myelin('answer', id, 'approve', 'yes', '--digest', anew)
   await workUntil('done', id)
 })

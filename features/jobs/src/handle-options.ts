@@ -2,7 +2,6 @@
 
 import { is, type OptionRules } from '@myelin/base/options'
 import { text, type WaitOptions, waitRules } from './options.ts'
-import { digestPattern } from './steps/signed-message.ts'
 
 export interface EventOptions {
   readonly after?: string | undefined
@@ -33,6 +32,6 @@ export const partRules: OptionRules<PartOptions> = {
 }
 export const historyRules: OptionRules<HistoryOptions> = { ...waitRules, withResults: is.flag }
 export const digestRule = text(
-  'the digest of a wait, which has 64 hexadecimal digits',
-  digestPattern,
+  'the digest of a wait, which has 32 hexadecimal digits',
+  /^[0-9a-f]{32}$/,
 )

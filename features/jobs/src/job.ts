@@ -232,7 +232,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
 
   /**
    * Signs an answer to one open wait and its question, and resolves when it is stored. Pass a wait
-   * of `waits` to answer exactly what you have read, or a name to answer what it asks now.
+   * of `waits`, so that you answer what you have read. A name serves for one without a question.
    *
    * It rejects with `JOB_CONFLICT` if the wait is not open, has an answer or asks something else,
    * with `JOB_FORBIDDEN` if it names other senders, and otherwise as `send` does.

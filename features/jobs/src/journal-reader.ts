@@ -5,9 +5,15 @@ import { type JobError, jobError } from './errors.ts'
 import type { JobParts } from './job-parts.ts'
 import type { JournalQuery } from './journal.ts'
 import type { WaitOptions } from './options.ts'
-import { type HistoryEntry, historyOf, isAsking, type ReadJournal } from './steps/history.ts'
+import {
+  askDigest,
+  type HistoryEntry,
+  historyOf,
+  isAsking,
+  type ReadJournal,
+} from './steps/history.ts'
 import { Inbox } from './steps/inbox.ts'
-import { JournalIndex } from './steps/journal-index.ts'
+import { type CallRecord, JournalIndex } from './steps/journal-index.ts'
 import { questionDigest, signMessage, verifyMessage } from './steps/signed-message.ts'
 import { decodeValue } from './values.ts'
 
@@ -60,15 +66,15 @@ export class JournalReader {
     const { id, backend, retrier, signer } = this.#parts
     let journal = await this.#read('waits')
     await this.#wakeForOverlooked(journal, wait.name)
-    const { type, digest } = this.#openAsk(journal, wait)
+    const ask = this.#openAsk(journal, wait)
+    const { type, from } = ask
     const addressee = { id, task: journal.task }
     const message = await signMessage(
       addressee,
-      { type, value, answers: { wait: wait.name, digest } },
+      { type, value, answers: { wait: wait.name, digest: questionDigest(ask.question) } },
       signer,
     )
     const own = verifyMessage(addressee, { ...message, kind: 'message' })
-    const { from } = journal.index.calls.get(wait.name)?.ask ?? {}
     if (from?.includes(own?.from ?? '') === false)
       throw jobError(
         'JOB_FORBIDDEN',
@@ -83,7 +89,7 @@ export class JournalReader {
       journal = await this.#read('waits')
       // The reply to an earlier try may have been lost.
       if (journal.index.messages.some((at) => journal.inbox.at(at)?.id === own?.id)) return
-      this.#openAsk(journal, { name: wait.name, digest })
+      this.#openAsk(journal, { name: wait.name, digest: askDigest(ask) })
       if (journal.index.entries.length === answer.since)
         throw jobError(
           'JOB_PROTOCOL',
@@ -101,10 +107,7 @@ export class JournalReader {
       await retrier.call(backend, () => backend.send({ ...entry, id }), this.#options)
   }
 
-  #openAsk(
-    journal: ReadJournal,
-    { name, digest }: WaitReference,
-  ): { type: string; digest: string } {
+  #openAsk(journal: ReadJournal, { name, digest }: WaitReference): NonNullable<CallRecord['ask']> {
     const { status, index, inbox } = journal
     const refusal = (why: string): JobError =>
       jobError('JOB_CONFLICT', `the wait "${name}" of the job ${status.id} ${why}`)
@@ -116,9 +119,13 @@ export class JournalReader {
       throw refusal(call.outcome.fault ? 'was cancelled' : 'has timed out')
     if (isEnd(status.state)) throw refusal(`takes no answer, since the job is ${status.state}`)
     if (call?.ask === undefined || !isAsking(status, call)) throw refusal('is not open')
-    const asked = questionDigest(call.ask.question)
-    if ((digest ?? asked) !== asked) throw refusal('now asks something else; read it again')
-    return { type: call.ask.type, digest: asked }
+    if (digest === undefined && call.ask.question.length > 0) {
+      const mend = 'read it with waits or "myelin job show", and pass that wait or its digest'
+      throw jobError('JOB_INPUT', `the wait "${name}" has a question; ${mend}`)
+    }
+    if (digest !== undefined && digest !== askDigest(call.ask))
+      throw refusal('now asks something else; read it again')
+    return call.ask
   }
 
   async #read(

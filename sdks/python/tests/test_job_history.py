@@ -21,7 +21,7 @@ class History(JobCase):
         await self.fails("JOB_CONFLICT", job.answer(first, "again"))
         while not await job.waits():
             await asyncio.sleep(0.01)
-        await asyncio.to_thread(lambda: self.blocking.jobs.get(job.id).answer("ask 9000", "no"))
+        await asyncio.to_thread(lambda: (one := self.blocking.jobs.get(job.id)).answer(one.waits()[0], "no"))
         self.assertEqual(await job.result(PATIENCE), ["yes", "no"])
 
     async def test_the_history_has_steps_waits_children_and_unread_messages(self):

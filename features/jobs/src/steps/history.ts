@@ -1,5 +1,7 @@
 // The journal of a job as people and programs read it. Pure.
 
+import { hexEncode, utf8Encode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { isEnd, type JobStatus } from '../backend.ts'
 import { childJobId } from '../job-rules.ts'
@@ -8,7 +10,7 @@ import { awaitedTypesMax } from '../limits.ts'
 import type { decodeValue } from '../values.ts'
 import type { Inbox } from './inbox.ts'
 import type { CallRecord, JournalIndex } from './journal-index.ts'
-import { questionDigest, type VerifiedMessage } from './signed-message.ts'
+import type { VerifiedMessage } from './signed-message.ts'
 
 /** A step, wait or child of a job, or a message that no wait has taken. Times are Unix time in ms, by the keeper's clock. */
 export interface HistoryEntry {
@@ -28,7 +30,7 @@ export interface HistoryEntry {
   readonly value?: unknown
   /** The agent whose signature the message has. */
   readonly from?: AgentId | undefined
-  /** The type of message that a wait takes, what it asks, and the digest of that. */
+  /** The type of message that a wait takes, what it asks, and what names this asking for `answer`. */
   readonly type?: string | undefined
   readonly question?: unknown
   readonly digest?: string | undefined
@@ -60,6 +62,11 @@ export function historyOf(journal: ReadJournal, withResults: boolean): readonly 
   return [...calls, ...messages].sort((a, b) => a.at - b.at).map(({ entry }) => entry)
 }
 
+/** It also differs between two askings of the same text, as before and after a retry from a step. */
+export function askDigest({ index, question }: NonNullable<CallRecord['ask']>): string {
+  return hexEncode(sha256(utf8Encode(`${index} `), question).subarray(0, 16))
+}
+
 /** Whether the job still listens for an answer to this wait. Its code may have changed since it asked. */
 export function isAsking({ state, sleep }: JobStatus, { ask, outcome }: CallRecord): boolean {
   if (ask === undefined || outcome !== undefined || isEnd(state)) return false
@@ -89,7 +96,8 @@ function entryOf(
         : isSilent
           ? 'timed-out'
           : 'done'
-  const durationMs = kind === 'step' ? (failures?.[0]?.durationMs ?? outcome?.source ?? 0) : 0
+  const durationMs =
+    kind === 'step' && !call.start ? (failures?.[0]?.durationMs ?? outcome?.source ?? 0) : 0
   const endMs =
     index.entries[call.child?.end ?? -1]?.atMs ??
     (error === undefined ? undefined : last?.atMs) ??
@@ -104,7 +112,7 @@ function entryOf(
     ...(error !== undefined && { error }),
     ...(failures && { failures: failures.map(({ atMs, message }) => ({ atMs, error: message })) }),
     ...(result?.length && { value: decode('step result', result) }),
-    ...(ask && { type: ask.type, digest: questionDigest(ask.question) }),
+    ...(ask && { type: ask.type, digest: askDigest(ask) }),
     ...(ask?.question.length && { question: decode('question', ask.question) }),
     ...(kind === 'wait' && !isSilent && signedPart(inbox.at(outcome?.source ?? -1), decode)),
     ...(kind === 'child' && { child: childJobId(status, index.childName(name)) }),
@@ -112,9 +120,9 @@ function entryOf(
 }
 
 /** An open wait of an earlier version has only its deadline, as a sleep has. */
-function kindOf({ outcome, ask, isChild, failures }: CallRecord): HistoryEntry['kind'] {
+function kindOf({ outcome, ask, isChild, failures, start }: CallRecord): HistoryEntry['kind'] {
   if (outcome !== undefined) return outcome.call === 'receive' ? 'wait' : outcome.call
-  return ask ? 'wait' : isChild ? 'child' : failures ? 'step' : 'sleep'
+  return ask ? 'wait' : isChild ? 'child' : (failures ?? start) ? 'step' : 'sleep'
 }
 
 function signedPart(

@@ -14,13 +14,13 @@ import {
   type StoredOutcome,
   timerField,
 } from './entries.ts'
-import { type Ask, type FailedAttempt, type Note, noteOf } from './notes.ts'
+import { type Ask, type FailedAttempt, type Note, noteOf, type Start } from './notes.ts'
 
 /** What the journal has about one step or wait. Times are by the clock of the backend. */
 export interface CallRecord {
   readonly firstIndex: number
   readonly firstMs: number
-  outcome?: StoredOutcome
+  outcome?: StoredOutcome | undefined
   endedMs?: number
   deadlineMs?: number | undefined
   ask?: Ask & { readonly index: number }
@@ -29,6 +29,9 @@ export interface CallRecord {
   failures?: (FailedAttempt & { readonly atMs: number })[]
   /** How many of them count against the attempts of the step. */
   countedFailures?: number
+  start?: Start
+  /** Whether the only attempt of the step has begun, and has no end. */
+  isCutOff?: boolean
   isChild?: boolean
   /** Set while the last start of the child counts. It has the index of its end, once there is one. */
   child?: { readonly end: number | undefined }
@@ -48,11 +51,16 @@ export class JournalIndex {
   /** The indexes of all messages, and the wait that has got each. It has no name if it was rewound. */
   readonly messages: number[] = []
   readonly takers: Map<number, string> = new Map()
+  /** The steps with `isCleanUp` that have begun. */
+  readonly cleanUps: Set<string> = new Set()
   lastOrder = 0
   bytes = 0
   skippedMs = 0
   cleansUp = false
   isCancelled = false
+  /** The calls that a cancellation of the job has ended. */
+  readonly #cancelled = new Set<CallRecord>()
+  #hasCancellation = false
   /** A child that starts anew after a retry from a step needs a new id, and so a new name in the journal. */
   readonly #aliases = new Map<string, string>()
   readonly #names = new Map<string, string>()
@@ -109,6 +117,7 @@ export class JournalIndex {
     const outcome = dataOf(outcomeField, entry)
     call.outcome = outcome
     call.endedMs = entry.atMs
+    if (this.#hasCancellation && outcome.fault?.code === 'JOB_CANCELLED') this.#cancelled.add(call)
     this.unawaited.delete(entry.name)
     this.lastOrder = Math.max(this.lastOrder, outcome.order)
     if (outcome.call === 'receive' && outcome.source !== undefined)
@@ -132,16 +141,25 @@ export class JournalIndex {
     else if (tag === 'attempt') this.#addAttempt(this.#call(name), content, counts)
     else if (tag === 'rewind') this.#rewind(this.#call(name).firstIndex)
     else if (tag === 'cleans-up') this.cleansUp ||= counts
-    else if (tag === 'cancel') this.isCancelled ||= counts
-    else {
+    else if (tag === 'start') this.#addStart(name, content, counts)
+    else if (tag === 'cancel') {
+      this.isCancelled ||= counts
+      this.#hasCancellation = true
+    } else {
       this.skippedMs += content
       for (const call of this.calls.values())
         if (call.deadlineMs !== undefined && call.outcome === undefined) call.deadlineMs -= content
     }
   }
 
+  #addStart(name: string, start: Start, counts: boolean): void {
+    Object.assign(this.#call(name), { start, isCutOff: start.isOnce && counts })
+    if (start.isCleanUp) this.cleanUps.add(name)
+  }
+
   #addAttempt(call: CallRecord, failure: FailedAttempt, counts: boolean): void {
     const { atMs } = this.entries.at(-1) as JournalEntry
+    call.isCutOff = false
     call.failures ??= []
     call.failures.push({ ...failure, atMs })
     if (!counts) return
@@ -149,11 +167,15 @@ export class JournalIndex {
     call.deadlineMs = failure.delayMs === undefined ? undefined : atMs + failure.delayMs
   }
 
-  /** Forgets the calls that have begun at this index or later. Their messages stay taken. */
+  /** Forgets the calls that have begun at this index or later. Their messages stay taken. Cancelled calls open again. */
   #rewind(from: number): void {
+    for (const call of this.#cancelled) call.outcome = undefined
+    this.#cancelled.clear()
+    this.#hasCancellation = false
     for (const [name, { firstIndex, isChild, outcome }] of this.calls) {
       if (firstIndex < from) continue
       this.calls.delete(name)
+      this.cleanUps.delete(name)
       if (outcome?.call === 'receive' && outcome.source !== undefined)
         this.takers.set(outcome.source, '')
       if (!isChild) continue

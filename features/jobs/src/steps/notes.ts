@@ -41,6 +41,13 @@ export interface FailedAttempt {
   readonly isRefusal: boolean
 }
 
+/** A step is about to run for which a later run has to know that. */
+export interface Start {
+  readonly isCleanUp: boolean
+  /** Whether it must not run again if it is cut off. */
+  readonly isOnce: boolean
+}
+
 interface Contents {
   ask: Ask
   /** The wait has not accepted the message with this index. */
@@ -53,6 +60,7 @@ interface Contents {
   cancel: undefined
   /** So many ms pass at once for all deadlines before it. */
   skip: number
+  start: Start
 }
 
 export type Note = { [Tag in keyof Contents]: { tag: Tag; content: Contents[Tag] } }[keyof Contents]
@@ -79,6 +87,7 @@ const forms: { readonly [Tag in keyof Contents]: Field<Contents[Tag]> } = {
   'cleans-up': nothing as Field<undefined>,
   cancel: nothing as Field<undefined>,
   skip: span,
+  start: record<Start>({ isCleanUp: flag, isOnce: flag }),
 }
 const tags = Object.keys(forms) as readonly (keyof Contents)[]
 

@@ -54,7 +54,6 @@ export class Replay {
   onNews: (() => void) | undefined
   readonly #journal: RunJournal
   readonly #waits: WaitCalls
-  readonly #names = new Map<string, CallKind>()
   /** Those that have not ended, in the order of their calls. */
   readonly #calls = new Map<string, Call>()
   #watch: JournalWatch | undefined
@@ -126,7 +125,7 @@ export class Replay {
 
   /** The handler has cancelled a call that is open or running. That is stored as a caught failure is. */
   async abandon(name: string): Promise<void> {
-    const [call, kind] = [this.#calls.get(name), this.#names.get(name)]
+    const [call, kind] = [this.#calls.get(name), this.#journal.called.get(name)]
     if (call === undefined || kind === undefined)
       throw jobError('JOB_INPUT', `no call "${name}" is open`)
     if (call.open === undefined) this.steps.postpone(name)
@@ -207,6 +206,14 @@ export class Replay {
     const journal = this.#journal
     const open = [...this.#calls].flatMap(([name, { open }]) => (open ? { ...open, name } : []))
     if (open.length === 0) throw jobError('JOB_INPUT', 'the job has no open wait')
+    const cleanUp = open.some(({ isHeld }) => isHeld) ? journal.unreachedCleanUp : undefined
+    if (cleanUp !== undefined) {
+      const mend = 'retry the job from the step that it has undone'
+      throw jobError(
+        'JOB_INPUT',
+        `the step "${cleanUp}" has cleaned up in an earlier run, and the handler would go on before it; ${mend}`,
+      )
+    }
     const untilMs = open.reduce((least, call) => Math.min(least, call.untilMs()), Infinity)
     const messages = [...new Set(open.flatMap(({ type }) => type ?? []))]
     const children = open.filter(({ isChild }) => isChild).length
@@ -249,7 +256,7 @@ export class Replay {
     const failure = isWaiting && !sleep.isRetry ? steps.pendingFailure : undefined
     const isResumable =
       mayResume &&
-      this.#names.size >= limits.keptCallsMin &&
+      this.#journal.called.size >= limits.keptCallsMin &&
       this.#calls.values().every(({ open }) => open !== undefined && !open.needsRestart)
     steps.pendingFailure = undefined
     this.stopWatching()
@@ -266,6 +273,7 @@ export class Replay {
   async #enter(name: string, look: Look, rival?: Call['rival']): Promise<Decision> {
     const journal = this.#journal
     this.#calls.set(name, { look, open: undefined, rival })
+    if (journal.index.cleanUps.has(name)) this.onNews?.()
     if (journal.terms.cleansUp && !journal.index.cleansUp) {
       this.#declaring ??= journal.append(noteEntry('cleans-up', 'clean-up', undefined))
       await this.#declaring
@@ -329,14 +337,14 @@ export class Replay {
     this.#requireJournal()
     check('the name of a step or wait', stepName, name)
     const stored = this.#journal.index.outcomeOf(name)?.call ?? call
-    if (this.#names.has(name))
+    if (this.#journal.called.has(name))
       throw jobError('JOB_INPUT', `the name "${name}" is used twice; in a loop, add a number to it`)
     if (stored !== call)
       throw jobError(
         'JOB_INPUT',
         `the ${call} "${name}" was stored as a ${stored}; give it a new name`,
       )
-    if (this.#names.set(name, call).size > limits.stepsMax)
+    if (this.#journal.called.set(name, call).size > limits.stepsMax)
       throw jobError('JOB_INPUT', `it has more than ${limits.stepsMax} steps and waits`)
   }
 

@@ -71,6 +71,7 @@ export interface OpenCall {
   readonly type?: string
   readonly isChild?: boolean
   readonly isStep?: boolean
+  readonly isHeld?: boolean
   readonly isCleanUp?: boolean | undefined
   /** Whether only a new run of the handler can go on with it. */
   readonly needsRestart?: boolean
@@ -86,6 +87,8 @@ export class RunJournal {
   host: RunHost
   /** The rights on which outcomes rest, to be checked again at each wake-up. */
   readonly rights: Map<string, () => Promise<boolean>> = new Map()
+  /** The kinds of the calls that the handler has made, by their names. */
+  readonly called: Map<string, CallKind> = new Map()
   #view: { readonly nowMs: number; readonly seenMs: number }
   /** Of its own entries since the last wake-up, which the index may lack. */
   #addedBytes = 0
@@ -102,6 +105,17 @@ export class RunJournal {
 
   get bytes(): number {
     return this.index.bytes + this.#addedBytes
+  }
+
+  /** A step that has cleaned up in an earlier run, and that this run has not come to. */
+  get unreachedCleanUp(): string | undefined {
+    return this.index.cleanUps.values().find((name) => !this.called.has(name))
+  }
+
+  /** New work waits until the replay has reached all clean-ups, because it might need what they have freed. */
+  heldBack(): OpenCall | undefined {
+    const hasNews = (): boolean => this.unreachedCleanUp === undefined
+    return hasNews() ? undefined : { isOpen: true, isHeld: true, untilMs: () => Infinity, hasNews }
   }
 
   /** The time of the backend up to which the run knows all entries. */

@@ -42,8 +42,6 @@ export interface VerifiedMessage extends MessageContent {
   readonly id: string
 }
 
-export const digestPattern = /^[0-9a-f]{64}$/
-
 const nonceBytes = 16
 /** No queue has these names, so a message never passes for a result. */
 const context = utf8Encode('myelin job message\0')
@@ -51,11 +49,21 @@ const answerContext = utf8Encode('myelin job answer\0')
 const messageField = record({
   body: bytes(nonceBytes + messageBytesMax),
   proof: bytes(proofBytesMax),
-  answers: trailing(record<Reference>({ wait: nameField, digest: text(64, digestPattern) })),
+  answers: trailing(record<Reference>({ wait: nameField, digest: text(64, /^[0-9a-f]{64}$/) })),
 })
 
+/** The same for equal values, whatever language has encoded them. Throws `JOB_PROTOCOL` for bytes that are none. */
 export function questionDigest(question: Uint8Array): string {
-  return hexEncode(sha256(question))
+  const text = question.length === 0 ? '' : canonicalText(decodeValue('question', question))
+  return hexEncode(sha256(utf8Encode(text)))
+}
+
+function canonicalText(value: unknown): string {
+  if (value instanceof Uint8Array) return `<${hexEncode(value)}>`
+  if (Array.isArray(value)) return `[${value.map(canonicalText)}]`
+  if (typeof value === 'string') return JSON.stringify(value)
+  if (typeof value !== 'object' || value === null) return String(value)
+  return `{${Object.entries(value).map(canonicalText).sort()}}`
 }
 
 export async function signMessage(

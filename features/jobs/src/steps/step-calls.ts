@@ -124,7 +124,10 @@ export class StepCalls {
 
   /** The step has asked for a retry of the run, and runs again after that. */
   postpone(name: string): OpenCall {
-    const needsRestart = this.#running(name).running.parts.length > 0
+    const { running, request } = this.#running(name)
+    const needsRestart = running.parts.length > 0
+    const start = { isCleanUp: request.isCleanUp === true, isOnce: false }
+    if (request.attempts === 1) void this.#journal.append(noteEntry('start', name, start))
     this.#stop(name)
     return { isOpen: true, untilMs: () => Infinity, hasNews: () => true, needsRestart }
   }
@@ -135,7 +138,8 @@ export class StepCalls {
     if (outcome?.output !== undefined) this.#output.begin(outcome.output)
     if (outcome !== undefined) return outcome
     if (this.#isCancelled(step)) return await journal.decideCancelled('step', name)
-    const { countedFailures = 0, failures } = journal.index.calls.get(name) ?? {}
+    const { countedFailures = 0, failures, isCutOff } = journal.index.calls.get(name) ?? {}
+    if (isCutOff) return await this.#cutOff(name)
     const last = countedFailures > 0 ? failures?.at(-1) : undefined
     if (last?.isLast) return await this.#giveUp(name, last, undefined)
     step.failures = Math.max(step.failures, countedFailures)
@@ -146,10 +150,14 @@ export class StepCalls {
     }
     if (step.request.canWait && this.#restartMs <= journal.nowMs)
       return { ...delay, needsRestart: true }
+    const { rateLimit, attempts, isCleanUp = false, canWait } = step.request
+    const held = canWait && !isCleanUp && journal.heldBack()
+    if (held) return held
     await journal.goOn()
-    const { rateLimit } = step.request
     const limited = rateLimit && (await journal.inTurn(() => this.#takeStart(rateLimit)))
     if (limited) return { ...delay, untilMs: () => limited }
+    const isOnce = attempts === 1
+    if (isOnce || isCleanUp) await journal.append(noteEntry('start', name, { isCleanUp, isOnce }))
     step.running = { parts: [], bytes: 0, startMs: journal.terms.clock.monotonicMs() }
     step.refusal = undefined
     this.#steps.set(name, step)
@@ -195,6 +203,20 @@ export class StepCalls {
     // Its parts can only be replaced by a run that yields all parts again.
     if (output !== undefined) this.#restartMs = Math.min(this.#restartMs, step.retryMs)
     return { ...this.#delayOf(name, step), needsRestart: output !== undefined }
+  }
+
+  #cutOff(name: string): Promise<Outcome> {
+    const message = `the step "${name}" was cut off in its only attempt, and may have had its effect`
+    const attempt = {
+      message,
+      cause: emptyBytes,
+      durationMs: 0,
+      delayMs: undefined,
+      isLast: true,
+      isRefusal: false,
+    }
+    void this.#journal.append(noteEntry('attempt', name, attempt))
+    return this.#giveUp(name, attempt, undefined)
   }
 
   #giveUp(name: string, last: FailedAttempt, output: Output | undefined): Promise<Outcome> {

@@ -122,6 +122,8 @@ export class WaitCalls {
       if (isCancellation(outcome)) return outcome
       if (index.isCancelled) return await journal.decideCancelled('child', name)
       if (unstarted !== undefined && index.calls.get(name)?.child === undefined) {
+        const held = journal.heldBack()
+        if (held !== undefined) return held
         const { lease, trace } = journal.host
         const order = { ...unstarted, id: lease.id, keepMs: limits.keepMsMin, trace }
         const data = encodeField(childStartField, { order, proof: undefined })

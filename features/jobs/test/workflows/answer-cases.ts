@@ -70,7 +70,8 @@ export const answerCases: Cases = {
       /use answer in place of send/.test(`${(await job.status()).error}`),
     )
     assert.equal((await job.status()).steps, 0)
-    await job.answer('pay', 'yes')
+    await assert.rejects(job.answer('pay', 'yes'), { code: 'JOB_INPUT', message: /has a question/ })
+    await job.answer(await asked(job, 'pay'), 'yes')
     await asked(job, 'end')
     await worker.close()
     paying(90_000)
@@ -79,6 +80,30 @@ export const answerCases: Cases = {
       job.result(),
       /"pay" cannot be replayed: its message answers another question/,
     )
+  },
+
+  'a question is the same in any order of its fields, and another when it is asked anew': async ({
+    jobs,
+    hand,
+  }) => {
+    const asking = (question: object) =>
+      hand.jobs.work('q', async ({ receive, submitter }) => {
+        await receive('send', { question, from: [submitter] })
+        await receive('end', { from: [submitter] })
+      })
+    const worker = asking({ to: 'ann', copy: true })
+    const job = await jobs.submit('q', 0, { attempts: 1 })
+    const before = await asked(job, 'send')
+    await job.cancel()
+    await job.retry({ from: 'send' })
+    const after = await asked(job, 'send')
+    await assert.rejects(job.answer(before, 'yes'), { code: 'JOB_CONFLICT' })
+    await job.answer(after, 'yes')
+    await asked(job, 'end')
+    await worker.close()
+    asking({ copy: true, to: 'ann' })
+    await job.send('end')
+    await job.result()
   },
 
   'an answer after the deadline, or of a sender that is not named, is refused': async ({

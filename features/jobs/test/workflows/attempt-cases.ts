@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { aborted } from '@myelin/fixtures/jobs/job-scene'
 import { Refusal, type RunningJob } from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { asleep, type Cases, quickly, range } from './cases.ts'
 
 export const attemptCases: Cases = {
@@ -177,6 +178,26 @@ export const attemptCases: Cases = {
       for (let turn = 0; !isOver; turn += 1) await step(`${turn}`, () => turn)
     })
     await (await jobs.submit('q', 0, quickly)).result()
+  },
+
+  'a step with one attempt is not repeated after a deploy, but after its own request': async ({
+    jobs,
+    hand,
+  }) => {
+    let calls = 0
+    const handler = ({ step, retryAfter }: RunningJob) =>
+      step('pay', ({ signal }) => (++calls === 1 ? retryAfter(0) : calls > 2 || aborted(signal)), {
+        attempts: 1,
+      })
+    const worker = hand.jobs.work('q', handler)
+    const job = await jobs.submit('q')
+    await eventually(() => calls === 2)
+    await worker.close({ drainMs: 0 })
+    hand.jobs.work('q', handler)
+    await assert.rejects(job.result(), /"pay" was cut off in its only attempt/)
+    assert.equal(calls, 2)
+    await job.retry()
+    assert.equal(await job.result(), true)
   },
 
   'a refusal is not repeated when another step is': async ({ jobs, hand }) => {

@@ -77,6 +77,58 @@ export const cleanUpCases: Cases = {
     assert.equal(await job.result(), true)
   },
 
+  'no attempt goes on in a block that has cleaned up, but other branches do': async ({
+    jobs,
+    hand,
+  }) => {
+    const ran: string[] = []
+    const handler = async ({ step, attempt, input }: RunningJob) => {
+      const rented = async () => {
+        await step('rent', () => ran.push('rent'))
+        try {
+          if (input === 'inside' && !ran.includes('free')) throw new Error('a bug')
+          await step('use', () => ran.push('use'))
+        } finally {
+          await step('free', () => ran.push('free'), isCleanUp)
+        }
+      }
+      await Promise.all([
+        input === 'beside' && attempt > 1 && step('other', () => ran.push('other')),
+        rented(),
+      ])
+      if (input === 'beside' && attempt === 1) throw new Error('a bug')
+    }
+    hand.jobs.work('q', handler, cleansUp)
+    const job = await jobs.submit('q', 'inside', quickly)
+    await assert.rejects(job.result(), /"free" has cleaned up in an earlier run/)
+    await job.retry({ from: 'rent' })
+    await job.result()
+    assert.deepEqual(ran.splice(0), ['rent', 'free', 'rent', 'use', 'free'])
+    await (await jobs.submit('q', 'beside', quickly)).result()
+    assert.deepEqual(ran, ['rent', 'use', 'free', 'other'])
+  },
+
+  'a retry from a step opens the earlier waits that a cancellation has ended': async ({
+    jobs,
+    hand,
+  }) => {
+    const handler = async ({ step, receive, submitter }: RunningJob) => {
+      const stop = receive('stop', { from: [submitter] }).catch(() => 'cancelled')
+      await step('rent', () => 1)
+      return await Promise.race([stop, receive('task')]).finally(() =>
+        step('free', () => 1, isCleanUp),
+      )
+    }
+    hand.jobs.work('q', handler, cleansUp)
+    const job = await jobs.submit('q')
+    await asleep(job)
+    await job.cancel()
+    await reaches(job, 'cancelled')
+    await job.retry({ from: 'rent' })
+    await job.send('stop', 'now')
+    assert.partialDeepStrictEqual(await job.result(), { value: 'now' })
+  },
+
   'a cancellation aborts the signal of code between steps': async ({ jobs, hand }) => {
     const codes: string[] = []
     const handler = async ({ step, signal }: RunningJob) => {

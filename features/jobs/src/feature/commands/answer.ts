@@ -16,7 +16,7 @@ export const jobAnswer = defineCommand({
     digest: {
       kind: 'text',
       value: 'DIGEST',
-      describes: 'Fail unless the wait still asks the question with this digest.',
+      describes: 'The digest of the question that you have read. A wait with a question needs it.',
     },
     as: asOption,
     ...placeOptions,
@@ -26,7 +26,7 @@ export const jobAnswer = defineCommand({
     wait: { describes: 'Name of the wait.' },
     input: inputOperand,
   },
-  examples: ['myelin job answer 019b5e3c8f00a1b2c3d4e5f60718293a "approve refund" yes'],
+  examples: ['myelin job answer 019b5e3c8f00a1b2c3d4e5f60718293a approval yes'],
   run: async (context) => {
     const { operands, options, host, output } = context
     const { job: id, wait } = operands

@@ -34,6 +34,7 @@ export function historyLines(history: readonly HistoryEntry[], terms: Terms): re
     '',
     ...(left > 0 ? [`${left} earlier entries are left out; see --all`] : []),
     ...alignColumns(rows),
+    ...kept.flatMap((entry) => questionLines(entry, output)),
   ]
 }
 
@@ -47,6 +48,20 @@ export function shownEntry(entry: HistoryEntry): object {
   }
 }
 
+function hasLines({ state, question }: HistoryEntry): boolean {
+  return state === 'open' && typeof question === 'string' && question.includes('\n')
+}
+
+/** The bar keeps a question from passing for a line of the command. */
+function questionLines(entry: HistoryEntry, output: Output): readonly string[] {
+  if (!hasLines(entry)) return []
+  const lines = [
+    `${entry.name} asks:`,
+    ...`${entry.question}`.split('\n').map((line) => `| ${line}`),
+  ]
+  return ['', ...lines.map((line) => storedLine(output, line, Infinity))]
+}
+
 function factsOf(entry: HistoryEntry, { output, nameOf }: Terms): readonly string[] {
   const { state, startedMs, endedMs, dueMs, question, digest, from, value, failures, child } = entry
   const text = (one: unknown, most: number): string =>
@@ -56,7 +71,8 @@ function factsOf(entry: HistoryEntry, { output, nameOf }: Terms): readonly strin
     endedMs === undefined ? state : `${state} after ${(endedMs - startedMs) / 1000} s`,
     dueMs !== undefined && `until ${new Date(dueMs).toISOString()}`,
     child,
-    question !== undefined && `asks: ${text(question, Infinity)}`,
+    question !== undefined &&
+      (hasLines(entry) ? 'asks what stands below' : `asks: ${text(question, Infinity)}`),
     question !== undefined && state === 'open' && `digest ${digest}`,
     from !== undefined && `${nameOf(from)} has sent: ${text(value, lengthMax)}`,
     failures !== undefined && `failed attempts: ${failures.length}`,
