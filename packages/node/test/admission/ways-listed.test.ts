@@ -39,6 +39,8 @@ const common = [
   // It asks only what may leave.
   'fabric/src/messages/early.ts',
   'node/src/admission/judgement-cache.ts',
+  // It asks only whether what an agent has signed earlier still counts in a job.
+  'node/src/admission/past-rights.ts',
   'node/src/admission/peer-judge.ts',
   // It asks only which topics a peer may be told of.
   'node/src/agent/services.ts',
