@@ -115,7 +115,12 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
   // Traces have to use the program's own copy of the API of OpenTelemetry.
   const isOutside = (name: string, importer = '') =>
     !isContained(name) || basename(importer) === 'open-telemetry.ts'
-  const groups = [{ name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ }]
+  // A file without code of Myelin is minified.
+  const groups = [
+    { name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ },
+    { name: 'cron', test: /node_modules[\\/](?:cron-parser|luxon)[\\/]/ },
+    { name: 'workbooks', test: /node_modules[\\/](?:read-excel-file|fflate)[\\/]/ },
+  ]
   return await bundle(input, { folder, isOutside, output: { codeSplitting: { groups } } })
 }
 
