@@ -230,7 +230,7 @@ export class Attempt implements LeasedAttempt {
     const ending =
       failure === undefined
         ? { outcome: 'asleep' as const, error: remark }
-        : this.#failureOf(failure)
+        : this.#failureOf(failure, failure.cause)
     const reporting = this.#report({ ...ending, sleep })
     this.#aborted = { reason: undefined }
     if (isResumable) this.#parts.kept.add(this.#lease, run, reporting)
@@ -238,13 +238,15 @@ export class Attempt implements LeasedAttempt {
     this.#vacate()
   }
 
-  #failureOf(error: unknown): Ending {
+  /** `shown` is what the programmer gets to see. */
+  #failureOf(error: unknown, shown: unknown = error): Ending {
     if (error instanceof Refusal) return { outcome: 'refused', error: reasonOf(error.message) }
     const { logger, queue, decode, sharesStacks, self } = this.#parts
     const { id: job, attempt, from, submitter } = this.#lease
     // Only a program at the door has a decoder, and it prints its exceptions itself.
-    if (this.#aborted === undefined && decode === undefined)
-      logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(error) })
+    const isCancellation = hasCode(error, 'JOB_CANCELLED') && this.#handler?.isCancelled
+    if (this.#aborted === undefined && decode === undefined && !isCancellation)
+      logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(shown) })
     if (!sharesStacks) return { outcome: 'failed', error: reasonOf(error) }
     const details = detailsOf(error)
     const isForOthers = this.#aborted === undefined && (from !== self || submitter !== self)

@@ -59,6 +59,11 @@ export class HandlerRun {
     return this.#aborted !== undefined
   }
 
+  /** Whether its job was cancelled, and only cleans up. */
+  get isCancelled(): boolean {
+    return this.#replay?.isCancelled === true
+  }
+
   /** About the memory that its journal takes. */
   get bytes(): number {
     return this.#host.lease.input.length + (this.#replay?.bytes ?? 0)

@@ -39,7 +39,7 @@ export interface Suspension {
   readonly sleep: Sleep
   readonly remark: string | undefined
   /** The error of a step that waits for its next attempt, if that begins an attempt of the job. */
-  readonly failure: unknown
+  readonly failure: JobError | undefined
   /** Whether the handler can go on from here. */
   readonly isResumable: boolean
 }

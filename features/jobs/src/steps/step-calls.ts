@@ -40,7 +40,7 @@ interface Step {
 
 export class StepCalls {
   /** The error of the last step that waits for another attempt, if that is one of the job too. */
-  pendingFailure: unknown
+  pendingFailure: JobError | undefined
   /** Why the last step waits. */
   remark: string | undefined
   /** The messages of the failures that no other attempt of the job would mend. */
