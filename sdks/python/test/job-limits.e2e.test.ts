@@ -47,7 +47,8 @@ async function assertLimits(
 }
 
 async function fillQueues({ jobs }: NodeAgent, count: number): Promise<void> {
-  for (let at = (await jobs.queues()).length; at < count; at += 1) await jobs.submit(`q${at}`)
+  const unfinished = (await jobs.queues()).filter((one) => one.waiting + one.delayed + one.running)
+  for (let at = unfinished.length; at < count; at += 1) await jobs.submit(`q${at}`)
 }
 
 test('the library keeps each limit', { tags }, async (t) => {

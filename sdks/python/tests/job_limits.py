@@ -39,7 +39,9 @@ def attempt(name: str, size: int) -> None:
     elif name == "concurrency":
         agent.jobs.work("idle", lambda _: None, concurrency=size).close()
     elif name == "queues":
-        for at in range(len(agent.jobs.queues()), size):
+        for at in range(
+            sum(one.waiting + one.delayed + one.running > 0 for one in agent.jobs.queues()), size
+        ):
             agent.jobs.submit(f"q{at}")
     else:
         agent.jobs.submit("produce", [name, size], attempts=1).result()
