@@ -169,9 +169,14 @@ export const stepName = text(
   limits.stepNameBytesMax,
 )
 
+export const storable: OptionRule = {
+  expects: 'a value that a job can store',
+  accepts: (value) => typeof value !== 'symbol' && typeof value !== 'function',
+}
+
 export const receiveRules: OptionRules<ReceiveOptions> = {
   type: stepName,
-  question: { expects: 'a value that a job can store', accepts: () => true },
+  question: storable,
   from: {
     expects: 'a list of one or more agent ids',
     accepts: (ids) =>

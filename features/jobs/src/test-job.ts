@@ -1,32 +1,34 @@
 // A job for the unit tests of a handler.
 
-import { is, type OptionRule, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import { systemClock } from '@myelin/base/system'
 import type { AgentId } from '@myelin/identity'
 import { jobError } from './errors.ts'
 import type { RunningJob, StepContext } from './handler.ts'
-import { checkOptions, childRules, receiveRules, type StepOptions, stepRules } from './options.ts'
+import {
+  checkOptions,
+  childRules,
+  receiveRules,
+  type StepOptions,
+  stepRules,
+  storable,
+} from './options.ts'
 import { isParts, streamParts } from './part-stream.ts'
 import { decodeValue, encodeValue } from './values.ts'
 
 /** The id of the public key in the first test of RFC 8032 §7.1. */
 const testAgent = '12D3KooWQK1wnefoLrcVHbbnf5tLzbopUd3K3bFAoJpA7YJgL5pV' as AgentId
 
-const data: OptionRule = {
-  expects: 'a value that a job can store',
-  accepts: (value) => typeof value !== 'symbol' && typeof value !== 'function',
-}
-
 const rules: OptionRules<RunningJob> = {
   id: is.text,
   queue: is.text,
-  input: data,
+  input: storable,
   signal: is.signal,
   from: is.text,
   submitter: is.text,
   attempt: is.number,
   fence: is.number,
-  checkpoint: data,
+  checkpoint: storable,
   trace: is.text,
   save: is.callback,
   step: is.callback,

@@ -150,8 +150,10 @@ export class CertificateVerifier {
    */
   verifyExpired(
     chain: readonly Uint8Array[],
-    { lacksLists }: Pick<VerifyOptions, 'lacksLists'> = {},
+    options: Pick<VerifyOptions, 'lacksLists'> = {},
   ): Result<VerifiedCertificate, CertificateFault> {
+    checkOptions('verifyExpired', options, { lacksLists: is.callback })
+    const { lacksLists } = options
     const terms = { chain, purpose: 'session', staples: [], mayHaveExpired: true } as const
     const result = judgeChain(this.#trust, { ...terms, nowMs: this.#clock.wallMs(), lacksLists })
     if (!result.ok) return result
