@@ -41,7 +41,7 @@ export const shares: Feature<Shares, typeof settings, Shape> = {
     'port share': async () => (await import('./commands/port.ts')).portShare,
     'port use': async () => (await import('./commands/port.ts')).portUse,
     'file receive': async () => (await import('./commands/file.ts')).fileReceive,
-    'file send': async () => (await import('./commands/file.ts')).fileSend,
+    'file send': async () => (await import('./commands/file-send.ts')).fileSend,
     offers: async () => (await import('./commands/offers.ts')).offers,
   },
 }

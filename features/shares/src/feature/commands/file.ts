@@ -1,29 +1,12 @@
-// myelin file receive and myelin file send.
+// myelin file receive.
 
 import { resolve } from 'node:path'
-import { backoffBoundMs, describeError, readSize, sleep } from '@myelin/base'
-import { systemClock as clock } from '@myelin/base/system'
-import {
-  agentOptions,
-  type Output,
-  printable,
-  printableReason,
-  timeoutOf,
-  timeoutOption,
-  usageError,
-} from '@myelin/command'
-import type { Progress, Sent } from '../../files/send-files.ts'
-import { reconnectBackoff, resendsMax, resumeMs } from '../../limits.ts'
-import { broken } from '../../link.ts'
-import type { SendEvent, ShareMethods } from '../control-calls.ts'
-import { define, isAgentGone, lifetime, watchForDaemon } from './agent-calls.ts'
-import { keepSharing, offeredOf, peerOption, remoteOf, sharingOptions } from './sharing.ts'
+import { readSize } from '@myelin/base'
+import { usageError } from '@myelin/command'
+import { define, lifetime } from './agent-calls.ts'
+import { keepSharing, offeredOf, peerOption, sharingOptions } from './sharing.ts'
 
-const linkRules = ['follow', 'skip'] as const
-const nameByDefault = 'inbox'
-/** The time between two lines of progress for a reader that is no terminal, in ms. */
-const noteMs = 2000
-const searching = 'searching the files for secrets, and calling the peer'
+export const nameByDefault = 'inbox'
 
 export const fileReceive = define({
   name: 'file receive',
@@ -57,131 +40,8 @@ export const fileReceive = define({
   },
 })
 
-export const fileSend = define({
-  name: 'file send',
-  summary: 'Send a file or folder to a peer.',
-  details: [
-    'The peer runs "myelin file receive". This ends with 0 only when all files are verified and on its disk. After a break it goes on by itself; if you have stopped it, run it again.',
-    'Homes, backups, keys and tokens of Myelin are left out, and the result lists them.',
-    'With --json, the result has folder, files, bytes, resumedBytes, sha256, skipped (path, reason) and perhaps a warning.',
-  ],
-  options: {
-    links: {
-      kind: 'text',
-      value: 'HOW',
-      values: linkRules,
-      describes: 'Send what symbolic links lead to, or leave them out (default: refuse them).',
-    },
-    'timeout-ms': {
-      ...timeoutOption['timeout-ms'],
-      describes: `How long to try again after a break (default: ${resumeMs}).`,
-    },
-    ...agentOptions,
-  },
-  operands: {
-    agent: { describes: 'The peer, or PEER/NAME if it receives under another name.' },
-    path: { describes: 'The file or folder.' },
-  },
-  examples: ['myelin file send alice model.safetensors'],
-  run: async ({ host, operands, options, output, signal }) => {
-    const hasName = operands.agent.includes('/') && !/\/p2p\/[^/]+$/.test(operands.agent)
-    const remote = remoteOf(hasName ? operands.agent : `${operands.agent}/${nameByDefault}`)
-    const links = linkRules.find((rule) => rule === options.links)
-    if (links !== options.links) throw usageError('--links must be follow or skip')
-    const params = { ...remote, path: pathOf(operands.path), links }
-    using _room = await host.keepHeapRoomy()
-    let hasDaemon = false
-    async function* attempt(): AsyncGenerator<Step> {
-      // An agent that is restarting must find its home free.
-      await using agent = await host[hasDaemon ? 'openDaemon' : 'openAgent']<ShareMethods>(options)
-      hasDaemon = agent.isDaemon
-      let mustMove = false
-      using _watch = hasDaemon
-        ? undefined
-        : watchForDaemon(await host.socketOf(options), () => {
-            mustMove = true
-          })
-      const listing = clock.setTimer(noteMs, () => output.note(searching))
-      using _listing = { [Symbol.dispose]: () => listing.cancel() }
-      for await (const step of await agent.follow('share-send', params, signal)) {
-        if (step.event !== 'resolved') listing.cancel()
-        // While the receiver is away, its name could lead to another agent.
-        if (step.event === 'resolved') params.peer = step.peer
-        else yield step
-        if (mustMove && step.event === 'sending') return
-      }
-    }
-    const timeoutMs = timeoutOf(options) ?? resumeMs
-    const sent = await resuming(attempt, { output, signal, timeoutMs })
-    output.result(sent, () => [
-      ...sent.skipped.map(({ path, reason }) => `left out ${printableReason(path)}: ${reason}`),
-      ...(sent.warning === undefined ? [] : [`warning: ${sent.warning}`]),
-      `sent ${sent.files} ${sent.files === 1 ? 'file' : 'files'}, ${sent.bytes} bytes, into ${printable(sent.folder)}`,
-      `sha256 ${sent.sha256}`,
-    ])
-    return 0
-  },
-})
-
-type Step = Exclude<SendEvent, { event: 'resolved' }>
-type Outcome = Omit<Sent, 'event'> & { readonly skipped: { path: string; reason: string }[] }
-
-/** Once the receiver has accepted, this repeats the attempt until none has got further for `timeoutMs`. */
-async function resuming(
-  attempt: () => AsyncIterable<Step>,
-  { output, signal, timeoutMs }: { output: Output; signal: AbortSignal; timeoutMs: number },
-): Promise<Outcome> {
-  const show = progressPrinter(output)
-  let [furthest, failures, endMs, damages] = [-1, 0, 0, 0]
-  for (;;) {
-    const skipped: Outcome['skipped'] = []
-    try {
-      for await (const step of attempt()) {
-        if (step.event === 'sent') {
-          const { event: _, ...sent } = step
-          return { ...sent, skipped }
-        }
-        if (step.event === 'skipped') skipped.push({ path: step.path, reason: step.reason })
-        else {
-          if (step.doneBytes > furthest) [furthest, failures] = [step.doneBytes, 0]
-          show(step)
-        }
-      }
-      throw broken()
-    } catch (error) {
-      signal.throwIfAborted()
-      if (Object(error).code === 'SHARE_CHECKSUM') {
-        if (++damages > resendsMax) throw error
-        furthest = failures = 0
-      }
-      if (failures === 0) endMs = clock.monotonicMs() + timeoutMs
-      if (furthest < 0 || !mayPass(error) || clock.monotonicMs() > endMs) throw error
-      if (failures === 0) output.note(`${printableReason(describeError(error))}; trying again`)
-      await sleep(clock, backoffBoundMs(++failures, reconnectBackoff), signal)
-    }
-  }
-}
-
-/** A receiver that has restarted refuses until its command has found it again. */
-function mayPass(error: unknown): boolean {
-  const { code, kind } = Object(error)
-  return kind === 'recoverable' || isAgentGone(error) || /^SESSION_|^SHARE_REFUSED$/.test(code)
-}
-
-function progressPrinter(output: Output): (progress: Progress) => void {
-  let dueMs = clock.monotonicMs() + noteMs
-  return ({ event, doneBytes, bytes }) => {
-    const [done, all] = [doneBytes, bytes].map((count) => (count / 1e6).toFixed(1))
-    const text = `${event}: ${done} of ${all} MB (${Math.floor((100 * doneBytes) / (bytes || 1))} %)`
-    if (output.isTerminal) return output.progress(text)
-    if (clock.monotonicMs() < dueMs) return
-    dueMs = clock.monotonicMs() + noteMs
-    output.note(text)
-  }
-}
-
 /** An unset variable of a script must not stand for the current folder. */
-function pathOf(written: string): string {
+export function pathOf(written: string): string {
   if (written === '') throw usageError('the path is empty; write . for the current folder')
   return resolve(written)
 }
