@@ -51,20 +51,28 @@ export const eventRetryMs = 250
 /** Files and folders of one root or argument of a tool server that are searched for secrets. */
 export const searchedEntriesMax = 5000
 
-/** Files and folders in one transfer. */
+/** Files, folders and links in one transfer. */
 export const entriesMax = 200_000
-/** One name and one path within a transfer, and all its paths together, in bytes. */
+/** One name and one path within a transfer, and all its paths and targets of links together, in bytes. */
 export const nameBytesMax = 255
 export const pathBytesMax = 2048
 export const pathsBytesMax = 32 * mib
+/** Links that are followed, one within another, to find where a `..` leads. Linux follows as many. */
+export const linkHopsMax = 40
+/** Paths that the result of a transfer names for each pattern that excludes. */
+export const excludedPathsMax = 3
 /** The quota counts whole blocks, so that empty files are not free. */
 export const blockBytes = 4 * kib
 /** Bytes that are read or written at once. */
 export const chunkBytes = mib
 /** The receiver syncs after this many bytes, so that the last sync is short. */
 export const syncBytes = 64 * mib
-/** Received files that are being synced at the same time. */
-export const syncsMax = 32
+/** Received files that are synced together. As many more arrive meanwhile. */
+export const syncsMax = 64
+/** Files up to this size, in bytes, are read and written in one piece, and sent in batches of this size. */
+export const batchBytes = 128 * kib
+/** How long the work on small files keeps the rest of the agent waiting, in ms. */
+export const blockingMs = 10
 /** An unfinished transfer is deleted after this time without an attempt, in ms. */
 export const partialKeepMs = 7 * 24 * 3_600_000
 /** The time between two reports of progress, in ms. */

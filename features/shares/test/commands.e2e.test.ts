@@ -119,6 +119,26 @@ test(
   },
 )
 
+test('file send says which links it has kept, and what it has excluded', slow, async () => {
+  await using scene = await pair()
+  const { ann, bob } = scene
+  await scene
+    .beside(ann, ['file', 'receive', 'in', '--from', 'bob', '--quota', '1MB'])
+    .line(/^sharing/)
+  const project = join(bob.folder, 'p')
+  fs.mkdirSync(project)
+  for (const name of ['a', '1.log', '2.log', '3.log', '4.log'])
+    fs.writeFileSync(join(project, name), 'a')
+  fs.symlinkSync('a', join(project, 'link'))
+  const said = await bob.ok(
+    ...'file send ann p --links keep --exclude *.log --exclude x/'.split(' '),
+  )
+  assert.match(
+    said,
+    /^excluded by \*\.log: p\/1\.log, p\/2\.log, p\/3\.log and 1 more\nexcluded by x\/: nothing\nsent 1 file, 1 link, 1 bytes/,
+  )
+})
+
 test('a transfer goes on after a kill of either side', slow, async () => {
   await using scene = await pair()
   const { ann, bob, beside } = scene
@@ -167,7 +187,8 @@ test(
       'mcp use ann': /PEER\/NAME/,
       'port share it 0': /TARGET must be/,
       'file receive in': /--quota 20GB/,
-      'file send ann x --links keep': /follow/,
+      'file send ann x --links copy': /keep.*follow/,
+      'file send ann x --exclude /': /needs a pattern/,
     }
     for (const [line, says] of Object.entries(refusals)) {
       const { code, stderr } = await runMyelin(line.split(' '), {

@@ -51,14 +51,17 @@ async function fileScene(quotaBytes = 1e9) {
         steps.push(step)
       return { ...steps.at(-1), steps }
     },
-    /** The sender ends instead of its write with this number. Returns whether it had so many. */
+    /** The sender ends instead of its line or chunk with this number. Returns whether it had so many. */
     async sendUntil(name: string, last: number) {
       const link = await open()
       let writes = 0
       const write = link.write.bind(link)
       link.write = async (chunk: Uint8Array | string) => {
-        if (writes++ === last) link.finish()
-        await write(chunk)
+        const text = Buffer.from(chunk).toString('latin1')
+        for (const piece of text.split(/(\{"(?:source|path|sha256)":.*\n)/).filter(Boolean)) {
+          if (writes++ === last) link.finish()
+          await write(Buffer.from(piece, 'latin1'))
+        }
       }
       const source = await listSource({ path: join(scene.root, name), signal })
       await sendFiles(link, source, () => {}).catch(() => {})

@@ -3,60 +3,20 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import * as fs from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
-import type { AgentId } from '@myelin/identity'
-import { VirtualClock } from '@myelin/testkit'
-import { FolderService } from '../src/files/folder-service.ts'
-import { type Entry, writeManifest } from '../src/files/manifest.ts'
+import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import type { Entry } from '../src/files/manifest.ts'
 import { PartialTransfer } from '../src/files/partial-transfer.ts'
 import { sendFiles } from '../src/files/send-files.ts'
 import { listSource } from '../src/files/source-files.ts'
-import { readLine, refuse, writeLine } from '../src/protocol.ts'
-import { StreamLink } from '../src/stream-link.ts'
-import { linkPair, streamPair } from './memory-links.ts'
+import { SyncBatches } from '../src/files/sync-batches.ts'
+import { readLine, writeLine } from '../src/protocol.ts'
+import { linkPair } from './memory-links.ts'
+import { digest, manifestOf, receiving } from './receiving.ts'
 
 const slow = { tags: ['slow'] }
-const digest = hash('sha256', 'abc')
-const manifestOf = (entries: Entry[]) => ({ source: digest, version: digest, entries })
 const overQuota = { code: 'SHARE_QUOTA' }
-
-/** The quota has three blocks: for the folder of a transfer, its checksums and one file. */
-function receiving(t: TestContext, blocks = 3) {
-  const root = fs.mkdtempSync(join(tmpdir(), 'myelin-folder-'))
-  const [folder, clock] = [join(root, 'in'), new VirtualClock(Date.UTC(2026, 0, 2, 3, 4, 5))]
-  const service = new FolderService({ folder, quotaBytes: blocks * 4096 }, clock)
-  t.after(() => {
-    service.close()
-    fs.rmSync(root, { recursive: true })
-  })
-  const connect = async (peerName: string, check = () => {}) => {
-    const [near, far] = streamPair()
-    const [link, own] = [new StreamLink(near), new StreamLink(far)]
-    const ended = service
-      .serve({ link: own, peer: peerName as AgentId, peerName, check, tell() {}, async audit() {} })
-      .then(
-        () => own.close(),
-        (error) => refuse(own, error),
-      )
-    await readLine(link, {})
-    return { link, ended }
-  }
-  const sourceOf = (name: string, bytes: number) => {
-    fs.writeFileSync(join(root, name), Buffer.alloc(bytes))
-    return listSource({ path: join(root, name), signal: t.signal })
-  }
-  const send = async ({ name = 'a', bytes = 1, peer = 'bob', check = () => {} } = {}) =>
-    await sendFiles((await connect(peer, check)).link, await sourceOf(name, bytes), () => {})
-  const begin = async (peer: string) => {
-    const sender = await connect(peer)
-    await writeManifest(sender.link, manifestOf([{ path: 'a', bytes: 3 }]))
-    await readLine(sender.link, {})
-    return sender
-  }
-  return { root, folder, clock, connect, sourceOf, send, begin }
-}
 
 test("the quota holds to the byte, and leaves out the owner's own files", slow, async (t) => {
   const { folder, send } = receiving(t)
@@ -65,6 +25,87 @@ test("the quota holds to the byte, and leaves out the owner's own files", slow, 
   const sent = await send({ bytes: 4096, peer: '../ä b' })
   assert.match(sent.folder, /^20260102-030405-_____b-[0-9a-f]{8}$/)
   await assert.rejects(send({ bytes: 0 }), /has 0 left/)
+})
+
+test('what cannot be read or deleted does not block the inbox', {
+  ...slow,
+  skip: !process.seteuid,
+}, async (t) => {
+  // Root reads everything.
+  if (process.geteuid?.() === 0) process.seteuid?.(65_534)
+  using _ = { [Symbol.dispose]: () => process.seteuid?.(process.getuid?.() ?? 0) }
+  const { folder, send } = receiving(t, 12)
+  const earlier = join(folder, (await send()).folder)
+  const expired = join(folder, '.myelin-partial', digest)
+  const locked = { [join(earlier, 'x')]: 0, [join(earlier, 'y')]: 0o400, [expired]: 0o500 }
+  for (const [path, mode] of Object.entries(locked)) {
+    fs.mkdirSync(path)
+    fs.writeFileSync(join(path, 'file'), 'a')
+    fs.utimesSync(path, 0, 0)
+    fs.chmodSync(path, mode)
+  }
+  try {
+    await send()
+    await assert.rejects(send(), /has 8192 left/)
+  } finally {
+    for (const path of Object.keys(locked)) fs.chmodSync(path, 0o700)
+  }
+})
+
+test('small files travel in batches, and all are recorded before they appear', slow, async (t) => {
+  const { root, folder, connect } = receiving(t, 9999)
+  fs.mkdirSync(join(root, 'p'))
+  const contentOf = (at: number) => Buffer.alloc(at === 150 ? 200_000 : at, `${at}`)
+  for (let at = 0; at < 300; at += 1) fs.writeFileSync(join(root, `p/${at}`), contentOf(at))
+  const { link } = await connect('bob')
+  const write = t.mock.method(link, 'write')
+  const source = await listSource({ path: join(root, 'p'), signal: t.signal })
+  const sent = await sendFiles(link, source, () => {})
+  assert.equal(write.mock.callCount(), 6)
+  for (let at = 0; at < 300; at += 1)
+    assert.deepEqual(fs.readFileSync(join(folder, sent.folder, `p/${at}`)), contentOf(at))
+})
+
+test('a small file that is damaged, or has changed, is not delivered', slow, async (t) => {
+  const { root, folder, begin, connect, sourceOf } = receiving(t, 99)
+  const { link } = await begin('bob')
+  await link.write('abd')
+  await writeLine(link, { sha256: digest })
+  await assert.rejects(readLine(link, {}), { code: 'SHARE_CHECKSUM' })
+  const source = await sourceOf('b', 3)
+  fs.writeFileSync(join(root, 'b'), 'more')
+  await assert.rejects(
+    sendFiles((await connect('eva')).link, source, () => {}),
+    /has changed/,
+  )
+  assert.deepEqual(fs.readdirSync(folder), ['.myelin-partial'])
+})
+
+test('no file is recorded before its sync, or after one that has failed', async () => {
+  const [recorded, closed, emptied] = [[] as string[], [] as string[], [] as string[]]
+  const syncs = new SyncBatches(async (...digests) => void recorded.push(...digests))
+  const add = (name: string, synced: Promise<void>) =>
+    syncs.add(
+      {
+        datasync: () => synced,
+        truncate: async () => void emptied.push(name),
+        close: async () => void closed.push(name),
+      },
+      name,
+    )
+  const [a, b] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  await add('a', a.promise)
+  await setImmediate()
+  await add('b', b.promise)
+  await add('c', Promise.resolve())
+  await setImmediate()
+  assert.equal(recorded.length, 0)
+  a.resolve()
+  await setImmediate()
+  await add('d', Promise.resolve())
+  b.reject(new Error('EIO'))
+  await assert.rejects(syncs.flush(), /EIO/)
+  assert.deepEqual([recorded, emptied, closed.sort()], [['a'], ['b'], [...'abcd']])
 })
 
 test('a file named like the checksums is not overwritten by them', slow, async (t) => {

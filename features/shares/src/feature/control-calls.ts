@@ -49,7 +49,7 @@ export type ForwardEvent =
 export type SendEvent =
   | { readonly event: 'resolved'; readonly peer: AgentId }
   | Progress
-  | Sent
+  | (Sent & Partial<Pick<Source, 'excluded'>>)
   | ({ readonly event: 'skipped' } & Source['skipped'][number])
 
 export interface Remote {
@@ -74,7 +74,7 @@ export type ShareMethods = {
     result: AsyncIterable<ForwardEvent>
   }
   readonly 'share-send': {
-    params: Remote & Pick<SourceTerms, 'path' | 'links'>
+    params: Remote & Pick<SourceTerms, 'path' | 'links' | 'exclude'>
     result: AsyncIterable<SendEvent>
   }
   readonly 'share-offers': {
@@ -134,7 +134,7 @@ export const shareCalls: MethodCalls<ShareMethods, ShareCall> = {
       )
       .then(() => events.close())
     yield* events
-    yield await sending
+    yield { ...(await sending), ...(params.exclude && { excluded: source.excluded }) }
   },
 
   async 'share-offers'(params, { host, peers, signal }) {

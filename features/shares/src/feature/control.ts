@@ -34,7 +34,13 @@ const schemas = {
   'share-folder': { ...offered, folder: text, quotaBytes: checks.count },
   'share-connect': { peer: text, name },
   'share-forward': { peer: text, name, port: checks.count },
-  'share-send': { peer: text, name, path: text, links: optional(checks.oneOf('follow', 'skip')) },
+  'share-send': {
+    peer: text,
+    name,
+    path: text,
+    links: optional(checks.oneOf('keep', 'follow', 'skip')),
+    exclude: optional(texts),
+  },
   'share-offers': { peer: text },
 }
 

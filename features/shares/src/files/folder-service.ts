@@ -22,6 +22,7 @@ import {
 } from './manifest.ts'
 import { deletePartial, PartialTransfer, transferName } from './partial-transfer.ts'
 import { receiveFiles } from './receive-files.ts'
+import { walkTree } from './tree-walk.ts'
 
 export interface FolderTerms {
   /** Absolute. */
@@ -130,8 +131,9 @@ export class FolderService implements Service {
         continue
       }
       const changedMs = (await lstat(path).catch(() => {}))?.mtimeMs ?? 0
+      // What cannot be deleted goes on counting.
       if (other === undefined && changedMs < this.#clock.wallMs() - partialKeepMs)
-        await deletePartial(path)
+        await deletePartial(path).catch(() => {})
       used += other?.reservedBytes ?? (await spaceUnder(path))
     }
     if (used + needed > quotaBytes) {
@@ -152,12 +154,12 @@ export class FolderService implements Service {
   }
 }
 
-/** The owner may take files away meanwhile. */
+/** What cannot be read is not counted. No sender can make such a folder. */
 async function spaceUnder(path: string): Promise<number> {
-  const stats = await lstat(path).catch(unlessMissing)
-  if (!stats?.isDirectory()) return stats === undefined ? 0 : spaceOf(stats.size)
-  let sum = spaceOf()
-  for (const name of await namesIn(path)) sum += await spaceUnder(join(path, name))
+  let sum = 0
+  await walkTree(path, (_, stats) => {
+    sum += spaceOf(stats.isDirectory() ? 0 : stats.size)
+  })
   return sum
 }
 

@@ -1,4 +1,4 @@
-// The list of files and folders with which a transfer begins. The receiver makes nothing else, so no link.
+// The list of files, folders and links with which a transfer begins. The receiver makes nothing else.
 
 import { createHash } from 'node:crypto'
 import { printable } from '@myelin/command'
@@ -6,16 +6,20 @@ import { type Check, checks, type Schema } from '@myelin/wire'
 import { ShareError } from '../errors.ts'
 import { blockBytes, entriesMax, nameBytesMax, pathBytesMax, pathsBytesMax } from '../limits.ts'
 import type { Link } from '../link.ts'
-import { readLine, writeLine } from '../protocol.ts'
+import { readLine } from '../protocol.ts'
+import { linkFaultOf } from './link-rules.ts'
+import { WriteBatch } from './write-batch.ts'
 
 export interface Entry {
   /** Names with slashes between them. A folder comes before what it holds. */
   readonly path: string
-  /** Undefined for a folder. */
+  /** Undefined for a folder or a link. */
   readonly bytes?: number | undefined
   readonly isProgram?: boolean | undefined
   /** The permission bits. Windows and older versions send none. */
   readonly mode?: number | undefined
+  /** Set for a symbolic link. */
+  readonly target?: string | undefined
 }
 
 export interface Manifest {
@@ -32,8 +36,14 @@ export const digestCheck: Check<string> = {
   accepts: (value): value is string => typeof value === 'string' && /^[0-9a-f]{64}$/.test(value),
 }
 
-const entrySchema: Schema<Entry> = {
-  path: checks.text(pathBytesMax),
+/** A link has its path in `link`. An older receiver would take it for a folder, but refuses a line without `path`. */
+type EntryLine = Partial<Entry> & { readonly link?: string }
+
+const pathText = checks.optional(checks.text(pathBytesMax))
+const entrySchema: Schema<EntryLine> = {
+  path: pathText,
+  link: pathText,
+  target: pathText,
   bytes: checks.optional(checks.count),
   isProgram: checks.optional(checks.flag),
   mode: checks.optional(checks.count),
@@ -47,6 +57,14 @@ export function filesOf<One extends Entry>(entries: readonly One[]): (One & { by
   return entries.filter((entry): entry is One & { bytes: number } => entry.bytes !== undefined)
 }
 
+export function isFolder({ bytes, target }: Entry): boolean {
+  return bytes === undefined && target === undefined
+}
+
+export function linksOf(entries: readonly Entry[]): (Entry & { target: string })[] {
+  return entries.filter((entry): entry is Entry & { target: string } => entry.target !== undefined)
+}
+
 export function bytesOf(entries: readonly Entry[]): number {
   return entries.reduce((sum, { bytes = 0 }) => sum + bytes, 0)
 }
@@ -58,9 +76,13 @@ export function spaceOf(bytes = 0): number {
 
 export async function writeManifest(link: Link, manifest: Manifest): Promise<void> {
   const { source, version, entries } = manifest
-  await writeLine(link, { source, version, count: entries.length })
-  for (const { path, bytes, isProgram, mode } of entries)
-    await writeLine(link, { path, bytes, isProgram, mode })
+  const batch = new WriteBatch(link)
+  await batch.add({ source, version, count: entries.length })
+  for (const { path, bytes, isProgram, mode, target } of entries)
+    await batch.add(
+      target === undefined ? { path, bytes, isProgram, mode } : { link: path, target },
+    )
+  await batch.flush()
 }
 
 export async function readManifest(link: Link): Promise<Manifest> {
@@ -71,8 +93,21 @@ export async function readManifest(link: Link): Promise<Manifest> {
   if (count === 0 || count > entriesMax) throw tooManyEntries()
   const check = pathCheck(process.platform)
   const entries: Entry[] = []
-  while (entries.length < count) entries.push(check(await readLine(link, entrySchema)))
+  while (entries.length < count) entries.push(check(entryOf(await readLine(link, entrySchema))))
+  const fault = linkFaultOf(entries)
+  if (fault !== undefined) throw cannotTake(fault.entry.path, fault.why)
   return { ...head, entries }
+}
+
+function entryOf({ path, bytes, isProgram, mode, link, target }: EntryLine): Entry {
+  if (path !== undefined && (link ?? target) === undefined) return { path, bytes, isProgram, mode }
+  if (link !== undefined && target !== undefined && (path ?? bytes) === undefined)
+    return { path: link, target }
+  throw new ShareError('SHARE_PROTOCOL', 'an entry must have either a path, or a link and a target')
+}
+
+function cannotTake(path: string, why: string): ShareError {
+  return new ShareError('SHARE_INPUT', `the receiver cannot take "${printable(path)}": ${why}`)
 }
 
 export function tooManyEntries(): ShareError {
@@ -85,20 +120,22 @@ export function pathCheck(system: string): (entry: Entry) => Entry {
   const [taken, folders] = [new Set<string>(), new Set<string>()]
   let pathsBytes = 0
   return (entry) => {
-    const { path, bytes } = entry
-    pathsBytes += Buffer.byteLength(path)
+    const { path, target } = entry
+    pathsBytes += Buffer.byteLength(path + (target ?? ''))
     if (pathsBytes > pathsBytesMax) throw tooManyEntries()
     const slash = path.lastIndexOf('/')
     const name = path.slice(slash + 1)
     const folded = system === 'linux' ? path : path.normalize('NFC').toLowerCase()
-    const refuse = (why: string) =>
-      new ShareError('SHARE_INPUT', `the receiver cannot take "${printable(path)}": ${why}`)
+    const refuse = (why: string): ShareError => cannotTake(path, why)
     if (slash < 0 ? taken.size > 0 : !folders.has(path.slice(0, slash)))
       throw refuse('it is in no folder of the transfer')
     if (!isName(name, system)) throw refuse('its system does not allow that name')
     if (taken.has(folded)) throw refuse('its system takes that name for an earlier one')
+    // Windows needs a privilege for links, and resolves them by other rules.
+    if (target !== undefined && system === 'win32')
+      throw refuse('it makes no links on Windows; use --links follow or --links skip')
     taken.add(folded)
-    if (bytes === undefined) folders.add(path)
+    if (isFolder(entry)) folders.add(path)
     return entry
   }
 }

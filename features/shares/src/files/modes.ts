@@ -1,6 +1,7 @@
 // The permissions of received files and folders, which are never wider than at the sender.
 
-import { chmod, stat } from 'node:fs/promises'
+import { lstatSync } from 'node:fs'
+import { chmod } from 'node:fs/promises'
 import type { Entry } from './manifest.ts'
 
 const ownerWrites = 0o200
@@ -12,7 +13,9 @@ export function writingModeOf(entry: Entry): number {
 
 /** Takes away what only the writing needed, or what an older version gave to a resumed file. */
 export async function narrowMode(path: string, entry: Entry): Promise<void> {
-  const { mode } = await stat(path)
+  // A link has no mode, and `chmod` would follow it.
+  if (entry.target !== undefined) return
+  const { mode } = lstatSync(path)
   if ((mode & 0o777 & ~modeOf(entry)) === 0) return
   await chmod(path, mode & modeOf(entry)).catch((error) => {
     // File systems such as FAT have no modes.
@@ -21,7 +24,7 @@ export async function narrowMode(path: string, entry: Entry): Promise<void> {
 }
 
 export function isPrivate(entry: Entry): boolean {
-  return (modeOf(entry) & 0o044) !== 0o044
+  return entry.target === undefined && (modeOf(entry) & 0o044) !== 0o044
 }
 
 /** An unknown mode may have been private. The owner can always read, since the quota is counted so. */

@@ -7,14 +7,16 @@
 //   whole     the final folder, until it moves
 
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { chmodSync, existsSync } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { join } from 'node:path'
 import { renameFile, syncDirectory, writeFileAtomic } from '@myelin/base/system'
-import { ShareError } from '../errors.ts'
+import { assembleTree } from './assembly.ts'
 import { checksumsOf, digestOf, filesOf, type Manifest } from './manifest.ts'
-import { isPrivate, narrowMode, writingModeOf } from './modes.ts'
+import { isPrivate, narrowMode } from './modes.ts'
+import { pace } from './pace.ts'
 import type { Position } from './send-files.ts'
+import { walkTree } from './tree-walk.ts'
 
 export const transferName = /^\d{8}-\d{6}-[\w-]+-[0-9a-f]{8}$/
 const digestLineBytes = 65
@@ -63,10 +65,11 @@ export class PartialTransfer {
     return join(this.#path, `${name}`)
   }
 
-  /** Records the next file as verified. */
-  async record(digest: string): Promise<void> {
-    await fs.appendFile(this.at('digests'), `${digest}\n`)
-    this.#digests.push(`${digest}\n`)
+  /** Records the next files as verified. */
+  async record(...digests: string[]): Promise<void> {
+    const lines = digests.map((digest) => `${digest}\n`)
+    await fs.appendFile(this.at('digests'), lines.join(''))
+    this.#digests.push(...lines)
   }
 
   /** Gives the files their names, and moves them into place in one step. Returns the receipt. */
@@ -82,7 +85,11 @@ export class PartialTransfer {
       await writeFileAtomic(this.at('name'), Buffer.from(this.#name))
     }
     if (existsSync(this.at('whole'))) {
-      for (const entry of entries) await narrowMode(join(this.at('whole'), entry.path), entry)
+      const pause = pace()
+      for (const entry of entries) {
+        await narrowMode(join(this.at('whole'), entry.path), entry)
+        await pause()
+      }
       await renameFile(this.at('whole'), join(this.#folder, this.#name))
     }
     await syncDirectory(this.#folder)
@@ -99,17 +106,7 @@ export class PartialTransfer {
     const whole = this.at('whole')
     // From here on, no file may be asked for again.
     await writeFileAtomic(this.at('digests'), Buffer.from(this.#digests.join('')))
-    await fs.mkdir(whole, { recursive: true, mode: 0o700 })
-    const folders = entries.filter(({ bytes }) => bytes === undefined)
-    for (const folder of folders)
-      await fs.mkdir(join(whole, folder.path), { recursive: true, mode: writingModeOf(folder) })
-    for (const [file, { path }] of filesOf(entries).entries()) {
-      const [from, to] = [this.at(file), join(whole, path)]
-      if (!existsSync(to)) await renameFile(from, to)
-      else if (existsSync(from))
-        throw new ShareError('SHARE_INPUT', `the receiver's disk takes "${path}" for another name`)
-    }
-    for (const { path } of folders) await syncDirectory(join(whole, path))
+    await assembleTree(whole, entries, (file) => this.at(file))
     const isTaken = entries[0]?.path.toUpperCase() === 'SHA256SUMS'
     await writeFileAtomic(this.at('list'), list, entries.some(isPrivate) ? 0o600 : 0o666)
     await renameFile(this.at('list'), join(whole, isTaken ? 'SHA256SUMS.1' : 'SHA256SUMS'))
@@ -127,10 +124,9 @@ export class PartialTransfer {
 
 /** A kill just before the move can leave folders that are read-only. */
 export async function deletePartial(path: string): Promise<void> {
-  const all = { recursive: true, withFileTypes: true } as const
-  for (const entry of await fs.readdir(join(path, 'whole'), all).catch(() => []))
-    if (entry.isDirectory())
-      await fs.chmod(join(entry.parentPath, entry.name), 0o700).catch(() => {})
+  await walkTree(join(path, 'whole'), (inner, stats) => {
+    if (stats.isDirectory() && (stats.mode & 0o700) !== 0o700) chmodSync(inner, 0o700)
+  })
   await fs.rm(path, { recursive: true, force: true })
 }
 

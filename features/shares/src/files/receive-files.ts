@@ -1,16 +1,22 @@
 // Writes the files of one attempt to the disk, and verifies each.
 
-import { createHash } from 'node:crypto'
+import { createHash, hash } from 'node:crypto'
+import { closeSync, fdatasync, ftruncateSync, openSync, writeFileSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
+import { promisify } from 'node:util'
 import { append } from '../chunk-reader.ts'
 import { ShareError } from '../errors.ts'
-import { chunkBytes, syncBytes, syncsMax } from '../limits.ts'
+import { batchBytes, chunkBytes, syncBytes } from '../limits.ts'
 import { broken, type Link } from '../link.ts'
 import { readLine, writeLine } from '../protocol.ts'
 import { chunksOf } from './file-chunks.ts'
 import { digestCheck, type Entry } from './manifest.ts'
 import { writingModeOf } from './modes.ts'
+import { pace } from './pace.ts'
 import type { PartialTransfer } from './partial-transfer.ts'
+import { type OpenFile, SyncBatches, syncFile } from './sync-batches.ts'
+
+const datasync = promisify(fdatasync)
 
 export async function receiveFiles(
   link: Link,
@@ -19,24 +25,57 @@ export async function receiveFiles(
 ): Promise<void> {
   const start = await partial.open()
   await writeLine(link, { ...start, keepsModes: true })
-  /** Each ends after the one before it. The next files arrive meanwhile. */
-  const recordings: Promise<void>[] = []
+  const syncs = new SyncBatches((...digests) => partial.record(...digests))
+  const pause = pace()
   try {
     for (const [number, entry] of files.entries().drop(start.file)) {
       const offset = number === start.file ? start.offset : 0
-      await using opened = new AsyncDisposableStack()
-      const mode = writingModeOf(entry)
-      const file = opened.use(await open(partial.at(number), offset > 0 ? 'r+' : 'w', mode))
-      const digest = await receiveFile(link, file, entry, offset)
-      opened.move()
-      const synced = sync(file).finally(() => file.close())
-      const recording = Promise.all([synced, recordings.at(-1)]).then(() => partial.record(digest))
-      recordings.push(inBackground(recording))
-      if (recordings.length > syncsMax) await recordings.shift()
+      const [path, mode] = [partial.at(number), writingModeOf(entry)]
+      if (offset === 0 && (entry.bytes ?? 0) <= batchBytes) {
+        const { content, digest } = await receiveWhole(link, entry)
+        await syncs.add(written(path, content, mode), digest)
+      } else {
+        await using opened = new AsyncDisposableStack()
+        const file = opened.use(await open(path, offset > 0 ? 'r+' : 'w', mode))
+        const digest = await receiveFile(link, file, entry, offset)
+        opened.move()
+        await syncs.add(file, digest)
+      }
+      await pause()
     }
-    await recordings.at(-1)
   } finally {
-    await Promise.allSettled(recordings)
+    await syncs.flush()
+  }
+}
+
+async function receiveWhole(
+  link: Link,
+  { path, bytes = 0 }: Entry,
+): Promise<{ content: Buffer; digest: string }> {
+  const content = Buffer.allocUnsafe(bytes)
+  for (let at = 0; at < bytes; ) {
+    const chunk = await link.reader.read(bytes - at)
+    if (chunk === undefined) throw broken()
+    at += chunk.copy(content, at)
+  }
+  const digest = hash('sha256', content)
+  if (await isConfirmed(link, digest)) return { content, digest }
+  throw damaged(path)
+}
+
+function written(path: string, content: Buffer, mode: number): OpenFile {
+  const fd = openSync(path, 'w', mode)
+  const file: OpenFile = {
+    datasync: () => datasync(fd),
+    truncate: async (bytes) => ftruncateSync(fd, bytes),
+    close: async () => closeSync(fd),
+  }
+  try {
+    writeFileSync(fd, content)
+    return file
+  } catch (error) {
+    closeSync(fd)
+    throw error
   }
 }
 
@@ -46,11 +85,11 @@ async function receiveFile(
   { path, bytes = 0 }: Entry,
   offset: number,
 ): Promise<string> {
-  const hash = createHash('sha256')
+  const hashing = createHash('sha256')
   if (offset > 0) await file.truncate(offset)
   for await (const chunk of chunksOf(file, 0, offset)) {
     link.signal.throwIfAborted()
-    hash.update(chunk)
+    hashing.update(chunk)
   }
   let [writing, syncing] = [Promise.resolve(), Promise.resolve()]
   for (let at = offset, syncedAt = offset; at < bytes; ) {
@@ -58,7 +97,7 @@ async function receiveFile(
     while (at < bytes && at - from < chunkBytes) {
       const chunk = await link.reader.read(Math.min(bytes, from + chunkBytes) - at)
       if (chunk === undefined) throw broken()
-      hash.update(chunk)
+      hashing.update(chunk)
       append(parts, chunk)
       at += chunk.length
     }
@@ -66,23 +105,21 @@ async function receiveFile(
     writing = inBackground(writeAll(file, parts, from))
     if (at - syncedAt < syncBytes) continue
     syncedAt = at
-    syncing = inBackground(syncing.then(() => sync(file)))
+    syncing = inBackground(syncing.then(() => syncFile(file)))
   }
   await Promise.all([writing, syncing])
-  const { sha256 } = await readLine<{ sha256: string }>(link, { sha256: digestCheck })
-  if (sha256 === hash.digest('hex')) return sha256
+  const digest = hashing.digest('hex')
+  if (await isConfirmed(link, digest)) return digest
   await file.truncate(0)
-  throw new ShareError('SHARE_CHECKSUM', `the copy of "${path}" was damaged, and has been deleted`)
+  throw damaged(path)
 }
 
-/** Linux reports a failed write once, and then reads the lost pages from its cache. */
-async function sync(file: FileHandle): Promise<void> {
-  try {
-    await file.datasync()
-  } catch (error) {
-    await file.truncate(0)
-    throw error
-  }
+async function isConfirmed(link: Link, digest: string): Promise<boolean> {
+  return (await readLine<{ sha256: string }>(link, { sha256: digestCheck })).sha256 === digest
+}
+
+function damaged(path: string): ShareError {
+  return new ShareError('SHARE_CHECKSUM', `the copy of "${path}" was damaged, and has been deleted`)
 }
 
 /** A disk that fills up takes a part without an error. */

@@ -1,17 +1,20 @@
 // One attempt to send a file or folder. It goes on where the receiver says that an earlier one has ended.
 
-import { createHash } from 'node:crypto'
+import { createHash, hash } from 'node:crypto'
+import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { printableReason } from '@myelin/command'
 import { checks } from '@myelin/wire'
 import { ShareError } from '../errors.ts'
-import { nameBytesMax } from '../limits.ts'
+import { batchBytes, nameBytesMax, pathBytesMax } from '../limits.ts'
 import type { Link } from '../link.ts'
 import { readLine, writeLine } from '../protocol.ts'
 import { chunksOf } from './file-chunks.ts'
-import { bytesOf, checksumsOf, digestCheck, filesOf, writeManifest } from './manifest.ts'
+import { bytesOf, checksumsOf, digestCheck, filesOf, linksOf, writeManifest } from './manifest.ts'
 import { isPrivate } from './modes.ts'
+import { pace } from './pace.ts'
 import { type Source, type SourceEntry, stampOf } from './source-files.ts'
+import { WriteBatch } from './write-batch.ts'
 
 export interface Progress {
   /** `checking` while both sides read the part of one file that has arrived before. */
@@ -25,6 +28,8 @@ export interface Sent {
   /** The name of the transfer's folder at the receiver. */
   readonly folder: string
   readonly files: number
+  /** Set if symbolic links have arrived as such. */
+  readonly links?: number
   readonly bytes: number
   /** What the receiver had from earlier attempts. */
   readonly resumedBytes: number
@@ -54,7 +59,9 @@ export async function sendFiles(
       offset: checks.count,
       keepsModes: checks.optional(checks.flag),
     }),
-  )
+  ).catch((error: unknown) => {
+    throw refusesLinks(source, error) ? keepsNoLinks() : error
+  })
   if (start.file > files.length || start.offset > (files[start.file]?.bytes ?? 0))
     throw new ShareError('SHARE_PROTOCOL', 'the receiver claims more than there is')
   let doneBytes = bytesOf(files.slice(0, start.file))
@@ -66,8 +73,23 @@ export async function sendFiles(
   const digests: string[] = []
   const sendAll = async () => {
     advance(start.offset > 0 ? 'checking' : 'sending', 0)
-    for (const [at, file] of files.slice(start.file).entries())
-      digests.push(await sendFile(link, file, at === 0 ? start.offset : 0, advance))
+    const [batch, pause] = [new WriteBatch(link), pace()]
+    for (const [at, file] of files.slice(start.file).entries()) {
+      const offset = at === 0 ? start.offset : 0
+      if (offset === 0 && file.bytes <= batchBytes) {
+        const content = contentOf(file)
+        const sha256 = hash('sha256', content)
+        digests.push(sha256)
+        await batch.add({ sha256 }, content)
+        advance('sending', file.bytes)
+      } else {
+        await batch.flush()
+        digests.push(await sendFile(link, file, offset, advance))
+      }
+      await pause()
+      link.signal.throwIfAborted()
+    }
+    await batch.flush()
   }
   const receipt = await withAnswer(
     sendAll(),
@@ -82,7 +104,15 @@ export async function sendFiles(
   await writeLine(link, {})
     .then(() => link.reader.read())
     .catch(() => {})
-  const sent: Sent = { event: 'sent', ...receipt, files: files.length, bytes, resumedBytes }
+  const links = linksOf(source.entries).length
+  const sent: Sent = {
+    event: 'sent',
+    ...receipt,
+    files: files.length,
+    ...(links > 0 && { links }),
+    bytes,
+    resumedBytes,
+  }
   if (start.keepsModes || !source.entries.some(isPrivate)) return sent
   const problem =
     "the receiver's older Myelin ignores modes, so only the transfer's folder protects private files"
@@ -101,6 +131,43 @@ async function withAnswer<Answer>(
   return (await Promise.all([answer, written]))[0]
 }
 
+/** An older receiver misses the `path` in the line of a link. */
+function refusesLinks({ entries }: Source, error: unknown): boolean {
+  const havePaths = entries.every(({ path }) => checks.text(pathBytesMax).accepts(path))
+  return havePaths && linksOf(entries).length > 0 && /^path must be/.test(Object(error).message)
+}
+
+function keepsNoLinks(): ShareError {
+  const problem = "the receiver's older Myelin cannot keep links, so nothing was sent"
+  return new ShareError(
+    'SHARE_INPUT',
+    `${problem}; upgrade it, or use --links follow or --links skip`,
+  )
+}
+
+function contentOf({ local, bytes = 0, stamp }: SourceEntry): Buffer {
+  // A pipe that has taken the place of the file must not block the agent.
+  const fd = openSync(local, constants.O_RDONLY | constants.O_NONBLOCK)
+  try {
+    const content = Buffer.allocUnsafe(bytes)
+    const isSame = (): boolean => stampOf(fstatSync(fd, { bigint: true })) === stamp
+    if (!isSame()) throw changed(local)
+    for (let at = 0, count = 0; at < bytes; at += count) {
+      count = readSync(fd, content, at, bytes - at, at)
+      if (count === 0) throw changed(local)
+    }
+    if (!isSame()) throw changed(local)
+    return content
+  } finally {
+    closeSync(fd)
+  }
+}
+
+function changed(local: string): ShareError {
+  const problem = `${printableReason(local)} has changed during the transfer`
+  return new ShareError('SHARE_INPUT', `${problem}; send it again when it is complete`)
+}
+
 async function sendFile(
   link: Link,
   { local, bytes = 0, stamp }: SourceEntry,
@@ -108,24 +175,22 @@ async function sendFile(
   advance: (event: Progress['event'], count: number) => void,
 ): Promise<string> {
   await using file = await open(local)
-  const hash = createHash('sha256')
+  const hashing = createHash('sha256')
   let count = 0
   const requireSame = async (isWhole: boolean) => {
-    if (isWhole && stampOf(await file.stat({ bigint: true })) === stamp) return
-    const problem = `${printableReason(local)} has changed during the transfer`
-    throw new ShareError('SHARE_INPUT', `${problem}; send it again when it is complete`)
+    if (!isWhole || stampOf(await file.stat({ bigint: true })) !== stamp) throw changed(local)
   }
   await requireSame(true)
   for await (const chunk of chunksOf(file, 0, bytes)) {
     const known = Math.max(0, offset - count)
-    hash.update(chunk)
+    hashing.update(chunk)
     count += chunk.length
     link.signal.throwIfAborted()
     if (known < chunk.length) await link.write(chunk.subarray(known))
     advance(known < chunk.length ? 'sending' : 'checking', chunk.length)
   }
   await requireSame(count === bytes)
-  const sha256 = hash.digest('hex')
+  const sha256 = hashing.digest('hex')
   await writeLine(link, { sha256 })
   return sha256
 }

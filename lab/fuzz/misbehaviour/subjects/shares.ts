@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -31,6 +31,11 @@ const talks: readonly (readonly object[])[] = [
       { source: empty, version: empty, count: 2 },
     ],
     ...[{ path: 'a' }, { path, bytes: 0 }, { sha256: empty }, {}],
+  ]),
+  ...['.', 'a/b', '..', '/', 'l/..'].map((target) => [
+    { kind: 'files', name: 'it' },
+    { source: empty, version: empty, count: 3 },
+    ...[{ path: 'a' }, { link: 'a/l', target: '.' }, { link: 'a/m', target }, {}],
   ]),
 ]
 
@@ -87,6 +92,11 @@ export const openShares: OpenSubject = async (scene) => {
       })
       assert.deepEqual(readdirSync(root), ['file', 'in'], 'a file has left its folder')
       assert.ok(!readdirSync(join(root, 'in')).includes('b'), 'a file has left its transfer')
+      for (const name of readdirSync(join(root, 'in'))) {
+        const top = join(realpathSync(root), 'in', name, 'a')
+        for (const link of [join(top, 'l'), join(top, 'm')].filter((one) => existsSync(one)))
+          assert.ok(realpathSync.native(link).startsWith(top), 'a link leads out of its transfer')
+      }
     },
   }
 }

@@ -11,7 +11,8 @@ import {
   timeoutOption,
   usageError,
 } from '@myelin/command'
-import type { Progress, Sent } from '../../files/send-files.ts'
+import type { Excluded } from '../../files/exclusions.ts'
+import type { Progress } from '../../files/send-files.ts'
 import { reconnectBackoff, resendsMax, resumeMs } from '../../limits.ts'
 import { broken } from '../../link.ts'
 import type { SendEvent, ShareMethods } from '../control-calls.ts'
@@ -19,7 +20,7 @@ import { define, isAgentGone, watchForDaemon } from './agent-calls.ts'
 import { nameByDefault, pathOf } from './file.ts'
 import { remoteOf } from './sharing.ts'
 
-const linkRules = ['follow', 'skip'] as const
+const linkRules = ['keep', 'follow', 'skip'] as const
 /** The time between two lines of progress for a reader that is no terminal, in ms. */
 const noteMs = 2000
 const searching = 'searching the files for secrets, and calling the peer'
@@ -30,14 +31,21 @@ export const fileSend = define({
   details: [
     'The peer runs "myelin file receive". This ends with 0 only when all files are verified and on its disk. After a break it goes on by itself; if you have stopped it, run it again.',
     'Homes, backups, keys and tokens of Myelin are left out, and the result lists them.',
-    'With --json, the result has folder, files, bytes, resumedBytes, sha256, skipped (path, reason) and perhaps a warning.',
+    'With --json, the result has folder, files, bytes, resumedBytes, sha256, skipped (path, reason) and perhaps links, excluded (pattern, count, paths) and a warning.',
   ],
   options: {
     links: {
       kind: 'text',
       value: 'HOW',
       values: linkRules,
-      describes: 'Send what symbolic links lead to, or leave them out (default: refuse them).',
+      describes:
+        'Keep symbolic links that stay inside the folder, send what links lead to, or leave them out (default: refuse them).',
+    },
+    exclude: {
+      kind: 'text',
+      value: 'PATTERN',
+      repeats: true,
+      describes: 'Leave out what matches, as a line of a .gitignore in the folder would.',
     },
     'timeout-ms': {
       ...timeoutOption['timeout-ms'],
@@ -49,13 +57,19 @@ export const fileSend = define({
     agent: { describes: 'The peer, or PEER/NAME if it receives under another name.' },
     path: { describes: 'The file or folder.' },
   },
-  examples: ['myelin file send alice model.safetensors'],
+  examples: [
+    'myelin file send alice model.safetensors',
+    "myelin file send alice project --links keep --exclude '*.log'",
+  ],
   run: async ({ host, operands, options, output, signal }) => {
     const hasName = operands.agent.includes('/') && !/\/p2p\/[^/]+$/.test(operands.agent)
     const remote = remoteOf(hasName ? operands.agent : `${operands.agent}/${nameByDefault}`)
     const links = linkRules.find((rule) => rule === options.links)
-    if (links !== options.links) throw usageError('--links must be follow or skip')
-    const params = { ...remote, path: pathOf(operands.path), links }
+    if (links !== options.links) throw usageError('--links must be keep, follow or skip')
+    const exclude = options.exclude?.length ? options.exclude : undefined
+    if (exclude?.some((pattern) => /^!?\.?\/*$/.test(pattern)))
+      throw usageError("--exclude needs a pattern for names in the folder, such as '*.log'")
+    const params = { ...remote, path: pathOf(operands.path), links, ...(exclude && { exclude }) }
     using _room = await host.keepHeapRoomy()
     let hasDaemon = false
     async function* attempt(): AsyncGenerator<Step> {
@@ -82,8 +96,9 @@ export const fileSend = define({
     const sent = await resuming(attempt, { output, signal, timeoutMs })
     output.result(sent, () => [
       ...sent.skipped.map(({ path, reason }) => `left out ${printableReason(path)}: ${reason}`),
+      ...(sent.excluded ?? []).map(excludedLine),
       ...(sent.warning === undefined ? [] : [`warning: ${sent.warning}`]),
-      `sent ${sent.files} ${sent.files === 1 ? 'file' : 'files'}, ${sent.bytes} bytes, into ${printable(sent.folder)}`,
+      `sent ${counted(sent.files, 'file')}, ${sent.links ? `${counted(sent.links, 'link')}, ` : ''}${sent.bytes} bytes, into ${printable(sent.folder)}`,
       `sha256 ${sent.sha256}`,
     ])
     return 0
@@ -91,7 +106,19 @@ export const fileSend = define({
 })
 
 type Step = Exclude<SendEvent, { event: 'resolved' }>
-type Outcome = Omit<Sent, 'event'> & { readonly skipped: { path: string; reason: string }[] }
+type Outcome = Omit<Extract<Step, { event: 'sent' }>, 'event'> & {
+  readonly skipped: { path: string; reason: string }[]
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`
+}
+
+function excludedLine({ pattern, count, paths }: Excluded): string {
+  const more = count > paths.length ? ` and ${count - paths.length} more` : ''
+  const what = count === 0 ? 'nothing' : paths.map((path) => printableReason(path)).join(', ')
+  return `excluded by ${printableReason(pattern)}: ${what}${more}`
+}
 
 /** Once the receiver has accepted, this repeats the attempt until none has got further for `timeoutMs`. */
 async function resuming(
