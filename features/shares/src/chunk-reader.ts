@@ -37,19 +37,22 @@ export class ChunkReader {
   async line(bytesMax: number): Promise<Buffer | undefined> {
     const parts: Buffer[] = []
     let bytes = 0
-    for (let chunk = await this.read(); chunk !== undefined; chunk = await this.read()) {
-      const end = chunk.indexOf(newline)
-      bytes += end < 0 ? chunk.length : end
+    for (let part = await this.linePart(); part !== undefined; part = await this.linePart()) {
+      const isLast = part.at(-1) === newline
+      bytes += part.length - (isLast ? 1 : 0)
       if (bytes > bytesMax)
         throw new ShareError('SHARE_PROTOCOL', `a message can have at most ${bytesMax} bytes`)
-      append(parts, end < 0 ? chunk : this.#take(chunk, end + 1))
-      if (end >= 0) break
+      append(parts, part)
+      if (isLast) break
     }
     return parts.length > 1 ? Buffer.concat(parts) : parts[0]
   }
 
-  async *lines(bytesMax: number): AsyncGenerator<Buffer> {
-    for (let line = await this.line(bytesMax); line; line = await this.line(bytesMax)) yield line
+  /** The next bytes, up to a newline and with it. */
+  async linePart(): Promise<Buffer | undefined> {
+    const chunk = await this.read()
+    const end = chunk?.indexOf(newline) ?? -1
+    return chunk && end >= 0 ? this.#take(chunk, end + 1) : chunk
   }
 
   #take(chunk: Buffer, bytes: number): Buffer {

@@ -30,8 +30,6 @@ export const reconnectBackoff = { firstMs: 200, maxMs: 5000 } as const
 
 /** One MCP message, in bytes. The TypeScript SDK takes 10 MiB. */
 export const messageBytesMax = 16 * mib
-/** Up to this size, in bytes, the refusal of a message names its id. */
-export const refusedBytesMax = 128 * mib
 /** Unanswered requests in each direction of one connection. */
 export const openRequestsMax = 256
 /** An id of a request or task, or the name of a method or tool, in characters. */
@@ -44,6 +42,10 @@ export const toolPagesMax = 100
 export const serverGraceMs = 1000
 /** How long a server has for a repeated handshake, and for the calls of a client whose output has ended, in ms. */
 export const answerMs = 60_000
+/** How long a call that has not been sent waits for an agent, a share or a server that is away, in ms. */
+export const unsentMs = 10_000
+/** The pauses between its attempts. */
+export const unsentBackoff = { firstMs: 200, maxMs: 1000 } as const
 /** How often the sharing side finds out whether a caller is still there, in ms. */
 export const keepaliveMs = 5000
 /** The pause before a stream of events is opened again, unless its server names a longer one, in ms. */

@@ -226,8 +226,8 @@ test('the first call after an outage works, however many have failed', slow, asy
   await bob.up()
   await ann.ok('down')
   const client = scene.use()
-  for (let left = 8; left > 0; left -= 1)
-    assert.doesNotMatch((await client.initialize()).error.message, /CIRCUIT_OPEN/)
+  // It makes more attempts than the circuit of a peer allows.
+  assert.doesNotMatch((await client.initialize()).error.message, /CIRCUIT_OPEN/)
   await scene
     .beside(ann, ['mcp', 'share', 'it', '--to', 'bob', '--', ...puppetCommand])
     .line(/^sharing/)

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream'
 import { test } from 'node:test'
 import type { Loose } from '@myelin/fixtures/shares/line-client'
 import { messagesOf } from '../src/mcp/http-body.ts'
-import { HttpSession } from '../src/mcp/http-session.ts'
+import { HttpServer } from '../src/mcp/http-server.ts'
 import { type Message, metaKeys } from '../src/mcp/messages.ts'
 
 const slow = { tags: ['slow'] }
@@ -45,16 +45,18 @@ for (const [what, body, count, cursor = {}] of [
 function sessionWith(...responses: IncomingMessage[]) {
   const asked: Loose[] = []
   let outcome = Promise.withResolvers<Loose>()
-  const session = new HttpSession(
+  const session = new HttpServer(
     { url: 'http://127.0.0.1', headers: {} },
     {
       receive: async (message) => outcome.resolve(message),
       end: (ended) => outcome.resolve({ ended }),
       log() {},
     },
-    async (_url, { method, headers }, body) => {
-      asked.push({ method, headers, body: body && JSON.parse(body) })
-      return responses.shift() ?? assert.fail('one request too many')
+    {
+      async send(_url, { method, headers }, body) {
+        asked.push({ method, headers, body: body && JSON.parse(body) })
+        return responses.shift() ?? assert.fail('one request too many')
+      },
     },
   )
   /** Resolves with the next message, or with the end of the session. */
@@ -73,7 +75,6 @@ for (const [status, message, expected] of [
   [202, '', /gave no answer; the call may have run$/],
   [307, 'private', /status 307$/],
   [400, 'bad name', /^bad name$/],
-  [400, 'No valid Session ID', /^SHARE_BROKEN$/],
   [403, 'private', /status 403$/],
   [413, 'too long', /^too long$/],
   [429, 'private', /status 429$/],
@@ -85,9 +86,9 @@ for (const [status, message, expected] of [
       response(status, message && rpc({ id: null, error: { code: 1, message } })),
     )
     await send({ method: 'initialize' })
-    const { id, error, ended } = await send({ id: 2, method: 'ping' })
-    assert.match(ended?.code ?? error.message, expected)
-    assert.ok(ended || id === 2)
+    const { id, error } = await send({ id: 2, method: 'ping' })
+    assert.match(error.message, expected)
+    assert.equal(id, 2)
   })
 
 test('a server without session ids has none that could expire or be deleted', slow, async () => {

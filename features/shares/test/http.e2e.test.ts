@@ -50,12 +50,11 @@ test('each caller has its own session, which is renewed after 404 and deleted at
   for (const client of [bob, eva]) await client.initialize()
   for (const client of [bob, eva]) await client.tool('a')
   expired = 's1'
-  await assert.rejects(bob.tool('b'), /has ended the session/)
-  await bob.tool('c')
+  for (const name of 'bc') assert.equal((await bob.tool(name)).name, name)
   const calls = requests.filter(({ method }) => method === 'tools/call')
   assert.deepEqual(
     calls.map(({ params, headers }) => `${params.name} ${headers['mcp-session-id']}`),
-    ['a s1', 'a s2', 'b s1', 'c s3'],
+    ['a s1', 'a s2', 'b s1', 'b s3', 'c s3'],
   )
   for (const { headers } of calls)
     assert.deepEqual(
@@ -155,8 +154,8 @@ test('every request gets an answer, which tells nothing of the credential or the
 
 test('a call ends if its answer is malformed, or the answer to its question is refused', async () => {
   await using scene = await shareScene()
-  await shareUrl(scene, ({ id, method, params, result }, response) => {
-    if (result !== undefined) return response.writeHead(413).end()
+  await shareUrl(scene, ({ id, method, params }, response) => {
+    if (id === 'q' && method === undefined) return response.writeHead(413).end()
     const message =
       params?.name === 'ask' ? { id: 'q', method: 'ping' } : { id, result: {}, error: {} }
     return (

@@ -6,6 +6,7 @@ import type { Loose } from '@myelin/fixtures/shares/line-client'
 import { VirtualClock } from '@myelin/testkit'
 import { messageBytesMax } from '../src/limits.ts'
 import type { Link } from '../src/link.ts'
+import { messageLines } from '../src/mcp/message-bytes.ts'
 import { cancelled, listen, metaKeys } from '../src/mcp/messages.ts'
 import { RemoteServer } from '../src/mcp/remote-server.ts'
 import { linkPair } from './memory-links.ts'
@@ -20,7 +21,7 @@ function using(t: TestContext) {
   const end = () => {
     const [[link, far], heard] = [linkPair(), [] as Loose[]]
     const read = async () => {
-      for await (const line of link.reader.lines(Infinity)) heard.push(JSON.parse(`${line}`))
+      for await (const line of messageLines(link.reader)) heard.push(JSON.parse(`${line}`))
     }
     read().catch(() => {})
     const say = async (...messages: object[]) => {
@@ -73,6 +74,63 @@ test('a call that is cancelled before there is a connection is never sent', slow
     (await accept()).take().map(({ method }) => method),
     [cancelled, 'ping'],
   )
+})
+
+test('a handshake waits for a share that is away, and keeps its order', slow, async (t) => {
+  const { clock, client, attempts, accept } = using(t)
+  await client.say({ id: 0, method: 'initialize' }, { method: 'notifications/initialized' })
+  await client.say({ id: 1, method: 'tools/call' }, ping(2))
+  for (const code of ['SHARE_BROKEN', 'SHARE_REFUSED', 'SHARE_BUSY', 'FABRIC_UNREACHABLE']) {
+    attempts.shift()!.reject(Object.assign(new Error('away'), { code }))
+    await clock.advance(0)
+    if (code === 'SHARE_BUSY') await client.say({ method: cancelled, params: { requestId: 1 } })
+    await clock.advance(1000)
+  }
+  assert.deepEqual(
+    [client.take(), (await accept()).take().map(({ method }) => method)],
+    [[], ['initialize', 'notifications/initialized', 'ping', cancelled]],
+  )
+})
+
+test('each unsent call waits ten seconds, and is not sent after it has failed', slow, async (t) => {
+  const { clock, client, attempts, accept } = using(t)
+  const failedAfter = async (ms: number) => {
+    await clock.advance(ms)
+    attempts.shift()!.reject(new Error('away'))
+    await clock.advance(0)
+    return client.take().map(({ id, error }) => `${id}: ${error.message}`)
+  }
+  await client.say(ping(1))
+  assert.deepEqual(await failedAfter(9999), [])
+  await client.say(ping(2))
+  assert.match((await failedAfter(1)).join(), /^1: [^,]*away; the call was not sent$/)
+  await clock.advance(1000)
+  assert.deepEqual((await accept()).take(), [{ jsonrpc: '2.0', ...ping(2) }])
+})
+
+test('a break during the repeated handshake fails no call that waits for it', slow, async (t) => {
+  const { clock, client, accept, breakAfter } = using(t)
+  await breakAfter()
+  await client.say(ping(1))
+  await (await accept()).say(closed)
+  await clock.advance(1000)
+  const server = await accept()
+  await server.say({ id: server.take()[0].id, result: greeting })
+  assert.deepEqual(server.take(), [{ jsonrpc: '2.0', ...ping(1) }])
+})
+
+test('a message that is too long fails only its call, in either direction', slow, async (t) => {
+  const { notes, client, accept } = using(t)
+  const server = await accept()
+  const params = { text: 'a'.repeat(messageBytesMax) }
+  await client.say(ping(1), ping(2))
+  await server.say(ping('q'), { result: params, id: 1 }, { method: 'a', params })
+  await server.say({ method: 'a', params, id: 'r' }, { id: 2, result: {} })
+  await client.say({ method: 'a', params }, { result: params, id: 'q' })
+  const outcomes = (heard: Loose[]) => heard.map(({ id, error }) => `${id} ${error?.code ?? 'ok'}`)
+  assert.deepEqual(outcomes(client.take()), ['q ok', '1 -32603', '2 ok'])
+  assert.deepEqual(outcomes(server.take()), ['1 ok', '2 ok', 'r -32600', 'q -32603'])
+  assert.equal(notes.filter((note) => /was dropped/.test(note)).length, 3)
 })
 
 test('an open id, a long message and the 257th call are refused at once', slow, async (t) => {

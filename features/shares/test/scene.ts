@@ -40,12 +40,13 @@ export async function shareScene({ hasHome = false, ...settings }: Loose = {}) {
   const share = (method: string, params: object) =>
     follow(ann, method, { name: 'it', peers: ['bob'], roles: [], ...params })
 
-  function use(agent: NodeAgent = bob) {
+  /** Unless `unsentMs` says otherwise, a call fails at the first refusal. */
+  function use(agent: NodeAgent = bob, unsentMs = 0) {
     const [input, output, stop] = [new PassThrough(), new PassThrough(), new AbortController()]
     const open = async (signal: AbortSignal) =>
       (await at(agent).call('share-connect', { peer: 'ann', name: 'it' }, { signal })).link!
     const parts = { title: 'ann/it', client: pipeLink(input, output), clock, open, note() {} }
-    const ended = new RemoteServer(parts).serve(stop.signal)
+    const ended = new RemoteServer({ ...parts, unsentMs }).serve(stop.signal)
     opened.defer(() => stop.abort())
     return Object.assign(new LineClient(output, input), { ended })
   }

@@ -122,6 +122,36 @@ test(
   },
 )
 
+test('a message above the limit fails only its call, and the server stays', slow, async () => {
+  await using scene = await shareScene()
+  const { events } = await scene.sharePuppet()
+  const client = scene.use()
+  const { pid, answer } = await hold(scene, client)
+  const around = (start: string, end: string) => ({ start: `{"jsonrpc":"2.0",${start}`, end })
+  const flood = (parts: object, id?: string) =>
+    client.request('tools/call', { name: 'flood', arguments: parts }, id)
+  const large = await flood(around('"result":{"id":0,"text":"', '"},"id":"large"}'), 'large')
+  assert.match(large.error.message, /was answered, but a message can have at most 16777216 bytes/)
+  await flood(around('"method":"a","params":{"text":"', '"}}'))
+  await flood(around('"method":"a","params":{"text":"', '"},"id":"q"}'))
+  await flood({ start: 'no message', end: '' })
+  const last = (await seenBy(client)).find(({ id }: { id: unknown }) => id === 'q')
+  assert.equal(last.error.code, -32600)
+  process.kill(pid, 'SIGUSR2')
+  assert.deepEqual([(await answer).result, client.unread], [{ secret: true }, []])
+  assert.equal(events.filter(({ text }) => /was dropped/.test(text)).length, 3)
+})
+
+test('a handshake waits until the share is back', slow, async () => {
+  await using scene = await shareScene()
+  const other = await scene.sharePuppet({ peers: [] })
+  const greeting = scene.use(scene.bob, 30_000).initialize()
+  await eventually(() => other.events.filter(({ event }) => event === 'failed').length > 1)
+  await other.stop()
+  await scene.sharePuppet()
+  assert.equal((await greeting).result.protocolVersion, '2025-06-18')
+})
+
 test('a late answer to a dead server does not pass for one to the next', slow, async () => {
   await using scene = await shareScene()
   await scene.sharePuppet()

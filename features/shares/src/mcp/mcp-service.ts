@@ -8,13 +8,22 @@ import { RecentMap } from '@myelin/base'
 import { ProcessGroups } from '@myelin/command/processes'
 import type { AgentId } from '@myelin/identity'
 import { forPeer } from '../errors.ts'
-import { keepaliveMs, listedMax, messageBytesMax, serverGraceMs, tasksMax } from '../limits.ts'
+import { keepaliveMs, listedMax, serverGraceMs, tasksMax } from '../limits.ts'
 import { writeLine } from '../protocol.ts'
 import type { Connection, Service } from '../service.ts'
-import { HttpSession, type ServerUrl } from './http-session.ts'
-import { closedMethod, encodeMessage, isShortText, notification, parseMessage } from './messages.ts'
+import { HttpServer } from './http-server.ts'
+import type { ServerUrl } from './http-session.ts'
+import { messageLines } from './message-bytes.ts'
+import {
+  closedMethod,
+  encodeMessage,
+  isShortText,
+  type Message,
+  notification,
+  parseMessage,
+} from './messages.ts'
 import { type ServerCommand, startProcess } from './process-server.ts'
-import { ShareFilter } from './share-filter.ts'
+import { type Decision, ShareFilter } from './share-filter.ts'
 import type { ServerListener, ToolServer } from './tool-server.ts'
 
 export interface McpTerms {
@@ -34,7 +43,7 @@ export function mcpService({ server, ...terms }: McpTerms): Service {
   const tasksByPeer = new RecentMap<AgentId, RecentMap<unknown, true>>(listedMax)
   let groups: ProcessGroups | undefined
   const start = (listener: ServerListener) => {
-    if ('url' in server) return new HttpSession(server, listener)
+    if ('url' in server) return new HttpServer(server, listener)
     groups ??= new ProcessGroups(serverGraceMs)
     return startProcess(groups, server, listener)
   }
@@ -92,14 +101,16 @@ async function readCaller(
   filter: ShareFilter,
   server: ToolServer,
 ): Promise<void> {
-  for await (const line of link.reader.lines(messageBytesMax)) {
+  for await (const line of messageLines(link.reader)) {
     // A caller that reads no answers gets no further calls.
     await link.write('')
-    const parsed = parseMessage(line)
-    const { forward, answer } = parsed.ok
-      ? filter.fromCaller(parsed.value)
-      : { answer: parsed.fault }
-    const { method, params } = parsed.ok ? parsed.value : { method: '' }
+    const parsed = Buffer.isBuffer(line) ? parseMessage(line) : line
+    const message = parsed.ok ? parsed.value : parsed.fault
+    const isPassed = parsed.ok || parsed.isAnswer
+    const { forward, answer }: Decision = isPassed
+      ? filter.fromCaller(message)
+      : { answer: message }
+    const { method, params }: Message = isPassed ? message : { method: '' }
     if (method !== undefined && !method.startsWith('notifications/')) {
       const name = isShortText(params?.name) ? params.name : ''
       await audit({ event: forward ? 'called' : 'refused', method, name })

@@ -42,10 +42,16 @@ const { rawJSON, isRawJSON } = JSON as JSON & {
   isRawJSON(value: unknown): value is { readonly rawJSON: string }
 }
 
-/** The fault is an error with the id of the line. It can stand for a malformed answer, so that no call waits for ever. */
-export type Parsed =
-  | Ok<Message>
-  | { readonly ok: false; readonly fault: Message; readonly isAnswer: boolean }
+/** What cannot be passed on. No call may wait for it for ever. */
+export interface Faulty {
+  readonly ok: false
+  /** An error with the id of the line. It stands for an answer, and is the answer to a request. */
+  readonly fault: Message
+  readonly isAnswer: boolean
+  readonly isRequest: boolean
+}
+
+export type Parsed = Ok<Message> | Faulty
 
 export function parseMessage(line: Buffer): Parsed {
   const text = line.toString(isAscii(line) ? 'latin1' : 'utf8')
@@ -63,13 +69,19 @@ export function parseMessage(line: Buffer): Parsed {
   return fault === undefined ? ok(value) : invalid(value, fault)
 }
 
-function invalid(value: unknown, why: string, code: number = errorCodes.request): Parsed {
+export function invalid(value: unknown, why: string, code: number = errorCodes.request): Faulty {
   const { jsonrpc, id, method } = fieldsAt(value)
-  const isAnswer = jsonrpc !== undefined && id !== undefined && method === undefined
-  return { ok: false, fault: failure(id, code, why), isAnswer }
+  const hasId = jsonrpc !== undefined && id !== undefined
+  const [isAnswer, isRequest] = [hasId && method === undefined, hasId && method !== undefined]
+  return { ok: false, fault: failure(id, code, why), isAnswer, isRequest }
 }
 
-function keepDigits(_key: string, value: unknown, context?: { source: string }): unknown {
+/** For the log, about a message of the server. */
+export function droppedNote({ fault }: Faulty): string {
+  return `a message of the tool server was dropped: ${fieldsAt(fault.error).message}`
+}
+
+export function keepDigits(_key: string, value: unknown, context?: { source: string }): unknown {
   return typeof value === 'number' && context && `${value}` !== context.source
     ? rawJSON(context.source)
     : value
@@ -108,6 +120,12 @@ export function notification(method: string, params?: Fields): Message {
 
 export function isRequest({ id, method }: Message): boolean {
   return id !== undefined && method !== undefined
+}
+
+/** The id of the `subscriptions/listen` that this message accepts, if it does. */
+export function acknowledgedId({ method, params }: Message): unknown {
+  const isAcknowledgement = method === 'notifications/subscriptions/acknowledged'
+  return isAcknowledgement ? fieldsAt(params, '_meta')[metaKeys.subscription] : undefined
 }
 
 export function isFields(value: unknown): value is Fields {

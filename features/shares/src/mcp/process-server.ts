@@ -3,9 +3,10 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessGroups } from '@myelin/command/processes'
 import { ShareError } from '../errors.ts'
-import { descriptionBytesMax, messageBytesMax, serverGraceMs } from '../limits.ts'
+import { descriptionBytesMax, serverGraceMs } from '../limits.ts'
 import { pipeLink } from '../link.ts'
-import { encodeMessage } from './messages.ts'
+import { endsLine, messageLines } from './message-bytes.ts'
+import { droppedNote, encodeMessage } from './messages.ts'
 import { isContent, skimMessage } from './skim.ts'
 import type { ServerListener, ToolServer } from './tool-server.ts'
 
@@ -35,11 +36,15 @@ export function startProcess(
       if (line.trim() !== '') listener.log(line.trimEnd().slice(0, descriptionBytesMax))
   }
   const read = async () => {
-    for await (const line of link.reader.lines(messageBytesMax)) {
-      const parsed = skimMessage(line, isContent)
-      if (parsed.ok) await listener.receive(parsed.value, line.at(-1) === 0x0a ? line : undefined)
+    for await (const line of messageLines(link.reader)) {
+      const isWhole = Buffer.isBuffer(line)
+      const parsed = isWhole ? skimMessage(line, isContent) : line
+      if (parsed.ok)
+        await listener.receive(parsed.value, isWhole && endsLine(line) ? line : undefined)
       else if (parsed.isAnswer) await listener.receive(parsed.fault)
-      else log(line.toString())
+      else log(isWhole ? line.toString() : droppedNote(line))
+      // A server that waits for its reader takes no input meanwhile.
+      if (!parsed.ok && parsed.isRequest) link.write(encodeMessage(parsed.fault)).catch(() => {})
     }
     return await Promise.race([exit, grace()])
   }

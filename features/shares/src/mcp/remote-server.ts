@@ -6,23 +6,21 @@ import { backoffBoundMs, type Clock, describeError, type Timer, withDeadline } f
 import { ShareError } from '../errors.ts'
 import * as limits from '../limits.ts'
 import { broken, type Link } from '../link.ts'
+import { endsLine, messageLines, sizeRule } from './message-bytes.ts'
 import {
+  acknowledgedId,
   cancelled,
   closedMethod,
+  droppedNote,
   encodeMessage,
-  errorCodes,
-  failure,
   fieldsAt,
-  type IdKey,
   isRequest,
-  keyOf,
   listen,
   type Message,
-  metaKeys,
 } from './messages.ts'
+import { OpenCalls } from './open-calls.ts'
 import { ServerRequests } from './server-requests.ts'
 import { announcementsOf, SessionMemory } from './session-memory.ts'
-import { duplicateId, tooMany } from './share-filter.ts'
 import { isContent, isToolCall, skimMessage } from './skim.ts'
 
 export interface RemoteServerParts {
@@ -30,32 +28,29 @@ export interface RemoteServerParts {
   readonly title: string
   readonly client: Link
   readonly clock: Clock
+  /** How long a call waits for a connection, in ms. */
+  readonly unsentMs?: number | undefined
   open(signal: AbortSignal): Promise<Link>
   note(text: string): void
-}
-
-interface Call {
-  readonly request: Message
-  isSent?: boolean
-  /** Set for a `subscriptions/listen` that a server has accepted. It stays open after a break. */
-  isAcknowledged?: boolean
 }
 
 /** One connection to the share, from the moment at which it is wanted. */
 interface Attempt {
   readonly ended: AbortController
   link?: Link
-  /** The messages that wait for the repeated handshake. Undefined after it. */
-  waiting: (readonly [message: Message, line?: Buffer | undefined])[] | undefined
+  /** Set after the repeated handshake. */
+  isReady?: boolean
   /** Takes the answer to a repeated request. */
   replayed?: ((answer: Message) => void) | undefined
 }
 
 export class RemoteServer {
   readonly #parts: RemoteServerParts
-  readonly #calls = new Map<IdKey, Call>()
-  readonly #questions = new ServerRequests()
+  readonly #calls = new OpenCalls()
+  readonly #questions = new ServerRequests('myelin')
   readonly #memory = new SessionMemory()
+  /** What has not been sent, in its order. It outlasts the attempts that fail. */
+  #waiting: (readonly [message: Message, line?: Buffer | undefined])[] = []
   #attempt: Attempt | undefined
   #failures = 0
   #retry: Timer | undefined
@@ -82,22 +77,25 @@ export class RemoteServer {
 
   /** Returns false if that would fail a call. */
   disconnectIfIdle(reason: string): boolean {
-    if (this.#calls.values().some((call) => !call.isAcknowledged)) return false
+    if (!this.#calls.isIdle) return false
     if (this.#attempt) this.#broke(this.#attempt, new ShareError('SHARE_BROKEN', reason))
     return true
   }
 
   async #readClient(signal: AbortSignal): Promise<void> {
     const { client, clock } = this.#parts
-    for await (const line of client.reader.lines(limits.refusedBytesMax)) {
+    for await (const line of messageLines(client.reader)) {
       if (signal.aborted) return
-      const parsed = skimMessage(line, isToolCall)
-      if (parsed.ok) this.#fromClient(parsed.value, line)
-      else if (line.toString().trim() !== '') this.#tell(parsed.fault)
+      const isWhole = Buffer.isBuffer(line)
+      const parsed = isWhole ? skimMessage(line, isToolCall) : line
+      if (parsed.ok) this.#fromClient(parsed.value, isWhole && endsLine(line) ? line : undefined)
+      else if (parsed.isAnswer) this.#fromClient(parsed.fault)
+      else if (isWhole ? line.toString().trim() !== '' : parsed.isRequest) this.#tell(parsed.fault)
+      else if (!isWhole) this.#note(`a message of the client was dropped: ${sizeRule}`)
     }
     const answered = new Promise<void>((resolve) => {
       this.#answered = () => {
-        if (this.#calls.values().every(({ request }) => request.method === listen)) resolve()
+        if (this.#calls.onlyListen) resolve()
       }
       this.#answered()
     })
@@ -106,44 +104,30 @@ export class RemoteServer {
     await withDeadline(answered, { clock, signal, timeoutMs: limits.answerMs, progress, what })
   }
 
-  #fromClient(message: Message, line: Buffer): void {
+  #fromClient(message: Message, line?: Buffer): void {
     const { id, method } = message
-    const bound = `a message can have at most ${limits.messageBytesMax} bytes`
-    const tooLong =
-      line.length > limits.messageBytesMax + 1 ? failure(id, errorCodes.request, bound) : undefined
+    const { clock, unsentMs = limits.unsentMs } = this.#parts
     if (method === undefined) {
-      const answer = this.#questions.answer(tooLong ?? message)
+      const answer = this.#questions.answer(message)
       if (answer !== undefined) this.#write(encodeMessage(answer))
       return
     }
-    const refusal = tooLong ?? this.#refusalOf(id)
-    if (refusal !== undefined) {
+    const refusal = id !== undefined && this.#calls.add(message, clock.monotonicMs() + unsentMs)
+    if (refusal) {
       this.#tell(refusal)
       return
     }
-    if (id !== undefined) {
-      this.#calls.set(keyOf(id), { request: message })
-      this.#connect()
-    }
-    if (method === cancelled) this.#calls.delete(keyOf(message.params?.requestId))
+    if (id !== undefined) this.#connect()
+    if (method === cancelled) this.#calls.delete(message.params?.requestId)
     if (method === 'notifications/initialized') this.#memory.initialized = message
-    const whole = line.at(-1) === 0x0a ? line : undefined
-    if (this.#attempt?.waiting) this.#attempt.waiting.push([message, whole])
-    else this.#send(message, whole)
-  }
-
-  #refusalOf(id: unknown): Message | undefined {
-    if (id === undefined) return undefined
-    if (this.#calls.has(keyOf(id))) return failure(id, ...duplicateId)
-    return this.#calls.size >= limits.openRequestsMax ? failure(id, ...tooMany) : undefined
+    if (this.#attempt?.isReady) this.#send(message, line)
+    else if (this.#attempt || !this.#calls.isIdle) this.#waiting.push([message, line])
   }
 
   #send(message: Message, line: Buffer | string = encodeMessage(message)): void {
-    if (isRequest(message)) {
-      const call = this.#calls.get(keyOf(message.id))
-      if (call?.request !== message) return
-      call.isSent = true
-    }
+    if (!this.#calls.isWanted(message)) return
+    const call = this.#calls.get(message.id)
+    if (call !== undefined) call.isSent = true
     this.#write(line)
   }
 
@@ -156,14 +140,14 @@ export class RemoteServer {
     this.#parts.client.write(encodeMessage(message)).catch(() => {})
   }
 
+  #note(text: string): void {
+    this.#parts.note(`${this.#parts.title}: ${text}`)
+  }
+
   #connect(): void {
     if (this.#attempt !== undefined) return
     this.#retry?.cancel()
-    const listens = [...this.#calls.values()].filter((call) => call.isAcknowledged)
-    const attempt: Attempt = {
-      ended: new AbortController(),
-      waiting: listens.map(({ request }) => [request]),
-    }
+    const attempt: Attempt = { ended: new AbortController() }
     this.#attempt = attempt
     this.#run(attempt).catch((error: unknown) => this.#broke(attempt, error))
   }
@@ -177,43 +161,57 @@ export class RemoteServer {
   }
 
   async #replay(attempt: Attempt): Promise<void> {
-    const { handshake, initialized, settings } = this.#memory
-    const { clock, note, title } = this.#parts
     const { signal } = attempt.ended
-    const repeat = (request: Message, number: number) => {
-      const answer = new Promise<Message>((resolve) => {
-        attempt.replayed = resolve
-      })
-      this.#write(encodeMessage({ ...request, id: `myelin-replay-${number}` }))
-      return withDeadline(answer, { clock, signal, timeoutMs: limits.answerMs, what: 'the server' })
+    const limit = {
+      clock: this.#parts.clock,
+      signal,
+      timeoutMs: limits.answerMs,
+      what: 'the server',
     }
-    if (handshake !== undefined) {
-      const { protocolVersion } = fieldsAt(await repeat(handshake.request, 0), 'result')
-      if (protocolVersion !== handshake.result.protocolVersion)
-        throw new ShareError('SHARE_FAILED', 'the tool server has not accepted the handshake again')
-      if (initialized !== undefined) this.#write(encodeMessage(initialized))
-      for (const [at, request] of settings.entries())
-        if ((await repeat(request, at + 1)).error !== undefined)
-          note(`${title}: the new server has refused an earlier ${request.method}`)
-      for (const message of this.#memory.announcements) this.#tell(message)
-    }
+    let told: Message | undefined
+    await this.#memory.replay({
+      ask: (request) => {
+        const answer = Promise.withResolvers<Message>()
+        attempt.replayed = answer.resolve
+        this.#write(encodeMessage(request))
+        return withDeadline(answer.promise, limit)
+      },
+      tell: (message) => {
+        told = message
+        this.#send(message)
+      },
+      note: (text) => this.#note(text),
+    })
     signal.throwIfAborted()
-    for (const waiting of attempt.waiting ?? []) this.#send(...waiting)
-    attempt.waiting = attempt.replayed = undefined
+    if (this.#memory.handshake) for (const one of this.#memory.announcements) this.#tell(one)
+    for (const request of this.#calls.subscriptions) this.#send(request)
+    for (const waiting of this.#waiting.splice(0)) if (waiting[0] !== told) this.#send(...waiting)
+    attempt.replayed = undefined
+    attempt.isReady = true
   }
 
   async #readServer(link: Link, attempt: Attempt): Promise<never> {
-    for await (const line of link.reader.lines(limits.messageBytesMax)) {
-      if (line.length === 1) continue
-      const parsed = skimMessage(line, isContent)
-      if (!parsed.ok || line.at(-1) !== 0x0a || attempt.ended.signal.aborted) break
-      const message = parsed.value
+    for await (const line of messageLines(link.reader)) {
+      const isWhole = Buffer.isBuffer(line)
+      if (attempt.ended.signal.aborted || (isWhole && !endsLine(line))) break
+      if (isWhole && line.length === 1) continue
+      // A message can grow beyond the limit when the owner encodes it anew.
+      const parsed = isWhole ? skimMessage(line, isContent) : line
+      if (!parsed.ok && !parsed.isAnswer) {
+        if (parsed.isRequest) this.#write(encodeMessage(parsed.fault))
+        else if (isWhole) break
+        this.#note(droppedNote(parsed))
+        continue
+      }
+      const message = parsed.ok ? parsed.value : parsed.fault
+      const same = parsed.ok && isWhole && line
       if (message.method === closedMethod)
         throw new ShareError('SHARE_BROKEN', `${message.params?.reason}`)
       if (message.method === undefined && attempt.replayed) attempt.replayed(message)
       else
         for (const shown of this.#fromServer(message))
-          if (shown) await this.#parts.client.write(shown === message ? line : encodeMessage(shown))
+          if (shown)
+            await this.#parts.client.write((shown === message && same) || encodeMessage(shown))
       this.#answered?.()
     }
     throw broken()
@@ -224,17 +222,17 @@ export class RemoteServer {
     const { id, method, params, result } = message
     if (isRequest(message)) return [this.#questions.ask(message)]
     if (method === undefined) {
-      const call = this.#calls.get(keyOf(id))
+      const call = this.#calls.get(id)
       if (call === undefined) return []
-      this.#calls.delete(keyOf(id))
+      this.#calls.delete(id)
       this.#failures = 0
       if (result !== undefined) this.#memory.succeeded(call.request, fieldsAt(result))
     } else if (method === cancelled) {
-      const key = keyOf(params?.requestId)
+      const key = params?.requestId
       if (this.#calls.get(key)?.request.method !== listen) return [this.#questions.cancel(message)]
       this.#calls.delete(key)
-    } else if (method === 'notifications/subscriptions/acknowledged') {
-      const call = this.#calls.get(keyOf(fieldsAt(params, '_meta')[metaKeys.subscription]))
+    } else {
+      const call = this.#calls.get(acknowledgedId(message))
       if (call?.isAcknowledged) return announcementsOf(params ?? {})
       if (call?.request.method === listen) call.isAcknowledged = true
     }
@@ -250,18 +248,16 @@ export class RemoteServer {
     this.#attempt = undefined
     if (this.#failures++ === 0) note(reason)
     for (const message of this.#questions.cancelAll(reason)) this.#tell(message)
-    for (const [key, { request, isSent, isAcknowledged }] of this.#calls) {
-      if (isAcknowledged) continue
-      const outcome = isSent
-        ? 'the call may have run, and is not repeated'
-        : 'the call was not sent'
-      this.#tell(failure(request.id, errorCodes.carrier, `${reason}; ${outcome}`))
-      this.#calls.delete(key)
-    }
+    // A server that has refused the handshake would refuse it again.
+    const nowMs = Object(error).code === 'SHARE_FAILED' ? Infinity : clock.monotonicMs()
+    for (const message of this.#calls.fail(reason, nowMs)) this.#tell(message)
+    const { isIdle, isEmpty } = this.#calls
+    this.#waiting = isIdle ? [] : this.#waiting.filter(([one]) => this.#calls.isWanted(one))
     this.#answered?.()
     // A client that only waits for changes makes no call that would connect again.
-    if (this.#calls.size === 0 && !this.#memory.hasSubscriptions) return
-    const delayMs = backoffBoundMs(this.#failures, limits.reconnectBackoff)
-    this.#retry = clock.setTimer(delayMs, () => this.#connect())
+    if (isEmpty && !this.#memory.hasSubscriptions) return
+    const backoff = isIdle ? limits.reconnectBackoff : limits.unsentBackoff
+    const delayMs = backoffBoundMs(this.#failures, backoff)
+    this.#retry = clock.setTimer(delayMs, () => this.#connect(), { keepsAlive: !isIdle })
   }
 }

@@ -8,14 +8,20 @@ export class ServerRequests {
   /** By the key of the id that the client knows. */
   readonly #open = new Map<IdKey, { readonly id: unknown; readonly shown: unknown }>()
   readonly #stale = new Set<IdKey>()
+  readonly #prefix: string
   #renamed = 0
+
+  /** Both sides of a share can rename a request, so each has its own prefix for the new ids. */
+  constructor(prefix: string) {
+    this.#prefix = prefix
+  }
 
   /** Returns the request for the client, with another id only if the client may still answer its own. */
   ask(request: Message): Message | undefined {
     if (this.#open.size >= openRequestsMax) return undefined
     const { id } = request
     const isTaken = this.#stale.has(keyOf(id)) || this.#stale.size >= openRequestsMax
-    const shown = isTaken ? `myelin-${++this.#renamed}` : id
+    const shown = isTaken ? `${this.#prefix}-${++this.#renamed}` : id
     this.#open.set(keyOf(shown), { id, shown })
     return isTaken ? { ...request, id: shown } : request
   }

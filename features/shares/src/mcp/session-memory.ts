@@ -1,8 +1,16 @@
 // What a client has told its server once, and what a new server therefore has to be told again. Pure.
 
+import { ShareError } from '../errors.ts'
 import { type Fields, fieldsAt, type Message, metaKeys, notification } from './messages.ts'
 
 const lists = ['tools', 'prompts', 'resources'] as const
+
+export interface NewServer {
+  /** Returns the answer. */
+  ask(request: Message): Promise<Message>
+  tell(notification: Message): Promise<void> | void
+  note(text: string): void
+}
 
 export class SessionMemory {
   /** Undefined before a handshake has succeeded, and in revision 2026-07-28. */
@@ -10,11 +18,6 @@ export class SessionMemory {
   initialized: Message | undefined
   #logLevel: Message | undefined
   readonly #subscriptions = new Map<unknown, Message>()
-
-  /** The requests that follow the handshake. */
-  get settings(): readonly Message[] {
-    return [...(this.#logLevel ? [this.#logLevel] : []), ...this.#subscriptions.values()]
-  }
 
   get hasSubscriptions(): boolean {
     return this.#subscriptions.size > 0
@@ -25,6 +28,22 @@ export class SessionMemory {
     const capabilities = fieldsAt(this.handshake?.result, 'capabilities')
     const changed = lists.filter((list) => fieldsAt(capabilities, list).listChanged)
     return announce(changed, [...this.#subscriptions.keys()])
+  }
+
+  /** Throws `SHARE_FAILED` unless the new server agrees to the same revision. */
+  async replay({ ask, tell, note }: NewServer): Promise<void> {
+    const { handshake, initialized } = this
+    if (handshake === undefined) return
+    const settings = [...(this.#logLevel ? [this.#logLevel] : []), ...this.#subscriptions.values()]
+    const repeat = (request: Message, number: number): Promise<Message> =>
+      ask({ ...request, id: `myelin-replay-${number}` })
+    const { protocolVersion } = fieldsAt(await repeat(handshake.request, 0), 'result')
+    if (protocolVersion !== handshake.result.protocolVersion)
+      throw new ShareError('SHARE_FAILED', 'the tool server has not accepted the handshake again')
+    if (initialized !== undefined) await tell(initialized)
+    for (const [at, request] of settings.entries())
+      if ((await repeat(request, at + 1)).error !== undefined)
+        note(`the new server has refused an earlier ${request.method}`)
   }
 
   succeeded(request: Message, result: Fields): void {
