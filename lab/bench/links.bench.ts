@@ -1,14 +1,12 @@
 // Agents in two network namespaces, with default settings and the calls of the guides: requests over
 // a wide-area link (R058) and an edge link (R059), and small messages over one TCP connection (R060).
 
-import { execFileSync } from 'node:child_process'
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openTeam } from './agents/team.ts'
 import { type Bench, type BenchOptions, type Contest, costOf, defineBench } from './harness.ts'
+import { replaceWire, run } from './links/slow-wire.ts'
 import type { LinkQuality } from './lossy/carry.ts'
 import type { Host, Hosts } from './peers/host.ts'
-import { LineProgram } from './peers/line-program.ts'
 import { temporaryFolder } from './peers/temporary.ts'
 
 interface Scene {
@@ -52,7 +50,7 @@ async function requests(
   { lessMs, atMost }: { readonly lessMs: number; readonly atMost: number },
 ): Promise<Contest> {
   const { title, hosts, turnMs, opened } = scene
-  await replaceWire(scene, link)
+  await replaceWire(hosts, link, opened)
   const traffic = { call: 'request', size: 1024 } as const
   const stage = { hosts, folder: temporaryFolder(), traffic }
   const team = opened.use(await openTeam({ product: 'myelin' }, stage))
@@ -65,20 +63,6 @@ async function requests(
   }
   const metrics = [{ metric: title, unit: 'ms', goals: [{ atMost }] }]
   return { title, metrics, contenders: [{ name: 'myelin', sample }] }
-}
-
-async function replaceWire({ hosts, opened }: Scene, link: LinkQuality): Promise<void> {
-  const script = join(import.meta.dirname, 'links/delay.ts')
-  const words = ['--conditions=@myelin/source', script, JSON.stringify(link)]
-  const delay = opened.use(new LineProgram(...hosts.near.command(process.execPath, words)))
-  await delay.next()
-  run(hosts.near, 'ip', 'link delete wire')
-  run(hosts.near, 'ip', `link set far netns ${run(hosts.far, 'ip', 'netns identify')}`)
-  for (const end of ['near', 'far'] as const) {
-    run(hosts[end], 'ip', `address add ${hosts[end].address}/24 dev ${end}`)
-    run(hosts[end], 'ip', `link set ${end} up`)
-  }
-  await delay.ask('up')
 }
 
 async function messages({ title, hosts, turnMs, opened }: Scene): Promise<Contest> {
@@ -102,8 +86,4 @@ function receivedBytes(host: Host): number {
   const counts = listed.match(/(?<=bytes_received:)\d+/g) ?? []
   if (counts.length !== 1) throw new Error(`the agents have ${counts.length} TCP connections`)
   return Number(counts[0])
-}
-
-function run(host: Host, program: string, words: string): string {
-  return execFileSync(...host.command(program, words.split(' ')), { encoding: 'utf8' }).trim()
 }

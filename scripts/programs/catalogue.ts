@@ -58,6 +58,7 @@ export const fromDebian: readonly Server[] = [
   { package: 'systemd', program: 'systemd-analyze', for: 'the file of a service' },
   { package: 'libjavascriptcoregtk-4.0-bin', program: 'jsc', for: 'agents in the engine of iOS' },
   { package: 'openssh-server', program: 'sshd', for: 'files beside scp' },
+  { package: 'rsync', program: 'rsync', for: 'small files beside rsync' },
   { package: 'procps', program: 'ps', for: 'the runner' },
   { package: 'zsh', program: 'zsh', for: 'completion' },
   {

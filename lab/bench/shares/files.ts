@@ -7,6 +7,7 @@ import { Networks } from '@myelin/fixtures/networks/namespaces'
 import { eventually } from '@myelin/testkit'
 import type { Contest } from '../harness.ts'
 import { Daemons, timeMs } from './daemons.ts'
+import { startSshd } from './sshd.ts'
 
 const host = '10.0.1.1'
 
@@ -26,7 +27,8 @@ export async function* fileContests(bytes: number): AsyncGenerator<Contest> {
   for (let made = 0; made < bytes; made += block.length)
     fs.appendFileSync(at('file'), randomFillSync(block))
   const send = daemons.myelin('bob', 'file send ann file')
-  const scp = await startSshd(daemons)
+  const ssh = await startSshd(daemons)
+  const scp = [...daemons.prefixes.bob, 'scp', ...ssh, 'file', `${host}:${at('in/scp')}/`]
   /** No turn pays for the writes of the one before. */
   const clear = () => daemons.run(['sh', '-c', 'cmp file in/*/file && rm -r in/* && sync -f .'])
   const rateOf = async (command: readonly string[]): Promise<number[]> => {
@@ -83,34 +85,4 @@ function peakMb({ agents }: Daemons): number {
   return Math.max(
     ...statuses.map((status) => Number(/VmHWM:\s*(\d+)/.exec(status)?.[1]) * 0.001024),
   )
-}
-
-/** Returns the command that copies the file. */
-async function startSshd(daemons: Daemons): Promise<string[]> {
-  const { folder, prefixes } = daemons
-  const options = (...all: string[]): string[] => all.flatMap((option) => ['-o', option])
-  await daemons.run(['ssh-keygen', '-qt', 'ed25519', '-N', '', '-f', 'key'])
-  fs.mkdirSync('/run/sshd', { recursive: true })
-  const sshd = ['/usr/sbin/sshd', '-De', '-f', '/dev/null', '-h', join(folder, 'key')]
-  const keys = options(
-    `AuthorizedKeysFile=${folder}/key.pub`,
-    'StrictModes=no',
-    'PasswordAuthentication=no',
-  )
-  await daemons.start(
-    [...prefixes.ann, ...sshd, ...keys, ...options('PidFile=none', 'Subsystem=sftp internal-sftp')],
-    /listening/,
-  )
-  const trust = options('StrictHostKeyChecking=accept-new', `UserKnownHostsFile=${folder}/hosts`)
-  return [
-    ...prefixes.bob,
-    'scp',
-    '-BF',
-    'none',
-    '-i',
-    'key',
-    ...trust,
-    'file',
-    `${host}:${folder}/in/scp/`,
-  ]
 }
