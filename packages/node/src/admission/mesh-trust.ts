@@ -70,7 +70,8 @@ export class MeshTrust implements Disposable {
     if (!membership.ok) return
     const { roles, expiresMs } = membership.value
     const before = trust.get(agent)
-    if (before?.expiresMs === expiresMs) return
+    // Two sessions of one agent may show different passes. Each change makes all sessions be judged again.
+    if ((before?.expiresMs ?? 0) >= expiresMs) return
     trust.lend({ agent, roles, source: 'mesh', addedMs: before?.addedMs ?? nowMs, expiresMs })
     if (before === undefined)
       log.record({ kind: 'agent-joined', severity: 'info', agent, detail: 'by its mesh pass' })

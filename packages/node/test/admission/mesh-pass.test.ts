@@ -143,3 +143,24 @@ test('trust ends with the pass, whichever ends first', async () => {
   await clock.advance(4000)
   assert.deepEqual(left(), [false, false])
 })
+
+test('two passes of one member change its trust once, however often they are judged', async () => {
+  const clock = new VirtualClock()
+  const [trust, mesh] = [await TrustStore.open(memoryStore()), MeshKey.generate(systemRandom)]
+  const log = new SecurityLog(clock, silentLogger)
+  const [{ agent: self }, keys] = [0, 1].map(() => AgentKeys.generate(systemRandom)) as [
+    AgentKeys,
+    AgentKeys,
+  ]
+  using members = new MeshTrust({ key: mesh, self, roles: [], trust, clock, log })
+  const [nowMs, staticKey] = [clock.wallMs(), keys.staticKey.publicKey]
+  const records = [1000, 2000].map((lifeMs) => {
+    const pass = mesh.issue(keys.agent, { roles: ['member'], expiresMs: nowMs + lifeMs })
+    return createPeerRecord(keys, { sequence: lifeMs, nowMs, staticKey, pass })
+  })
+  const lives = [...records, ...records].map((record) => {
+    members.admit(record)
+    return trust.get(keys.agent)!.expiresMs! - nowMs
+  })
+  assert.deepEqual(lives, [1000, 2000, 2000, 2000])
+})
