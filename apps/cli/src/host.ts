@@ -12,14 +12,18 @@ export type CliHost = CommandHost & PartsOf<BuiltInFeature, 'commandHost'>
 export function cliHost(environment: Readonly<Record<string, string | undefined>>): CliHost {
   /** Each choice is read once, so that its passphrase and its warnings do not come twice. */
   const loaded = new WeakMap<AgentChoice, Promise<AgentSettings>>()
+  const load = async (options: AgentChoice) => {
+    const request = { options, environment }
+    if (options.callsPeer) await (await import('./agent/first-agent.ts')).createFirstAgent(request)
+    return await (await import('./agent/agent-home.ts')).loadAgentSettings(request)
+  }
   const settingsOf = async (options: AgentChoice) => {
-    const { loadAgentSettings } = await import('./agent/agent-home.ts')
-    const settings = loaded.get(options) ?? loadAgentSettings({ options, environment })
+    const settings = loaded.get(options) ?? load(options)
     loaded.set(options, settings)
     return await settings
   }
   const opener =
-    (way: 'openAgentControl' | 'openDaemonControl') =>
+    (way: 'openCallerControl' | 'openDaemonControl') =>
     async <Methods extends MethodTypes<Methods>>(options: AgentChoice) => {
       const open = (await import('./agent/agent-control.ts'))[way]
       const control: unknown = await open(await settingsOf(options))
@@ -27,13 +31,14 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       return control as AgentCalls<Methods>
     }
   return {
-    openAgent: opener('openAgentControl'),
+    openAgent: opener('openCallerControl'),
     openDaemon: opener('openDaemonControl'),
     givenSetting: async (options, name) => (await settingsOf(options)).given?.(name),
     messageBytesMax: async (options) =>
       (await settingsOf(options)).configuration.limits.messageBytesMax,
     userFolder,
     controlSocket,
+    homeOf: async (options) => (await settingsOf(options)).home,
     socketOf: async (options) => controlSocket((await settingsOf(options)).home),
     callsOf: async (agent) =>
       (await (await import('./agent/agent-control.ts')).ownControl(agent as never)) as never,

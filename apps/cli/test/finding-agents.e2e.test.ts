@@ -43,7 +43,7 @@ test(
       const { code, stderr } = await run(...words)
       assert.deepEqual([code, /using the agent bob/.test(stderr)], [0, true], stderr)
     }
-    assert.match((await run('up')).stderr, /myelin up --mesh --home \S+agents\/1 --name bob$/m)
+    assert.match((await run('status')).stdout, /myelin up --mesh --home \S+agents\/1$/m)
     assert.match((await run('logs')).stderr, /only while it runs/)
     const { stdout } = await run('restore', 'saved')
     assert.match(stdout, /myelin up --mesh --home \S+\.myelin --name bob$/m)

@@ -5,6 +5,8 @@ export interface AgentChoice {
   readonly home: string | undefined
   readonly config: readonly string[]
   readonly set: readonly string[]
+  /** If so, a user who has a mesh key but no agent gets one. */
+  readonly callsPeer?: boolean
 }
 
 /** The parameters and the result of each method of an agent's control socket. */

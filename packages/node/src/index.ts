@@ -124,8 +124,10 @@ export { type PrivateAgentOptions, servePrivately } from './daemon/private-agent
 export { progressTopic, shareProgress } from './daemon/shared-progress.ts'
 export {
   keepUserName,
+  markUnnamed,
   runningUserHome,
   takeUserHome,
+  takeUserHomeForUp,
   type UserAgent,
   type UserHome,
   userAgents,

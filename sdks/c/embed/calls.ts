@@ -131,6 +131,7 @@ function callOf(app: AppAgent, own: Pick<CallBasics, 'signal' | 'connection' | '
     peers: {
       // By its id, a member of a group or vault need not be an agent that this one has joined.
       target: (written) => names.named(written),
+      find: async (written) => names.named(written),
       member: (written) =>
         written === agent.id || written === agent.name ? agent.id : names.named(written),
       any: (written) => names.identify(written),

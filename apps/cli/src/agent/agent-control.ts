@@ -6,7 +6,7 @@ import { usageError } from '@myelin/command'
 import { NodeError } from '@myelin/feature'
 import type { Configuration, Control, ControlMethods, NodeAgent } from '@myelin/node'
 import { builtInFeatures } from '@myelin/node/features'
-import { type AgentSettings, upCommand } from './agent-home.ts'
+import { type AgentSettings, upCommand, withOwnMesh } from './agent-home.ts'
 import { unlessEndless } from './idle-wait.ts'
 
 export type AgentControl = AgentCalls<ControlMethods>
@@ -23,15 +23,30 @@ export async function openDaemonControl(settings: AgentSettings): Promise<AgentC
   return wrap(control, { isDaemon: true, up, close: async () => {} })
 }
 
-/** Connects to the daemon of the home, or opens the home itself. */
+/** Connects to the daemon of the home, or opens the home itself and looks for no peer. */
 export async function openAgentControl(settings: AgentSettings): Promise<AgentControl> {
+  return (await runningControl(settings)) ?? (await openHome(withoutDiscovery(settings)))
+}
+
+/** The same for a command that may call peers. An agent of a mesh finds and admits its members. */
+export async function openCallerControl(settings: AgentSettings): Promise<AgentControl> {
+  if (settings.meshStart === undefined) return await openAgentControl(settings)
+  return (await runningControl(settings)) ?? (await openHome(await withOwnMesh(settings)))
+}
+
+/** Undefined if no daemon is running. */
+export async function runningControl(settings: AgentSettings): Promise<AgentControl | undefined> {
   try {
     return await openDaemonControl(settings)
   } catch (error) {
-    if (!(error instanceof MyelinError) || error.code !== 'NODE_DAEMON_ABSENT') throw error
+    if (error instanceof MyelinError && error.code === 'NODE_DAEMON_ABSENT') return undefined
+    throw error
   }
+}
+
+export function withoutDiscovery(settings: AgentSettings): AgentSettings {
   const discovery = { ...settings.configuration.discovery, use: ['static'] as const }
-  return await openHome({ ...settings, configuration: { ...settings.configuration, discovery } })
+  return { ...settings, configuration: { ...settings.configuration, discovery } }
 }
 
 /** Opens the home itself for one call. `begin` runs before the call. */

@@ -1,6 +1,7 @@
 // Runs the daemon for `up` and `listen`: its log, its first line and its orderly end.
 
 import { realpathSync, statSync } from 'node:fs'
+import { describeError } from '@myelin/base'
 import type { OptionSpecs } from '@myelin/command'
 import { alignColumns, type Output, printable } from '@myelin/command'
 import type { Configuration, DaemonOptions, LogStream, NodeAgent } from '@myelin/node'
@@ -124,6 +125,10 @@ export async function runDaemon(settings: AgentSettings, run: DaemonRun): Promis
   const count = (error: unknown) => daemon.agent.security.log.record(containedFault('task', error))
   process.on('uncaughtExceptionMonitor', count)
   using _counting = { [Symbol.dispose]: () => void process.off('uncaughtExceptionMonitor', count) }
+  // An agent also runs on a disk that is full or read-only.
+  await settings.noteStart?.().catch((error: unknown) => {
+    logger.log('warn', 'start-not-noted', { reason: describeError(error) })
+  })
   if (isRead) for (const line of openingLines(daemon.agent, settings.home)) output.note(line)
   else showStart(output, daemon.agent, settings.home)
   run.started?.()

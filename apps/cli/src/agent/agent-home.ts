@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { shellWord } from '@myelin/base'
+import { redactAddresses, shellWord } from '@myelin/base'
 import { CliError, homeByDefault } from '@myelin/command'
 import type { Configuration, UserAgent } from '@myelin/node'
 import {
@@ -12,7 +12,9 @@ import {
   isGiven,
   loadEffectiveConfiguration,
 } from '../configuration/configuration.ts'
-import { findMachineAgent, type MachineSearch, meaningLine, meshStart } from './machine-agent.ts'
+import { findMachineAgent, type MachineSearch, meaningLine } from './machine-agent.ts'
+import { loadMeshConfiguration } from './mesh-configuration.ts'
+import { type MeshStart, meshWords, readMeshStart } from './mesh-start.ts'
 
 /** The log in the home of an agent that has no terminal. */
 export const backgroundLogName = 'agent.log'
@@ -29,7 +31,7 @@ export interface AgentSettings {
   readonly home: string
   readonly passphrase: string | undefined
   /** True if no home was named, and this is the home of an agent of this machine. */
-  readonly isAnyRunning?: boolean
+  readonly isFound?: boolean
   /** True if a command in this folder finds this home without `--home`. */
   readonly isOfFolder?: boolean
   /** True if the home lies in the user's data folder, whose agents run with `--mesh`. */
@@ -40,26 +42,28 @@ export interface AgentSettings {
   readonly isLogWished: boolean
   /** The value of a setting, if a flag, a variable or a file of `--config` has set it. */
   readonly given?: (path: string) => unknown
+  /** Set if the agent belongs to a mesh: it is in the data folder, or last ran with `--mesh`. */
+  readonly meshStart?: MeshStart | undefined
+  /** Reads the configuration with that mesh. */
+  readonly loadInMesh?: (() => Promise<Configuration>) | undefined
+  /** Set if `configuration` has a mesh. It reads that configuration again. */
+  readonly readAgain?: () => Promise<Configuration>
+  /** Notes in the home how the agent runs. It is called when the agent has started. */
+  readonly noteStart?: () => Promise<void>
 }
 
 /** Throws `CLI_HOME` if there is no agent. */
 export async function findAgentHome(
   request: AgentRequest,
 ): Promise<{ readonly home: string; readonly ofMachine: UserAgent | undefined }> {
-  const { isAgentHome, userAgents } = await import('@myelin/node')
+  const { isAgentHome } = await import('@myelin/node')
   const named = await namedHome(request)
   const ofMachine = named === undefined ? await findMachineAgent(request) : undefined
   const home = named ?? ofMachine?.path
   if (home === undefined) {
     const mend =
       'run "myelin init" to create one, start one with "myelin up --mesh", or name a home with --home'
-    const stopped = userAgents().map(({ path, name }) => `  ${meshStart(path, name)}`)
-    const starts =
-      stopped.length === 0 ? [] : ['Or start a stopped agent of this machine:', ...stopped]
-    throw new CliError(
-      'CLI_HOME',
-      [`there is no agent in this folder; ${mend}`, ...starts].join('\n'),
-    )
+    throw new CliError('CLI_HOME', `there is no agent in this folder; ${mend}`)
   }
   if (!isAgentHome(home)) {
     const inner = join(home, homeByDefault)
@@ -92,13 +96,24 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
   const { recordPath, settingAt } = await import('@myelin/node/requirements')
   const { name, path } = ofMachine ?? userAgents().find((one) => one.path === resolve(home)) ?? {}
   const isNamed = name === undefined || isGiven(loaded, 'name')
+  const isOfMachine = path !== undefined
+  const earlier = readMeshStart(home) ?? (isOfMachine ? {} : undefined)
+  const isOverruled = isGiven(loaded, 'mesh.admission') || isGiven(loaded, 'mesh.isOn')
+  const meshStart = isOverruled ? undefined : earlier
+  const loadInMesh = async (): Promise<Configuration> => {
+    const place = { home, isBeside: ofMachine !== undefined, earlier: meshStart ?? {} }
+    const inMesh = (await loadMeshConfiguration({ ...request, flags }, place)).value
+    return isNamed ? inMesh : { ...inMesh, name }
+  }
   return {
     configuration: isNamed ? value : { ...value, name },
-    isOfMachine: path !== undefined,
+    meshStart,
+    loadInMesh: meshStart && loadInMesh,
+    isOfMachine,
     home,
     passphrase: passphraseOf(environment),
     files,
-    isAnyRunning: ofMachine !== undefined,
+    isFound: ofMachine !== undefined,
     isOfFolder: ofMachine === undefined && options.home === undefined,
     isLogWished: isGiven(loaded, 'log.level'),
     given: (setting) => {
@@ -111,6 +126,13 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
   }
 }
 
+/** The settings with which a command starts the agent by itself. */
+export async function withOwnMesh(settings: AgentSettings): Promise<AgentSettings> {
+  const { loadInMesh } = settings
+  if (loadInMesh === undefined) return settings
+  return { ...settings, configuration: await loadInMesh(), readAgain: loadInMesh }
+}
+
 /** What a command in an advice needs at its end to mean the same agent. */
 export function homeOption({ home, isOfFolder }: AgentSettings): string {
   return isOfFolder === true ? '' : ` --home ${shellWord(home)}`
@@ -118,7 +140,15 @@ export function homeOption({ home, isOfFolder }: AgentSettings): string {
 
 /** The command that starts the same agent, for an advice. */
 export function upCommand(settings: AgentSettings): string {
-  return `myelin up${settings.isOfMachine === true ? ' --mesh' : ''}${homeOption(settings)}`
+  const words = ['myelin', 'up', ...startWords(settings).map(redactAddresses).map(shellWord)]
+  return `${words.join(' ')}${homeOption(settings)}`
+}
+
+/** The options that give the agent its mesh. A home in the data folder knows its name. */
+export function startWords({ meshStart, isOfMachine }: AgentSettings): string[] {
+  if (meshStart === undefined) return []
+  const { name: _, ...unnamed } = meshStart
+  return meshWords(isOfMachine === true ? unnamed : meshStart)
 }
 
 /** MYELIN_PASSPHRASE. An empty value counts as not set. */

@@ -5,18 +5,16 @@ import { CliError, printable } from '@myelin/command'
 import type { UserAgent } from '@myelin/node'
 
 export interface MachineSearch {
-  /**
-   * A running agent comes first, then the background agent, then those of `--mesh`. Commands that
-   * would start a stopped one without its mesh take only a `running` one.
-   */
-  readonly finds?: 'running'
   /** The command cannot be taken back, so it refuses to choose among several agents. */
   readonly mustBeSure?: boolean
 }
 
-/** Throws `CLI_HOME` if the command must be sure and cannot. */
+/**
+ * A running agent comes first, then the background agent, then those of `--mesh`. Throws `CLI_HOME`
+ * if the command must be sure and cannot.
+ */
 export async function findMachineAgent(search: MachineSearch): Promise<UserAgent | undefined> {
-  const { finds, mustBeSure = false } = search
+  const { mustBeSure = false } = search
   const { runningUserHome, userAgents } = await import('@myelin/node')
   const all = userAgents()
   const running: UserAgent[] = []
@@ -24,7 +22,7 @@ export async function findMachineAgent(search: MachineSearch): Promise<UserAgent
     running.push(...all.filter(({ path }) => path === home))
     home = mustBeSure ? await runningUserHome(home) : undefined
   }
-  const resting = finds === 'running' ? [] : all.toSorted((a, b) => +b.isHost - +a.isHost)
+  const resting = all.toSorted((a, b) => +b.isHost - +a.isHost)
   const found = running.length > 0 ? running : resting
   if (!mustBeSure || found.length <= 1) return found[0]
   const lines = found.map(

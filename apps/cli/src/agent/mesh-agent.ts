@@ -2,21 +2,17 @@
 
 import type { OptionSpecs } from '@myelin/command'
 import { homeByDefault } from '@myelin/command'
-import type { Configuration } from '@myelin/node'
-import { userFolder } from '@myelin/node/control/place'
-import { builtInFeatures } from '@myelin/node/features'
-import {
-  type ConfigurationRequest,
-  type EffectiveConfiguration,
-  isGiven,
-  loadEffectiveConfiguration,
-} from '../configuration/configuration.ts'
+import { isGiven, loadEffectiveConfiguration } from '../configuration/configuration.ts'
 import {
   type AgentRequest,
   type AgentSettings,
   loadAgentSettings,
   passphraseOf,
+  withOwnMesh,
 } from './agent-home.ts'
+import { findMachineAgent, meshStart } from './machine-agent.ts'
+import { loadMeshConfiguration } from './mesh-configuration.ts'
+import { meshStartOf, noteMeshStart } from './mesh-start.ts'
 
 export const meshOptions = {
   mesh: {
@@ -35,20 +31,16 @@ interface MeshRequest extends AgentRequest {
     readonly mesh: boolean
     readonly 'mesh-key': string | undefined
   }
-}
-
-interface MeshSettings extends AgentSettings {
-  /** With `--mesh`: reads the configuration of the same agent again. */
-  readonly readAgain?: () => Promise<Configuration>
+  /** True for `myelin up`, which decides how the agent runs from now on. */
+  readonly isUp?: boolean
 }
 
 /** Like `loadAgentSettings`. With `--mesh` there is always a home, which this process occupies until it ends. */
-export async function loadMeshSettings(request: MeshRequest): Promise<MeshSettings> {
+export async function loadMeshSettings(request: MeshRequest): Promise<AgentSettings> {
   const { options, environment } = request
-  if (!options.mesh && options['mesh-key'] === undefined)
-    return await loadAgentSettings({ ...request, finds: 'running' })
+  if (!options.mesh && options['mesh-key'] === undefined) return await withoutOption(request)
   const flags = { ...request.flags, 'mesh.keyFile': options['mesh-key'] }
-  const { inMesh, keepUserName, takeUserHome } = await import('@myelin/node')
+  const { keepUserName, takeUserHome, takeUserHomeForUp } = await import('@myelin/node')
   const loaded = await loadEffectiveConfiguration({
     options,
     environment,
@@ -59,15 +51,16 @@ export async function loadMeshSettings(request: MeshRequest): Promise<MeshSettin
     home: string,
     isBeside: boolean,
     name?: string,
-  ): Promise<MeshSettings> => {
-    const own = await withHostSettings({ ...request, flags, home })
+  ): Promise<AgentSettings> => {
+    const own = await loadMeshConfiguration({ ...request, flags }, { home, isBeside })
     return {
-      configuration: { ...withMesh(own, inMesh, isBeside), name: name ?? own.value.name },
+      configuration: { ...own.value, name: name ?? own.value.name },
       files: own.files,
       home,
       passphrase: passphraseOf(environment),
       isLogWished: isGiven(own, 'log.level'),
       readAgain: async () => (await settingsOf(home, isBeside, name)).configuration,
+      noteStart: async () => await noteMeshStart(home, await meshStartOf(own.stated)),
     }
   }
   const { home: configured = homeByDefault, name } = loaded.value
@@ -81,43 +74,30 @@ export async function loadMeshSettings(request: MeshRequest): Promise<MeshSettin
       ...(await settingsOf(configured, false)),
     }
   await using taken = new AsyncDisposableStack()
-  const { path, number, isAdopted } = taken.use(await takeUserHome(givenName))
+  const take = request.isUp === true ? takeUserHomeForUp : takeUserHome
+  const { path, number, isAdopted } = taken.use(await take(givenName))
   if (isAdopted === true)
     process.stderr.write(`the agent in ${path} had no recorded name; it is ${name} from now on\n`)
+  if (request.isUp === true) await noteStoppedAgent(path)
   return { ...(await settingsOf(path, true, givenName ?? `agent-${number}`)), claim: taken.move() }
 }
 
-/** The background agent of the machine also has what `myelin connect` has stored, unless a setting is given otherwise. */
-async function withHostSettings(
-  request: ConfigurationRequest & Pick<MeshRequest, 'options'>,
-): Promise<EffectiveConfiguration> {
-  const loaded = await loadEffectiveConfiguration(request)
-  const home = request.options.home ?? loaded.value.home
-  if (home === undefined) return loaded
-  const asked = builtInFeatures.map((one) => one.storedSettings?.(home, { userFolder }))
-  const stored = (await Promise.all(asked)).flatMap((settings) => Object.entries(settings ?? {}))
-  if (stored.length === 0) return loaded
-  const open = stored.filter(([path]) => loaded.origins.get(path)?.kind === 'default')
-  const flags = { ...request.flags, ...Object.fromEntries(open) }
-  return await loadEffectiveConfiguration({ ...request, flags })
+/** `myelin up` runs the agent of a named home, or of its folder, without a mesh unless it has `--mesh`. */
+async function withoutOption(request: MeshRequest): Promise<AgentSettings> {
+  const settings = await loadAgentSettings(request)
+  const { home, isFound, isOfMachine } = settings
+  if (request.isUp !== true || isFound === true) return await withOwnMesh(settings)
+  if (isOfMachine === true || settings.meshStart === undefined) return settings
+  return { ...settings, noteStart: () => noteMeshStart(home, undefined) }
 }
 
-/** Keeps the configuration, except that an additional agent listens on other addresses. */
-function withMesh(
-  { value, origins }: EffectiveConfiguration,
-  inMesh: typeof import('@myelin/node').inMesh,
-  isBeside: boolean,
-): Configuration {
-  const { discovery, mesh, listen, log } = value
-  const isOpen = (path: string) => origins.get(path)?.kind === 'default'
-  const mayListen = listen.length > 0 && !(isBeside && origins.get('listen')?.kind === 'file')
-  return {
-    ...value,
-    mesh: { ...mesh, ...inMesh.mesh },
-    discovery: isOpen('discovery.use') ? { ...discovery, ...inMesh.discovery } : discovery,
-    listen: mayListen ? listen : inMesh.listen,
-    log: isOpen('log.format') ? { ...log, format: 'pretty' } : log,
-  }
+/** After a reboot, it is easy to start a new agent by mistake, which has none of the old one's state. */
+async function noteStoppedAgent(chosen: string): Promise<void> {
+  const { isAgentHome } = await import('@myelin/node')
+  const meant = isAgentHome(chosen) ? undefined : await findMachineAgent({})
+  if (meant === undefined || meant.isHost || !(await isAsleep(meant.path))) return
+  const start = meshStart(meant.path, meant.name)
+  process.stderr.write(`this is a new agent; to start the one that you have, run: ${start}\n`)
 }
 
 /** True if there is an agent in this home that is not running. */

@@ -12,7 +12,7 @@ import {
   wrapText,
 } from '@myelin/command'
 import type { PunchOutcome, PunchWay, RouteCost } from '@myelin/fabric'
-import { type AgentControl, openAgentControl } from '../agent/agent-control.ts'
+import { type AgentControl, openCallerControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 import { answerMs, pingPeer } from '../agent/peer-hearing.ts'
 
@@ -42,7 +42,7 @@ export const explain = defineCommand({
   run: async ({ operands, options, environment, output, signal }) => {
     const origin = originOf(options)
     const settings = await loadAgentSettings({ options, environment })
-    await using control = await openAgentControl(settings)
+    await using control = await openCallerControl(settings)
     if (options.as !== undefined) {
       const question = { agent: options.as, type: operands.to, ...origin }
       return await explainRights(control, question, output, signal)

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { ownVersion, redactAddresses } from '@myelin/base'
 import { agentOptions, alignColumns, defineCommand, printable } from '@myelin/command'
 import type { ControlStatus } from '@myelin/node'
+import { choiceLines, choiceOf } from '../agent/agent-choice.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 import { askAgent } from '../doctor/agent-report.ts'
 import type { Finding } from '../doctor/finding.ts'
@@ -20,6 +21,7 @@ export const status = defineCommand({
   summary: 'Show whether the agent runs and is well.',
   details: [
     'Shows the agent, its peers and its mail, then each trouble with advice, and one line for each feature in use. It changes nothing and contacts no other machine. "myelin doctor" also checks the machine and the network.',
+    'All commands choose their agent alike: the home of --home, of MYELIN_HOME or of the configuration; else .myelin in this folder; else the first running agent in your data folder; else a stopped one there. The line "chosen" says which applies.',
     'The exit code is 0 if all is well, 1 if there is a fault or the agent is not running, and 3 if there are only warnings.',
   ],
   options: agentOptions,
@@ -36,8 +38,10 @@ export const status = defineCommand({
       (['fault', 'warning'] as const).find((one) => lines.some((line) => line.state === one)) ??
       'ok'
     const home = resolve(settings.home)
-    output.result({ state, isRunning, home, ...found, lines }, () => [
-      ...alignColumns(found ? headRows(found, home, spanText) : [['home', printable(home)]]),
+    const choice = await choiceOf(settings, { options, environment }, isRunning)
+    const place = [['home', printable(home)], ...choiceLines(choice)]
+    output.result({ state, isRunning, home, choice, ...found, lines }, () => [
+      ...alignColumns(found ? headRows(found, place, spanText) : place),
       '',
       ...findingLines(condensed(lines), output),
       '',
@@ -49,7 +53,7 @@ export const status = defineCommand({
 
 function headRows(
   found: ControlStatus,
-  home: string,
+  place: readonly string[][],
   spanText: (ms: number) => string,
 ): string[][] {
   const { agent, name, pid, version = '0.1', startedMs, mail, machines } = found
@@ -67,7 +71,7 @@ function headRows(
   const known = machines === undefined ? '' : ` of ${machines.length} known`
   return [
     ['agent', `${printable(name)} ${agent}`],
-    ['home', printable(home)],
+    ...place,
     ['version', `${printable(version)}${upgrade}`],
     ['running', `process ${pid}${since}`],
     ...places.slice(0, addressesShown).map((address) => ['address', printable(address)]),

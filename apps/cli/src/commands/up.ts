@@ -16,6 +16,7 @@ export const up = defineCommand({
   details: [
     'The agent connects to its peers and stays connected. It answers echo and ping, and serves the other commands through a socket in its home. The settings log.* control the log; with --json, the log on the standard output is JSON. In a terminal, it shows which agents are there and logs only warnings and errors; add --set log.level=info to see more.',
     'In a terminal, and with --json, it prints messages that neither a program of the agent nor "myelin listen" handles. Otherwise they wait in the inbox; see "myelin inbox".',
+    'In a folder without an agent, it starts the one that other commands mean, with its mesh; "myelin status" says which that is.',
     'With --mesh it needs no configuration. Agents that you start in several terminals find each other, on this machine and in the local network. If there is no agent in this folder, or it is running already, the command uses your agent of that --name, or without one your next free unnamed agent, and creates it if need be. Another machine needs your mesh key once; see "myelin mesh key".',
     '"myelin down", SIGTERM or SIGINT stops the agent, which has shutdown.drainMs to finish its work. A second signal ends it at once.',
   ],
@@ -29,7 +30,13 @@ export const up = defineCommand({
   run: async (context) => {
     const { options, environment, output, signal } = context
     const flags = settingFlags(options, output.isJson)
-    const settings = await loadMeshSettings({ options, environment, flags, isStart: true })
+    const settings = await loadMeshSettings({
+      options,
+      environment,
+      flags,
+      isStart: true,
+      isUp: true,
+    })
     const readAgain = async () =>
       (await loadAgentSettings({ options, environment, flags, isQuiet: true, isStart: true }))
         .configuration

@@ -10,7 +10,7 @@ import {
   runDaemon,
   settingFlags,
 } from '../agent/agent-daemon.ts'
-import { type AgentRequest, loadAgentSettings } from '../agent/agent-home.ts'
+import { type AgentRequest, loadAgentSettings, withOwnMesh } from '../agent/agent-home.ts'
 import { type Listening, listenToDaemon } from './attached-listener.ts'
 
 const countMax = 999_999_999_999
@@ -62,7 +62,7 @@ export async function runListener<Message extends ControlHeard>(
     },
     end: () => enough.abort(),
   }
-  await runDaemon(settings, {
+  await runDaemon(await withOwnMesh(settings), {
     output,
     environment,
     signal: AbortSignal.any([signal, enough.signal]),

@@ -1,16 +1,30 @@
-// Chooses the agent that sends if no home was named: a running agent of this user. If only the
-// recipient is running, an agent of the user's mesh starts for this one call. So a first message
-// needs one running agent, not two.
+// Chooses the agent that sends: the one that all commands mean. If that is the recipient, and no home
+// was named, another agent of the user's mesh sends. So a first message needs one running agent, not two.
 
-import { existsSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
 import { CliError, type Output, printable } from '@myelin/command'
-import { type AgentControl, openAgentControl, openHome } from '../agent/agent-control.ts'
-import { type AgentRequest, type AgentSettings, loadAgentSettings } from '../agent/agent-home.ts'
+import type { NodeAgent } from '@myelin/node'
+import {
+  type AgentControl,
+  openAgentControl,
+  openCallerControl,
+  openHome,
+} from '../agent/agent-control.ts'
+import {
+  type AgentRequest,
+  type AgentSettings,
+  loadAgentSettings,
+  withOwnMesh,
+} from '../agent/agent-home.ts'
+import { createFirstAgent } from '../agent/first-agent.ts'
 import { meaningLine } from '../agent/machine-agent.ts'
 import { loadMeshSettings } from '../agent/mesh-agent.ts'
 
 /** Agents in one network find each other within a second or two. */
 const findingMs = 15_000
+/** How long a command waits for others that use the same stopped agent, and between its looks. */
+const turnMs = 15_000
+const lookMs = 300
 
 interface Sending {
   readonly request: AgentRequest
@@ -20,28 +34,22 @@ interface Sending {
   readonly signal: AbortSignal
 }
 
-/** Like `loadAgentSettings`. If there is no agent, it uses one in the user's mesh, if there is a mesh. */
+/** Like `loadAgentSettings`. A user who has a mesh but no agent gets one. */
 export async function loadSenderSettings(request: AgentRequest): Promise<AgentSettings> {
-  try {
-    return await loadAgentSettings({ ...request, finds: 'running', isQuiet: true })
-  } catch (error) {
-    const { meshKeyPath } = await import('@myelin/node')
-    const isAbsent = error instanceof CliError && error.code === 'CLI_HOME'
-    if (!isAbsent || request.options.home !== undefined || !existsSync(meshKeyPath(undefined)))
-      throw error
-    return await loadOwnMesh(request)
-  }
+  await createFirstAgent(request)
+  return await loadAgentSettings({ ...request, isQuiet: true })
 }
 
 export async function openSenderControl(
   settings: AgentSettings,
   sending: Sending,
 ): Promise<AgentControl> {
-  if (settings.claim !== undefined) return await openMeshControl(settings, sending)
-  if (settings.isAnyRunning !== true) return await openAgentControl(settings)
+  if (settings.isFound !== true) return await openCallerControl(settings)
   const { runningUserHome } = await import('@myelin/node')
-  let home: string | undefined = settings.home
-  while (home !== undefined) {
+  let home = await runningUserHome()
+  const stopped = home === undefined ? await openStopped(settings, sending) : undefined
+  if (stopped !== undefined) return stopped
+  for (; home !== undefined; home = await runningUserHome(home)) {
     const control = await openAgentControl({ ...settings, home })
     const { agent, name } = await control.call('status', {}, sending.signal)
     if (sending.to !== name && sending.to !== agent) {
@@ -49,9 +57,34 @@ export async function openSenderControl(
       return control
     }
     await control[Symbol.asyncDispose]()
-    home = await runningUserHome(home)
   }
-  return await openMeshControl(await loadOwnMesh(sending.request), sending)
+  return await openHome(await loadOwnMesh(sending.request), (agent) => findPeer(agent, sending))
+}
+
+/** Undefined if that agent cannot send. Only one process at a time has its mailbox. */
+async function openStopped(
+  settings: AgentSettings,
+  sending: Sending,
+): Promise<AgentControl | undefined> {
+  const inMesh = await withOwnMesh(settings)
+  const { name, discovery } = inMesh.configuration
+  // The background agent may be confined to the coding agents of this machine.
+  const canSearch = discovery.use.some((way) => way !== 'static' && way !== 'gossip')
+  if (!canSearch || name === sending.to) return undefined
+  const taken = new Error('another process has the mailbox')
+  for (const endMs = performance.now() + turnMs; performance.now() < endMs; )
+    try {
+      return await openHome(inMesh, async (agent) => {
+        if (agent.mail.box.hasFailed) throw taken
+        sending.output.note(meaningLine(settings.home, name))
+        await findPeer(agent, sending)
+      })
+    } catch (error) {
+      if (error !== taken) throw error
+      await delay(lookMs, undefined, { signal: sending.signal })
+    }
+  sending.output.note(`another command is using the agent ${printable(name)}, so another one sends`)
+  return undefined
 }
 
 function loadOwnMesh(request: AgentRequest): Promise<AgentSettings> {
@@ -60,21 +93,16 @@ function loadOwnMesh(request: AgentRequest): Promise<AgentSettings> {
 }
 
 /** Resolves when the peer has been found. */
-async function openMeshControl(
-  settings: AgentSettings,
-  { to, output, signal }: Sending,
-): Promise<AgentControl> {
+async function findPeer(agent: NodeAgent, { to, output, signal }: Sending): Promise<void> {
+  if (to.includes('/p2p/')) return
   const who = printable(to)
-  return await openHome(settings, async (agent) => {
-    const tooLate = AbortSignal.timeout(findingMs)
-    const finding = agent.network.discovery.whenPeer(to, {
-      signal: AbortSignal.any([signal, tooLate]),
-    })
-    await output.waiting(finding, `looking for ${who}`).catch((cause: unknown) => {
-      if (!tooLate.aborted || signal.aborted) throw cause
-      const mend = 'start it with "myelin up --mesh", or run an agent here that knows its address'
-      const message = `${who} is not in your mesh; ${mend}`
-      throw new CliError('CLI_INPUT', message, { cause })
-    })
+  const tooLate = AbortSignal.timeout(findingMs)
+  const finding = agent.network.discovery.whenPeer(to, {
+    signal: AbortSignal.any([signal, tooLate]),
+  })
+  await output.waiting(finding, `looking for ${who}`).catch((cause: unknown) => {
+    if (!tooLate.aborted || signal.aborted) throw cause
+    const mend = 'start it with "myelin up --mesh", or run an agent here that knows its address'
+    throw new CliError('CLI_INPUT', `${who} is not in your mesh; ${mend}`, { cause })
   })
 }

@@ -27,7 +27,7 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
     }),
   }),
   'group-invite': async ({ group, agent: to, text }, call) => {
-    const guest = call.peers.target(to)
+    const guest = await call.peers.find(to, { mayBeAway: true })
     await (await call.running.open(group)).invite(guest, { text })
     return { agent: guest }
   },

@@ -66,7 +66,8 @@ export const inferenceControl: FeatureControl<InferenceMethods, FeatureCall<Serv
     },
     'inference-call': async ({ to, payload, timeoutMs, stallMs }, { host, peers, signal }) => {
       const { callerOf } = await import('../caller.ts')
-      const caller = callerOf(host.fabric, to.startsWith('/') ? to : peers.target(to))
+      const server = to.startsWith('/') ? to : await peers.find(to, { mayBeAway: true })
+      const caller = callerOf(host.fabric, server)
       const answer = await caller(Buffer.from(payload, 'base64url'), { timeoutMs, stallMs, signal })
       return { payload: Buffer.from(answer).toString('base64url') }
     },

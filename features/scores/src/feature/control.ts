@@ -57,7 +57,7 @@ export const scoreControl: FeatureControl<ScoreMethods, Call> = {
     'score-commitment': async (_params, call) =>
       shown(await (await call.slot.openIfUsed())?.commitment(), call),
     async 'score-ask'({ peer, call, isProof }, { host, peers, signal }) {
-      const answer = await askOwner(host, peers.target(peer), {
+      const answer = await askOwner(host, await peers.find(peer, { mayBeAway: true }), {
         call: bytesOf(call),
         isProof,
         signal,

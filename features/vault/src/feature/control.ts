@@ -136,7 +136,7 @@ const calls: MethodCalls<Methods, Call & { readonly running: Vaults }> = {
     const members =
       rights.length === 0 ? vault.consents().map((one) => one.recipient) : vault.members().keys()
     const member = [...members].find((id) => id === written)
-    const id = member ?? call.peers.target(written)
+    const id = member ?? (await call.peers.find(written, { mayBeAway: true }))
     const hadRights = vault.members().has(id)
     const untilMs = forMs === undefined ? undefined : Date.now() + forMs
     const rule = { may: rights as VaultRight[], prefix, except, purpose, untilMs }

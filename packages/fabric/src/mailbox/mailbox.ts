@@ -91,6 +91,11 @@ export class Mailbox {
     }
   }
 
+  /** Whether its store cannot be used at present. @internal */
+  get hasFailed(): boolean {
+    return this.#parts.store.failure !== undefined
+  }
+
   // ── Sending ────────────────────────────────────────────────────────────────────────────────────────────
 
   send(

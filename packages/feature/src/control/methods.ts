@@ -10,7 +10,9 @@ import type { Schema } from '@myelin/wire'
 export interface PeerLookup {
   /** An agent that may have a session, by its id, a name, or an address that ends in its id. */
   target(written: string): AgentId
-  /** The same, or this agent. */
+  /** The same, once discovery has had its time. With `mayBeAway`, a known peer need not answer. */
+  find(written: string, options?: { readonly mayBeAway?: boolean }): Promise<AgentId>
+  /** Like `target`, or this agent. */
   member(written: string): AgentId
   /** Any agent, trusted or not. Undefined if none has the name. */
   any(written: string): AgentId | undefined

@@ -41,13 +41,23 @@ export function targetOf(agent: NodeAgent, written: string): AgentId {
   const id = agent.sessions.resolve(to)
   // If certificates admit agents, only the handshake can tell.
   const mayBeCertified = agent.configuration.certificates.admission !== 'ignore'
-  const { trust, network, mesh } = agent
-  const isKnown = (trust.get(id) ?? network.discovery.get(id) ?? mesh?.member(id)) !== undefined
-  if (!isKnown && !mayBeCertified) {
+  if (!isKnown(agent, id) && !mayBeCertified) {
     const problem = `${id} is not trusted, so a session with it is not possible`
     throw peerFault(`${problem}; if you trust it, run: myelin trust add ${id}`)
   }
   return id
+}
+
+function isKnown(agent: NodeAgent, id: AgentId): boolean {
+  const { trust, network, mesh } = agent
+  const entry = trust.get(id) ?? network.discovery.get(id) ?? mesh?.member(id)
+  return entry !== undefined || mayShowPass(agent, id)
+}
+
+/** A mesh stores no trust. A member that is away after a restart is known by its address alone. */
+function mayShowPass({ configuration, memory, security }: NodeAgent, id: AgentId): boolean {
+  const isRemembered = memory.get(id) !== undefined && !security.access.isRemoved(id)
+  return isRemembered && configuration.mesh.admission !== 'ignore'
 }
 
 /** Finds an agent as `targetOf` does. It may also be this one. */
@@ -62,6 +72,9 @@ export async function awaitTarget(
   wait: NameWait,
 ): Promise<AgentId> {
   if (isNamePending(agent, written, wait)) await targetsOf(agent).whenResolved(written, wait)
+  const id = parseAgentId(written)
+  const isMissing = id.ok && id.value !== agent.id && !isKnown(agent, id.value)
+  if (isMissing) await agent.network.discovery.firstSearch(id.value, wait)
   return targetOf(agent, written)
 }
 
@@ -81,7 +94,9 @@ function agentNamed(agent: NodeAgent, name: string): AgentId | undefined {
     agent.trust.get(id) !== undefined ||
     agent.mesh?.member(id)?.state === 'alive' ||
     agent.peers().some((peer) => peer.agent === id)
-  return onlyOne(name, targetsOf(agent).names?.claimants(name).filter(isCurrent))
+  const all = targetsOf(agent).names?.claimants(name) ?? []
+  const current = all.filter(isCurrent)
+  return onlyOne(name, current.length > 0 ? current : all.filter((id) => mayShowPass(agent, id)))
 }
 
 /** The names that agents give themselves prove nothing, so the user has to decide between several. */

@@ -3,7 +3,7 @@
 // name of its agent, so that a name keeps its key and its mail in whatever order the agents start.
 
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { shellWord } from '@myelin/base'
@@ -18,6 +18,8 @@ import { userFolder } from '../home/user-folder.ts'
 
 const agentsMax = 256
 const nameFile = 'agent-name'
+/** In the home of an agent that a command has created, and that its user has not named. */
+const unnamedFile = 'agent-name.unset'
 /** Choosing a home takes a few ms, so this is time for all agents to start at once. */
 const turn = { attemptsMax: 1500, pauseMs: 20 }
 
@@ -25,7 +27,7 @@ export interface UserHome extends AsyncDisposable {
   readonly path: string
   /** Counted from 1. */
   readonly number: number
-  /** True if a home of release 0.1, which recorded no name, has just been given this one. */
+  /** True if a home of release 0.1, which recorded no name, or one that a command has created, has just been given this one. */
   readonly isAdopted?: boolean
 }
 
@@ -41,7 +43,20 @@ export interface UserAgent {
  * Reserves the home of the agent with this name, or without a name the first free one that no name
  * has taken, until disposed or until this process ends. Throws `NODE_DAEMON_RUNS` if the named agent is running.
  */
-export async function takeUserHome(name?: string): Promise<UserHome> {
+export function takeUserHome(name?: string): Promise<UserHome> {
+  return reserve(name, false)
+}
+
+/** The same, but a new name goes to the agent that a command has created, so that it stays one agent. */
+export function takeUserHomeForUp(name?: string): Promise<UserHome> {
+  return reserve(name, true)
+}
+
+export async function markUnnamed(home: string): Promise<void> {
+  await writeFile(join(home, unnamedFile), '', { mode: 0o600 })
+}
+
+async function reserve(name: string | undefined, isUp: boolean): Promise<UserHome> {
   using _turn = await takeTurn()
   const own = numbersInUse().find(
     (number) => name !== undefined && nameIn(userHome(number)) === name,
@@ -57,15 +72,17 @@ export async function takeUserHome(name?: string): Promise<UserHome> {
     const path = userHome(number)
     const wanted = name ?? `agent-${number}`
     const recorded = nameIn(path)
-    if (recorded !== undefined && recorded !== wanted) continue
+    const isUnnamed = isUp && name !== undefined && existsSync(join(path, unnamedFile))
+    if (recorded !== undefined && recorded !== wanted && !isUnnamed) continue
     await using taken = new AsyncDisposableStack()
     const home = taken.use(await take(number))
     if (home === undefined) continue
     const isOld = recorded === undefined && isAgentHome(path)
     // A start without a name leaves an old home to the name under which it used to run.
-    if (recorded === undefined && (name !== undefined || !isOld)) await recordName(path, wanted)
+    if (isUnnamed || (recorded === undefined && (name !== undefined || !isOld)))
+      await recordName(path, wanted)
     taken.move()
-    return { ...home, isAdopted: isOld && name !== undefined }
+    return { ...home, isAdopted: isUnnamed || (isOld && name !== undefined) }
   }
   const mend = `delete homes that you do not need in ${agentsFolder()}, or name a folder with --home`
   throw new NodeError('NODE_HOME', `you already have ${agentsMax} agents; ${mend}`, {
@@ -101,7 +118,8 @@ export async function keepUserName(
   if (dirname(path) !== resolve(agentsFolder())) return given
   if (given === undefined) return nameIn(path)
   // A start that is about to be refused renames nothing.
-  if (given !== nameIn(path) && !(await isRunning(path))) await recordName(path, given)
+  const isNew = given !== nameIn(path) || existsSync(join(path, unnamedFile))
+  if (isNew && !(await isRunning(path))) await recordName(path, given)
   return given
 }
 
@@ -130,6 +148,7 @@ async function recordName(home: string, name: string): Promise<void> {
   const draft = join(home, `${nameFile}.${process.pid}.tmp`)
   await writeFile(draft, `${name}\n`, { mode: 0o600, flush: true })
   await renameFile(draft, join(home, nameFile))
+  await rm(join(home, unnamedFile), { force: true })
 }
 
 async function isRunning(home: string): Promise<boolean> {

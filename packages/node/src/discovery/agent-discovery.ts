@@ -28,6 +28,8 @@ import { withoutOnions } from '@myelin/transport/hidden-address'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
 import type { AgentCore } from '../core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import { nameWaitMs } from './limits.ts'
+import type { NameWait } from './name-search.ts'
 
 export interface AgentDiscoveryParts {
   readonly agent: Pick<AgentCore, 'fabric' | 'record'> & { readonly mesh: AgentMesh | undefined }
@@ -61,11 +63,13 @@ export class AgentDiscovery implements AsyncDisposable {
   readonly #running = new Map<DiscoveryName, AsyncDisposable>()
   readonly #problems = new Map<DiscoveryName, string>()
   readonly #sessions: Disposable
+  readonly #startedMs: number
   /** Sightings of agents that do not belong to this agent's peers. */
   strangers = 0
 
   constructor(parts: AgentDiscoveryParts) {
     this.#parts = parts
+    this.#startedMs = parts.clock.monotonicMs()
     this.#directory = new Directory(parts.clock)
     this.#directory.watch((event) => this.#changed(event))
     const { agent } = parts
@@ -127,6 +131,18 @@ export class AgentDiscovery implements AsyncDisposable {
         return found
       await withDeadline(promise, { clock, signal, what: who })
     }
+  }
+
+  /** Gives an agent that has just started the time to find a member of its mesh. @internal */
+  async firstSearch(id: AgentId, { signal, timeoutMs = nameWaitMs }: NameWait): Promise<void> {
+    const { clock, meshTrust } = this.#parts
+    const leftMs = Math.min(timeoutMs, this.#startedMs + nameWaitMs - clock.monotonicMs())
+    if (meshTrust === undefined || leftMs <= 0) return
+    const over = new AbortController()
+    const finding = this.whenPeer(id, { signal: over.signal })
+    await withDeadline(finding, { clock, signal, timeoutMs: leftMs, what: id }).catch(() => {})
+    over.abort()
+    signal?.throwIfAborted()
   }
 
   /** An id is never taken for a name. */

@@ -16,6 +16,7 @@ import {
   backgroundLogName,
   homeOption,
   loadAgentSettings,
+  startWords,
 } from '../../agent/agent-home.ts'
 import { filesToRead } from '../../configuration/configuration.ts'
 import { askAgent } from '../../doctor/agent-report.ts'
@@ -50,7 +51,7 @@ export const serviceInstall = defineCommand({
     print: { kind: 'flag', describes: 'Only print the unit or property list.' },
     mesh: {
       kind: 'flag',
-      describes: 'Run it with --mesh, as the agents in your data folder always are.',
+      describes: 'Run it with --mesh, as an agent does that last ran so or is in your data folder.',
     },
     ...managerOptions,
     ...workerOptions,
@@ -174,7 +175,7 @@ async function planOf(
   const outputFile = join(home, backgroundLogName)
   const words = [
     ...[own.program, ...own.words, 'up', '--home', home],
-    ...(wishes.mesh || ofMachine !== undefined ? ['--mesh'] : []),
+    ...(settings.meshStart ? startWords(settings) : wishes.mesh ? ['--mesh'] : []),
     ...(agentName === undefined ? [] : ['--name', agentName]),
     ...files.flatMap(({ name }) => ['--config', name]),
     ...(log.file === undefined ? ['--set', `log.file=${outputFile}`] : []),

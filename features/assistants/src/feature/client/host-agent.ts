@@ -38,15 +38,33 @@ export async function reachHost(
   const named = home ?? environment.MYELIN_HOME
   if (named !== undefined && named !== '') return named
   const path = hostHome(host)
+  const words = ['--mesh', '--home', path, '--name', machineName()]
+  await reach(host, path, () => startAgent(path, words, environment))
+  return path
+}
+
+/**
+ * Resolves when the agent that commands mean in a folder without one answers, with true if it had to
+ * be started. `path` is its home in the data folder.
+ */
+export function reachUserAgent(
+  host: AgentHost,
+  path: string,
+  environment: HostRequest['environment'],
+): Promise<boolean> {
+  return reach(host, path, () => startAgent(path, [], environment))
+}
+
+async function reach(host: AgentHost, path: string, start: () => void): Promise<boolean> {
   const endMs = Date.now() + startMs
   let hasLock = false
   try {
     while (Date.now() < endMs) {
-      if (await answers(host.controlSocket(path))) return path
+      if (await answers(host.controlSocket(path))) return hasLock
       if (!hasLock) {
         hasLock = lockStart(path)
         // It may have been started in between.
-        if (hasLock && !(await answers(host.controlSocket(path)))) startHost(path, environment)
+        if (hasLock && !(await answers(host.controlSocket(path)))) start()
       }
       await new Promise((resolve) => setTimeout(resolve, lookMs))
     }
@@ -80,10 +98,14 @@ function lockStart(path: string): boolean {
 }
 
 /** The agent outlives the program that needed it first, and gets none of its streams. */
-function startHost(path: string, environment: HostRequest['environment']): void {
+function startAgent(
+  path: string,
+  options: readonly string[],
+  environment: HostRequest['environment'],
+): void {
   const log = openSync(join(path, logName), 'a', 0o600)
   const own = ownProgram()
-  const words = ['up', '--mesh', '--home', path, '--name', machineName()]
+  const words = ['up', ...options]
   // A log file is rotated, unlike the output.
   if (!environment.MYELIN_LOG__FILE) words.push('--set', `log.file=${join(path, logName)}`)
   const child = spawn(own.program, [...own.words, ...words], {

@@ -15,6 +15,6 @@
  */
 export type { AssistantMethods } from '../control/assistant-protocol.ts'
 export type { AgentConnection, AgentHost } from './command-host.ts'
-export { connectHost, type HostRequest } from './host-agent.ts'
+export { connectHost, type HostRequest, reachUserAgent } from './host-agent.ts'
 export { hostHome } from './host-home.ts'
 export { joinRemotely, remoteOwner } from './remote-assistant.ts'

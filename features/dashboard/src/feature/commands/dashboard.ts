@@ -11,7 +11,7 @@ export const dashboard = define({
   summary: 'Open the page on which you watch an agent and answer your coding agents.',
   details: [
     'Prints a link and opens it in your browser. The link works once and for five minutes; run the command again for another. The page stays signed in until its tab is closed.',
-    'The page comes from the agent in this folder. If there is none, it comes from the agent of this machine, which is started if it is not running.',
+    'The page comes from the agent that "myelin status" shows. One in your data folder is started in the background if it is not running. If you have none, the page comes from the background agent of this machine.',
   ],
   options: {
     'no-open': { kind: 'flag', describes: 'Only print the link.' },
@@ -22,7 +22,7 @@ export const dashboard = define({
     },
     machine: {
       kind: 'flag',
-      describes: 'Use the agent of this machine, although this folder has one.',
+      describes: 'Use the background agent of this machine, which serves your coding agents.',
     },
   },
   examples: ['myelin dashboard', 'myelin dashboard --no-open'],

@@ -1,4 +1,4 @@
-// Which agent `myelin dashboard` means: the one that is named, the one in this folder, or that of the machine.
+// Which agent `myelin dashboard` means: the one that all commands mean, or else the background agent of the machine.
 
 import { existsSync } from 'node:fs'
 import {
@@ -6,12 +6,23 @@ import {
   type AssistantMethods,
   connectHost,
   hostHome,
+  reachUserAgent,
 } from '@myelin/assistants/client'
 import { MyelinError } from '@myelin/base'
-import { type CommandHost, homeByDefault, type Output, usageError } from '@myelin/command'
+import {
+  type AgentChoice,
+  type CommandHost,
+  homeByDefault,
+  type Output,
+  usageError,
+} from '@myelin/command'
 import type { DashboardMethods } from '../control.ts'
 
-export type DashboardHost = AgentHost & CommandHost
+export type DashboardHost = AgentHost &
+  CommandHost & {
+    /** The home that the command line means. Throws `CLI_HOME` if there is none. */
+    homeOf(choice: AgentChoice): Promise<string>
+  }
 
 interface Request {
   readonly host: DashboardHost
@@ -31,7 +42,24 @@ export async function dashboardLink(request: Request): Promise<string> {
     return (await control.call('dashboard', {}, { signal })).url
   }
   const hasOwn = !options.machine && [homeByDefault, 'myelin.toml'].some((one) => existsSync(one))
-  return (hasOwn ? await linkOfFolder(request) : undefined) ?? (await linkOfMachine(request))
+  const own = options.machine ? undefined : await (hasOwn ? linkOfFolder : linkOfUser)(request)
+  return own ?? (await linkOfMachine(request))
+}
+
+/** Returns undefined unless commands here mean an agent of `myelin up --mesh`. */
+async function linkOfUser(request: Request): Promise<string | undefined> {
+  const { host, environment, output, signal } = request
+  if (environment.MYELIN_CONFIG) return await linkOfFolder(request)
+  const home = await host.homeOf({ home: undefined, config: [], set: [] }).catch((error) => {
+    if (Object(error).code !== 'CLI_HOME') throw error
+  })
+  if (home === undefined || home === hostHome(host)) return undefined
+  if (await reachUserAgent(host, home, environment))
+    output.note('The agent runs in the background from now on; "myelin down" stops it.')
+  if (existsSync(hostHome(host)) && !output.isJson)
+    output.note('For the agent of your coding agents, add --machine.')
+  await using control = await host.connectAgent<DashboardMethods>(home)
+  return (await control.call('dashboard', {}, { signal })).url
 }
 
 /** Returns undefined if the agent of the machine has to do instead. */

@@ -46,8 +46,9 @@ export async function withJobs<Value>(
   use: (calls: JobCalls) => Promise<Value>,
 ): Promise<Value> {
   checkOptions('jobs', { at: options.at }, callRules)
+  const choice = { ...options, callsPeer: options.at !== undefined && !options.at.includes('://') }
   return await inTurn(signal, async () => {
-    await using calls = await withGivenSettings(await host.openAgent(options), host, options)
+    await using calls = await withGivenSettings(await host.openAgent(choice), host, choice)
     return await use(calls)
   })
 }
