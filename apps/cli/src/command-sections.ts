@@ -35,7 +35,7 @@ export const commandSections: readonly CommandSection[] = [
   section(
     'experimental',
     'Tool servers, ports and files',
-    'mcp share, mcp use, port, file, offers',
+    'mcp share, mcp use, port, file, share, offers',
   ),
   section('experimental', 'Jobs and pools of workers', 'job, work, anycast, services'),
   section('experimental', 'Other languages and protocols', 'door, a2a, bridge, install'),

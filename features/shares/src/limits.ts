@@ -11,13 +11,30 @@ export const descriptionBytesMax = 1024
 /** Offers that one peer is told. */
 export const offersMax = 4096
 /** Connections of one peer to one share, unless its owner says otherwise. */
-export const connectionsByDefault = { mcp: 8, port: 128, files: 4 } as const
+export const connectionsByDefault = { mcp: 8, port: 512, files: 4 } as const
 /** All peers together get this many times the connections of one. */
 export const peersAtFullUse = 4
 /** Events that wait for a command which does not read them. Later ones are dropped. */
 export const eventsMax = 1024
 /** Refused connections that are recorded. */
 export const refusalRate = { perSecond: 5, burst: 20 } as const
+
+/** Connections of one forwarded port, with those that wait. */
+export const forwardBacklog = 16_384
+/** How long a connection waits for a full share that takes no other either, and between its looks, in ms. */
+export const busyWaitMs = 120_000
+export const busyLookMs = 1000
+/** How long a connection to a forwarded port waits for an owner that is away, in ms. */
+export const forwardWaitMs = 10_000
+
+/** The pauses before a stored share that could not start is tried again. */
+export const storedBackoff = { firstMs: 500, maxMs: 30_000 } as const
+/** How long the start of an agent waits for its stored shares, in ms. */
+export const storedStartMs = 5000
+/** Events that a stored share keeps for `myelin share show`. */
+export const storedEventsMax = 100
+/** How long storing a forward waits to learn whether the peer offers its share, in ms. */
+export const offerCheckMs = 5000
 
 /** Bytes of one connection that its reader has not taken, beyond which its writer waits. */
 export const windowBytes = 2 * mib

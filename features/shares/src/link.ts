@@ -19,6 +19,9 @@ export interface Link {
   abort(): void
 }
 
+/** For both ends of a forwarded port. */
+export const socketOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true } as const
+
 export function pipeLink(input: Readable, output: Writable): Link {
   const ended = new AbortController()
   for (const side of [input, output]) side.on('error', (error: Error) => ended.abort(error))

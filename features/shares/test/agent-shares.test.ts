@@ -53,7 +53,7 @@ function sharing() {
 
 for (const [terms, each] of [
   [{ kind: 'mcp' }, 8],
-  [{ kind: 'port' }, 128],
+  [{ kind: 'port' }, 512],
   [{ kind: 'files' }, 4],
   [{ kind: 'port', connectionsMax: 1 }, 1],
 ] as const)

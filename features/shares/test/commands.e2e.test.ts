@@ -6,43 +6,16 @@ import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { isProcessRunning } from '@myelin/base/system'
-import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
-import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
-import { Machine, until } from '@myelin/fixtures/duties/machine'
-import { LineClient, puppetCommand } from '@myelin/fixtures/shares/line-client'
-import { eventually, freePort } from '@myelin/testkit'
+import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import { until } from '@myelin/fixtures/duties/machine'
+import { puppetCommand } from '@myelin/fixtures/shares/line-client'
+import { eventually } from '@myelin/testkit'
+import { pair } from './machines.ts'
 
 const slow = { tags: ['slow'] }
-
-async function pair() {
-  const opened = new AsyncDisposableStack()
-  const root = fs.mkdtempSync(join(tmpdir(), 'myelin-shares-'))
-  opened.defer(() => fs.rmSync(root, { recursive: true, force: true }))
-  const [ann, bob] = [opened.use(new Machine(root, 'ann')), opened.use(new Machine(root, 'bob'))]
-  for (const one of [ann, bob])
-    await one.ok('init', '--name', one.name, '--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`)
-  await ann.up()
-  await bob.ok('join', (await ann.ok('invite')).trim())
-  return {
-    ann,
-    bob,
-    opened,
-    /** It outlives the agent of its machine. */
-    beside: ({ folder: cwd }: Machine, words: string[], environment = {}) =>
-      opened.use(startMyelin(words, { cwd, environment })),
-    use() {
-      const words = [...commandWords, 'mcp', 'use', 'ann/it', '--home', bob.home]
-      const child = spawn(commandProgram, words, { cwd: root, env: { HOME: root } })
-      opened.defer(() => void child.kill('SIGKILL'))
-      return Object.assign(new LineClient(child.stdout, child.stdin), { child })
-    },
-    [Symbol.asyncDispose]: () => opened.disposeAsync(),
-  }
-}
 
 test(
   'shares and their users outlive a kill of either agent, and no server does',

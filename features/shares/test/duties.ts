@@ -15,29 +15,41 @@ const health = inFile(
   'health shows a server that fails, and a share keeps the feature from ending',
 )
 
+const stored = (title: string) => inFile('stored', title)
+const returns = stored('stored shares and forwards are back after a kill, in either order')
+const rights = stored('a right goes with its key, and neither a name nor a backup brings it back')
+
 export const uses: readonly Use[] = [
   {
     title: 'Shares',
     feature: 'shares',
     duties: {
-      ...withoutDuties('A share stores nothing in the home, and its command names the peers.'),
+      ...withoutDuties('A share has no members, and its owner names the peers.'),
       restart: {
-        says: 'The commands wait for the agent, and go on. Open calls fail.',
-        shownBy: kills,
+        says: 'Stored shares start with the agent, and commands wait for it. Open calls fail.',
+        shownBy: returns,
       },
+      backup: {
+        says: 'Saves the stored shares, with their variables and headers.',
+        shownBy: rights,
+      },
+      restore: { says: 'Stored shares are paused until you resume them.', shownBy: rights },
       second: { says: 'Commands use the running agent.', shownBy: kills },
       health: {
-        says: 'Shows each share, and why its last connection has failed.',
+        says: 'Shows each share and who may use it, and why it cannot start or its last connection has failed.',
         shownBy: health,
       },
       removal: {
-        says: 'Ends the connections of the peer, and their servers.',
+        says: 'Ends the connections of the peer and their servers, and takes it out of the stored shares.',
         shownBy: inFile(
           'tool-servers',
           'a peer that is removed, or loses its role, in mid-call gets no answer',
         ),
       },
-      end: { says: 'Refuses while something is shared.', shownBy: health },
+      end: {
+        says: 'Deletes the stored shares. Refuses while a command shares something.',
+        shownBy: health,
+      },
     },
   },
 ]

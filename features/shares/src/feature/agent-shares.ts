@@ -1,7 +1,7 @@
 // The shares of one agent: who may use each, how often at once, and what the audit log gets.
 
 import { describeError, TokenBucket, withDeadline } from '@myelin/base'
-import type { AllDuties, HealthLine, RemainingParts } from '@myelin/feature'
+import type { HealthLine } from '@myelin/feature'
 import { allows } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { checks } from '@myelin/wire'
@@ -23,8 +23,14 @@ export interface ShareTerms {
   readonly roles: readonly string[]
   /** Of one peer. */
   readonly connectionsMax?: number | undefined
+  readonly isStored?: boolean
   nameOf(peer: AgentId): string
   tell(peer: AgentId, event: ShareEvent): void
+}
+
+export interface Shared extends AsyncDisposable {
+  /** Ends the connections that lose their right by it. */
+  change(terms: Pick<ShareTerms, 'peers' | 'roles' | 'description' | 'connectionsMax'>): void
 }
 
 interface Share extends ShareTerms {
@@ -40,7 +46,7 @@ const openingSchema = {
   name: checks.optional(checks.text(limits.nameBytesMax)),
 }
 
-export class Shares implements AllDuties {
+export class Shares {
   readonly #host: SharesHost
   readonly #queues: () => Queues
   readonly #shares = new Map<string, Share>()
@@ -54,20 +60,34 @@ export class Shares implements AllDuties {
   }
 
   /** Disposing of the result ends the share and its connections. */
-  async add(terms: ShareTerms, open: () => Service): Promise<AsyncDisposable> {
+  async add(terms: ShareTerms, open: () => Service): Promise<Shared> {
     // A share that has just ended may still hold its folder.
     await Promise.all(this.#closing)
-    const { policy } = this.#host.guard.rules
-    const unfit = terms.roles.find((role) => !allows(policy, [role], 'sends', streamType))
-    if (unfit !== undefined)
-      throw wrong(`the policy has no role "${unfit}" that may send "${streamType}"`)
-    if (this.#shares.has(titleOf(terms)))
-      throw wrong(`"${terms.name}" is shared already; stop that command, or choose another name`)
+    this.requireRoles(terms.roles)
+    const other = this.#shares.get(titleOf(terms))
+    const stop = other?.isStored
+      ? `run "myelin share remove ${titleOf(terms)}"`
+      : 'stop that command'
+    if (other) throw wrong(`"${terms.name}" is shared already; ${stop}, or choose another name`)
     if (this.#shares.size >= limits.sharesMax)
       throw wrong(`an agent can have at most ${limits.sharesMax} shares`)
     const share: Share = { ...terms, service: open(), connections: new Map() }
     this.#shares.set(titleOf(share), share)
-    return { [Symbol.asyncDispose]: () => this.#remove(share) }
+    return {
+      change: (changed) => {
+        Object.assign(share, changed)
+        for (const [link, { peer }] of share.connections)
+          if (!this.#isAllowed(share, peer)) link.abort()
+      },
+      [Symbol.asyncDispose]: () => this.#remove(share),
+    }
+  }
+
+  requireRoles(roles: readonly string[]): void {
+    const { policy } = this.#host.guard.rules
+    const unfit = roles.find((role) => !allows(policy, [role], 'sends', streamType))
+    if (unfit !== undefined)
+      throw wrong(`the policy has no role "${unfit}" that may send "${streamType}"`)
   }
 
   /** Resolves when the stream has found its share, so that it does not count as a running handler. */
@@ -96,9 +116,9 @@ export class Shares implements AllDuties {
     }
   }
 
-  health(): HealthLine[] {
+  health(forwards: readonly string[] = []): HealthLine[] {
     const shares = [...this.#shares.values()]
-    if (shares.length === 0) return []
+    if (shares.length + forwards.length === 0) return []
     const count = shares.reduce((sum, { connections }) => sum + connections.size, 0)
     const failures = shares
       .filter(({ failure }) => failure !== undefined)
@@ -107,27 +127,24 @@ export class Shares implements AllDuties {
           check: 'connections',
           state: 'warning',
           says: `the last connection to ${titleOf(share)} has failed: ${share.failure}`,
-          mend: 'read the output of the command that shares it',
+          mend: share.isStored
+            ? `myelin share show ${titleOf(share)}`
+            : 'read the output of the command that shares it',
         }),
       )
     return [
       {
         check: 'shares',
         state: 'ok',
-        says: `${shares.map(titleOf).join(', ')}; connections: ${count}`,
+        says: `${[...shares.map(audienceOf), ...forwards].join('; ')}; connections: ${count}`,
       },
       ...failures,
     ]
   }
 
-  /** Its connections have ended with its sessions. */
-  async forgetPeer(): Promise<RemainingParts> {
-    return { remaining: [], unchecked: [] }
-  }
-
-  end(): void {
-    if (this.#shares.size > 0)
-      throw wrong(`first stop the commands that share ${[...this.#shares.keys()].join(', ')}`)
+  requireNoCommands(): void {
+    const titles = [...this.#shares.values()].filter((one) => !one.isStored).map(titleOf)
+    if (titles.length > 0) throw wrong(`first stop the commands that share ${titles.join(', ')}`)
   }
 
   async close(): Promise<void> {
@@ -169,6 +186,11 @@ export class Shares implements AllDuties {
     const allMax = connectionsMax * limits.peersAtFullUse
     if (own < connectionsMax && connections.size < allMax) return share
     const bound = `${connectionsMax} connections of one peer, and ${allMax} in all`
+    if (this.#refusals.take(1, this.#host.clock.monotonicMs()))
+      share.tell(peer, {
+        event: 'failed',
+        text: `the share is full with ${bound}; see --connections`,
+      })
     throw new ShareError('SHARE_BUSY', `the share takes ${bound}; try again later`)
   }
 
@@ -223,6 +245,17 @@ export class Shares implements AllDuties {
 
 function titleOf({ kind, name }: Opening): string {
   return `${kind}/${name}`
+}
+
+function audienceOf(share: ShareTerms): string {
+  const peers = share.peers.map((peer) => share.nameOf(peer) || peer)
+  const all = [...peers, ...share.roles.map((role) => `the role ${role}`)]
+  return `${titleOf(share)} for ${all.join(', ') || 'nobody'}`
+}
+
+/** For people. Empty if no name is known. */
+export function peerName({ home, fabric }: SharesHost, peer: AgentId): string {
+  return home.trust.get(peer)?.name ?? fabric.known(peer)?.name ?? ''
 }
 
 export function notOffered({ kind, name }: Opening): ShareError {

@@ -1,39 +1,43 @@
 // The control methods behind the commands of shares. They start programs and read files, so no
 // program at the door may call them.
 
-import { type FeatureControl, wholeCheck } from '@myelin/feature'
+import type { FeatureControl } from '@myelin/feature'
 import { type Check, checks } from '@myelin/wire'
-import { descriptionBytesMax, listedMax, nameBytesMax } from '../limits.ts'
-import { isShareName } from '../names.ts'
-import type { ShareCall, ShareMethods } from './control-calls.ts'
+import type { Confinement } from '../surroundings.ts'
+import type { ShareMethods } from './control-calls.ts'
+import { changeable, name, planSchemas, text, texts } from './plan-schemas.ts'
+import type { ShareCall } from './share-call.ts'
 
 export type { ShareMethods }
 
-const { optional, listOf, mapOf } = checks
-const text: Check<string> = {
-  expects: 'text without a zero byte',
+const { optional } = checks
+const confinement: Check<Confinement> = {
+  expects: 'texts and numbers by name',
   isOptional: false,
-  accepts: (value): value is string => typeof value === 'string' && !value.includes('\0'),
+  accepts: (value): value is Confinement =>
+    Object(value) === value &&
+    Object.values(Object(value)).every((one) => ['string', 'number'].includes(typeof one)),
 }
-const texts = listOf(text, listedMax)
-const textsByName = mapOf(text, listedMax, nameBytesMax)
-const name: Check<string> = { expects: 'a name', isOptional: false, accepts: isShareName }
-const offered = {
-  name,
-  description: optional(checks.text(descriptionBytesMax)),
-  peers: texts,
-  roles: texts,
-  connectionsMax: optional(wholeCheck(listedMax)),
-}
-const mcp = { ...offered, roots: optional(texts), tools: optional(texts) }
+const asking = { store: optional(checks.flag), confinement: optional(confinement) }
 
 const schemas = {
-  'share-command': { ...mcp, command: texts, environment: textsByName, folder: text },
-  'share-url': { ...mcp, url: text, headers: textsByName },
-  'share-port': { ...offered, host: text, port: wholeCheck(65_535) },
-  'share-folder': { ...offered, folder: text, quotaBytes: checks.count },
+  'share-command': { ...planSchemas['share-command'], ...asking },
+  'share-url': { ...planSchemas['share-url'], ...asking },
+  'share-port': { ...planSchemas['share-port'], ...asking },
+  'share-folder': { ...planSchemas['share-folder'], ...asking },
+  'share-forward': { ...planSchemas['share-forward'], ...asking },
+  'share-list': { share: optional(text) },
+  'share-change': {
+    share: text,
+    ...changeable,
+    addedPeers: texts,
+    droppedPeers: texts,
+    addedRoles: texts,
+    droppedRoles: texts,
+    isPaused: optional(checks.flag),
+  },
+  'share-remove': { share: text },
   'share-connect': { peer: text, name },
-  'share-forward': { peer: text, name, port: checks.count },
   'share-send': {
     peer: text,
     name,

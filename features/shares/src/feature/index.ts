@@ -1,37 +1,53 @@
-// Shares as a feature of an agent. Each lasts as long as the command that has made it.
+// Shares as a feature of an agent. Each lasts as long as the command that has made it, unless it is stored.
 
+import { withDeadline } from '@myelin/base'
 import type { Feature } from '@myelin/feature'
 import { jobs } from '@myelin/jobs/feature'
-import { streamType } from '../names.ts'
-import type { Shares } from './agent-shares.ts'
+import { storedStartMs } from '../limits.ts'
+import { storeName, streamType } from '../names.ts'
 import type { SharesCommandHost } from './commands/agent-calls.ts'
 import type { ShareMethods } from './control.ts'
 import { type SharesCore, settings } from './host.ts'
+import type { OpenShares } from './open-shares.ts'
 
 interface Shape {
   readonly core: SharesCore
   readonly methods: ShareMethods
   readonly commandHost: SharesCommandHost
+  readonly service: AsyncDisposable
 }
 
-export const shares: Feature<Shares, typeof settings, Shape> = {
+export const shares: Feature<OpenShares, typeof settings, Shape> = {
   name: 'shares',
   needs: [jobs],
   settings,
   reservedTypes: [streamType],
+  stores: [{ path: storeName, writers: 'several', save: 'copy', restore: 'goes on' }],
+  restore: async (restoring) =>
+    restoring.names.some((name) => name.startsWith(`${storeName}/`))
+      ? await (await import('./stored/restored-shares.ts')).pauseRestored(restoring)
+      : [],
   attach: ({ fabric }, slot) => {
     const handling = fabric.handleStream(streamType, async (stream, from) =>
-      (await slot.open()).accept(stream, from),
+      (await slot.open()).shares.accept(stream, from),
     )
     return { releaseType: () => handling[Symbol.dispose]() }
   },
   open: async (host) =>
-    new (await import('./agent-shares.ts')).Shares(host, () => {
+    (await import('./open-shares.ts')).openShares(host, () => {
       const { workers, own } = host.use(jobs).running ?? {}
       return [...(workers?.all ?? []), ...(own?.keeper?.queues() ?? [])]
     }),
+  serve: async ({ host: { clock }, slot }) => {
+    const starting = slot.openIfUsed().then((open) => open?.stored.start())
+    // The health report has what fails, and the agent starts without it.
+    const limit = { clock, timeoutMs: storedStartMs, what: 'the stored shares' }
+    await withDeadline(starting, limit).catch(() => {})
+    return new AsyncDisposableStack()
+  },
   control: async () => (await import('./control.ts')).shareControl,
   commandGroups: {
+    share: 'Manage the shares and forwards that start with the agent',
     port: 'Forward a TCP port from one machine to another',
     file: 'Send files and folders, with a checksum and resumption',
   },
@@ -42,6 +58,10 @@ export const shares: Feature<Shares, typeof settings, Shape> = {
     'port use': async () => (await import('./commands/port.ts')).portUse,
     'file receive': async () => (await import('./commands/file.ts')).fileReceive,
     'file send': async () => (await import('./commands/file-send.ts')).fileSend,
+    'share list': async () => (await import('./commands/stored.ts')).shareList,
+    'share show': async () => (await import('./commands/stored.ts')).shareShow,
+    'share change': async () => (await import('./commands/stored.ts')).shareChange,
+    'share remove': async () => (await import('./commands/stored.ts')).shareRemove,
     offers: async () => (await import('./commands/offers.ts')).offers,
   },
 }

@@ -28,6 +28,8 @@ export interface FolderTerms {
   /** Absolute. */
   readonly folder: string
   readonly quotaBytes: number
+  /** For what arrives, instead of that of the agent. */
+  readonly umask?: number | undefined
 }
 
 interface Running {
@@ -104,7 +106,8 @@ export class FolderService implements Service {
     await receiveFiles(link, partial, files)
     const receipt = await this.#inTurn(async () => {
       check()
-      const delivered = await partial.deliver(peerName || peer, new Date(this.#clock.wallMs()))
+      const now = new Date(this.#clock.wallMs())
+      const delivered = await partial.deliver(peerName || peer, now, this.#terms.umask)
       running.reservedBytes = 0
       return delivered
     })

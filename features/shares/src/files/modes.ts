@@ -11,13 +11,17 @@ export function writingModeOf(entry: Entry): number {
   return modeOf(entry) | ownerWrites
 }
 
-/** Takes away what only the writing needed, or what an older version gave to a resumed file. */
-export async function narrowMode(path: string, entry: Entry): Promise<void> {
+/**
+ * Takes away what only the writing needed, or what an older version gave to a resumed file. `umask`
+ * replaces that of this process.
+ */
+export async function settleMode(path: string, entry: Entry, umask?: number): Promise<void> {
   // A link has no mode, and `chmod` would follow it.
   if (entry.target !== undefined) return
   const { mode } = lstatSync(path)
-  if ((mode & 0o777 & ~modeOf(entry)) === 0) return
-  await chmod(path, mode & modeOf(entry)).catch((error) => {
+  const wanted = modeOf(entry) & (umask === undefined ? mode : ~(umask & 0o077))
+  if ((mode & 0o777) === wanted) return
+  await chmod(path, wanted).catch((error) => {
     // File systems such as FAT have no modes.
     if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(error.code)) throw error
   })

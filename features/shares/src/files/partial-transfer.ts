@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { renameFile, syncDirectory, writeFileAtomic } from '@myelin/base/system'
 import { assembleTree } from './assembly.ts'
 import { checksumsOf, digestOf, filesOf, type Manifest } from './manifest.ts'
-import { isPrivate, narrowMode } from './modes.ts'
+import { isPrivate, settleMode } from './modes.ts'
 import { pace } from './pace.ts'
 import type { Position } from './send-files.ts'
 import { walkTree } from './tree-walk.ts'
@@ -73,7 +73,11 @@ export class PartialTransfer {
   }
 
   /** Gives the files their names, and moves them into place in one step. Returns the receipt. */
-  async deliver(sender: string, now: Date): Promise<{ folder: string; sha256: string }> {
+  async deliver(
+    sender: string,
+    now: Date,
+    umask?: number,
+  ): Promise<{ folder: string; sha256: string }> {
     const { entries } = this.#manifest
     const digests = this.#digests.map((line) => line.trim())
     const { list, sha256 } = checksumsOf(entries, digests)
@@ -87,7 +91,7 @@ export class PartialTransfer {
     if (existsSync(this.at('whole'))) {
       const pause = pace()
       for (const entry of entries) {
-        await narrowMode(join(this.at('whole'), entry.path), entry)
+        await settleMode(join(this.at('whole'), entry.path), entry, umask)
         await pause()
       }
       await renameFile(this.at('whole'), join(this.#folder, this.#name))

@@ -4,6 +4,7 @@
 import { Agent, type IncomingMessage, type RequestOptions, request } from 'node:http'
 import { Agent as SecureAgent } from 'node:https'
 import { setTimeout as delay } from 'node:timers/promises'
+import { getCACertificates } from 'node:tls'
 import { describeError } from '@myelin/base'
 import { ShareError } from '../errors.ts'
 import { eventRetryMs, serverGraceMs, toolPagesMax } from '../limits.ts'
@@ -22,6 +23,8 @@ import { errorCodes, failure, fieldsAt, keyOf, type Message } from './messages.t
 export interface ServerUrl {
   readonly url: string
   readonly headers: Readonly<Headers>
+  /** Certificates in PEM that are trusted besides those of the agent. */
+  readonly authorities?: readonly string[] | undefined
 }
 
 export type SendHttp = (
@@ -58,7 +61,11 @@ export class HttpSession {
     })
     // The timeout closes only idle sockets, before most servers do.
     const options = { keepAlive: true, timeout: 2000 }
-    this.#agent = server.url.startsWith('https:') ? new SecureAgent(options) : new Agent(options)
+    const { url, authorities = [] } = server
+    const ca = authorities.length > 0 && { ca: [...getCACertificates(), ...authorities] }
+    this.#agent = url.startsWith('https:')
+      ? new SecureAgent({ ...options, ...ca })
+      : new Agent(options)
   }
 
   /** Returns the answer, and passes on what comes before it. Throws `NotRun` where that is certain. */

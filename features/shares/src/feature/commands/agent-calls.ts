@@ -12,6 +12,7 @@ import {
   defineCommand,
   type MethodTypes,
   type ServiceHost,
+  usageError,
 } from '@myelin/command'
 import { reconnectBackoff } from '../../limits.ts'
 import type { ShareMethods } from '../control-calls.ts'
@@ -31,7 +32,7 @@ export type ShareContext = CommandContext<SharesCommandHost> & { readonly option
 export const define: DefineCommand<SharesCommandHost> = defineCommand
 
 export const lifetime =
-  'It lasts until you stop this command, also over a restart of the agent. If the agent is not running, it runs inside this command.'
+  'It lasts until you stop this command, also over a restart of the agent. If the agent is not running, it runs inside this command. With --store, the command ends at once, and the agent keeps it for good; see "myelin share".'
 
 /** Runs `work` until the command is stopped, and again whenever the agent has restarted. */
 export async function keepRunning(
@@ -39,8 +40,9 @@ export async function keepRunning(
   work: (agent: ShareAgent) => Promise<void>,
 ): Promise<void> {
   const { host, output, signal } = context
+  const choice = asCaller(context.options)
   const find = () =>
-    host.openDaemon<ShareMethods>(context.options as AgentChoice).catch((error: unknown) => {
+    host.openDaemon<ShareMethods>(choice).catch((error: unknown) => {
       if (!isAgentGone(error) && Object(error).code !== 'CLI_HOME') throw error
     })
   let daemon = await find()
@@ -97,6 +99,26 @@ export function watchForDaemon(path: string, found: () => void): Disposable {
       found()
     }).on('error', () => {})
   }, 1000)
+}
+
+/** A user who has a mesh key but no agent gets one, unless `--mesh` asks for one of its own. */
+export function asCaller(options: object): AgentChoice {
+  const { mesh, 'mesh-key': key } = Object(options)
+  return { ...(options as AgentChoice), callsPeer: mesh !== true && key === undefined }
+}
+
+/** Whether the running agent is of a version that lacks a method or a parameter. */
+export function isTooOld(error: unknown): boolean {
+  return /has no parameter|method must be one of/.test(Object(error).message)
+}
+
+export async function orTooOld<Value>(answer: Promise<Value>): Promise<Value> {
+  try {
+    return await answer
+  } catch (error) {
+    if (!isTooOld(error)) throw error
+    throw usageError('the running agent is too old to store shares; restart it with this version')
+  }
 }
 
 export function isAgentGone(error: unknown): boolean {

@@ -16,7 +16,7 @@ import type { Progress } from '../../files/send-files.ts'
 import { reconnectBackoff, resendsMax, resumeMs } from '../../limits.ts'
 import { broken } from '../../link.ts'
 import type { SendEvent, ShareMethods } from '../control-calls.ts'
-import { define, isAgentGone, watchForDaemon } from './agent-calls.ts'
+import { asCaller, define, isAgentGone, watchForDaemon } from './agent-calls.ts'
 import { nameByDefault, pathOf } from './file.ts'
 import { remoteOf } from './sharing.ts'
 
@@ -71,15 +71,16 @@ export const fileSend = define({
       throw usageError("--exclude needs a pattern for names in the folder, such as '*.log'")
     const params = { ...remote, path: pathOf(operands.path), links, ...(exclude && { exclude }) }
     using _room = await host.keepHeapRoomy()
+    const choice = asCaller(options)
     let hasDaemon = false
     async function* attempt(): AsyncGenerator<Step> {
       // An agent that is restarting must find its home free.
-      await using agent = await host[hasDaemon ? 'openDaemon' : 'openAgent']<ShareMethods>(options)
+      await using agent = await host[hasDaemon ? 'openDaemon' : 'openAgent']<ShareMethods>(choice)
       hasDaemon = agent.isDaemon
       let mustMove = false
       using _watch = hasDaemon
         ? undefined
-        : watchForDaemon(await host.socketOf(options), () => {
+        : watchForDaemon(await host.socketOf(choice), () => {
             mustMove = true
           })
       const listing = clock.setTimer(noteMs, () => output.note(searching))

@@ -5,13 +5,17 @@ import { resolve } from 'node:path'
 import { printable, usageError } from '@myelin/command'
 import { type Environment, requireProgram } from '@myelin/command/processes'
 import { define, lifetime } from './agent-calls.ts'
-import { keepSharing, offeredOf, peerOption, sharingOptions } from './sharing.ts'
+import { keepSharing, offeredOf, peerOption, sharingOptions, warn } from './sharing.ts'
 
 /** What programs need to start, and clients of MCP pass too. */
 const inherited =
   process.platform === 'win32'
     ? 'APPDATA HOMEDRIVE HOMEPATH LOCALAPPDATA PATH PATHEXT PROGRAMFILES SYSTEMDRIVE SYSTEMROOT TEMP USERNAME USERPROFILE'
     : 'HOME LANG LOGNAME PATH SHELL TERM TMPDIR USER'
+
+/** Without these, a server may reach nothing, or reach it in another way than its owner expects. */
+const forNetworks =
+  /^(?:(?:HTTPS?|ALL)_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR)|REQUESTS_CA_BUNDLE)$/i
 
 const repeated = (value: string, describes: string) =>
   ({ kind: 'text', value, repeats: true, describes }) as const
@@ -71,6 +75,11 @@ export const mcpShare = define({
       [...names, ...options.env].map((one) => variableOf(one, own)),
     )
     requireProgram(command[0] ?? '', environment)
+    const left = Object.keys(own).filter((name) => forNetworks.test(name) && !(name in environment))
+    if (left.length > 0)
+      warn(context.output, [
+        `the server does not get ${left.join(', ')}; pass what it needs with --env`,
+      ])
     const server = { command, environment, folder: process.cwd() }
     return await keepSharing(context, 'share-command', { ...terms, ...server })
   },

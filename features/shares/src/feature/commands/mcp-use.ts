@@ -10,7 +10,7 @@ import { lineBytesMax } from '../../limits.ts'
 import { broken, type Link, pipeLink } from '../../link.ts'
 import { RemoteServer } from '../../mcp/remote-server.ts'
 import type { Remote, ShareMethods } from '../control-calls.ts'
-import { define, type ShareAgent, watchForDaemon } from './agent-calls.ts'
+import { asCaller, define, type ShareAgent, watchForDaemon } from './agent-calls.ts'
 import { remoteOf } from './sharing.ts'
 
 type Connected = ShareMethods['share-connect']['result']
@@ -19,7 +19,7 @@ export const mcpUse = define({
   name: 'mcp use',
   summary: 'Use the MCP server that a peer shares, as a local one.',
   details: [
-    'Give this command to any MCP client as a stdio server. Clients pass few variables and choose their own folder, so name your agent with --home and an absolute path.',
+    'Give this command to any MCP client as a stdio server. Clients pass few variables and choose their own folder, so name the agent of a folder with --home and an absolute path.',
     'After a break, open calls fail and are not repeated. The next call connects again, and waits up to 10 s for an agent or a share that is away.',
   ],
   options: agentOptions,
@@ -27,7 +27,8 @@ export const mcpUse = define({
   examples: ['myelin mcp use alice/notes'],
   run: async ({ host, operands, options, output, signal }) => {
     let remote = remoteOf(operands.share)
-    const socket = await host.socketOf(options)
+    const choice = asCaller(options)
+    const socket = await host.socketOf(choice)
     using _room = await host.keepHeapRoomy()
     let own: Promise<ShareAgent> | undefined
     let watch: Disposable | undefined
@@ -41,7 +42,7 @@ export const mcpUse = define({
       const absent = new ShareError('SHARE_BROKEN', `your agent is not running; run: ${up}`)
       // An agent that is restarting must find its home free.
       if (hasDaemon) throw absent
-      own ??= host.openAgent<ShareMethods>(options)
+      own ??= host.openAgent<ShareMethods>(choice)
       const agent = await own.catch((error: unknown) => {
         own = undefined
         throw error

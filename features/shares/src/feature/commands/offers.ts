@@ -2,7 +2,7 @@
 
 import { agentOptions, printable, printableReason } from '@myelin/command'
 import type { ShareMethods } from '../control-calls.ts'
-import { define } from './agent-calls.ts'
+import { asCaller, define } from './agent-calls.ts'
 
 export const offers = define({
   name: 'offers',
@@ -15,7 +15,7 @@ export const offers = define({
   operands: { agent: { describes: 'The peer.' } },
   examples: ['myelin offers alice'],
   run: async ({ host, operands, options, output, signal }) => {
-    await using agent = await host.openAgent<ShareMethods>(options)
+    await using agent = await host.openAgent<ShareMethods>(asCaller(options))
     const asking = agent.call('share-offers', { peer: operands.agent }, signal)
     const found = await output.waiting(asking, 'asking the peer')
     const rows = found.offers.map(({ kind, name, description = '' }) => [

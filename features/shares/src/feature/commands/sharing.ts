@@ -1,16 +1,28 @@
 // What the commands that share something have in common, and those that name the share of a peer.
 
 import {
+  type ItemOf,
   numberOption,
   type OptionSpecs,
+  type Output,
   printable,
   printableReason,
   usageError,
 } from '@myelin/command'
 import { connectionsByDefault, listedMax, peersAtFullUse } from '../../limits.ts'
 import { isShareName, type ShareKind } from '../../names.ts'
-import type { Offered, OwnerEvent, Remote, ShareMethods } from '../control-calls.ts'
-import { keepRunning, type ShareContext } from './agent-calls.ts'
+import type { ShareMethods } from '../control-calls.ts'
+import type { OwnerEvent, Stored } from '../owner-calls.ts'
+import type { Offered, PlanTerms, Remote } from '../share-plans.ts'
+import {
+  asCaller,
+  isTooOld,
+  keepRunning,
+  orTooOld,
+  type ShareAgent,
+  type ShareContext,
+} from './agent-calls.ts'
+import { lostToLaterAgent, surroundingsFor } from './command-surroundings.ts'
 
 interface SharingOptions {
   readonly to: readonly string[]
@@ -24,6 +36,11 @@ export const peerOption = {
   value: 'AGENT',
   repeats: true,
   describes: 'A peer that may use it. Without this and --role, nobody may.',
+} as const
+
+export const storeOption = {
+  kind: 'flag',
+  describes: 'Store it in the agent, so that it needs no command and is back after a restart.',
 } as const
 
 export const sharingOptions = (kind: ShareKind) =>
@@ -40,6 +57,7 @@ export const sharingOptions = (kind: ShareKind) =>
       value: 'N',
       describes: `Connections of one peer at a time (default: ${connectionsByDefault[kind]}). All peers together get ${peersAtFullUse} times as many.`,
     },
+    store: storeOption,
   }) as const satisfies OptionSpecs
 
 export function offeredOf(name: string, options: SharingOptions): Offered {
@@ -66,34 +84,99 @@ export function requireName(name: string): string {
   throw usageError(`"${printable(name)}" is no name for a share; use ${rule}`)
 }
 
+type Method = keyof PlanTerms
+type Context = ShareContext & { readonly options: { readonly store: boolean } }
+
 /** Shares until the command is stopped, and prints what happens. */
-export async function keepSharing<Method extends `share-${'command' | 'url' | 'port' | 'folder'}`>(
-  context: ShareContext,
-  method: Method,
-  params: ShareMethods[Method]['params'],
+export async function keepSharing<Kind extends Exclude<Method, 'share-forward'>>(
+  context: Context,
+  method: Kind,
+  terms: PlanTerms[Kind],
 ): Promise<0> {
-  const { output, signal } = context
-  let { peers } = params
+  const { output } = context
+  if (context.options.store)
+    return await store(context, method, terms, (stored) => `for ${audienceOf(stored, terms)}`)
+  let { peers } = terms
   await keepRunning(context, async (agent) => {
-    const events = await agent.follow(method, { ...params, peers }, signal)
+    const events = await follow(agent, method, { ...terms, peers }, context)
     for await (const event of events as AsyncIterable<OwnerEvent>) {
+      if (event.event === 'stored') continue
       if (event.event === 'sharing') {
         // After a restart, a name could lead to another agent.
         peers = event.peers
-        for (const warning of event.warnings) output.note(`warning: ${printableReason(warning)}`)
+        warn(output, event.warnings)
       }
-      output.record(event, () => printableReason(lineOf(event, params)))
+      output.record(event, () =>
+        printableReason(
+          event.event === 'sharing'
+            ? `sharing ${terms.name} with ${audienceOf(event, terms)}`
+            : eventLine(event),
+        ),
+      )
     }
   })
   return 0
 }
 
-function lineOf(event: OwnerEvent, { name, peers, roles }: Offered): string {
-  if (event.event === 'sharing') {
-    const named = event.peers.map((id, at) => (id === peers[at] ? id : `${peers[at]} (${id})`))
-    const all = [...named, ...roles.map((role) => `the role ${role}`)]
-    return `sharing ${name} with ${all.join(', ') || 'nobody; name peers or roles, see --help'}`
+/** Starts a share or forward with the surroundings of this command, if the agent knows of those. */
+export async function follow<Kind extends Method>(
+  agent: ShareAgent,
+  method: Kind,
+  terms: PlanTerms[Kind],
+  { output, signal }: Context,
+): Promise<AsyncIterable<ItemOf<ShareMethods[Kind]['result']>>> {
+  const start = (params: object) => agent.follow(method, params as never, signal)
+  try {
+    return await start({ ...terms, ...surroundingsFor(method) })
+  } catch (error) {
+    if (!isTooOld(error)) throw error
+    warn(output, ['the running agent is older, and uses its own umask, priority and certificates'])
+    const { isAnyLoopback: _, ...known } = Object(terms)
+    return await start(known)
   }
+}
+
+/** Needs no running agent. `describe` says for whom it is. */
+export async function store<Kind extends Method>(
+  { host, options, output, signal }: Context,
+  method: Kind,
+  terms: PlanTerms[Kind],
+  describe: (stored: Stored) => string,
+): Promise<0> {
+  const starting = ['mesh', 'mesh-key', 'name', 'listen', 'peer'].find((name) =>
+    [Object(options)[name]].flat().some(Boolean),
+  )
+  if (starting !== undefined)
+    throw usageError(`--store starts no agent; give --${starting} to "myelin up" instead`)
+  await using agent = await host.openAgent<ShareMethods>(asCaller(options))
+  const params = { ...terms, ...surroundingsFor(method), store: true }
+  const events = await orTooOld(agent.follow(method, params as never, signal))
+  const answer = (await events.next()).value as Stored
+  const warnings = [...answer.warnings, ...(agent.isDaemon ? [] : lostToLaterAgent(method))]
+  const stored = { ...answer, warnings }
+  warn(output, warnings)
+  output.result(stored, () => [
+    printableReason(
+      `${stored.isReplaced ? 'replaced' : 'stored'} ${stored.share} ${describe(stored)}`,
+    ),
+    stored.isRunning
+      ? 'it runs in the agent; "myelin service install" starts that with the machine'
+      : 'it does not run yet; it starts with "myelin up" or the service of the agent',
+  ])
+  return 0
+}
+
+export function warn(output: Output, warnings: readonly string[]): void {
+  for (const warning of warnings) output.note(`warning: ${printableReason(warning)}`)
+}
+
+function audienceOf(found: Pick<Stored, 'peers'>, { peers, roles }: Offered): string {
+  const named = found.peers.map((id, at) => (id === peers[at] ? id : `${peers[at]} (${id})`))
+  const all = [...named, ...roles.map((role) => `the role ${role}`)]
+  return all.join(', ') || 'nobody; name peers or roles, see --help'
+}
+
+export function eventLine(event: Extract<OwnerEvent, { peer: string }>): string {
   const who = event.name || event.peer
   if (event.event === 'received') return `${who} has sent ${event.path}`
   return 'text' in event ? `${who}: ${event.text}` : `${who} has ${event.event}`

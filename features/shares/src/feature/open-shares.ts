@@ -1,0 +1,39 @@
+// The feature while it is open: the shares that run, and those that are stored.
+
+import type { AllDuties } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { peerName, Shares } from './agent-shares.ts'
+import type { SharesHost } from './host.ts'
+import type { Queues } from './offers.ts'
+import { StoredShares } from './stored/stored-shares.ts'
+
+export interface OpenShares extends AllDuties {
+  readonly shares: Shares
+  readonly stored: StoredShares
+}
+
+export function openShares(host: SharesHost, queues: () => Queues): OpenShares {
+  const shares = new Shares(host, queues)
+  const stored = new StoredShares(host, shares)
+  const forwards = () =>
+    stored.forwards.map(({ terms: { port, peer, name } }) => {
+      const owner = peerName(host, peer as AgentId) || peer
+      return `forward/${port} to ${owner}/${name}`
+    })
+  return {
+    shares,
+    stored,
+    health: async () => [...shares.health(forwards()), ...(await stored.health())],
+    // The connections of the peer have ended with its sessions.
+    forgetPeer: async (peer) => ({
+      ended: await stored.forgetPeer(peer),
+      remaining: [],
+      unchecked: [],
+    }),
+    end: () => shares.requireNoCommands(),
+    async close() {
+      await stored.close()
+      await shares.close()
+    },
+  }
+}

@@ -1,0 +1,230 @@
+// The control methods with which an owner shares, forwards, and manages what is stored. One that streams
+// lasts until its caller ends it, unless it stores.
+
+import { addAbortListener } from 'node:events'
+import { describeError, withDeadline } from '@myelin/base'
+import type { MethodCalls } from '@myelin/feature'
+import { type AgentId, parseAgentId } from '@myelin/identity'
+import { ShareError } from '../errors.ts'
+import { offerCheckMs } from '../limits.ts'
+import type { ShareEvent } from '../service.ts'
+import {
+  type Confinement,
+  confinementOf,
+  lostConfinement,
+  lostPriority,
+  lostWarning,
+} from '../surroundings.ts'
+import { notOffered, type ShareTerms } from './agent-shares.ts'
+import { askOffers } from './offers.ts'
+import { eventsUntil, type ShareCall } from './share-call.ts'
+import type { Plan, PlanTerms, SharePlan } from './share-plans.ts'
+import * as plans from './share-plans.ts'
+import type { ShareRecord } from './stored/share-records.ts'
+import type { StoredShare, StoredShares } from './stored/stored-shares.ts'
+
+export interface Stored {
+  readonly event: 'stored'
+  readonly share: string
+  readonly peers: readonly AgentId[]
+  readonly isReplaced: boolean
+  /** False unless the agent runs as a daemon. */
+  readonly isRunning: boolean
+  readonly warnings: readonly string[]
+}
+
+export type OwnerEvent =
+  | {
+      readonly event: 'sharing'
+      readonly peers: readonly AgentId[]
+      readonly warnings: readonly string[]
+    }
+  | (ShareEvent & { readonly peer: AgentId; readonly name: string })
+  | Stored
+
+export type ForwardEvent =
+  | {
+      readonly event: 'listening'
+      readonly peer: AgentId
+      readonly port: number
+      readonly warnings?: readonly string[]
+    }
+  | { readonly event: 'failed'; readonly text: string }
+  | Stored
+
+export interface Asking {
+  readonly store?: boolean | undefined
+  /** That of the owner's command, as far as it concerns this share. */
+  readonly confinement?: Confinement | undefined
+}
+
+export interface Change extends Pick<ShareTerms, 'description' | 'connectionsMax'> {
+  readonly share: string
+  readonly addedPeers: readonly string[]
+  readonly droppedPeers: readonly string[]
+  readonly addedRoles: readonly string[]
+  readonly droppedRoles: readonly string[]
+  readonly isPaused?: boolean | undefined
+}
+
+export type OwnerMethods = {
+  readonly [Method in keyof PlanTerms]: {
+    params: PlanTerms[Method] & Asking
+    result: AsyncIterable<Method extends 'share-forward' ? ForwardEvent : OwnerEvent>
+  }
+} & {
+  readonly 'share-list': {
+    params: { readonly share?: string | undefined }
+    result: { readonly shares: readonly StoredShare[] }
+  }
+  readonly 'share-change': { params: Change; result: StoredShare }
+  readonly 'share-remove': {
+    params: { readonly share: string }
+    result: { readonly share: string }
+  }
+}
+
+export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
+  'share-command': (terms, call) => share({ method: 'share-command', terms }, terms, call),
+  'share-url': (terms, call) => share({ method: 'share-url', terms }, terms, call),
+  'share-port': (terms, call) => share({ method: 'share-port', terms }, terms, call),
+  'share-folder': (terms, call) => share({ method: 'share-folder', terms }, terms, call),
+
+  async *'share-forward'(params, call) {
+    const { host, signal } = call
+    const peer = await idOf(params.peer, call)
+    const terms = { ...params, peer }
+    const warnings = lostWarnings({ method: 'share-forward', terms }, params)
+    // The peer may start later, so this only warns.
+    const checkOffer = async () => {
+      const offers = await askOffers(host, peer, signal)
+      if (!offers.some((one) => one.kind === 'port' && one.name === terms.name))
+        throw notOffered({ kind: 'port', name: terms.name })
+    }
+    if (params.store === true) {
+      const stored = await store({ method: 'share-forward', terms }, call, warnings)
+      const limit = { clock: host.clock, timeoutMs: offerCheckMs, what: 'asking the peer' }
+      const trouble = await withDeadline(checkOffer(), limit).catch(describeError)
+      const waits = trouble ? [`the forward waits for its share: ${trouble}`] : []
+      return yield { ...stored, warnings: [...stored.warnings, ...waits] }
+    }
+    const events = eventsUntil<ForwardEvent>(signal)
+    const failed = (error: unknown) => events.push({ event: 'failed', text: describeError(error) })
+    const port = await plans.startForward(host, terms, { signal, failed })
+    checkOffer().catch(failed)
+    yield { event: 'listening', peer, port, ...(warnings.length > 0 && { warnings }) }
+    yield* events
+  },
+
+  'share-list': async ({ share }, call) => ({ shares: await (await storedOf(call)).list(share) }),
+
+  async 'share-change'(change, call) {
+    const stored = await storedOf(call)
+    const added = await Promise.all(change.addedPeers.map((one) => idOf(one, call)))
+    const title = await stored.change(change.share, (record) =>
+      changed(record, change, added, call),
+    )
+    return (await stored.list(title))[0] as StoredShare
+  },
+
+  'share-remove': async ({ share }, call) => ({
+    share: await (await storedOf(call)).remove(share),
+  }),
+}
+
+async function* share(
+  asked: SharePlan,
+  asking: Asking,
+  call: ShareCall,
+): AsyncGenerator<OwnerEvent> {
+  const { host, signal } = call
+  const peers = await Promise.all(asked.terms.peers.map((one) => idOf(one, call)))
+  const plan = { ...asked, terms: { ...asked.terms, peers } } as SharePlan
+  const kind = plans.kindOfMethod[plan.method]
+  const notes = lostWarnings(plan, asking)
+  if (kind === 'mcp' && host.core.audit === undefined)
+    notes.push('calls are not recorded; start the agent with --set audit.mode=required')
+  if (asking.store === true) return yield await store(plan, call, notes)
+  const warnings = [...(await plans.exposuresOf(plan, host)), ...notes]
+  const { nameOf } = call.peers
+  const events = eventsUntil<OwnerEvent>(signal)
+  const tell: ShareTerms['tell'] = (peer, event) =>
+    void events.push({ ...event, peer, name: nameOf(peer) })
+  const { shares } = await call.slot.open()
+  const terms = { ...plan.terms, kind, peers, nameOf, tell }
+  const shared = await shares.add(terms, () => plans.openService(plan, host))
+  addAbortListener(signal, () => void shared[Symbol.asyncDispose]())
+  yield { event: 'sharing', peers, warnings }
+  yield* events
+}
+
+async function store(plan: Plan, call: ShareCall, notes: readonly string[]): Promise<Stored> {
+  const put = await (await storedOf(call)).put(plan)
+  const peers = (
+    plan.method === 'share-forward' ? [plan.terms.peer] : plan.terms.peers
+  ) as AgentId[]
+  const warnings = [...put.warnings, ...notes]
+  return { event: 'stored', ...put, peers, isRunning: call.service !== undefined, warnings }
+}
+
+async function storedOf({ host, slot, service, isOwner }: ShareCall): Promise<StoredShares> {
+  if (!isOwner) throw wrong('only the owner of the agent may manage its shares')
+  if (host.home.path === undefined) throw wrong('an agent without a home stores no shares')
+  const { stored } = await slot.open()
+  if (service !== undefined) await stored.start()
+  return stored
+}
+
+/** An id needs no trust yet, and one that has lost it must not keep the share from the others. */
+async function idOf(written: string, { peers }: ShareCall): Promise<AgentId> {
+  const id = parseAgentId(written)
+  return id.ok ? id.value : await peers.find(written, { mayBeAway: true })
+}
+
+function lostWarnings({ method, terms }: Plan, { confinement = {} }: Asking): string[] {
+  const isServer = method === 'share-command'
+  const lost = [
+    ...lostConfinement(confinement, confinementOf()),
+    ...(isServer ? lostPriority(terms) : []),
+  ]
+  return lost.length === 0 ? [] : [lostWarning(isServer, lost)]
+}
+
+function changed(
+  record: ShareRecord,
+  change: Change,
+  added: readonly AgentId[],
+  { peers: lookup }: ShareCall,
+): ShareRecord {
+  const { isPaused = record.isPaused, description, connectionsMax } = change
+  const { peers = [], roles = [] } = record.terms
+  const lists = [change.addedPeers, change.droppedPeers, change.addedRoles, change.droppedRoles]
+  if (record.method === 'share-forward') {
+    if (lists.flat().length === 0 && description === undefined && connectionsMax === undefined)
+      return { ...record, isPaused }
+    throw wrong('a forward can only be paused or resumed; to change it, store it again')
+  }
+  const isMeant = (id: string, written: string) =>
+    id === written || lookup.nameOf(id as AgentId) === written
+  const absent =
+    change.droppedPeers.find((one) => !peers.some((id) => isMeant(id, one))) ??
+    change.droppedRoles.find((role) => !roles.includes(role))
+  if (absent !== undefined)
+    throw wrong(`the share does not name "${absent}"; "myelin share list" shows whom it names`)
+  const terms = {
+    ...record.terms,
+    peers: [...new Set([...peers, ...added])].filter(
+      (id) => !change.droppedPeers.some((one) => isMeant(id, one)),
+    ),
+    roles: [...new Set([...roles, ...change.addedRoles])].filter(
+      (role) => !change.droppedRoles.includes(role),
+    ),
+    ...(description !== undefined && { description }),
+    ...(connectionsMax !== undefined && { connectionsMax }),
+  }
+  return { ...record, terms, isPaused }
+}
+
+function wrong(message: string): ShareError {
+  return new ShareError('SHARE_INPUT', message)
+}

@@ -1,0 +1,93 @@
+// What the owner asks for when it shares something or forwards a port, and how that is started. Commands
+// that keep running and stored shares use the same plans.
+
+import { resolve } from 'node:path'
+import type { SecretOwner } from '@myelin/command/secret-files'
+import type { AgentId } from '@myelin/identity'
+import { ShareError } from '../errors.ts'
+import { FolderService, type FolderTerms } from '../files/folder-service.ts'
+import { exposureOf } from '../mcp/exposed-secrets.ts'
+import type { ServerUrl } from '../mcp/http-session.ts'
+import { type McpTerms, mcpService } from '../mcp/mcp-service.ts'
+import type { ServerCommand } from '../mcp/process-server.ts'
+import type { ShareKind } from '../names.ts'
+import { forwardPort } from '../port-forward.ts'
+import { type PortTarget, portService } from '../port-service.ts'
+import { openShare } from '../protocol.ts'
+import type { Service } from '../service.ts'
+import { type Carried, ownUmask, surrounded } from '../surroundings.ts'
+import type { ShareTerms } from './agent-shares.ts'
+import type { SharesHost } from './host.ts'
+
+export interface Offered
+  extends Pick<ShareTerms, 'name' | 'description' | 'roles' | 'connectionsMax'>,
+    Carried {
+  readonly peers: readonly string[]
+}
+
+export interface Remote {
+  readonly peer: string
+  readonly name: string
+}
+
+export interface PlanTerms {
+  readonly 'share-command': Offered & Omit<McpTerms, 'server'> & ServerCommand
+  readonly 'share-url': Offered & Omit<McpTerms, 'server'> & ServerUrl
+  readonly 'share-port': Offered & PortTarget
+  readonly 'share-folder': Offered & FolderTerms
+  readonly 'share-forward': Remote & { readonly port: number }
+}
+
+/** Its peers are ids. */
+export type Plan = {
+  [Method in keyof PlanTerms]: { readonly method: Method; readonly terms: PlanTerms[Method] }
+}[keyof PlanTerms]
+export type SharePlan = Exclude<Plan, { method: 'share-forward' }>
+
+export const kindOfMethod: Readonly<Record<SharePlan['method'], ShareKind>> = {
+  'share-command': 'mcp',
+  'share-url': 'mcp',
+  'share-port': 'port',
+  'share-folder': 'files',
+}
+
+export function openService({ method, terms }: SharePlan, { clock }: SharesHost): Service {
+  if (method === 'share-port') return portService(terms)
+  if (method === 'share-folder') {
+    const umask = terms.umask === ownUmask() ? undefined : terms.umask
+    return new FolderService({ ...terms, umask }, clock)
+  }
+  if (method === 'share-url') return mcpService({ ...terms, server: terms })
+  return mcpService({ ...terms, server: { ...terms, command: surrounded(terms.command, terms) } })
+}
+
+/** Resolves with the port when it listens. */
+export function startForward(
+  host: SharesHost,
+  { peer, name, port }: PlanTerms['share-forward'],
+  run: { readonly signal: AbortSignal; failed(error: unknown): void },
+): Promise<number> {
+  const opening = { peer: peer as AgentId, kind: 'port', name } as const
+  const open = (signal: AbortSignal) => openShare(host, opening, signal)
+  return forwardPort({ ...run, port, clock: host.clock, open })
+}
+
+/** Returns a warning for each argument or root with secrets. Throws if a root holds a home. */
+export async function exposuresOf({ method, terms }: Plan, host: SharesHost): Promise<string[]> {
+  if (method !== 'share-command' && method !== 'share-url') return []
+  const { roots = [] } = terms
+  const paths = 'url' in terms ? [] : terms.command.map((word) => resolve(terms.folder, word))
+  const warnings: string[] = []
+  for (const path of new Set([...roots, ...paths])) {
+    const exposure = await exposureOf(path, ownerOf(host))
+    if (exposure?.isFolder && roots.includes(path))
+      throw new ShareError('SHARE_INPUT', `${exposure.says}; choose another root`)
+    if (exposure)
+      warnings.push(`${exposure.says}; if the server lets callers read there, stop it now`)
+  }
+  return warnings
+}
+
+export function ownerOf({ home, core }: SharesHost): SecretOwner {
+  return { home, settings: core.configuration }
+}

@@ -1,0 +1,240 @@
+// Keeps what runs equal to what is stored. A share that cannot start is tried again, and holds up no other.
+
+import { isDeepStrictEqual } from 'node:util'
+import { backoffBoundMs, describeError, type Timer } from '@myelin/base'
+import type { HealthLine, RemainingPart } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { ShareError } from '../../errors.ts'
+import { sharesMax, storedBackoff } from '../../limits.ts'
+import { peerName, type Shares } from '../agent-shares.ts'
+import type { SharesHost } from '../host.ts'
+import type { Plan } from '../share-plans.ts'
+import * as records from './share-records.ts'
+import { type Found, type ShareRecord, titleOf } from './share-records.ts'
+import { type StoredEvent, StoredRun } from './stored-run.ts'
+
+export interface StoredShare {
+  /** `KIND/NAME`, or `forward/PORT`. */
+  readonly share: string
+  /** `stopped` in an agent that does not run as a daemon, and `waiting` while it cannot start. */
+  readonly state: 'running' | 'paused' | 'stopped' | 'waiting' | 'damaged'
+  readonly problem?: string | undefined
+  readonly target?: string
+  /** Those who may use a share, or the owner to whom a forward leads. */
+  readonly peers: readonly { readonly agent: AgentId; readonly name: string }[]
+  readonly roles: readonly string[]
+  readonly description?: string | undefined
+  readonly connectionsMax?: number | undefined
+  readonly events: readonly StoredEvent[]
+}
+
+export class StoredShares {
+  readonly #host: SharesHost
+  readonly #shares: Shares
+  readonly #runs = new Map<string, StoredRun>()
+  readonly #problems = new Map<string, string>()
+  #turn: Promise<unknown> = Promise.resolve()
+  #isOn = false
+  #isClosed = false
+  #retry: Timer | undefined
+  #retries = 0
+
+  constructor(host: SharesHost, shares: Shares) {
+    this.#host = host
+    this.#shares = shares
+  }
+
+  /** Only a daemon calls this. Resolves when each share has been tried. */
+  start(): Promise<void> {
+    this.#isOn = true
+    return this.#inTurn(async () => {})
+  }
+
+  /** Stores a plan only if it can start, in the place of one with its title. */
+  put(plan: Plan): Promise<{ share: string; isReplaced: boolean; warnings: readonly string[] }> {
+    const { home, random } = this.#host
+    return this.#inTurn(async (all) => {
+      const isReplaced = all.has(titleOf(plan))
+      if (!isReplaced && all.size >= sharesMax)
+        throw wrong(`an agent can store at most ${sharesMax} shares and forwards`)
+      const record = records.recordOf(plan, home, random)
+      await this.#stop(titleOf(plan))
+      const run = await this.#startRun(record, true)
+      const share = titleOf(run.record)
+      await records.writeRecord(home, run.record)
+      return { share, isReplaced, warnings: run.warnings }
+    })
+  }
+
+  change(written: string, edit: (record: ShareRecord) => ShareRecord): Promise<string> {
+    return this.#inTurn(async (all) => {
+      const title = titleIn(all, written)
+      const before = all.get(title) as Found
+      if ('problem' in before) throw wrong(before.problem)
+      const after = edit(before)
+      const { roles = [] } = after.terms
+      this.#shares.requireRoles(roles.filter((role) => !before.terms.roles?.includes(role)))
+      await records.writeRecord(this.#host.home, after)
+      return title
+    })
+  }
+
+  remove(written: string): Promise<string> {
+    return this.#inTurn(async (all) => {
+      const title = titleIn(all, written)
+      await records.deleteRecord(this.#host.home, title)
+      return title
+    })
+  }
+
+  /** A later trust in the same key does not bring its rights back. */
+  forgetPeer(peer: AgentId): Promise<RemainingPart[]> {
+    const { home } = this.#host
+    return this.#inTurn(async (all) => {
+      const ended: RemainingPart[] = []
+      for (const [name, one] of all) {
+        if ('problem' in one || !peersOf(one).includes(peer)) continue
+        const peers = peersOf(one).filter((other) => other !== peer)
+        if (one.method === 'share-forward') await records.deleteRecord(home, name)
+        else await records.writeRecord(home, { ...one, terms: { ...one.terms, peers } })
+        ended.push({ kind: 'stored share', name })
+      }
+      return ended
+    })
+  }
+
+  /** With `written`, only the share that it means. */
+  async list(written?: string): Promise<StoredShare[]> {
+    const all = await records.readRecords(this.#host.home)
+    const titles = written === undefined ? [...all.keys()] : [titleIn(all, written)]
+    return titles.map((title) => this.#describe(title, all.get(title) as Found))
+  }
+
+  /** Running shares have their lines among all shares. */
+  async health(): Promise<HealthLine[]> {
+    return (await this.list()).flatMap(({ share, state, problem }): HealthLine[] => {
+      const check = 'stored'
+      if (state === 'running') return []
+      if (state === 'paused') return [{ check, state: 'ok', says: `${share} is paused` }]
+      const why = problem ?? 'stored shares run only in an agent that a command has started'
+      const says = `the stored share ${share} does not run: ${why}`
+      const mend = state === 'stopped' ? 'myelin up' : `myelin share show ${share}`
+      return [{ check, state: state === 'stopped' ? 'warning' : 'fault', says, mend }]
+    })
+  }
+
+  get forwards(): ShareRecord[] {
+    const all = [...this.#runs.values()].map(({ record }) => record)
+    return all.filter(({ method }) => method === 'share-forward')
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#turn
+    this.#retry?.cancel()
+    await Promise.all([...this.#runs.keys()].map((title) => this.#stop(title)))
+  }
+
+  /** One change at a time. Whatever its outcome, what runs is then made equal to the files. */
+  #inTurn<Value>(work: (all: ReadonlyMap<string, Found>) => Promise<Value>): Promise<Value> {
+    const done = this.#turn.then(async () => {
+      if (this.#isClosed) throw new ShareError('SHARE_BROKEN', 'the agent is stopping')
+      try {
+        return await work(await records.readRecords(this.#host.home))
+      } finally {
+        await this.#reconcile()
+      }
+    })
+    this.#turn = done.catch(() => {})
+    return done
+  }
+
+  async #reconcile(): Promise<void> {
+    const all = this.#isOn ? await records.readRecords(this.#host.home) : new Map<string, Found>()
+    const wanted = new Map<string, ShareRecord>()
+    for (const [title, one] of all) if (!('problem' in one) && !one.isPaused) wanted.set(title, one)
+    for (const [title, run] of this.#runs) {
+      const record = wanted.get(title)
+      if (record !== undefined && isSameTarget(run.record, record)) run.change(record)
+      else await this.#stop(title)
+    }
+    for (const title of this.#problems.keys())
+      if (!wanted.has(title) || this.#runs.has(title)) this.#problems.delete(title)
+    const missing = [...wanted].filter(([title]) => !this.#runs.has(title))
+    await Promise.all(missing.map(([title, record]) => this.#restart(title, record)))
+    this.#retry?.cancel()
+    this.#retries = this.#problems.size === 0 ? 0 : this.#retries + 1
+    if (this.#retries === 0 || this.#isClosed) return
+    const pauseMs = backoffBoundMs(this.#retries, storedBackoff)
+    this.#retry = this.#host.clock.setTimer(pauseMs, () => void this.start().catch(() => {}))
+  }
+
+  async #restart(share: string, record: ShareRecord): Promise<void> {
+    const { logger } = this.#host
+    try {
+      const { warnings } = await this.#startRun(record, false)
+      this.#problems.delete(share)
+      for (const reason of warnings) logger.log('warn', 'share-exposes', { share, reason })
+    } catch (error) {
+      const reason = describeError(error)
+      if (this.#problems.get(share) !== reason) logger.log('warn', 'share-waits', { share, reason })
+      this.#problems.set(share, reason)
+    }
+  }
+
+  async #startRun(record: ShareRecord, isNew: boolean): Promise<StoredRun> {
+    const run = await StoredRun.start({ host: this.#host, shares: this.#shares }, record, { isNew })
+    this.#runs.set(titleOf(run.record), run)
+    return run
+  }
+
+  async #stop(title: string): Promise<void> {
+    const run = this.#runs.get(title)
+    this.#runs.delete(title)
+    await run?.stop()
+  }
+
+  #describe(share: string, one: Found): StoredShare {
+    if ('problem' in one)
+      return { share, state: 'damaged', problem: one.problem, peers: [], roles: [], events: [] }
+    const run = this.#runs.get(share)
+    const { roles = [], description, connectionsMax } = one.terms
+    const idle = this.#isOn ? 'waiting' : 'stopped'
+    const state = one.isPaused ? 'paused' : run ? 'running' : idle
+    return {
+      share,
+      state,
+      target: one.target,
+      roles,
+      description,
+      connectionsMax,
+      problem: state === 'waiting' ? (this.#problems.get(share) ?? 'it is starting') : undefined,
+      peers: peersOf(one).map((agent) => ({ agent, name: peerName(this.#host, agent) })),
+      events: run?.events ?? [],
+    }
+  }
+}
+
+function peersOf({ terms: { peer, peers = [] } }: ShareRecord): AgentId[] {
+  return (peer === undefined ? peers : [peer]) as AgentId[]
+}
+
+/** Whether two records differ only in what a running share can change. */
+function isSameTarget(one: ShareRecord, other: ShareRecord): boolean {
+  const open = { peers: [], roles: [], description: '', connectionsMax: 0 }
+  const fixed = (record: ShareRecord): unknown =>
+    JSON.parse(JSON.stringify({ ...record, terms: { ...record.terms, ...open } }))
+  return isDeepStrictEqual(fixed(one), fixed(other))
+}
+
+/** The kind can be left out if only one share has the name. */
+function titleIn(all: ReadonlyMap<string, Found>, written: string): string {
+  const found = [...all.keys()].filter((one) => one === written || one.endsWith(`/${written}`))
+  if (found.length > 1) throw wrong(`several shares have this name; write ${found.join(' or ')}`)
+  if (found[0] !== undefined) return found[0]
+  throw wrong('no stored share has this name; "myelin share list" shows them')
+}
+
+function wrong(message: string): ShareError {
+  return new ShareError('SHARE_INPUT', message)
+}
