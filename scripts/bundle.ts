@@ -50,6 +50,8 @@ const contained = [
   /^@noble\/(?:curves|post-quantum)\b/,
   // Installed, the reader of workbooks would take 4.7 MB.
   /^(?:read-excel-file|fflate)(?:$|\/)/,
+  // Of the 570 KB of the reader of CSV, the package needs one file.
+  /^papaparse$/,
   // Luxon comes in several builds, of which schedules need one.
   /^(?:cron-parser|luxon)(?:$|\/)/,
   // Every agent reads addresses, and these are fifty files. They stay dependencies, so that `npm audit` sees them.
@@ -119,6 +121,7 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
   const groups = [
     { name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ },
     { name: 'cron', test: /node_modules[\\/](?:cron-parser|luxon)[\\/]/ },
+    { name: 'csv', test: /node_modules[\\/]papaparse[\\/]/ },
     { name: 'workbooks', test: /node_modules[\\/](?:read-excel-file|fflate)[\\/]/ },
   ]
   return await bundle(input, { folder, isOutside, output: { codeSplitting: { groups } } })
