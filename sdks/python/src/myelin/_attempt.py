@@ -27,6 +27,7 @@ from ._child import mark_logged, until
 from ._failures import reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
 from ._link import Link
+from ._parts import pump
 from ._reports import Reports
 from ._run_facts import RunFacts
 from ._step_calls import RunHost
@@ -192,15 +193,7 @@ class Attempt:
         return self._stream_plainly(result) if inspect.isgenerator(result) else result
 
     def _stream_plainly(self, parts: Generator[Any, Any, Any]) -> Any:
-        with contextlib.closing(parts):
-            while self._aborted is None:
-                try:
-                    part = next(parts)
-                except StopIteration as end:
-                    return end.value
-                if (room := self._add(part)) is not None:
-                    room.result()
-        return None
+        return pump(parts, self._add, lambda: self._aborted is not None)
 
     async def _work_in_task(self, work: Any) -> tuple[Any, Exception | None]:
         """Gives a result or an error. It takes the cancellation, so that its caller sees the true end."""

@@ -16,6 +16,7 @@ from typing import Any
 
 from ._job_values import pack_or_refuse
 from ._msgpack import Packed
+from ._parts import pump
 from ._threads import Threads
 from .errors import MyelinError
 from .signals import Signal
@@ -147,14 +148,7 @@ class StepExecution:
         return ending
 
     def _stream_plainly(self, parts: Generator[Any, Any, Any]) -> Any:
-        with contextlib.closing(parts):
-            while True:
-                try:
-                    part = next(parts)
-                except StopIteration as end:
-                    return end.value
-                if (room := self._add(part)) is not None:
-                    room.result()
+        return pump(parts, self._add)
 
     def _add(self, part: Any) -> Future[None] | None:
         self.signal.raise_if_set()
