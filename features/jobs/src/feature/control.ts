@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path'
 import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/feature'
+import { checks } from '@myelin/wire'
 import type { JobStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job } from '../job.ts'
@@ -25,7 +26,7 @@ import { lending } from './lending.ts'
 import { isBrokerAddress } from './names.ts'
 import type { ProgramRun } from './program-run.ts'
 import { takeStep } from './program-steps.ts'
-import { fromProgram, lazyValue, toProgram } from './program-values.ts'
+import { exactValues, fromProgram, lazyValue, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
 import { type AboutJob, type Awaiting, type JobMethods, jobSchemas } from './protocol.ts'
 
@@ -164,7 +165,34 @@ const calls: MethodCalls<JobMethods, Call> = {
   },
 }
 
-export const jobControl: FeatureControl<JobMethods, Call> = { schemas: jobSchemas, calls }
+/** These also take `isExact`, which chooses the form of their values. */
+const withValues = [
+  'job-submit',
+  'job-send',
+  'job-waits',
+  'job-answer',
+  'job-result',
+  'job-events',
+  'job-work',
+  'job-yield',
+  'job-save',
+  'job-finish',
+] as const
+
+function withExact(name: (typeof withValues)[number]) {
+  return ({ isExact, ...params }: { readonly isExact?: boolean }, call: Call): unknown =>
+    calls[name](params as never, isExact ? { ...call, values: exactValues(call.values) } : call)
+}
+
+const isExact = checks.optional(checks.flag)
+
+export const jobControl: FeatureControl<JobMethods, Call> = {
+  schemas: {
+    ...jobSchemas,
+    ...Object.fromEntries(withValues.map((name) => [name, { ...jobSchemas[name], isExact }])),
+  },
+  calls: { ...calls, ...Object.fromEntries(withValues.map((name) => [name, withExact(name)])) },
+}
 
 /** The address of a broker makes the agent dial a host with its login, and can name files. */
 function permitted<Options extends PlaceOptions>(

@@ -14,12 +14,35 @@ const causes: Readonly<Record<string, string>> = {
   msgpack_key: 'a key must be a text other than "__proto__"',
 }
 
+/** The values of calls with `isExact`, and the stored bytes that they have given. */
+const exact = new WeakSet<CallValues | Uint8Array>()
+
+/**
+ * For a program that encodes values as this package does: each is bytes in the stored form, which
+ * tells `undefined` from `null`, and a bigint from a number.
+ */
+export function exactValues(given: CallValues): CallValues {
+  const packed: CallValues['packed'] = (...path) => {
+    const bytes = given.packed(...path)
+    if (bytes === undefined) return undefined
+    const decoded = decodeWholeMsgpack(bytes)
+    if (!decoded.ok || !(decoded.value instanceof Uint8Array))
+      throw jobError('JOB_INPUT', `with isExact, "${path[0]}" must be bytes`)
+    exact.add(decoded.value)
+    return decoded.value
+  }
+  const values = { ...given, packed }
+  exact.add(values)
+  return values
+}
+
 /** Takes well-formed MessagePack. Throws `JOB_INPUT` for a value that cannot be stored. */
 export function fromProgram(
   kind: ValueKind,
   packed: Uint8Array | undefined,
 ): EncodedValue | undefined {
   if (packed === undefined) return undefined
+  if (exact.has(packed)) return fromStored(kind, packed)
   const isNested = packed.length > 1 && isContainer(packed[0] as number)
   const decoded = isNested ? decodeWholeMsgpack(packed) : undefined
   if (decoded?.ok === false) {
@@ -35,17 +58,31 @@ export function fromProgram(
   return value
 }
 
-/** The same, but it throws only when it is encoded, so that it fails no more than its step. */
+function fromStored(kind: ValueKind, bytes: Uint8Array): EncodedValue {
+  const value = new EncodedValue(bytes)
+  encodeValue(kind, value)
+  try {
+    decodeValue(kind, bytes)
+  } catch (cause) {
+    throw jobError('JOB_INPUT', `the ${kind} cannot be stored: it is malformed`, cause)
+  }
+  return value
+}
+
+/** Like `fromProgram`, but it throws only when it is encoded, so that it fails no more than its step. */
 export function lazyValue(kind: ValueKind, packed: Uint8Array | undefined): unknown {
   return packed && { toJSON: () => fromProgram(kind, packed) }
 }
 
 /** What stands for stored bytes in a result. Throws `JOB_PROTOCOL` for bytes that are no value, and `JOB_INPUT` for one that cannot be passed. */
 export function toProgram(values: CallValues, kind: ValueKind, bytes: Uint8Array): unknown {
-  if (decodeValue(kind, bytes) === undefined) return null
-  const value = values.unpacked(
-    bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes),
-  )
+  const isExact = exact.has(values)
+  if (decodeValue(kind, bytes) === undefined && !isExact) return null
+  const value = isExact
+    ? bytes
+    : values.unpacked(
+        bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes),
+      )
   // It would end the channel of a worker, with all its other jobs.
   if (bytes.length > mib && values.isJsonOnly === true && jsonBytesOf(value) > jsonBytesMax)
     throw jobError(
