@@ -2,11 +2,12 @@
 
 import { redactAddresses, utf8Encode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
-import type { AnyFeature, DoorCaller } from '@myelin/feature'
+import { type AnyFeature, type DoorCaller, parameterFault } from '@myelin/feature'
 import { type CallForm, jsonCall, packedCall } from '@myelin/feature/calls'
 import { type AgentId, decodeJoinToken } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Services } from '../agent/services.ts'
+import { checkParams } from '../control/control-lines.ts'
 import type { ControlMethod, ControlStatus } from '../control/control-protocol.ts'
 import { knownName } from '../control/known-name.ts'
 import { callControlMethod } from '../control/method-table.ts'
@@ -14,6 +15,7 @@ import { PeerNames } from '../control/peer-names.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
 import { isBuiltIn, laterMethods } from '../features/later-names.ts'
+import { type CoreCall, coreCalls } from './core-calls.ts'
 import { forbidden, misuse } from './door-faults.ts'
 import { type DoorFrame, headBytes, packedFlag } from './door-frame.ts'
 import type { DoorRights } from './door-rights.ts'
@@ -92,9 +94,15 @@ export function methodFor(
   const { features } = runnerOf(agent)
   const calls = callers.get(features) ?? doorCalls(features)
   callers.set(features, calls)
+  // A feature of the program may have had one of these names first.
+  const core = Object.hasOwn(coreCalls, asked.type) ? coreCalls[asked.type] : undefined
+  if (core !== undefined && !calls.has(asked.type))
+    return coreMethod(core, asked, { agent, rights })
   const { method, caller, isBuiltIn = true } = calls.get(asked.type) ?? {}
-  if (method === undefined || caller === undefined)
-    throw misuse(`there is no call "${asked.type}"; use one of ${[...calls.keys()].join(', ')}`)
+  if (method === undefined || caller === undefined) {
+    const all = [...calls.keys(), ...Object.keys(coreCalls)]
+    throw misuse(`there is no call "${asked.type}"; use one of ${all.join(', ')}`)
+  }
   const check = () => requireCaller(asked.type, caller, rights)
   check()
   const isOwn = isBuiltIn && Object.hasOwn(ownCalls, method)
@@ -131,6 +139,25 @@ export function methodFor(
         `the result of "${asked.type}" has ${payload.length} bytes, which no frame holds`,
       )
     },
+  }
+}
+
+function coreMethod(
+  { caller, schema, run }: CoreCall,
+  { type, flags, payload }: AskedCall,
+  { agent, rights }: { agent: NodeAgent; rights: DoorRights },
+): PermittedMethod {
+  const check = () => requireCaller(type, caller, rights)
+  check()
+  const { params, encode } = read(flags & packedFlag ? packedCall : jsonCall, payload)
+  const problem = checkParams(type, schema, params)
+  if (problem !== undefined) throw parameterFault(problem)
+  return {
+    check,
+    run: async (signal) => await run(params as never, { agent, rights, clock, signal }),
+    // Reasons and advice can quote the addresses of peers, with their keys.
+    encode: (result) =>
+      encode(rights.isOwner ? result : JSON.parse(redactAddresses(JSON.stringify(result)))),
   }
 }
 

@@ -7,6 +7,7 @@ import {
   mailPathNames,
   mailPriorities,
   mailTtlMsMax,
+  type PathOptions,
   type PublishOptions,
   type SendOptions,
 } from '@myelin/fabric'
@@ -42,7 +43,9 @@ export interface DoorOptions {
   }
   message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs'> &
     Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey'>>
-  request: Pick<SendOptions, 'priority'> & PoolOptions & { readonly timeoutMs?: number | undefined }
+  request: Pick<SendOptions, 'priority'> &
+    PoolOptions &
+    PathOptions & { readonly timeoutMs?: number | undefined }
   requestStream: DoorOptions['request'] & Credit
   publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard'> & Pick<MeshOptions, 'isMesh'>
   listen: Credit & {
@@ -63,6 +66,7 @@ const checkOptions = optionCheck(misuse, true)
 const { flag, listOf, oneOf, optional } = checks
 const text = checks.text(controlTextBytesMax)
 const priority = optional(oneOf(...mailPriorities))
+const path = optional(oneOf('auto', 'circuit'))
 const credit = { credit: optional(whole(0, doorCreditBytesMax)) }
 const timeoutMs = optional(whole(1, controlTimeoutMsMax))
 
@@ -82,11 +86,12 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
   },
   request: {
     priority,
+    path,
     topic: optional(text),
     ...anycastChecks,
     timeoutMs,
   },
-  requestStream: { priority, timeoutMs, topic: optional(text), ...anycastChecks, ...credit },
+  requestStream: { priority, path, timeoutMs, topic: optional(text), ...anycastChecks, ...credit },
   publish: {
     priority,
     isMesh: optional(flag),

@@ -248,11 +248,16 @@ export class NarrowedAgent {
   }
 
   /** A request goes to a peer, or as an anycast to a topic. */
-  #requireDestination(to: string, type: string, { topic, balance, key }: PoolOptions): void {
+  #requireDestination(
+    to: string,
+    type: string,
+    { topic, balance, key, path }: RequestOptions,
+  ): void {
     this.#checks.reclaim(type)
     if (topic === undefined) {
       if ((balance ?? key) !== undefined) throw misuse('the options balance and key need a topic')
-    } else if (to !== '')
+    } else if (path !== undefined) throw misuse('a request to a topic takes no path')
+    else if (to !== '')
       throw misuse('a request goes to a peer or to a topic; leave out one of them')
     else this.#checks.requirePublication(topic, type)
   }
