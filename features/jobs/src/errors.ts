@@ -77,3 +77,8 @@ export function lostLease(id: string): JobError {
 export function closed(what: string): JobError {
   return jobError('JOB_CLOSED', `the ${what} is closed`)
 }
+
+export function rewoundJob(id: string, index: number): JobError {
+  const message = `a later attempt of the job ${id} has replaced its parts from number ${index} on; read them again, or pass onRewind`
+  return jobError('JOB_REWOUND', message)
+}

@@ -268,7 +268,7 @@ export class HandlerRun {
   }
 }
 
-function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {
+export function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {
   return refusing(() => encodeValue(kind, value))
 }
 

@@ -3,7 +3,7 @@
 import type { AgentId } from '@myelin/identity'
 import type { JobEnd, JobStatus, Page, PageReader, Position } from './backend.ts'
 import { describeWait } from './describe-wait.ts'
-import { cancelledJob, hasCode, JobError, jobError, unknownJob } from './errors.ts'
+import { cancelledJob, hasCode, JobError, jobError, rewoundJob, unknownJob } from './errors.ts'
 import {
   cursorPattern,
   digestRule,
@@ -112,10 +112,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     const { signal, onRewind } = options
     for await (const { page, read } of this.#pages({ fence: 0, index: 0 }, signal)) {
       const { index } = page.from
-      if (index < read && onRewind === undefined) {
-        const message = `a later attempt of the job ${this.id} has replaced its parts from number ${index} on; read them again, or pass onRewind`
-        throw jobError('JOB_REWOUND', message)
-      }
+      if (index < read && onRewind === undefined) throw rewoundJob(this.id, index)
       if (index < read) onRewind?.(index)
       for (const part of page.parts) {
         signal?.throwIfAborted()

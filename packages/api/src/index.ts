@@ -76,6 +76,8 @@ export {
   type AgentWorkers,
   type AgentWorkersOptions,
   type AnycastOptions,
+  type AttachedAgent,
+  attachAgent,
   type BackupKind,
   type BackupManifest,
   type Configuration,

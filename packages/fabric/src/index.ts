@@ -123,7 +123,7 @@ export {
   type WantedReceipt,
 } from './mailbox/ports.ts'
 export type { MailReader, NextOptions, ReaderOptions, TakenMail } from './mailbox/reader.ts'
-export { type Receipt, type ReceiptTerms, verifyReceipt } from './mailbox/receipt.ts'
+export { openReceipt, type Receipt, type ReceiptTerms, verifyReceipt } from './mailbox/receipt.ts'
 export {
   mailDigest,
   openReceipts,
@@ -153,6 +153,7 @@ export {
 export type { Audience, BroadcastOutcome, Subject, TellOptions } from './messages/audience.ts'
 export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable } from './messages/deliverable.ts'
+export { encodeAnswer } from './messages/deliverable.ts'
 export type { DispatchCounts } from './messages/handler-runs.ts'
 export type {
   AnswerOf,
@@ -167,7 +168,9 @@ export type {
   SendOptions,
 } from './messages/message.ts'
 export { reply, TypedReply } from './messages/message.ts'
+export { encodePayload } from './messages/posting.ts'
 export { type MemoryPressure, Shedding, type SheddingCounts } from './messages/shedding.ts'
+export { isStreamOfValues } from './messages/streamed-answer.ts'
 export {
   fetchFromRelays,
   handOverBy,

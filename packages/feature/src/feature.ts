@@ -15,6 +15,7 @@ import type { DashboardPart } from './dashboard.ts'
 import type { DoorOperation } from './door-operations.ts'
 import type { AllDuties, FeatureDuties, HealthLine } from './duties.ts'
 import type { FeatureHost } from './host.ts'
+import type { ProgramDoor } from './program-door.ts'
 import type { Group, GroupMembers, Relation, ValueOf } from './settings/schema.ts'
 import type { FeatureStore, Restoring } from './stores.ts'
 
@@ -24,6 +25,8 @@ type None = Record<never, never>
 export interface FeatureShape {
   /** What `attach` returns. */
   readonly attached?: Attachment
+  /** What `atDoor` returns. */
+  readonly atDoor?: object
   /** The type of `attached.network` for programs, if it depends on that of their agent. */
   readonly generic?: GenericNetwork
   /** Its control methods, each with `params` and `result`. */
@@ -197,6 +200,11 @@ export interface Feature<
     readonly slot: SlotOf<Running, Shape>
     readonly daemon: ShapePart<Shape, 'daemon'>
   }): Promise<ShapePart<Shape, 'service', AsyncDisposable>>
+  /**
+   * Loads the members that a built-in feature adds to the agent of `attachAgent`.
+   * @internal
+   */
+  atDoor?(door: ProgramDoor): Promise<ShapePart<Shape, 'atDoor'>>
   /** Loads its methods for the control socket. */
   control?(): Promise<FeatureControl<MethodsOf<Shape>, FeatureCall<Running, Settings, Shape>>>
   /**

@@ -64,6 +64,7 @@ export {
 export { forwardTo } from './forward.ts'
 export { givenName } from './given-name.ts'
 export type { FeatureHome, FeatureHost, FeatureJudge, IsolatedCalls, Isolation } from './host.ts'
+export type { DoorMethods, ProgramDoor } from './program-door.ts'
 export { agentIdForm } from './settings/agent-id-form.ts'
 export {
   expandHome,

@@ -52,6 +52,8 @@ export type { JoinOptions, JoinTokenOptions } from './agent/joining.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
 export type { Services, ServicesOptions } from './agent/services.ts'
 export type { KnownAgent, Topology } from './agent/topology.ts'
+export type { AttachedAgent, AttachOptions } from './attach/attached-agent.ts'
+export { attachAgent } from './attach-agent.ts'
 export {
   type BackupKind,
   type BackupManifest,
@@ -136,7 +138,7 @@ export {
   AgentDiscovery,
   type DiscoverySnapshot,
 } from './discovery/agent-discovery.ts'
-export { listenForDoor } from './door/door-relay.ts'
+export { isDoorOpen, listenForDoor } from './door/door-relay.ts'
 export type { DoorLimits } from './door/door-rights.ts'
 export { type Door, type DoorOptions, doorPath, openDoor } from './door/serve-door.ts'
 export type { AgentFeatures, FeatureHealth } from './features/agent-features.ts'

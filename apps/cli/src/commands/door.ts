@@ -1,7 +1,7 @@
 // myelin door: connects programs in other languages with an agent.
 
 import { isatty } from 'node:tty'
-import { agentOptions, defineCommand } from '@myelin/command'
+import { agentOptions, defineCommand, numberOption, usageError } from '@myelin/command'
 import { aborted, daemonOptions, settingFlags } from '../agent/agent-daemon.ts'
 import { meshOptions } from '../agent/mesh-agent.ts'
 
@@ -20,6 +20,16 @@ export const door = defineCommand({
       kind: 'text',
       value: 'PATH',
       describes: 'Listen on this Unix socket, for programs that share the running agent.',
+    },
+    find: {
+      kind: 'flag',
+      describes:
+        'Print the socket of the running agent that commands mean here, and start nothing.',
+    },
+    'wait-ms': {
+      kind: 'text',
+      value: 'MS',
+      describes: 'With --find, wait this long for the agent to start.',
     },
     stay: {
       kind: 'flag',
@@ -43,6 +53,7 @@ export const door = defineCommand({
   },
   examples: [
     'myelin door --home ./alice',
+    'myelin door --find',
     "myelin door --socket ./worker.sock --only-type 'task-*' --only-peer alice",
   ],
   run: async ({ options, environment, signal, output }) => {
@@ -52,10 +63,18 @@ export const door = defineCommand({
     const peers = options['only-peer']
     const only = { ...(types.length > 0 && { types }), ...(peers.length > 0 && { peers }) }
     const request = { options, environment, flags, only, signal }
+    const waitMs = numberOption('wait-ms', options['wait-ms'], { min: 0, max: 2 ** 31 })
+    const serves = options.socket !== undefined || types.length + peers.length > 0 || options.mesh
+    if (options.find ? serves : waitMs !== undefined)
+      throw usageError('--wait-ms needs --find, and --find takes no --socket, --mesh or limits')
     // The signal that stops a service or a process group has reached the program too, which needs
     // its agent to finish its work. At a terminal there is no program.
     const ending = isatty(0) ? signal : new AbortController().signal
-    if (options.socket === undefined) await serveDoorHere({ ...request, signal: ending })
+    if (options.find) {
+      const { findDoor } = await import('../door/find-door.ts')
+      const found = await findDoor(request, waitMs)
+      output.result(found, () => [found.socket])
+    } else if (options.socket === undefined) await serveDoorHere({ ...request, signal: ending })
     else {
       const { home, close } = await serveDoorAt(options.socket, request)
       output.result({ socket: options.socket, home }, () => [`socket ${options.socket}`])

@@ -4,6 +4,7 @@ import { type Feature, forwardTo } from '@myelin/feature'
 import type { JobHandler } from '../handler.ts'
 import type { WorkOptions } from '../options.ts'
 import type { Jobs } from './agent-jobs.ts'
+import type { AttachedJobs } from './attached/attached-jobs.ts'
 import type { JobsCore, WorkHost } from './host.ts'
 import { type JobWorker, startWorker } from './job-worker.ts'
 import {
@@ -59,6 +60,7 @@ export interface JobMembers {
 
 interface Shape {
   readonly attached: { readonly members: JobMembers }
+  readonly atDoor: { readonly jobs: AttachedJobs }
   readonly core: JobsCore
   readonly methods: JobMethods
   readonly commandHost: WorkHost
@@ -90,6 +92,9 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
   },
   open: async (host) => (await import('./agent-jobs.ts')).openJobs(host),
   control: async () => (await import('./control.ts')).jobControl,
+  atDoor: async (door) => ({
+    jobs: (await import('./attached/attached-jobs.ts')).attachedJobs(door),
+  }),
   doorCalls: {
     'job-submit': 'whole',
     'job-status': 'whole',

@@ -22,20 +22,39 @@ export interface JobWorker extends AsyncDisposable {
   close(options?: { readonly drainMs?: number | undefined }): Promise<void>
 }
 
+export interface WorkTerms {
+  readonly queue: string
+  readonly handler: JobHandler
+  readonly options: WorkOptions
+}
+
 /** Throws `JOB_INPUT`. */
-export function startWorker(
-  open: () => Promise<Jobs>,
-  given: { readonly queue: string; readonly handler: JobHandler; readonly options: WorkOptions },
-): JobWorker {
-  const { queue, handler, options } = given
+export function startWorker(open: () => Promise<Jobs>, given: WorkTerms): JobWorker {
+  checkWork(given)
+  const starting = open().then((jobs) =>
+    jobs.startWorker(given.queue, given.handler, given.options),
+  )
+  const ready = starting.then(() => {})
+  return jobWorker(ready, async (drainMs) => {
+    const started = await starting.catch(() => undefined)
+    await started?.close(drainMs ?? drainMsDefault, { isFixed: drainMs !== undefined })
+  })
+}
+
+/** Throws `JOB_INPUT`. */
+export function checkWork({ queue, handler, options }: WorkTerms): void {
   checkQueue(queue)
   checkOptions('jobs.work', options, workRules)
   if (typeof handler !== 'function') throw jobError('JOB_INPUT', 'the handler must be a function')
-  const starting = open().then((jobs) => jobs.startWorker(queue, handler, options))
+}
+
+export function jobWorker(
+  ready: Promise<void>,
+  drain: (drainMs: number | undefined) => Promise<void>,
+): JobWorker {
   const close: JobWorker['close'] = async (terms = {}) => {
     checkOptions('worker.close', terms, { drainMs: span })
-    const started = await starting.catch(() => undefined)
-    await started?.close(terms.drainMs ?? drainMsDefault, { isFixed: terms.drainMs !== undefined })
+    await drain(terms.drainMs)
   }
-  return { ready: starting.then(() => {}), close, [Symbol.asyncDispose]: () => close() }
+  return { ready, close, [Symbol.asyncDispose]: () => close() }
 }

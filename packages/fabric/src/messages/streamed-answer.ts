@@ -14,7 +14,10 @@ type Values = AsyncIterable<unknown> | Generator<unknown>
  * Any async iterable can answer a request. The result of other handlers is ignored, except for a
  * generator, whose work has not begun yet.
  */
-export function isStreamOfValues(result: unknown, { kind }: Deliverable): result is Values {
+export function isStreamOfValues(
+  result: unknown,
+  { kind }: { readonly kind: string },
+): result is Values {
   if (typeof result !== 'object' || result === null || result instanceof Uint8Array) return false
   const tag = (result as { [Symbol.toStringTag]?: unknown })[Symbol.toStringTag]
   const isGenerator = tag === 'AsyncGenerator' || tag === 'Generator'

@@ -112,7 +112,7 @@ export function localControl(parts: ControlParts): Control {
 }
 
 export function daemonRuns(home: string, cause?: unknown): NodeError {
-  const message = `the agent in ${home} is running already; stop it first, or use another home`
+  const message = `the agent in ${home} is running already; stop it first, use another home, or attach a program to it with attachAgent`
   return new NodeError('NODE_DAEMON_RUNS', message, { cause, kind: 'usage' })
 }
 

@@ -1,7 +1,7 @@
 // Connects a program with the door of an agent in another process.
 
 import { emptyBytes } from '@myelin/base'
-import { type ByteStream, ipc, type Listener } from '@myelin/transport'
+import { type ByteStream, ipc, type Listener, TransportError } from '@myelin/transport'
 import { encodeFrame, op } from './door-frame.ts'
 import type { DoorLimits } from './door-rights.ts'
 import { doorProgramsMax, doorVersion } from './limits.ts'
@@ -12,15 +12,30 @@ export function dialDoor(home: string): Promise<ByteStream> {
   return ipc().dial(doorAddress(doorPath(home)))
 }
 
+/** Whether a running agent serves programs in this home. */
+export async function isDoorOpen(home: string): Promise<boolean> {
+  try {
+    await probeDoor(home)
+    return true
+  } catch (error) {
+    if (error instanceof TransportError && error.code === 'TRANSPORT_REFUSED') return false
+    throw error
+  }
+}
+
+async function probeDoor(home: string): Promise<void> {
+  const probe = await dialDoor(home)
+  probe.attach({ data: () => {}, drain: () => {}, end: () => {}, closed: () => {} })
+  probe.destroy()
+}
+
 /** Listens for programs that share the running agent of a home. */
 export async function listenForDoor(
   path: string,
   { home, only }: { readonly home: string; readonly only: DoorLimits },
 ): Promise<Listener> {
   // Fails at once if the agent is not there.
-  const probe = await dialDoor(home)
-  probe.attach({ data: () => {}, drain: () => {}, end: () => {}, closed: () => {} })
-  probe.destroy()
+  await probeDoor(home)
   const transport = ipc({ mode: 0o600, connectionsMax: doorProgramsMax })
   return await transport.listen(doorAddress(path), (program) => {
     // It is read from when the door is open.

@@ -10,7 +10,7 @@ import { pathToFileURL } from 'node:url'
 import { MyelinError } from '@myelin/base'
 import { warnOnce } from '@myelin/base/options'
 import { systemClock } from '@myelin/base/system'
-import { createAgent, startAgentWorkers } from '@myelin/node'
+import { attachAgent, createAgent, openDoor, startAgentWorkers } from '@myelin/node'
 import { entryPoints } from '../../../../scripts/api/entry-points.ts'
 import { type OptionCall, optionCalls } from '../../../../scripts/api/option-calls.ts'
 import { packagePath } from '../../../../scripts/layers/workspaces.ts'
@@ -49,7 +49,15 @@ async function receivers(stack: AsyncDisposableStack): Promise<Record<string, un
   const host = { fabric: agent, guard: { gate: () => {} }, clock: systemClock }
   const { nnpEndpoint } = await inside('gateway', 'nnp-endpoint')
   const { join: joinFromPage } = await inside('browser', 'joining')
+  const socket = join(home, 'door.sock')
+  await stack.use(openDoor(agent)).listen(socket)
+  const attached = stack.use(await attachAgent({ socket }))
+  const job = await attached.jobs.submit('queue', 1)
   return {
+    'myelin:attachAgent()': attached,
+    'myelin:attachAgent().mail.inbox()': attached.mail.inbox(),
+    'myelin:attachAgent().jobs.submit()': job,
+    'myelin:attachAgent().jobs.get()': job,
     'myelin:createAgent()': agent,
     [at('mail.inbox()')]: agent.mail.inbox(),
     [at('jobs.work()')]: agent.jobs.work('idle', () => {}),

@@ -1,0 +1,163 @@
+// The handle of a job in an attached program. Waits only read, so they go on after a restart of the agent.
+
+import type { ProgramDoor } from '@myelin/feature'
+import { hasCode, jobError, rewoundJob, unknownJob } from '../../errors.ts'
+import { type EventOptions, eventRules, type PartOptions, partRules } from '../../handle-options.ts'
+import type { JobEvent, SignedResult } from '../../job.ts'
+import type { WaitReference } from '../../journal-reader.ts'
+import {
+  checkOptions,
+  type RetryOptions,
+  retryRules,
+  type WaitOptions,
+  waitRules,
+} from '../../options.ts'
+import { pause, Retrier } from '../../retrier.ts'
+import type { HistoryEntry } from '../../steps/history.ts'
+import { decodeValue, encodeValue } from '../../values.ts'
+import type { JobMethods } from '../protocol.ts'
+import { asJobError, callJobs, currentJob } from './job-calls.ts'
+
+/** After a `timeoutMs`, the agent has this long to say what the job waits for. */
+const explanationMs = 1000
+
+/** Its members work like those of `Job`. */
+export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
+  readonly id: string
+  readonly queue: string
+  readonly #door: ProgramDoor
+  readonly #at: string | undefined
+  #isCancelledHere = false
+  /** A later job with the same idempotency key has the same id, and is not this one. */
+  #isDeleted = false
+
+  constructor(door: ProgramDoor, job: { id: string; queue: string; at: string | undefined }) {
+    this.#door = door
+    this.id = job.id
+    this.queue = job.queue
+    this.#at = job.at
+  }
+
+  async result(options: WaitOptions = {}): Promise<Result> {
+    return (await this.signedResult(options)).value
+  }
+
+  async signedResult(options: WaitOptions = {}): Promise<SignedResult<Result>> {
+    checkOptions('job.result', options, waitRules)
+    const { clock } = this.#door
+    const { timeoutMs } = options
+    const endMs = clock.monotonicMs() + (timeoutMs ?? 0)
+    const ask = (signal: AbortSignal | undefined) => {
+      const leftMs = timeoutMs && Math.max(0, Math.ceil(endMs - clock.monotonicMs()))
+      const params = { parent: currentJob.getStore(), isExact: true }
+      return this.#call('job-result', { signal, timeoutMs: leftMs, ...params })
+    }
+    const limit = timeoutMs === undefined ? {} : { timeoutMs: timeoutMs + explanationMs }
+    const signed = await new Retrier(clock).wait(ask, { ...options, ...limit })
+    return { ...signed, value: decodeValue('result', signed.value as Uint8Array) as Result }
+  }
+
+  async *parts(options: PartOptions = {}): AsyncGenerator<Part, void> {
+    checkOptions('job.parts', options, partRules)
+    for await (const event of this.events({ signal: options.signal }))
+      if (event.kind === 'part') yield event.value
+      else if (options.onRewind === undefined) throw rewoundJob(this.id, event.index)
+      else options.onRewind(event.index)
+  }
+
+  async *events(options: EventOptions = {}): AsyncGenerator<JobEvent<Part>, void> {
+    checkOptions('job.events', options, eventRules)
+    const left = new AbortController()
+    const signal = AbortSignal.any([left.signal, ...(options.signal ? [options.signal] : [])])
+    using _ = { [Symbol.dispose]: () => left.abort() }
+    for (let { after } = options, round = 1; ; round += 1) {
+      try {
+        const params = { ...this.#named(), after, parent: currentJob.getStore(), isExact: true }
+        const methods = await this.#door.reach(signal)
+        type Page = { readonly events: readonly JobEvent<Uint8Array>[] }
+        for await (const { events } of await methods.follow<Page>('job-events', params, signal))
+          for (const event of events) {
+            signal.throwIfAborted()
+            after = event.cursor
+            if (event.kind === 'rewind') yield event
+            else yield { ...event, value: decodeValue('part', event.value) as Part }
+          }
+        return
+      } catch (thrown) {
+        const error = asJobError(this.#door, thrown)
+        if (hasCode(error, 'JOB_CANCELLED') && this.#isCancelledHere) return
+        if (signal.aborted || !hasCode(error, 'JOB_UNREACHABLE')) throw error
+        await pause(this.#door.clock, round, signal)
+      }
+    }
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<Part, void> {
+    return this.parts()
+  }
+
+  async status(options: WaitOptions = {}): Promise<JobMethods['job-status']['result']> {
+    checkOptions('job.status', options, waitRules)
+    return await this.#call('job-status', { ...options })
+  }
+
+  async send(type: string, value?: unknown, options: WaitOptions = {}): Promise<void> {
+    checkOptions('job.send', options, waitRules)
+    await this.#call('job-send', {
+      ...options,
+      type,
+      value: encodeValue('message', value),
+      isExact: true,
+    })
+  }
+
+  async waits(options: WaitOptions = {}): Promise<readonly HistoryEntry[]> {
+    checkOptions('job.waits', options, waitRules)
+    const { waits } = await this.#call('job-waits', { ...options, isExact: true })
+    return waits.map((wait) =>
+      'question' in wait
+        ? { ...wait, question: decodeValue('question', wait.question as Uint8Array) }
+        : wait,
+    )
+  }
+
+  async answer(
+    wait: string | WaitReference,
+    given?: unknown,
+    options: WaitOptions = {},
+  ): Promise<void> {
+    checkOptions('job.answer', options, waitRules)
+    const named = typeof wait === 'string' ? { wait } : { wait: wait.name, digest: wait.digest }
+    const value = encodeValue('message', given)
+    await this.#call('job-answer', { ...options, ...named, value, isExact: true })
+  }
+
+  async cancel(options: WaitOptions = {}): Promise<boolean> {
+    checkOptions('job.cancel', options, waitRules)
+    this.#isCancelledHere = true
+    const { state } = await this.#call('job-cancel', { ...options })
+    return state !== 'done' && state !== 'dead'
+  }
+
+  async retry(options: RetryOptions = {}): Promise<void> {
+    checkOptions('job.retry', options, retryRules)
+    this.#isCancelledHere = false
+    if ((await this.#call('job-retry', { ...options })).state === 'done')
+      throw jobError('JOB_CONFLICT', `the job ${this.id} is done; submit a new one`)
+  }
+
+  async delete(options: WaitOptions = {}): Promise<void> {
+    checkOptions('job.delete', options, waitRules)
+    await this.#call('job-delete', { ...options })
+    this.#isDeleted = true
+  }
+
+  #call<Method extends keyof JobMethods>(method: Method, params: Parameters<typeof callJobs>[2]) {
+    return callJobs(this.#door, method, { ...params, ...this.#named() })
+  }
+
+  #named(): { readonly id: string; readonly at: string | undefined } {
+    if (this.#isDeleted) throw unknownJob(this.id)
+    return { id: this.id, at: this.#at }
+  }
+}

@@ -1,0 +1,93 @@
+// `agent.jobs` over the methods of the door. The agent keeps the queues and leases, and signs and checks results.
+
+import type { ProgramDoor } from '@myelin/feature'
+import { jobError } from '../../errors.ts'
+import type { JobHandler } from '../../handler.ts'
+import {
+  callRules,
+  checkOptions,
+  deleteRules,
+  listRules,
+  type PlaceOptions,
+  type SubmitOptions,
+  submitRules,
+  type WaitOptions,
+  type WorkOptions,
+} from '../../options.ts'
+import { encodeValue } from '../../values.ts'
+import type { Jobs } from '../agent-jobs.ts'
+import { checkWork, type JobWorker, jobWorker } from '../job-worker.ts'
+import { AttachedJob } from './attached-job.ts'
+import { AttachedWorker } from './attached-worker.ts'
+import { callJobs } from './job-calls.ts'
+
+type Handle<Result, Part> = Promise<AttachedJob<Result, Part>>
+
+export interface AttachedJobs
+  extends Pick<Jobs, 'delete' | 'list' | 'pause' | 'queues' | 'resume' | 'setRateLimit'> {
+  /** Starts a worker, which comes back after a restart of the agent. Its handler has no steps. */
+  work<Input = unknown, Saved = unknown>(
+    queue: string,
+    handler: JobHandler<Input, Saved>,
+    options?: WorkOptions,
+  ): JobWorker
+  /** Adds a job to a queue. After `JOB_UNREACHABLE`, repeat it only with an `idempotencyKey`. */
+  submit<Result = unknown, Part = unknown>(
+    queue: string,
+    input?: unknown,
+    options?: SubmitOptions,
+  ): Handle<Result, Part>
+  /** Returns the handle of a job that was submitted earlier. */
+  get<Result = unknown, Part = unknown>(
+    id: string,
+    options?: PlaceOptions & WaitOptions,
+  ): Handle<Result, Part>
+}
+
+export function attachedJobs(door: ProgramDoor): AttachedJobs {
+  const setPaused =
+    (step: 'pause' | 'resume'): Jobs['pause'] =>
+    async (queue, options = {}) => {
+      checkOptions(`jobs.${step}`, options, callRules)
+      await callJobs(door, `job-${step}`, { ...options, queue })
+    }
+  return {
+    submit: async (queue, value, options = {}) => {
+      checkOptions('jobs.submit', options, submitRules)
+      const input = encodeValue('input', value)
+      const { id } = await callJobs(door, 'job-submit', { ...options, queue, input, isExact: true })
+      return new AttachedJob(door, { id, queue, at: options.at })
+    },
+    get: async (id, options = {}) => {
+      checkOptions('jobs.get', options, callRules)
+      const { queue } = await callJobs(door, 'job-status', { ...options, id })
+      return new AttachedJob(door, { id, queue, at: options.at })
+    },
+    work: (queue, given, options = {}) => {
+      const terms = { queue, handler: given as JobHandler, options }
+      checkWork(terms)
+      const worker = new AttachedWorker(door, terms)
+      return jobWorker(worker.ready, (drainMs) => worker.close(drainMs))
+    },
+    list: async (options = {}) => {
+      checkOptions('jobs.list', options, listRules)
+      return (await callJobs(door, 'job-list', { ...options })).jobs
+    },
+    queues: async (options = {}) => {
+      checkOptions('jobs.queues', options, callRules)
+      return (await callJobs(door, 'job-queues', { ...options })).queues
+    },
+    delete: async (options) => {
+      checkOptions('jobs.delete', options, deleteRules)
+      return (await callJobs(door, 'job-delete', { ...options })).deleted
+    },
+    pause: setPaused('pause'),
+    resume: setPaused('resume'),
+    setRateLimit: async (queue, limit, options = {}) => {
+      checkOptions('jobs.setRateLimit', options, callRules)
+      // The door reads a missing limit as null.
+      if (limit === undefined) throw jobError('JOB_INPUT', 'pass a limit, or null to remove it')
+      await callJobs(door, 'job-limit', { ...options, queue, limit })
+    },
+  }
+}

@@ -1,0 +1,33 @@
+// Single calls about jobs, with the errors that `agent.jobs` has in the agent's own process.
+
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { MyelinError } from '@myelin/base'
+import type { ProgramDoor } from '@myelin/feature'
+import { closed, type JobErrorCode, jobError } from '../../errors.ts'
+import type { WaitOptions } from '../../options.ts'
+import type { JobMethods } from '../protocol.ts'
+
+/** The id of the job whose handler is running, so that the agent can tell when a queue waits for itself. */
+export const currentJob = new AsyncLocalStorage<string>()
+
+/** It is sent at most once. */
+export async function callJobs<Method extends keyof JobMethods>(
+  door: ProgramDoor,
+  method: Method,
+  { signal, ...params }: WaitOptions & Readonly<Record<string, unknown>>,
+): Promise<JobMethods[Method]['result']> {
+  try {
+    return await (await door.reach(signal)).call(method, params, signal)
+  } catch (error) {
+    throw asJobError(door, error)
+  }
+}
+
+/** An agent that ends or is away is `JOB_UNREACHABLE`. */
+export function asJobError(door: ProgramDoor, error: unknown): unknown {
+  if (!(error instanceof MyelinError)) return error
+  const { code, message } = error
+  if (!/_CLOSED$|^NODE_DAEMON_ABSENT$/.test(code))
+    return code.startsWith('JOB_') ? jobError(code as JobErrorCode, message) : error
+  return door.closeSignal.aborted ? closed('agent') : jobError('JOB_UNREACHABLE', message, error)
+}
