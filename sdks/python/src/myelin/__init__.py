@@ -22,6 +22,7 @@ from .locks import LockLost
 from .messages import Mail, Message, Publication
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
 from .payloads import Text
+from .records import BroadcastOutcome, DeadLetter, Health, MailReceipt, Peer, TrustEntry
 from .running_job import RunningJob
 from .signals import Signal
 from .vaults import Vault
@@ -30,8 +31,11 @@ from .workers import Worker
 __all__ = [
     "Agent",
     "AgentGone",
+    "BroadcastOutcome",
+    "DeadLetter",
     "Extension",
     "Group",
+    "Health",
     "HistoryEntry",
     "Inbox",
     "Job",
@@ -39,9 +43,11 @@ __all__ = [
     "JobStatus",
     "LockLost",
     "Mail",
+    "MailReceipt",
     "Message",
     "MyelinError",
     "NeuralComm",
+    "Peer",
     "Publication",
     "Reader",
     "Refused",
@@ -54,6 +60,7 @@ __all__ = [
     "SwarmNetwork",
     "Text",
     "Topic",
+    "TrustEntry",
     "Vault",
     "Worker",
 ]

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
-from . import _fork, _launch
+from . import _fork, _launch, _search
 from . import _frames as f
 from ._child import Child
 from ._link import Channel, Link
@@ -41,13 +41,18 @@ class Life:
         self,
         home: Path | None,
         socket: Path | None,
-        words: Sequence[str],
+        words: Sequence[str] | None,
         hello: Mapping[str, Any],
         greeted: Callable[[Link, dict[str, Any]], None],
     ) -> None:
+        """``words`` start an agent. Without them, or with a socket, it only uses a running one."""
+        self._home = home
+        self.wait: float = 0
+        """How long it waits for such an agent, in seconds."""
+        self._must_search = socket is None and words is None
         self._path = socket or (home / "door.sock" if home else None)
-        self._may_launch = socket is None
-        self._words = words
+        self._may_launch = socket is None and words is not None
+        self._words = words or ()
         self._hello = hello
         self._greeted = greeted
         self.declared: list[Callable[[Link], Awaitable[Linked]]] = []
@@ -118,17 +123,22 @@ class Life:
             link.close_channel(channel.id)
 
     async def _reach(self) -> Link:
-        deadline = time.monotonic() + (RETURN_SECONDS if self._was_guest else 0)
+        deadline = time.monotonic() + max(self.wait, RETURN_SECONDS if self._was_guest else 0)
         launches = 0
         while True:
             link = await _launch.connect(self._path) if self._path else None
             if link is not None and await self._greet(link):
+                self._must_search = False
                 return link
+            if self._must_search:
+                # From then on it keeps to this door, so that it never acts as another agent of the machine.
+                self._path, self._must_search = await _search.find_door(self._home, deadline), False
+                continue
             if time.monotonic() < deadline:
                 await asyncio.sleep(_RETRY_SECONDS)
                 continue
             if not self._may_launch:
-                raise AgentGone(f"no agent listens at {self._path}")
+                raise AgentGone(f'no agent listens at {self._path}; start it with "myelin up"')
             link, child = await _launch.start(self._words, _START_SECONDS)
             self.child = child
             launches += 1

@@ -7,10 +7,11 @@ import os
 from collections.abc import AsyncGenerator, Callable, Generator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal, TypeVar, cast
 
 from . import _frames as f
 from . import payloads
+from ._calls import call, given, needing
 from ._life import Life
 from ._link import Link
 from ._piece_client import PieceClient, ask, is_for_pieces
@@ -21,15 +22,19 @@ from .accepting import Accepting
 from .channels import Handler, Inbox, Reader, Stream, Topic
 from .claims import Claims
 from .clusters import Cluster
+from .dead_letters import DeadLetters
 from .groups import Groups
 from .handling import Handling
 from .jobs import Jobs
 from .mesh import Mesh
 from .messages import Message
+from .records import BroadcastOutcome, Health, MailReceipt, Peer
+from .trust import Trust
 from .vaults import Vaults
 
 Priority = Literal["low", "normal", "high", "critical"]
 Receipt = Literal["none", "sent", "stored", "delivered", "read"]
+Route = Literal["auto", "circuit"]
 Function = TypeVar("Function", bound=Callable[..., Any])
 
 
@@ -44,7 +49,7 @@ class Agent:
 
     ``home`` is the folder with its keys and mail. If an agent runs there, this program shares it;
     otherwise it runs as long as this program, or others that share it. Without a home, the agent lives in
-    memory and has a new identity each time.
+    memory and has a new identity each time. With ``attach``, the program uses a running agent.
     """
 
     def __init__(
@@ -57,6 +62,8 @@ class Agent:
         mesh: bool | str | os.PathLike[str] = False,
         settings: Mapping[str, Any] | None = None,
         socket: str | os.PathLike[str] | None = None,
+        attach: bool = False,
+        wait: float = 0,
         only_types: Sequence[str] | None = None,
         only_peers: Sequence[str] | None = None,
         tensor_bytes_max: int = TENSOR_BYTES_MAX,
@@ -68,6 +75,10 @@ class Agent:
             the file with the key of another mesh.
         :param settings: further settings, such as ``{"log.level": "debug"}``.
         :param socket: the socket of a running agent, from ``myelin door --socket``.
+        :param attach: use a running agent, and never start one. Without a home, it is the agent that a
+            command in the current folder means.
+        :param wait: with ``attach`` or ``socket``, how many seconds to wait for the agent to start, and to
+            come back. ``math.inf`` has no limit.
         :param only_types: the message types and topics to which this program limits itself; ``task-*``
             stands for all that begin like it.
         :param only_peers: the agents, by id or name, to which it limits itself.
@@ -79,12 +90,19 @@ class Agent:
         folder = None if home is None else Path(home).expanduser().absolute()
         door = None if socket is None else Path(socket).expanduser().absolute()
         words = _words(folder, name, listen, peers, mesh, settings or {})
-        limits = _given(types=only_types and list(only_types), peers=only_peers and list(only_peers))
-        self._life = Life(folder, door, words, {"version": 1, **limits}, self._greeted)
+        if attach and (name or listen or peers or mesh or settings):
+            raise ValueError("a running agent has its own name, addresses, peers, mesh and settings")
+        if not wait >= 0 or (wait and not attach and door is None):
+            raise ValueError("wait must be a number of seconds from 0, and needs attach or socket")
+        limits = given(types=only_types and list(only_types), peers=only_peers and list(only_peers))
+        self._life = Life(folder, door, None if attach else words, {"version": 1, **limits}, self._greeted)
+        self._life.wait = wait
         self.id = ""
         self.name = name or ""
         self.addresses: tuple[str, ...] = ()
         """The addresses at which others reach it."""
+        self.trust = Trust(self)
+        self.dead_letters = DeadLetters(self)
         self.groups = Groups(self)
         self.vault = Vaults(self)
         self.cluster = Cluster(self)
@@ -144,6 +162,7 @@ class Agent:
         priority: Priority | None = None,
         delivery: Literal["at-most-once", "at-least-once"] | None = None,
         ttl: float | None = None,
+        path: Route | Literal["mix"] | None = None,
     ) -> None:
         """Sends a message. Returns when the session has taken it, and with ``at-least-once`` when the
         peer has handled it.
@@ -151,11 +170,14 @@ class Agent:
         :param to: the id or name of an agent, or its address.
         :param value: bytes, text, or anything that JSON can express, also with arrays in it.
         :param ttl: how long ``at-least-once`` is tried, in seconds.
+        :param path: ``circuit`` takes an onion route, and ``mix`` the mixnet. Without one, nothing is sent.
         """
         type = payloads.type_name(type)
-        options = _given(priority=priority, delivery=delivery, ttlMs=_ms(ttl))
+        options = given(priority=priority, delivery=delivery, ttlMs=_ms(ttl), path=path)
         link, payload = self.link, payloads.encode(type, value)
-        if is_for_pieces(link, type, payload, is_retried=delivery == "at-least-once"):
+        # Pieces would not keep to the path.
+        is_retried = delivery == "at-least-once"
+        if path in (None, "auto") and is_for_pieces(link, type, payload, is_retried=is_retried):
             await PieceClient(link, to, type, options).call(f.MESSAGE, payload)
         else:
             await link.call(f.MESSAGE, to, type, options, payload)
@@ -173,6 +195,15 @@ class Agent:
         elif not link.post(to, type, None, payload):
             await link.drain()
 
+    async def broadcast(
+        self, type: str, value: Any = b"", *, priority: Priority | None = None
+    ) -> BroadcastOutcome:
+        """Sends a message to every connected peer that may receive the type."""
+        type = payloads.type_name(type)
+        params = given(type=type, payload=bytes(payloads.encode(type, value)), priority=priority)
+        with needing("broadcasts of programs"):
+            return cast(BroadcastOutcome, await call(self.link, "broadcast", params))
+
     async def request(
         self,
         to: str,
@@ -181,13 +212,16 @@ class Agent:
         *,
         timeout: float | None = None,
         priority: Priority | None = None,
+        path: Route | None = None,
     ) -> Message:
         """Asks another agent and returns its answer. The timeout is 60 seconds unless you set it.
         Cancelling the task cancels the handler at the peer."""
         type = payloads.type_name(type)
-        is_plain = priority is None and timeout is None
-        options = None if is_plain else _given(priority=priority, timeoutMs=_ms(timeout))
+        is_plain = priority is None and timeout is None and path is None
+        options = None if is_plain else given(priority=priority, timeoutMs=_ms(timeout), path=path)
         payload = payloads.encode(type, value)
+        if path not in (None, "auto"):
+            return Message(*(await self.link.call(f.REQUEST, to, type, options, payload))[1])
         return Message(*await ask(self.link, to, type, options, payload))
 
     def request_stream(
@@ -198,6 +232,7 @@ class Agent:
         *,
         timeout: float | None = None,
         priority: Priority | None = None,
+        path: Route | None = None,
     ) -> AsyncGenerator[Message, None]:
         """Asks another agent when you begin to read, and gives you each value that its handler yields:
         ``async for part in agent.request_stream(...)``. The handler waits while you are behind, and leaving
@@ -206,7 +241,7 @@ class Agent:
         :param timeout: for the whole answer. Without it, you wait at most 60 seconds for each value.
         """
         type = payloads.type_name(type)
-        options = _given(priority=priority, timeoutMs=_ms(timeout))
+        options = given(priority=priority, timeoutMs=_ms(timeout), path=path)
         return read_parts(self.link, to, type, options, bytes(payloads.encode(type, value)))
 
     async def mail(
@@ -219,14 +254,16 @@ class Agent:
         priority: Priority | None = None,
         ttl: float | None = None,
         key: str | None = None,
-    ) -> dict[str, Any] | None:
+        path: str | None = None,
+    ) -> MailReceipt | None:
         """Sends mail, which is kept on disk until its recipient has it. Returns the signed receipt.
 
         :param receipt: how far the mail has to come before this returns.
         :param key: mail with the same key is delivered once.
+        :param path: the one path that the mail takes and waits for, such as ``direct`` or ``mix``.
         """
         type = payloads.type_name(type)
-        options = _given(priority=priority, ttlMs=_ms(ttl), receipt=receipt, idempotencyKey=key)
+        options = given(priority=priority, ttlMs=_ms(ttl), receipt=receipt, idempotencyKey=key, path=path)
         _, (_, _, payload) = await self.link.call(f.MESSAGE, to, type, options, payloads.encode(type, value))
         return json.loads(bytes(payload)) if payload else None
 
@@ -278,7 +315,7 @@ class Agent:
     ) -> int:
         """Publishes to all connected peers that subscribe to the topic. Returns their number. Fails if
         there is none, unless ``if_unheard`` is ``ignore``."""
-        options = _given(
+        options = given(
             type=None if type == "data" else type, ifUnheard=None if if_unheard == "fail" else if_unheard
         )
         payload = payloads.encode(type, value)
@@ -307,7 +344,17 @@ class Agent:
     async def status(self) -> dict[str, Any]:
         return dict(await self.call("status"))
 
-    async def peers(self) -> list[dict[str, Any]]:
+    async def health(self) -> Health:
+        """What works, what does not, and what to do about it."""
+        with needing("health report for programs"):
+            return cast(Health, await self.call("health"))
+
+    async def disconnect(self, agent: str) -> None:
+        """Ends all sessions with a peer, by its id or name. It stays trusted, and may connect again."""
+        with needing("disconnect for programs"):
+            await self.call("disconnect", agent=agent)
+
+    async def peers(self) -> list[Peer]:
         """The agents with an open session."""
         return list((await self.call("peers"))["peers"])
 
@@ -327,12 +374,12 @@ class Agent:
         """Makes a token invalid, by its id or its text. False if it is used or unknown."""
         return bool((await self.call("invite-withdraw", invitation=invitation))["isWithdrawn"])
 
-    async def join(self, token: str, *, roles: Sequence[str] | None = None) -> dict[str, Any]:
+    async def join(self, token: str, *, roles: Sequence[str] | None = None) -> Peer:
         """Joins the agent that has issued the token. From then on, both trust each other.
 
         :param roles: what the other agent may do here; the default is ``member``.
         """
-        return dict(await self.call("join", token=token, roles=roles and list(roles)))
+        return cast(Peer, await self.call("join", token=token, roles=roles and list(roles)))
 
     async def call(self, /, method: str, **params: Any) -> Any:
         """Calls a method of docs/reference/sdk-protocol.md."""
@@ -349,8 +396,8 @@ def _words(
 ) -> list[str]:
     words = [] if home is None else ["--home", str(home), "--stay"]
     words += [] if name is None else ["--name", name]
-    for option, given in (("--listen", listen), ("--peer", peers)):
-        for address in [given] if isinstance(given, str) else given:
+    for option, named in (("--listen", listen), ("--peer", peers)):
+        for address in [named] if isinstance(named, str) else named:
             words += [option, address]
     if mesh is True:
         words.append("--mesh")
@@ -360,10 +407,6 @@ def _words(
         text = value if isinstance(value, str) else json.dumps(value)
         words += ["--set", f"{path}={text}"]
     return words
-
-
-def _given(**options: Any) -> dict[str, Any]:
-    return {name: value for name, value in options.items() if value is not None}
 
 
 def _ms(seconds: float | None) -> int | None:

@@ -11,6 +11,7 @@ from typing import Any, get_args
 from .agent import Agent
 from .decisions import Decision, Judge, Judging, Level
 from .errors import MyelinError
+from .records import Peer
 
 _LOOK_SECONDS = 0.1
 
@@ -58,7 +59,7 @@ class SwarmNetwork:
         await self.agent.start()
         await self.agent.join(address)
 
-    async def members(self) -> list[dict[str, Any]]:
+    async def members(self) -> list[Peer]:
         return await self.agent.peers()
 
     async def form(self, members: int | Sequence[str], *, timeout: float = 60) -> None:

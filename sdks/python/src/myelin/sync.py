@@ -28,6 +28,7 @@ from . import agent as asynchronous
 from ._child import until
 from ._link import Link
 from ._loop import NotRunning
+from ._sync_core import DeadLetters, Trust
 from ._sync_jobs import Job as Job
 from ._sync_jobs import Jobs
 from ._sync_jobs import Worker as Worker
@@ -104,6 +105,8 @@ class Agent(Twin[asynchronous.Agent]):
     vault: Vaults
     cluster: Cluster
     claims: Claims
+    trust: Trust
+    dead_letters: DeadLetters
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(Bridge(), asynchronous.Agent(*args, **options))
@@ -201,7 +204,7 @@ class Agent(Twin[asynchronous.Agent]):
         self, to: str, type: str, value: Any = b"", **options: Any
     ) -> Generator[Message, None, None]:
         """Gives you each value that the peer's handler yields. Leaving the loop cancels it; if you keep the
-        result in a variable, ``close`` does that. The options are ``timeout`` and ``priority``."""
+        result in a variable, ``close`` does that. The options are those of ``request``."""
         yield from self._bridge.call(self._inner.request_stream, to, type, value, **options)
 
     def accept(self, type: str, handler: Callable[[Stream], Any]) -> None:
@@ -217,6 +220,9 @@ class Agent(Twin[asynchronous.Agent]):
     publish = blocking(asynchronous.Agent.publish)
     subscribe = blocking(asynchronous.Agent.subscribe, Reader[Publication])
     stream = blocking(asynchronous.Agent.stream, Stream)
+    broadcast = blocking(asynchronous.Agent.broadcast)
+    disconnect = blocking(asynchronous.Agent.disconnect)
+    health = blocking(asynchronous.Agent.health)
     status = blocking(asynchronous.Agent.status)
     peers = blocking(asynchronous.Agent.peers)
     ping = blocking(asynchronous.Agent.ping)
