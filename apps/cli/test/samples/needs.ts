@@ -41,6 +41,13 @@ const needs: Readonly<Record<string, Need>> = {
         ({ stdout }) => stdout.includes('Ready to accept connections'),
       ),
   },
+  'a running agent': {
+    skip: () => false,
+    provide: (terminal) =>
+      terminal.run(['myelin', 'up', '--listen', '/ip4/127.0.0.1/tcp/0'], ({ stdout }) =>
+        /^address /m.test(stdout),
+      ),
+  },
   'a key in jobs.key': {
     skip: () => false,
     provide: async ({ folder }) =>
