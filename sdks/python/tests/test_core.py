@@ -127,6 +127,14 @@ class Attaching(unittest.IsolatedAsyncioTestCase):
         self.assertRaises(ValueError, myelin.Agent, attach=True, name="other")
         self.assertRaises(ValueError, myelin.Agent, wait=1)
 
+    async def test_a_program_that_waits_without_limit_outlasts_a_loss_during_its_start(self):
+        self.up()
+        agent = myelin.Agent(attach=True, wait=math.inf)
+        opening = mock.AsyncMock(side_effect=[AgentGone(), None])
+        agent._life.declared.append(opening)
+        async with agent:
+            self.assertEqual(opening.await_count, 2)
+
     async def test_a_worker_waits_for_the_agent_of_the_machine_and_outlasts_it(self):
         worker = myelin.Agent(attach=True, wait=math.inf)
         worker.jobs.worker("shout")(lambda job: job.input.upper())

@@ -4,8 +4,10 @@ Every step ends in bounded time, and may be cancelled or repeated."""
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import logging
+import math
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from pathlib import Path
@@ -90,13 +92,21 @@ class Life:
         if self._link is not None and self._link.is_open:
             return
         closing = self._closing
-        self._opening = asyncio.ensure_future(self._open())
+        self._opening = asyncio.ensure_future(self._open_patiently())
         try:
             await self._opening
         except asyncio.CancelledError:
             if self._closing is closing:
                 raise
             raise AgentGone("the agent was closed while it started") from None
+
+    async def _open_patiently(self) -> None:
+        """An agent can end again, or stand still, while its channels are opened."""
+        while self.wait == math.inf:
+            with contextlib.suppress(AgentGone):
+                return await self._open()
+            await asyncio.sleep(_RETRY_SECONDS)
+        await self._open()
 
     async def _open(self) -> None:
         if self._link is not None:

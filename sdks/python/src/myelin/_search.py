@@ -11,11 +11,11 @@ import time
 from pathlib import Path
 
 from . import _runtime
-from ._child import until
 from .errors import AgentGone, MyelinError
 
 # One command waits no longer, so that it does not outlive a program that is killed by much.
 _COMMAND_WAIT_SECONDS = 30
+_POLL_SECONDS = 0.05
 _ABSENT = ("CLI_HOME", "NODE_DAEMON_ABSENT")
 
 
@@ -46,7 +46,8 @@ async def _run(words: list[str]) -> tuple[str, str]:
         process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=errors, env=env)
         with process:
             try:
-                await until(lambda: process.poll() is not None, math.inf)
+                while process.poll() is None:
+                    await asyncio.sleep(_POLL_SECONDS)
             except asyncio.CancelledError:
                 process.kill()
                 raise
