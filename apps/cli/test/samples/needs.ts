@@ -44,8 +44,8 @@ const needs: Readonly<Record<string, Need>> = {
   'a running agent': {
     skip: () => false,
     provide: (terminal) =>
-      terminal.run(['myelin', 'up', '--listen', '/ip4/127.0.0.1/tcp/0'], ({ stdout }) =>
-        /^address /m.test(stdout),
+      terminal.run(['myelin', 'up', '--listen', '/ip4/127.0.0.1/tcp/0'], ({ stdout, stderr }) =>
+        (stdout + stderr).includes('agent-started'),
       ),
   },
   'a key in jobs.key': {
