@@ -80,7 +80,7 @@ test('a handshake waits for a share that is away, and keeps its order', slow, as
   const { clock, client, attempts, accept } = using(t)
   await client.say({ id: 0, method: 'initialize' }, { method: 'notifications/initialized' })
   await client.say({ id: 1, method: 'tools/call' }, ping(2))
-  for (const code of ['SHARE_BROKEN', 'SHARE_REFUSED', 'SHARE_BUSY', 'FABRIC_UNREACHABLE']) {
+  for (const code of ['SHARE_BROKEN', 'SHARE_REFUSED', 'SHARE_BUSY', 'SHARE_FAILED']) {
     attempts.shift()!.reject(Object.assign(new Error('away'), { code }))
     await clock.advance(0)
     if (code === 'SHARE_BUSY') await client.say({ method: cancelled, params: { requestId: 1 } })

@@ -249,7 +249,8 @@ export class RemoteServer {
     if (this.#failures++ === 0) note(reason)
     for (const message of this.#questions.cancelAll(reason)) this.#tell(message)
     // A server that has refused the handshake would refuse it again.
-    const nowMs = Object(error).code === 'SHARE_FAILED' ? Infinity : clock.monotonicMs()
+    const isFinal = attempt.link !== undefined && Object(error).code === 'SHARE_FAILED'
+    const nowMs = isFinal ? Infinity : clock.monotonicMs()
     for (const message of this.#calls.fail(reason, nowMs)) this.#tell(message)
     const { isIdle, isEmpty } = this.#calls
     this.#waiting = isIdle ? [] : this.#waiting.filter(([one]) => this.#calls.isWanted(one))
