@@ -167,9 +167,12 @@ test(
 
 test('links are accepted if the file system keeps them inside, and only then', slow, (t) => {
   const top = join(fs.realpathSync(receiving(t).root), 'moved')
-  fs.mkdirSync(join(top, 'a/b'), { recursive: true })
-  const name = fc.constantFrom('..', '..', '..', 'a', 'b', 'l', 'm', '.', '', 'p', 'missing')
-  const target = fc.array(name, { maxLength: 4 }).map((names) => ['.', ...names].join('/'))
+  for (const path of ['a/b', '../p']) fs.mkdirSync(join(top, path), { recursive: true })
+  const name = fc.oneof(
+    fc.constantFrom('..', 'a', 'b', 'l', 'm', '.', '', 'p', 'missing'),
+    fc.constantFrom('..', 'l/..', 'm/..', 'a/l/..', 'a/b'),
+  )
+  const target = fc.array(name, { maxLength: 3 }).map((names) => ['.', ...names].join('/'))
   const places = fc.constantFrom('l', 'm', 'a/l', 'a/m', 'a/b/l', 'a/b/m')
   const seen = { accepted: 0, outside: 0 }
   const property = fc.property(
@@ -194,6 +197,6 @@ test('links are accepted if the file system keeps them inside, and only then', s
       seen.outside += Number(leaves)
     },
   )
-  fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1), numRuns: 1500 })
+  fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1), numRuns: 2000 })
   assert.ok(seen.accepted > 100 && seen.outside > 100, JSON.stringify(seen))
 })
