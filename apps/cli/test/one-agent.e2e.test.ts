@@ -11,6 +11,7 @@ import { commandProgram, commandWords } from '@myelin/fixtures/command/command-w
 import { Networks, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import type { Loose } from '@myelin/fixtures/shares/line-client'
 import { MeshKey } from '@myelin/identity'
+import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
 const options = { tags: ['slow'], skip: skipWithoutNamespaces }
@@ -73,11 +74,9 @@ test(
     const firsts = [`offers ${aliceId}`, 'send alice one', 'send alice two', 'offers alice']
     const [byId, , , byName] = await Promise.all(firsts.map(bob.ok))
     for (const offers of [byId, byName]) assert.match(offers as string, /^port +model/m)
-    await bob.ok('job submit later 1 --at alice --detach')
+    await bob.ok('job submit later 1 --at alice')
     assert.deepEqual(bob.homes(), ['1'])
-    const senders = JSON.parse(await alice.ok('inbox --json')).messages.map(
-      ({ from }: Loose) => from,
-    )
+    const senders = JSON.parse(await alice.ok('inbox --json')).mails.map(({ from }: Loose) => from)
 
     const laptop = await bob.keep('up --mesh --name laptop')
     const { agent, name, choice } = await bob.status()
@@ -150,3 +149,12 @@ test(
     assert.match((await bob.run('offers alice --home own')).all, /is not trusted/)
   },
 )
+
+test('a message is sent while another program has the stopped agent', options, async () => {
+  await using scene = await twoMachines()
+  const { alice, bob } = scene
+  await bob.ok('offers alice')
+  await using _program = await createAgent({ home: (await bob.status()).home })
+  assert.match((await bob.run('send alice hello')).all, /so another one sends/)
+  assert.match(await alice.ok('inbox'), /agent-2.*hello/)
+})

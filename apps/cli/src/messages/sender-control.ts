@@ -23,7 +23,7 @@ import { loadMeshSettings } from '../agent/mesh-agent.ts'
 /** Agents in one network find each other within a second or two. */
 const findingMs = 15_000
 /** How long a command waits for others that use the same stopped agent, and between its looks. */
-const turnMs = 15_000
+const turnMs = 10_000
 const lookMs = 300
 
 interface Sending {
@@ -58,7 +58,7 @@ export async function openSenderControl(
     }
     await control[Symbol.asyncDispose]()
   }
-  return await openHome(await loadOwnMesh(sending.request), (agent) => findPeer(agent, sending))
+  return await openHome(await loadOther(settings, sending), (agent) => findPeer(agent, sending))
 }
 
 /** Undefined if that agent cannot send. Only one process at a time has its mailbox. */
@@ -87,9 +87,13 @@ async function openStopped(
   return undefined
 }
 
-function loadOwnMesh(request: AgentRequest): Promise<AgentSettings> {
+/** The next free unnamed agent of the mesh, other than the one that cannot send. */
+async function loadOther({ home }: AgentSettings, { request }: Sending): Promise<AgentSettings> {
   const options = { ...request.options, mesh: true, 'mesh-key': undefined }
-  return loadMeshSettings({ ...request, options })
+  const first = await loadMeshSettings({ ...request, options })
+  if (first.home !== home) return first
+  await using _claim = first.claim
+  return await loadMeshSettings({ ...request, options })
 }
 
 /** Resolves when the peer has been found. */
