@@ -52,7 +52,7 @@ export const builds: Readonly<Record<string, Step>> = {
 export function buildsFor(file: string): readonly string[] {
   if (file === 'sdks/python/test/lint.e2e.test.ts') return ['linters']
   const isInstalling =
-    /^(?:apps|lab)\/.*\/(?:bad-input|frameworks|package|package-inference|projects|samples|samples-heavy|start-page)\.e2e/.test(
+    /^(?:apps|lab)\/.*\/(?:bad-input|frameworks|package|package-inference|projects|reboot|samples|samples-heavy|start-page)\.e2e/.test(
       file,
     ) ||
     /^examples\/(?:model-workers|research-agent)\//.test(file) ||

@@ -144,7 +144,11 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
   projects: ['lab/test/projects.e2e.test.ts', 'lab/test/python-upgrade.e2e.test.ts'],
   authority: ['features/threshold/test/second-day.e2e.test.ts'],
   proofs: ['features/scores/test/real-proof.e2e.test.ts'],
-  shares: ['apps/cli/test/frameworks.e2e.test.ts', 'lab/test/tool-servers.e2e.test.ts'],
+  shares: [
+    'apps/cli/test/frameworks.e2e.test.ts',
+    'apps/cli/test/reboot.e2e.test.ts',
+    'lab/test/tool-servers.e2e.test.ts',
+  ],
   coverage: ['apps/cli/test/coverage.e2e.test.ts'],
 }
 

@@ -20,9 +20,12 @@ export class Terminal implements AsyncDisposable {
   readonly folder: string
   readonly environment: Record<string, string>
   readonly #installation: Installation
-  readonly #started = new AsyncDisposableStack()
+  readonly #entry: readonly string[] | undefined
+  #started = new AsyncDisposableStack()
 
-  constructor(installation: Installation) {
+  /** `entry` starts a program in another network than that of the installation. */
+  constructor(installation: Installation, entry?: readonly string[]) {
+    this.#entry = entry
     const place = mkdtempSync(join(installation.folder, 's'))
     const home = join(place, 'home')
     this.folder = join(place, 'own')
@@ -33,7 +36,8 @@ export class Terminal implements AsyncDisposable {
 
   /** Resolves when the program has ended with 0. With `isReady`, it has to go on instead, and this resolves when that holds. */
   run(words: readonly string[], isReady?: (printed: Printed) => boolean): Promise<Printed> {
-    const [program = '', ...rest] = this.#installation.inNetwork(words)
+    const [program = '', ...rest] =
+      this.#entry?.concat(words) ?? this.#installation.inNetwork(words)
     const child = spawn(program, rest, {
       cwd: this.folder,
       env: this.environment,
@@ -66,8 +70,14 @@ export class Terminal implements AsyncDisposable {
     return promise
   }
 
+  killAll(): Promise<void> {
+    const started = this.#started
+    this.#started = new AsyncDisposableStack()
+    return started.disposeAsync()
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
-    return this.#started.disposeAsync()
+    return this.killAll()
   }
 }
 
