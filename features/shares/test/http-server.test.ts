@@ -108,7 +108,7 @@ test(
 test('a call is repeated once, and not at all if it was cancelled meanwhile', slow, async (t) => {
   const greeting = stream(200, { 'mcp-session-id': 's1' })
   const { say, answer, sessionsOf } = await serving(t, ({ id, method }) =>
-    id === 'myelin-replay-0' ? greeting : method === 'tools/call' && reply(404),
+    id === 'myelin-replay-0' ? greeting : ['tools/call', 'ping'].includes(method) && reply(404),
   )
   await say(call(1), call(2))
   await say({ method: cancelled, params: { requestId: 1 } })
@@ -278,3 +278,13 @@ for (const [location, shown] of [
     assert.equal(await answer(1), 'the tool server has answered with HTTP status 307')
     assert.equal(logged[0]?.split('redirects to, ')[1], shown)
   })
+
+test('a call that fails with 404 in a session that lives is not sent again', async (t) => {
+  const error = { code: -32002, message: 'no such resource' }
+  const { say, answer, sessionsOf } = await serving(
+    t,
+    ({ id, method }) => method === 'tools/call' && reply(404, { id, error }),
+  )
+  await say(call(1))
+  assert.deepEqual([await answer(1), sessionsOf(1)], ['no such resource', ['s1']])
+})

@@ -137,7 +137,7 @@ export class HttpSession {
       signal,
     )
     const refusal = await this.#refusalOf(first)
-    if (refusal?.blamesSession && (first.statusCode === 404 || (await this.#isForgotten(signal))))
+    if (refusal?.blamesSession && (await this.#isForgotten(signal)))
       throw new NotRun(sessionEnded, { isExpired: true })
     if (refusal !== undefined) return { ...refusal.answer, id: message.id }
     const isHandshake = message.method === 'initialize'
@@ -150,7 +150,7 @@ export class HttpSession {
     return answer
   }
 
-  /** A tool that has run can also fail with 400, and speak of some session. */
+  /** A tool that has run can also fail with 404 or 400, and speak of some session. */
   async #isForgotten(signal: AbortSignal): Promise<boolean> {
     const ping = { jsonrpc: '2.0', id: 'myelin-probe', method: 'ping' }
     const response = await this.#request('POST', {}, signal, ping)
