@@ -34,6 +34,8 @@ test('stored shares and forwards are back after a kill, in either order', slow, 
   const stored = JSON.parse(await say(bob, 'port use ann/llm --store --json'))
   assert.deepEqual([stored.isRunning, await states(bob)], [false, { [stored.share]: 'stopped' }])
   const port = Number(stored.share.split('/')[1])
+  await say(bob, 'port use ann/llm --store')
+  assert.equal((await listed(bob)).length, 1)
   fs.writeFileSync(join(bob.folder, 'note'), 'text')
 
   for (const [first, second] of [
@@ -178,8 +180,10 @@ test(
     // `share list` would try them again, and `status` does not.
     await until(async () => assert.doesNotMatch((await ann.run('status')).stdout, /missing|EADDR/))
     assert.deepEqual(await states(ann), { ...broken, ...late('running') })
+    const { unchecked } = JSON.parse((await ann.run('trust', 'remove', 'bob', '--json')).stdout)
+    assert.equal(unchecked.length, 2)
     for (const name of ['cut', 'open']) await say(ann, `share remove ${name}`)
-    assert.equal((await listed(ann)).length, 3)
+    assert.deepEqual(Object.keys(await states(ann)), ['files/inbox', 'mcp/well'])
   },
 )
 

@@ -25,11 +25,7 @@ export function openShares(host: SharesHost, queues: () => Queues): OpenShares {
     stored,
     health: async () => [...shares.health(forwards()), ...(await stored.health())],
     // The connections of the peer have ended with its sessions.
-    forgetPeer: async (peer) => ({
-      ended: await stored.forgetPeer(peer),
-      remaining: [],
-      unchecked: [],
-    }),
+    forgetPeer: (peer) => stored.forgetPeer(peer),
     end: () => shares.requireNoCommands(),
     async close() {
       await stored.close()

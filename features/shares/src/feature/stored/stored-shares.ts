@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { backoffBoundMs, describeError, type Timer } from '@myelin/base'
-import type { HealthLine, RemainingPart } from '@myelin/feature'
+import type { HealthLine, RemainingPart, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { ShareError } from '../../errors.ts'
 import { sharesMax, storedBackoff } from '../../limits.ts'
@@ -51,9 +51,10 @@ export class StoredShares {
   }
 
   /** Stores a plan only if it can start, in the place of one with its title. */
-  put(plan: Plan): Promise<{ share: string; isReplaced: boolean; warnings: readonly string[] }> {
+  put(asked: Plan): Promise<{ share: string; isReplaced: boolean; warnings: readonly string[] }> {
     const { home, random } = this.#host
     return this.#inTurn(async (all) => {
+      const plan = withEarlierPort(asked, all)
       const isReplaced = all.has(titleOf(plan))
       if (!isReplaced && all.size >= sharesMax)
         throw wrong(`an agent can store at most ${sharesMax} shares and forwards`)
@@ -88,7 +89,7 @@ export class StoredShares {
   }
 
   /** A later trust in the same key does not bring its rights back. */
-  forgetPeer(peer: AgentId): Promise<RemainingPart[]> {
+  forgetPeer(peer: AgentId): Promise<RemainingParts> {
     const { home } = this.#host
     return this.#inTurn(async (all) => {
       const ended: RemainingPart[] = []
@@ -99,7 +100,10 @@ export class StoredShares {
         else await records.writeRecord(home, { ...one, terms: { ...one.terms, peers } })
         ended.push({ kind: 'stored share', name })
       }
-      return ended
+      const unchecked = [...all.values()].flatMap((one) =>
+        'problem' in one ? [{ kind: 'stored share', reason: one.problem }] : [],
+      )
+      return { ended, remaining: [], unchecked }
     })
   }
 
@@ -150,7 +154,11 @@ export class StoredShares {
   }
 
   async #reconcile(): Promise<void> {
-    const all = this.#isOn ? await records.readRecords(this.#host.home) : new Map<string, Found>()
+    const reading = this.#isOn ? records.readRecords(this.#host.home) : new Map<string, Found>()
+    const all = await Promise.resolve(reading).catch((error: unknown) => {
+      this.#retryLater(false)
+      throw error
+    })
     const wanted = new Map<string, ShareRecord>()
     for (const [title, one] of all) if (!('problem' in one) && !one.isPaused) wanted.set(title, one)
     for (const [title, run] of this.#runs) {
@@ -162,8 +170,13 @@ export class StoredShares {
       if (!wanted.has(title) || this.#runs.has(title)) this.#problems.delete(title)
     const missing = [...wanted].filter(([title]) => !this.#runs.has(title))
     await Promise.all(missing.map(([title, record]) => this.#restart(title, record)))
+    // A file may be unreadable only for a moment, as when the process has no descriptor left.
+    this.#retryLater(this.#problems.size === 0 && all.values().every((one) => !('problem' in one)))
+  }
+
+  #retryLater(isWhole: boolean): void {
     this.#retry?.cancel()
-    this.#retries = this.#problems.size === 0 ? 0 : this.#retries + 1
+    this.#retries = isWhole ? 0 : this.#retries + 1
     if (this.#retries === 0 || this.#isClosed) return
     const pauseMs = backoffBoundMs(this.#retries, storedBackoff)
     this.#retry = this.#host.clock.setTimer(pauseMs, () => void this.start().catch(() => {}))
@@ -213,6 +226,16 @@ export class StoredShares {
       events: run?.events ?? [],
     }
   }
+}
+
+/** A forward that names no port keeps the one that it has. */
+function withEarlierPort(plan: Plan, all: ReadonlyMap<string, Found>): Plan {
+  if (plan.method !== 'share-forward' || plan.terms.port !== 0) return plan
+  const { peer, name } = plan.terms
+  for (const one of all.values())
+    if ('terms' in one && one.terms.peer === peer && one.terms.name === name)
+      return { ...plan, terms: { peer, name, port: one.terms.port ?? 0 } }
+  return plan
 }
 
 function peersOf({ terms: { peer, peers = [] } }: ShareRecord): AgentId[] {
