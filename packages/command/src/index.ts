@@ -49,7 +49,13 @@ export { parseCommandLine } from './command-line.ts'
 export { CliError, type UnknownName, usageError } from './errors.ts'
 export { parseExactJson, requireExactNumber } from './exact-json.ts'
 export type { OptionValues } from './option-values.ts'
-export { cacheFolderOf, lastingProgram, type OwnProgram, ownProgram } from './own-program.ts'
+export {
+  cacheFolderOf,
+  lastingProgram,
+  type OwnProgram,
+  ownProgram,
+  scriptProgram,
+} from './own-program.ts'
 export {
   customOption,
   payloadDetails,

@@ -24,6 +24,15 @@ export function ownProgram(): OwnProgram {
   return { program, words: [...process.execArgv, realpathSync(process.argv[1] as string)] }
 }
 
+/** For a program that starts the command's file. Undefined in an executable that runs no other script. */
+export function scriptProgram(script: string): OwnProgram | undefined {
+  if (isSea() || process.versions.electron !== undefined) return undefined
+  return {
+    program: existsSync(process.execPath) ? process.execPath : process.argv0,
+    words: [script],
+  }
+}
+
 /** For a file that outlasts this version of Node.js and of Myelin. */
 export function lastingProgram(environment: Environment): OwnProgram {
   const program = lastingPath(process.execPath, process.argv0, environment)

@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { sleep } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
+import { scriptProgram } from '@myelin/command'
 import { NodeError } from '@myelin/feature'
 import { ipc } from '@myelin/transport'
 import { doorAddress, doorPath } from '../door/serve-door.ts'
@@ -92,5 +93,6 @@ function command(): string[] {
   if (given) return given.map((word) => word.replace(/^(["'])(.*)\1$/, '$2'))
   const folder = import.meta.dirname ?? ''
   const isPackaged = existsSync(join(folder, 'node-version.mjs'))
-  return isPackaged ? [process.execPath, join(folder, 'main.mjs')] : ['myelin']
+  const own = isPackaged ? scriptProgram(join(folder, 'main.mjs')) : undefined
+  return own === undefined ? ['myelin'] : [own.program, ...own.words]
 }
