@@ -108,9 +108,11 @@ test('a member that is away after a restart can be named, and removed', options,
   await bob.ok('request alice echo hello')
   const { agent } = await bob.status()
   await Promise.all([laptop.kill(), server.kill()])
-  await alice.keep('up --mesh --name alice')
+  const again = await alice.keep('up --mesh --name alice')
   const sharing = await alice.keep('port share model 8000 --to bob', /^sharing/m)
   assert.match(sharing.printed.out, new RegExp(`with bob \\(${agent}\\)`))
+  await sharing.kill()
+  await again.kill()
   await alice.ok('trust remove bob')
   assert.notEqual((await alice.run('port share other 8000 --to bob --store')).code, 0)
 })
@@ -158,3 +160,26 @@ test('a message is sent while another program has the stopped agent', options, a
   assert.match((await bob.run('send alice hello')).all, /so another one sends/)
   assert.match(await alice.ok('inbox'), /agent-2.*hello/)
 })
+
+test(
+  'a stopped agent is still meant beside the background agent, and publishes',
+  options,
+  async () => {
+    await using scene = await twoMachines()
+    const { alice, bob } = scene
+    const host = join(bob.cwd, '.local/share/myelin/agents/host')
+    await (await bob.keep(`up --mesh --home ${host} --name vm`)).kill()
+    const ticket = `/dns/localhost/tcp/1/htx/${'k'.repeat(43)}/p2p/${(await alice.status()).agent}`
+    await (await bob.keep('up --mesh --name laptop')).kill()
+    assert.match((await bob.status()).home, /agents.1$/)
+    const hearing = await alice.keep('subscribe news', /./)
+    await bob.ok('publish news hello')
+    await eventually(() => /laptop.*hello/.test(hearing.printed.out))
+
+    const note = { version: 1, settings: { peers: [ticket] } }
+    writeFileSync(join(host, 'myelin-mesh.json'), JSON.stringify(note))
+    const { all } = await bob.run(`service install --print --home ${host}`)
+    assert.match(all, /does not get peers/)
+    assert.doesNotMatch(all, /kkk/)
+  },
+)

@@ -57,7 +57,7 @@ export function choiceLines({ by, isInMesh, others }: AgentChoiceReport): string
     )
   const more = others.length - listed.length
   return [
-    ['chosen', `${reasons[by]}${isInMesh ? '; it runs with --mesh' : ''}`],
+    ['chosen', `${reasons[by]}${isInMesh ? '; commands start it with --mesh' : ''}`],
     ...[...listed, ...(more > 0 ? [`and ${more} more: myelin status --json`] : [])].map(
       (line, at) => [at === 0 ? 'others' : '', line],
     ),

@@ -29,9 +29,26 @@ export async function openAgentControl(settings: AgentSettings): Promise<AgentCo
 }
 
 /** The same for a command that may call peers. An agent of a mesh finds and admits its members. */
-export async function openCallerControl(settings: AgentSettings): Promise<AgentControl> {
+export async function openCallerControl(
+  settings: AgentSettings,
+  inMesh?: (agent: NodeAgent) => Promise<unknown>,
+): Promise<AgentControl> {
   if (settings.meshStart === undefined) return await openAgentControl(settings)
-  return (await runningControl(settings)) ?? (await openHome(await withOwnMesh(settings)))
+  return (await runningControl(settings)) ?? (await openHome(await withOwnMesh(settings), inMesh))
+}
+
+/** The same for a command that decides on peers. An agent of a mesh knows its members, and calls none. */
+export async function openTrustControl(settings: AgentSettings): Promise<AgentControl> {
+  const running = await runningControl(settings)
+  if (running !== undefined) return running
+  const { configuration } = settings
+  const mesh = {
+    ...(await withOwnMesh(settings)).configuration.mesh,
+    isOn: configuration.mesh.isOn,
+  }
+  return await openHome(
+    withoutDiscovery({ ...settings, configuration: { ...configuration, mesh } }),
+  )
 }
 
 /** Undefined if no daemon is running. */

@@ -126,7 +126,7 @@ export async function runDaemon(settings: AgentSettings, run: DaemonRun): Promis
   process.on('uncaughtExceptionMonitor', count)
   using _counting = { [Symbol.dispose]: () => void process.off('uncaughtExceptionMonitor', count) }
   // An agent also runs on a disk that is full or read-only.
-  await settings.noteStart?.().catch((error: unknown) => {
+  await settings.noteStart?.(logger).catch((error: unknown) => {
     logger.log('warn', 'start-not-noted', { reason: describeError(error) })
   })
   if (isRead) for (const line of openingLines(daemon.agent, settings.home)) output.note(line)

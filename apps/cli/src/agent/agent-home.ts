@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { redactAddresses, shellWord } from '@myelin/base'
+import { type Logger, redactAddresses, shellWord } from '@myelin/base'
 import { CliError, homeByDefault } from '@myelin/command'
 import type { Configuration, UserAgent } from '@myelin/node'
 import {
@@ -49,7 +49,7 @@ export interface AgentSettings {
   /** Set if `configuration` has a mesh. It reads that configuration again. */
   readonly readAgain?: () => Promise<Configuration>
   /** Notes in the home how the agent runs. It is called when the agent has started. */
-  readonly noteStart?: () => Promise<void>
+  readonly noteStart?: (logger: Logger) => Promise<void>
 }
 
 /** Throws `CLI_HOME` if there is no agent. */

@@ -12,7 +12,7 @@ import {
 } from './agent-home.ts'
 import { findMachineAgent, meshStart } from './machine-agent.ts'
 import { loadMeshConfiguration } from './mesh-configuration.ts'
-import { meshStartOf, noteMeshStart } from './mesh-start.ts'
+import { droppedOptions, meshStartOf, noteMeshStart } from './mesh-start.ts'
 
 export const meshOptions = {
   mesh: {
@@ -60,7 +60,12 @@ export async function loadMeshSettings(request: MeshRequest): Promise<AgentSetti
       passphrase: passphraseOf(environment),
       isLogWished: isGiven(own, 'log.level'),
       readAgain: async () => (await settingsOf(home, isBeside, name)).configuration,
-      noteStart: async () => await noteMeshStart(home, await meshStartOf(own.stated)),
+      noteStart: async (logger) => {
+        const start = await meshStartOf(own.stated)
+        const without = droppedOptions(home, start).join(' and ')
+        if (without !== '') logger.log('warn', 'mesh-start-differs', { without })
+        await noteMeshStart(home, start)
+      },
     }
   }
   const { home: configured = homeByDefault, name } = loaded.value

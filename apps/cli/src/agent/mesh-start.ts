@@ -22,6 +22,10 @@ const notedSettings: Readonly<Record<string, string | undefined>> = {
   'discovery.bootstrap': undefined,
 }
 
+export function hasMeshStart(home: string): boolean {
+  return existsSync(join(home, fileName))
+}
+
 /** Undefined unless the last start had `--mesh`. Throws `CLI_HOME`, because a guess could choose another mesh. */
 export function readMeshStart(home: string): MeshStart | undefined {
   const path = join(home, fileName)
@@ -49,6 +53,17 @@ export async function meshStartOf(loaded: EffectiveConfiguration): Promise<MeshS
       return [path, path === 'mesh.keyFile' ? resolve(String(value)) : value]
     }),
   )
+}
+
+/** The options of the last start that this one lacks, if the agent may reach other peers without them. */
+export function droppedOptions(home: string, start: MeshStart): string[] {
+  try {
+    const earlier = readMeshStart(home) ?? {}
+    const dropped = ['mesh.keyFile', 'listen'].filter((path) => path in earlier && !(path in start))
+    return dropped.map((path) => notedSettings[path] as string)
+  } catch {
+    return []
+  }
 }
 
 /** Undefined notes a start without `--mesh`. */

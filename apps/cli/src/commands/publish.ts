@@ -1,5 +1,6 @@
 // myelin publish: sends one message to all subscribers of a topic.
 
+import { setTimeout as delay } from 'node:timers/promises'
 import { MyelinError, shellWord } from '@myelin/base'
 import {
   agentNaming,
@@ -14,8 +15,11 @@ import {
   timeoutOf,
   timeoutOption,
 } from '@myelin/command'
-import { openAgentControl } from '../agent/agent-control.ts'
+import { openCallerControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
+
+/** How long an agent that starts for this command gets to meet the members of its mesh. */
+const meetingMs = 4000
 
 export const publish = defineCommand({
   name: 'publish',
@@ -52,7 +56,7 @@ export const publish = defineCommand({
     const { messageBytesMax } = settings.configuration.limits
     const limits = { isCustom: options.custom, messageBytesMax }
     const payload = await readPayload(type, operands.payload, limits)
-    await using control = await openAgentControl(settings)
+    await using control = await openCallerControl(settings, () => delay(meetingMs, 0, { signal }))
     const publication = { topic, type, payload, isCustom: options.custom }
     const published = control.call(
       'publish',

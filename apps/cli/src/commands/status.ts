@@ -39,9 +39,9 @@ export const status = defineCommand({
       'ok'
     const home = resolve(settings.home)
     const choice = await choiceOf(settings, { options, environment }, isRunning)
-    const place = [['home', printable(home)], ...choiceLines(choice)]
+    const head = found ? headRows(found, home, spanText) : [['home', printable(home)]]
     output.result({ state, isRunning, home, choice, ...found, lines }, () => [
-      ...alignColumns(found ? headRows(found, place, spanText) : place),
+      ...alignColumns([...head, ...choiceLines(choice)]),
       '',
       ...findingLines(condensed(lines), output),
       '',
@@ -53,7 +53,7 @@ export const status = defineCommand({
 
 function headRows(
   found: ControlStatus,
-  place: readonly string[][],
+  home: string,
   spanText: (ms: number) => string,
 ): string[][] {
   const { agent, name, pid, version = '0.1', startedMs, mail, machines } = found
@@ -71,7 +71,7 @@ function headRows(
   const known = machines === undefined ? '' : ` of ${machines.length} known`
   return [
     ['agent', `${printable(name)} ${agent}`],
-    ...place,
+    ['home', printable(home)],
     ['version', `${printable(version)}${upgrade}`],
     ['running', `process ${pid}${since}`],
     ...places.slice(0, addressesShown).map((address) => ['address', printable(address)]),

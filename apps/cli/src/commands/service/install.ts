@@ -3,13 +3,14 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { shellWord } from '@myelin/base'
+import { redactAddresses, shellWord } from '@myelin/base'
 import {
   agentOptions,
   CliError,
   cacheFolderOf,
   defineCommand,
   lastingProgram,
+  type Output,
 } from '@myelin/command'
 import {
   type AgentSettings,
@@ -75,7 +76,7 @@ export const serviceInstall = defineCommand({
     const settings = await loadAgentSettings({ ...request, mustBeSure: true, isStart: true })
     const service = serviceOf(settings.home, options, environment)
     const { presence, status } = await askAgent(settings)
-    const agent = await planOf(settings, service, {
+    const agent = await planOf(withoutSecrets(settings, output), service, {
       ...options,
       environment,
       runningName: status?.name,
@@ -141,6 +142,18 @@ export const serviceInstall = defineCommand({
     return 0
   },
 })
+
+/** Other users can read a service file, and the address of a hidden peer holds a key. */
+function withoutSecrets(settings: AgentSettings, output: Output): AgentSettings {
+  if (settings.meshStart === undefined) return settings
+  const { open = [], secret = [] } = Object.groupBy(
+    Object.entries(settings.meshStart),
+    ([, value]) => (redactAddresses(String(value)) === String(value) ? 'open' : 'secret'),
+  )
+  for (const [path] of secret)
+    output.note(`the service does not get ${path}, which holds a key; set it in a file of --config`)
+  return { ...settings, meshStart: Object.fromEntries(open) }
+}
 
 interface Wishes {
   readonly system: boolean

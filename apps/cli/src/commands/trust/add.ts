@@ -1,7 +1,7 @@
 // myelin trust add: trusts an agent, by its id.
 
 import { agentOptions, defineCommand, printable, usageError } from '@myelin/command'
-import { openAgentControl } from '../../agent/agent-control.ts'
+import { openTrustControl } from '../../agent/agent-control.ts'
 import { loadAgentSettings } from '../../agent/agent-home.ts'
 
 export const trustAdd = defineCommand({
@@ -40,7 +40,7 @@ export const trustAdd = defineCommand({
   ],
   run: async ({ operands, options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
-    await using control = await openAgentControl(settings)
+    await using control = await openTrustControl(settings)
     const postQuantumKey = options['post-quantum-key']
     const params = {
       ...(postQuantumKey !== undefined && { postQuantumKey }),

@@ -1,7 +1,7 @@
 // myelin trust pin: sets the post-quantum key of a peer, and leaves its trust as it is.
 
 import { agentOptions, defineCommand } from '@myelin/command'
-import { openAgentControl } from '../../agent/agent-control.ts'
+import { openTrustControl } from '../../agent/agent-control.ts'
 import { loadAgentSettings } from '../../agent/agent-home.ts'
 
 export const trustPin = defineCommand({
@@ -18,7 +18,7 @@ export const trustPin = defineCommand({
   examples: ['myelin trust pin bob none'],
   run: async ({ operands, options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
-    await using control = await openAgentControl(settings)
+    await using control = await openTrustControl(settings)
     const { agent, postQuantum } = await control.call('trust-pin', operands, signal)
     output.result({ agent, postQuantum: postQuantum ?? null }, () => [
       postQuantum

@@ -2,7 +2,7 @@
 
 import { agentOptions, defineCommand, printable, printableReason } from '@myelin/command'
 import type { ControlMethods } from '@myelin/node'
-import { openAgentControl } from '../../agent/agent-control.ts'
+import { openTrustControl } from '../../agent/agent-control.ts'
 import { loadAgentSettings } from '../../agent/agent-home.ts'
 
 type RemainingPart = ControlMethods['trust-remove']['result']['remaining'][number]
@@ -21,7 +21,7 @@ export const trustRemove = defineCommand({
   examples: ['myelin trust remove bob'],
   run: async ({ operands, options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
-    await using control = await openAgentControl(settings)
+    await using control = await openTrustControl(settings)
     const keeping = options['keep-memberships'] ? { keepMemberships: true } : {}
     const params = { agent: operands.agent, ...keeping }
     const removed = await control.call('trust-remove', params, signal)
