@@ -174,7 +174,10 @@ function requireCaller(
   { isNarrowed, isOwner }: DoorRights,
 ): void {
   const isAllowed = caller === 'any' || (caller === 'whole' ? !isNarrowed : isOwner)
-  if (!isAllowed) throw forbidden(`call "${method}"`)
+  if (isAllowed) return
+  const isShared = caller === 'owner' && !isNarrowed
+  const mend = isShared ? ', because it has not started the agent; use the command "myelin"' : ''
+  throw forbidden(`call "${method}"${mend}`)
 }
 
 /** Only the owner decides on the roles of a known peer, or gives roles beyond the usual ones. */
