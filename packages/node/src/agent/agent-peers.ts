@@ -53,10 +53,18 @@ export function rememberPeers(agent: AgentCore, logger: Logger): void {
   agent.fabric.watchPeers((event) => {
     if (event.kind !== 'connected') return
     const { agent: id, name } = event.peer
+    followNaming(agent, id, name)
     rememberPeer(agent, id, name).catch((error) => {
       logger.log('warn', 'peer-memory-failed', { agent: id, reason: describeError(error) })
     })
   })
+}
+
+/** A peer keeps the name under which it was first met, unless that was only the number of an unnamed agent. */
+function followNaming({ fabric, memory }: AgentCore, agent: AgentId, name: string): void {
+  const claimed = memory.get(agent)?.name ?? ''
+  const wasUnnamed = /^agent-\d+$/.test(claimed) && fabric.known(agent)?.name === claimed
+  if (wasUnnamed && name !== '' && name !== claimed) fabric.learn({ agent, addresses: [], name })
 }
 
 export async function rememberPeer(agent: AgentCore, id: AgentId, name = ''): Promise<void> {
