@@ -81,6 +81,9 @@ test(
     const laptop = await bob.keep('up --mesh --name laptop')
     const { agent, name, choice } = await bob.status()
     assert.deepEqual([senders, name, choice.by], [[agent, agent], 'laptop', 'running'])
+    await bob.ok('request alice ping')
+    await alice.ok('share change model --add laptop')
+    await alice.ok('share change model --drop laptop')
     assert.match(await bob.ok('dashboard --no-open'), /^http:/)
     await laptop.kill()
     await bob.ok('request alice echo three')
@@ -111,6 +114,14 @@ test('a member that is away after a restart can be named, and removed', options,
   const again = await alice.keep('up --mesh --name alice')
   const sharing = await alice.keep('port share model 8000 --to bob', /^sharing/m)
   assert.match(sharing.printed.out, new RegExp(`with bob \\(${agent}\\)`))
+  const other = await bob.keep('up --mesh --name bob --home other')
+  await bob.ok('request alice ping --home other')
+  assert.match(
+    (await alice.run('port share it 1 --to bob --store')).all,
+    /2 trusted agents are called/,
+  )
+  await alice.ok(`trust remove ${(await bob.status(' --home other')).agent}`)
+  await other.kill()
   await sharing.kill()
   await again.kill()
   await alice.ok('trust remove bob')

@@ -21,6 +21,8 @@ export interface Forwarding {
   readonly signal: AbortSignal
   open(signal: AbortSignal): Promise<Link>
   failed(error: unknown): void
+  /** Called when the share has taken a connection. */
+  taken?(): void
 }
 
 /** Resolves with the port when it listens. */
@@ -79,6 +81,7 @@ class PatientOpener {
       try {
         const link = await open(signal)
         this.#takenMs = clock.monotonicMs()
+        this.#forwarding.taken?.()
         // There may be room for more than the one that has ended.
         if (hasWaited) this.wake(2)
         if (!signal.aborted) return link

@@ -60,9 +60,16 @@ test('stored shares and forwards are back after a kill, in either order', slow, 
   assert.doesNotMatch(ann.log.join(), /hidden|a line of the server/)
   assert.match((await ann.run('port', 'share', 'llm', '1')).stderr, /share remove port\/llm/)
 
+  fs.rmSync(join(ann.folder, 'incoming'), { recursive: true })
+  assert.match(
+    (await bob.run('file', 'send', 'ann', 'note')).stderr,
+    /folder of the share is missing/,
+  )
+
   await say(ann, 'end shares --yes')
   assert.deepEqual(await listed(ann), [])
-  assert.doesNotMatch(await say(bob, 'offers ann'), /llm/)
+  await assert.rejects(get(port))
+  assert.match((await bob.run('status')).stdout, /last connection through forward.*no port "llm"/)
 })
 
 test(
@@ -141,8 +148,14 @@ test(
     assert.doesNotMatch(await say(bob, 'offers ann'), /llm/)
 
     await ann.kill()
+    await say(ann, `share change llm --drop ${removed}`)
+    await say(ann, 'restore saved --to later --after .myelin')
+    assert.deepEqual(
+      JSON.parse(await say(ann, 'share list --json --home later')).shares[0].peers,
+      [],
+    )
     fs.rmSync(ann.home, { recursive: true })
-    assert.match(await say(ann, 'restore saved'), /myelin share change port\/llm --resume/)
+    assert.match(await say(ann, 'restore saved'), /myelin share change port\/llm --resume$/m)
     await ann.up()
     assert.deepEqual(await states(ann), { 'port/llm': 'paused' })
   },

@@ -116,9 +116,9 @@ export class Shares {
     }
   }
 
-  health(forwards: readonly string[] = []): HealthLine[] {
+  health(others: readonly string[] = []): HealthLine[] {
     const shares = [...this.#shares.values()]
-    if (shares.length + forwards.length === 0) return []
+    if (shares.length + others.length === 0) return []
     const count = shares.reduce((sum, { connections }) => sum + connections.size, 0)
     const failures = shares
       .filter(({ failure }) => failure !== undefined)
@@ -136,7 +136,7 @@ export class Shares {
       {
         check: 'shares',
         state: 'ok',
-        says: `${[...shares.map(audienceOf), ...forwards].join('; ')}; connections: ${count}`,
+        says: `${[...shares.map(audienceOf), ...others].join('; ')}; connections: ${count}`,
       },
       ...failures,
     ]

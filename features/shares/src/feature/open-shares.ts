@@ -1,8 +1,7 @@
 // The feature while it is open: the shares that run, and those that are stored.
 
 import type { AllDuties } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { peerName, Shares } from './agent-shares.ts'
+import { Shares } from './agent-shares.ts'
 import type { SharesHost } from './host.ts'
 import type { Queues } from './offers.ts'
 import { StoredShares } from './stored/stored-shares.ts'
@@ -15,15 +14,13 @@ export interface OpenShares extends AllDuties {
 export function openShares(host: SharesHost, queues: () => Queues): OpenShares {
   const shares = new Shares(host, queues)
   const stored = new StoredShares(host, shares)
-  const forwards = () =>
-    stored.forwards.map(({ terms: { port, peer, name } }) => {
-      const owner = peerName(host, peer as AgentId) || peer
-      return `forward/${port} to ${owner}/${name}`
-    })
   return {
     shares,
     stored,
-    health: async () => [...shares.health(forwards()), ...(await stored.health())],
+    async health() {
+      const { lines, others } = await stored.health()
+      return [...shares.health(others), ...lines]
+    },
     // The connections of the peer have ended with its sessions.
     forgetPeer: (peer) => stored.forgetPeer(peer),
     end: () => shares.requireNoCommands(),

@@ -21,7 +21,8 @@ import { eventsUntil, type ShareCall } from './share-call.ts'
 import type { Plan, PlanTerms, SharePlan } from './share-plans.ts'
 import * as plans from './share-plans.ts'
 import type { ShareRecord } from './stored/share-records.ts'
-import type { StoredShare, StoredShares } from './stored/stored-shares.ts'
+import type { StoredShare } from './stored/stored-report.ts'
+import type { StoredShares } from './stored/stored-shares.ts'
 
 export interface Stored {
   readonly event: 'stored'
@@ -92,7 +93,7 @@ export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
 
   async *'share-forward'(params, call) {
     const { host, signal } = call
-    const peer = await idOf(params.peer, call)
+    const peer = await idOf(params.peer, call, params.store)
     const terms = { ...params, peer }
     const warnings = lostWarnings({ method: 'share-forward', terms }, params)
     // The peer may start later, so this only warns.
@@ -120,7 +121,7 @@ export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
 
   async 'share-change'(change, call) {
     const stored = await storedOf(call)
-    const added = await Promise.all(change.addedPeers.map((one) => idOf(one, call)))
+    const added = await Promise.all(change.addedPeers.map((one) => idOf(one, call, true)))
     const title = await stored.change(change.share, (record) =>
       changed(record, change, added, call),
     )
@@ -138,7 +139,7 @@ async function* share(
   call: ShareCall,
 ): AsyncGenerator<OwnerEvent> {
   const { host, signal } = call
-  const peers = await Promise.all(asked.terms.peers.map((one) => idOf(one, call)))
+  const peers = await Promise.all(asked.terms.peers.map((one) => idOf(one, call, asking.store)))
   const plan = { ...asked, terms: { ...asked.terms, peers } } as SharePlan
   const kind = plans.kindOfMethod[plan.method]
   const notes = lostWarnings(plan, asking)
@@ -176,9 +177,9 @@ async function storedOf({ host, slot, service, isOwner }: ShareCall): Promise<St
 }
 
 /** An id needs no trust yet, and one that has lost it must not keep the share from the others. */
-async function idOf(written: string, { peers }: ShareCall): Promise<AgentId> {
+async function idOf(written: string, { peers }: ShareCall, isStored = false): Promise<AgentId> {
   const id = parseAgentId(written)
-  return id.ok ? id.value : await peers.find(written, { mayBeAway: true })
+  return id.ok ? id.value : await peers.find(written, { mayBeAway: true, mustBeSole: isStored })
 }
 
 function lostWarnings({ method, terms }: Plan, { confinement = {} }: Asking): string[] {

@@ -11,7 +11,7 @@ import type { ServerUrl } from '../mcp/http-session.ts'
 import { type McpTerms, mcpService } from '../mcp/mcp-service.ts'
 import type { ServerCommand } from '../mcp/process-server.ts'
 import type { ShareKind } from '../names.ts'
-import { forwardPort } from '../port-forward.ts'
+import { type Forwarding, forwardPort } from '../port-forward.ts'
 import { type PortTarget, portService } from '../port-service.ts'
 import { openShare } from '../protocol.ts'
 import type { Service } from '../service.ts'
@@ -65,7 +65,7 @@ export function openService({ method, terms }: SharePlan, { clock }: SharesHost)
 export function startForward(
   host: SharesHost,
   { peer, name, port }: PlanTerms['share-forward'],
-  run: { readonly signal: AbortSignal; failed(error: unknown): void },
+  run: Pick<Forwarding, 'signal' | 'failed' | 'taken'>,
 ): Promise<number> {
   const opening = { peer: peer as AgentId, kind: 'port', name } as const
   const open = (signal: AbortSignal) => openShare(host, opening, signal)

@@ -10,8 +10,14 @@ import type { Schema } from '@myelin/wire'
 export interface PeerLookup {
   /** An agent that may have a session, by its id, a name, or an address that ends in its id. */
   target(written: string): AgentId
-  /** The same, once discovery has had its time. With `mayBeAway`, a known peer need not answer. */
-  find(written: string, options?: { readonly mayBeAway?: boolean }): Promise<AgentId>
+  /**
+   * The same, once discovery has had its time. With `mayBeAway`, a known peer need not answer. With
+   * `mustBeSole`, it refuses a name that an absent agent has too.
+   */
+  find(
+    written: string,
+    options?: { readonly mayBeAway?: boolean; readonly mustBeSole?: boolean },
+  ): Promise<AgentId>
   /** Like `target`, or this agent. */
   member(written: string): AgentId
   /** Any agent, trusted or not. Undefined if none has the name. */

@@ -99,6 +99,16 @@ function agentNamed(agent: NodeAgent, name: string): AgentId | undefined {
   return onlyOne(name, current.length > 0 ? current : all.filter((id) => mayShowPass(agent, id)))
 }
 
+/** For a right that lasts, every agent counts that has had the name and could come back. */
+export function requireSole(agent: NodeAgent, written: string): void {
+  if (hasPeer(written) || idIn(written) !== undefined) return
+  const all = targetsOf(agent).names?.claimants(written)
+  onlyOne(
+    written,
+    all?.filter((id) => isKnown(agent, id)),
+  )
+}
+
 /** The names that agents give themselves prove nothing, so the user has to decide between several. */
 function onlyOne(name: string, found: readonly AgentId[] = []): AgentId | undefined {
   if (found.length < 2) return found[0]

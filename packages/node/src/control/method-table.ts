@@ -18,7 +18,7 @@ import { checkParams, type ParameterChecks, unknownMethod } from './control-line
 import { ownCalls } from './control-methods.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethod, ControlMethods } from './control-protocol.ts'
-import { anyAgent, awaitTarget, memberOf, targetOf } from './control-targets.ts'
+import { anyAgent, awaitTarget, memberOf, requireSole, targetOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 import { ownSchemas } from './own-schemas.ts'
 
@@ -131,8 +131,11 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
     within: (limit, work) => within(parts, limit, work),
     peers: {
       target: (written) => targetOf(agent, written),
-      find: (written, { mayBeAway = false } = {}) =>
-        awaitTarget(agent, written, { signal, isDurable: mayBeAway }),
+      find: async (written, { mayBeAway = false, mustBeSole = false } = {}) => {
+        const id = await awaitTarget(agent, written, { signal, isDurable: mayBeAway })
+        if (mustBeSole) requireSole(agent, written)
+        return id
+      },
       member: (written) => memberOf(agent, written),
       any: (written) => anyAgent(agent, written),
       nameOf: parts.nameOf ?? ((id) => knownName(agent, id)),

@@ -36,6 +36,9 @@ export const trustRemove = defineCommand({
         ({ kind, reason }) => `it may still be in a ${kind}: ${printableReason(reason)}`,
       ),
     ])
+    const { userAgents } = await import('@myelin/node')
+    if (settings.isFound === true && userAgents().length > 1)
+      output.note('this concerns one agent of this machine; "myelin status" names the others')
     if (isConfigured) {
       const mend = 'remove it there too, or the agent warns of it at each start'
       output.note(`it is still listed in the setting peers; ${mend}`)

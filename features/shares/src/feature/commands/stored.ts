@@ -10,7 +10,7 @@ import {
 } from '@myelin/command'
 import { listedMax } from '../../limits.ts'
 import type { ShareMethods } from '../control-calls.ts'
-import type { StoredShare } from '../stored/stored-shares.ts'
+import type { StoredShare } from '../stored/stored-report.ts'
 import { define, orTooOld } from './agent-calls.ts'
 import { eventLine } from './sharing.ts'
 

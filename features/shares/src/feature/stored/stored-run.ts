@@ -8,7 +8,7 @@ import { storedEventsMax } from '../../limits.ts'
 import type { ShareEvent } from '../../service.ts'
 import { peerName, type Shared, type Shares } from '../agent-shares.ts'
 import type { SharesHost } from '../host.ts'
-import { exposuresOf, kindOfMethod, openService, startForward } from '../share-plans.ts'
+import { exposuresOf, kindOfMethod, openService, type Plan, startForward } from '../share-plans.ts'
 import { planOf, type ShareRecord, titleOf } from './share-records.ts'
 
 export type StoredEvent = ShareEvent & {
@@ -21,6 +21,8 @@ export class StoredRun {
   readonly events: StoredEvent[] = []
   record: ShareRecord
   warnings: readonly string[] = []
+  /** Why the last connection of a forward has failed. */
+  failure: string | undefined
   readonly #host: SharesHost
   readonly #ended = new AbortController()
   #shared: Shared | undefined
@@ -39,15 +41,20 @@ export class StoredRun {
     const run = new StoredRun(host, record)
     const plan = planOf(record, host.home)
     if (plan.method === 'share-forward') {
-      const failed = (error: unknown) =>
-        run.#tell(plan.terms.peer as AgentId, { event: 'failed', text: describeError(error) })
-      const port = await startForward(host, plan.terms, { signal: run.#ended.signal, failed })
+      const port = await startForward(host, plan.terms, {
+        signal: run.#ended.signal,
+        failed: (error) => {
+          run.failure = describeError(error)
+          run.#tell(plan.terms.peer as AgentId, { event: 'failed', text: run.failure })
+        },
+        taken: () => {
+          run.failure = undefined
+        },
+      })
       run.record = { ...record, terms: { ...record.terms, port } }
       return run
     }
-    // After a reboot, its disk may not be mounted yet.
-    if (plan.method === 'share-folder' && !isNew && !existsSync(plan.terms.folder))
-      throw new ShareError('SHARE_INPUT', `the folder ${plan.terms.folder} is missing`)
+    if (!isNew) requireFolder(plan)
     run.warnings = await exposuresOf(plan, host)
     const terms = {
       ...plan.terms,
@@ -57,7 +64,16 @@ export class StoredRun {
       nameOf: (peer: AgentId) => peerName(host, peer),
       tell: (peer: AgentId, event: ShareEvent) => run.#tell(peer, event),
     }
-    run.#shared = await shares.add(terms, () => openService(plan, host))
+    run.#shared = await shares.add(terms, () => {
+      const service = openService(plan, host)
+      return {
+        serve: async (connection) => {
+          requireFolder(plan)
+          await service.serve(connection)
+        },
+        close: () => service.close?.(),
+      }
+    })
     return run
   }
 
@@ -86,4 +102,10 @@ export class StoredRun {
     if (event.event === 'failed' && !(last?.event === 'failed' && last.text === event.text))
       logger.log('warn', 'share-failed', { ...fields, reason: event.text })
   }
+}
+
+/** Its disk may not be mounted, and files would fill the one below. A peer is not told the path. */
+function requireFolder({ method, terms }: Plan): void {
+  if (method !== 'share-folder' || existsSync(terms.folder)) return
+  throw new ShareError('SHARE_FAILED', 'the folder of the share is missing')
 }

@@ -11,22 +11,8 @@ import type { SharesHost } from '../host.ts'
 import type { Plan } from '../share-plans.ts'
 import * as records from './share-records.ts'
 import { type Found, type ShareRecord, titleOf } from './share-records.ts'
-import { type StoredEvent, StoredRun } from './stored-run.ts'
-
-export interface StoredShare {
-  /** `KIND/NAME`, or `forward/PORT`. */
-  readonly share: string
-  /** `stopped` in an agent that does not run as a daemon, and `waiting` while it cannot start. */
-  readonly state: 'running' | 'paused' | 'stopped' | 'waiting' | 'damaged'
-  readonly problem?: string | undefined
-  readonly target?: string
-  /** Those who may use a share, or the owner to whom a forward leads. */
-  readonly peers: readonly { readonly agent: AgentId; readonly name: string }[]
-  readonly roles: readonly string[]
-  readonly description?: string | undefined
-  readonly connectionsMax?: number | undefined
-  readonly events: readonly StoredEvent[]
-}
+import { type StoredShare, troublesOf } from './stored-report.ts'
+import { StoredRun } from './stored-run.ts'
 
 export class StoredShares {
   readonly #host: SharesHost
@@ -114,22 +100,16 @@ export class StoredShares {
     return titles.map((title) => this.#describe(title, all.get(title) as Found))
   }
 
-  /** Running shares have their lines among all shares. */
-  async health(): Promise<HealthLine[]> {
-    return (await this.list()).flatMap(({ share, state, problem }): HealthLine[] => {
-      const check = 'stored'
-      if (state === 'running') return []
-      if (state === 'paused') return [{ check, state: 'ok', says: `${share} is paused` }]
-      const why = problem ?? 'stored shares run only in an agent that a command has started'
-      const says = `the stored share ${share} does not run: ${why}`
-      const mend = state === 'stopped' ? 'myelin up' : `myelin share show ${share}`
-      return [{ check, state: state === 'stopped' ? 'warning' : 'fault', says, mend }]
+  /** Only troubles. `others` has what is well. */
+  async health(): Promise<{ lines: HealthLine[]; others: string[] }> {
+    const all = await this.list()
+    const lines = all.flatMap((one) => troublesOf(one, this.#runs.get(one.share)?.failure))
+    const others = all.flatMap(({ share, state, peers: [owner], target }) => {
+      if (state === 'paused') return `${share} is paused`
+      const isForward = state === 'running' && share.startsWith('forward/')
+      return isForward ? `${share} to ${owner?.name || owner?.agent}/${target}` : []
     })
-  }
-
-  get forwards(): ShareRecord[] {
-    const all = [...this.#runs.values()].map(({ record }) => record)
-    return all.filter(({ method }) => method === 'share-forward')
+    return { lines, others }
   }
 
   async close(): Promise<void> {

@@ -1,0 +1,36 @@
+// What the owner is told about a stored share.
+
+import type { HealthLine } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import type { StoredEvent } from './stored-run.ts'
+
+export interface StoredShare {
+  /** `KIND/NAME`, or `forward/PORT`. */
+  readonly share: string
+  /** `stopped` in an agent that does not run as a daemon, and `waiting` while it cannot start. */
+  readonly state: 'running' | 'paused' | 'stopped' | 'waiting' | 'damaged'
+  readonly problem?: string | undefined
+  readonly target?: string
+  /** Those who may use a share, or the owner to whom a forward leads. */
+  readonly peers: readonly { readonly agent: AgentId; readonly name: string }[]
+  readonly roles: readonly string[]
+  readonly description?: string | undefined
+  readonly connectionsMax?: number | undefined
+  readonly events: readonly StoredEvent[]
+}
+
+/** `failure` is that of the last connection of a forward. */
+export function troublesOf({ share, state, problem }: StoredShare, failure?: string): HealthLine[] {
+  const check = 'stored'
+  if (state === 'running' && failure !== undefined) {
+    const says = `the last connection through ${share} has failed: ${failure}`
+    const mend =
+      'check the share at its owner; if that has a new address, run: myelin trust add ADDRESS'
+    return [{ check, state: 'warning', says, mend }]
+  }
+  if (state === 'running' || state === 'paused') return []
+  const why = problem ?? 'stored shares run only in an agent that a command has started'
+  const says = `the stored share ${share} does not run: ${why}`
+  const mend = state === 'stopped' ? 'myelin up' : `myelin share show ${share}`
+  return [{ check, state: state === 'stopped' ? 'warning' : 'fault', says, mend }]
+}
