@@ -6,12 +6,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import os
 import socket
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -24,6 +25,30 @@ from ._socket import SocketTransport, enlarge
 _PIPE_BYTES = 1 << 20
 # Longer paths do not fit the address of a Unix socket everywhere.
 _SOCKET_PATH_BYTES_MAX = 103
+
+
+def start_words(
+    home: Path | None,
+    name: str | None,
+    listen: str | Sequence[str],
+    peers: str | Sequence[str],
+    mesh: bool | str | os.PathLike[str],
+    settings: Mapping[str, Any],
+) -> list[str]:
+    """The options with which the command starts such an agent."""
+    words = [] if home is None else ["--home", str(home), "--stay"]
+    words += [] if name is None else ["--name", name]
+    for option, named in (("--listen", listen), ("--peer", peers)):
+        for address in [named] if isinstance(named, str) else named:
+            words += [option, address]
+    if mesh is True:
+        words.append("--mesh")
+    elif mesh:
+        words += ["--mesh-key", os.fspath(mesh)]
+    for path, value in settings.items():
+        text = value if isinstance(value, str) else json.dumps(value)
+        words += ["--set", f"{path}={text}"]
+    return words
 
 
 async def connect(path: Path) -> Link | None:

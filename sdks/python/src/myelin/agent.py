@@ -12,6 +12,7 @@ from typing import Any, Literal, TypeVar, cast
 from . import _frames as f
 from . import payloads
 from ._calls import call, given, needing
+from ._launch import start_words
 from ._life import Life
 from ._link import Link
 from ._piece_client import PieceClient, ask, is_for_pieces
@@ -89,7 +90,7 @@ class Agent:
         self._tensor_bytes_max = tensor_bytes_max
         folder = None if home is None else Path(home).expanduser().absolute()
         door = None if socket is None else Path(socket).expanduser().absolute()
-        words = _words(folder, name, listen, peers, mesh, settings or {})
+        words = start_words(folder, name, listen, peers, mesh, settings or {})
         if attach and (name or listen or peers or mesh or settings):
             raise ValueError("a running agent has its own name, addresses, peers, mesh and settings")
         if not wait >= 0 or (wait and not attach and door is None):
@@ -384,29 +385,6 @@ class Agent:
     async def call(self, /, method: str, **params: Any) -> Any:
         """Calls a method of docs/reference/sdk-protocol.md."""
         return await self.link.json(method, params)
-
-
-def _words(
-    home: Path | None,
-    name: str | None,
-    listen: str | Sequence[str],
-    peers: str | Sequence[str],
-    mesh: bool | str | os.PathLike[str],
-    settings: Mapping[str, Any],
-) -> list[str]:
-    words = [] if home is None else ["--home", str(home), "--stay"]
-    words += [] if name is None else ["--name", name]
-    for option, named in (("--listen", listen), ("--peer", peers)):
-        for address in [named] if isinstance(named, str) else named:
-            words += [option, address]
-    if mesh is True:
-        words.append("--mesh")
-    elif mesh:
-        words += ["--mesh-key", os.fspath(mesh)]
-    for path, value in settings.items():
-        text = value if isinstance(value, str) else json.dumps(value)
-        words += ["--set", f"{path}={text}"]
-    return words
 
 
 def _ms(seconds: float | None) -> int | None:
