@@ -30,6 +30,10 @@ export class ShareError extends MyelinError<ShareErrorCode> {
   }
 }
 
+export function inputError(message: string): ShareError {
+  return new ShareError('SHARE_INPUT', message)
+}
+
 export function isShareErrorCode(code: unknown): code is ShareErrorCode {
   return typeof code === 'string' && Object.hasOwn(kinds, code)
 }

@@ -24,8 +24,6 @@ export const forwardBacklog = 16_384
 /** How long a connection waits for a full share that takes no other either, and between its looks, in ms. */
 export const busyWaitMs = 120_000
 export const busyLookMs = 1000
-/** How long a connection to a forwarded port waits for an owner that is away, in ms. */
-export const forwardWaitMs = 10_000
 
 /** The pauses before a stored share that could not start is tried again. */
 export const storedBackoff = { firstMs: 500, maxMs: 30_000 } as const
@@ -59,7 +57,7 @@ export const toolPagesMax = 100
 export const serverGraceMs = 1000
 /** How long a server has for a repeated handshake, and for the calls of a client whose output has ended, in ms. */
 export const answerMs = 60_000
-/** How long a call that has not been sent waits for an agent, a share or a server that is away, in ms. */
+/** How long an unsent call, or a connection to a forwarded port, waits for what is away, in ms. */
 export const unsentMs = 10_000
 /** The pauses between its attempts. */
 export const unsentBackoff = { firstMs: 200, maxMs: 1000 } as const

@@ -5,13 +5,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { backoffBoundMs, type Clock, sleep, type Timer } from '@myelin/base'
 import { ShareError } from './errors.ts'
-import {
-  busyLookMs,
-  busyWaitMs,
-  forwardBacklog,
-  forwardWaitMs,
-  reconnectBackoff,
-} from './limits.ts'
+import { busyLookMs, busyWaitMs, forwardBacklog, reconnectBackoff, unsentMs } from './limits.ts'
 import { type Link, pipeLink, socketOptions, splice } from './link.ts'
 
 export interface Forwarding {
@@ -94,7 +88,7 @@ class PatientOpener {
           ;[hasWaited, failures, endMs] = [true, 0, Number.POSITIVE_INFINITY]
           if (nowMs < Math.max(startMs, this.#takenMs ?? 0) + busyWaitMs) continue
         } else {
-          endMs = Math.min(endMs, (hasWaited ? nowMs : startMs) + forwardWaitMs)
+          endMs = Math.min(endMs, (hasWaited ? nowMs : startMs) + unsentMs)
           if (nowMs < endMs && mayPass(error, failures > 0 || this.#takenMs !== undefined)) {
             const pauseMs = backoffBoundMs(++failures, { ...reconnectBackoff, maxMs: busyLookMs })
             await sleep(clock, pauseMs, signal)

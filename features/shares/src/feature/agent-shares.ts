@@ -5,7 +5,7 @@ import type { HealthLine } from '@myelin/feature'
 import { allows } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { checks } from '@myelin/wire'
-import { forPeer, ShareError } from '../errors.ts'
+import { forPeer, inputError, ShareError } from '../errors.ts'
 import * as limits from '../limits.ts'
 import type { Link } from '../link.ts'
 import { type ShareKind, shareKinds, streamType } from '../names.ts'
@@ -68,9 +68,10 @@ export class Shares {
     const stop = other?.isStored
       ? `run "myelin share remove ${titleOf(terms)}"`
       : 'stop that command'
-    if (other) throw wrong(`"${terms.name}" is shared already; ${stop}, or choose another name`)
+    if (other)
+      throw inputError(`"${terms.name}" is shared already; ${stop}, or choose another name`)
     if (this.#shares.size >= limits.sharesMax)
-      throw wrong(`an agent can have at most ${limits.sharesMax} shares`)
+      throw inputError(`an agent can have at most ${limits.sharesMax} shares`)
     const share: Share = { ...terms, service: open(), connections: new Map() }
     this.#shares.set(titleOf(share), share)
     return {
@@ -87,7 +88,7 @@ export class Shares {
     const { policy } = this.#host.guard.rules
     const unfit = roles.find((role) => !allows(policy, [role], 'sends', streamType))
     if (unfit !== undefined)
-      throw wrong(`the policy has no role "${unfit}" that may send "${streamType}"`)
+      throw inputError(`the policy has no role "${unfit}" that may send "${streamType}"`)
   }
 
   /** Resolves when the stream has found its share, so that it does not count as a running handler. */
@@ -144,7 +145,8 @@ export class Shares {
 
   requireNoCommands(): void {
     const titles = [...this.#shares.values()].filter((one) => !one.isStored).map(titleOf)
-    if (titles.length > 0) throw wrong(`first stop the commands that share ${titles.join(', ')}`)
+    if (titles.length > 0)
+      throw inputError(`first stop the commands that share ${titles.join(', ')}`)
   }
 
   async close(): Promise<void> {
@@ -262,8 +264,4 @@ export function notOffered({ kind, name }: Opening): ShareError {
   const what = kind === 'mcp' ? 'tool server' : kind === 'files' ? 'folder' : kind
   const mend = '"myelin offers PEER" lists what it does offer'
   return new ShareError('SHARE_REFUSED', `the peer offers you no ${what} "${name}"; ${mend}`)
-}
-
-function wrong(message: string): ShareError {
-  return new ShareError('SHARE_INPUT', message)
 }

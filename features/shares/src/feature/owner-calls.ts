@@ -5,7 +5,7 @@ import { addAbortListener } from 'node:events'
 import { describeError, withDeadline } from '@myelin/base'
 import type { MethodCalls } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import { ShareError } from '../errors.ts'
+import { inputError } from '../errors.ts'
 import { offerCheckMs } from '../limits.ts'
 import type { ShareEvent } from '../service.ts'
 import {
@@ -169,8 +169,8 @@ async function store(plan: Plan, call: ShareCall, notes: readonly string[]): Pro
 }
 
 async function storedOf({ host, slot, service, isOwner }: ShareCall): Promise<StoredShares> {
-  if (!isOwner) throw wrong('only the owner of the agent may manage its shares')
-  if (host.home.path === undefined) throw wrong('an agent without a home stores no shares')
+  if (!isOwner) throw inputError('only the owner of the agent may manage its shares')
+  if (host.home.path === undefined) throw inputError('an agent without a home stores no shares')
   const { stored } = await slot.open()
   if (service !== undefined) await stored.start()
   return stored
@@ -203,7 +203,7 @@ function changed(
   if (record.method === 'share-forward') {
     if (lists.flat().length === 0 && description === undefined && connectionsMax === undefined)
       return { ...record, isPaused }
-    throw wrong('a forward can only be paused or resumed; to change it, store it again')
+    throw inputError('a forward can only be paused or resumed; to change it, store it again')
   }
   const isMeant = (id: string, written: string) =>
     id === written || lookup.nameOf(id as AgentId) === written
@@ -211,7 +211,7 @@ function changed(
     change.droppedPeers.find((one) => !peers.some((id) => isMeant(id, one))) ??
     change.droppedRoles.find((role) => !roles.includes(role))
   if (absent !== undefined)
-    throw wrong(`the share does not name "${absent}"; "myelin share list" shows whom it names`)
+    throw inputError(`the share does not name "${absent}"; "myelin share list" shows whom it names`)
   const terms = {
     ...record.terms,
     peers: [...new Set([...peers, ...added])].filter(
@@ -224,8 +224,4 @@ function changed(
     ...(connectionsMax !== undefined && { connectionsMax }),
   }
   return { ...record, terms, isPaused }
-}
-
-function wrong(message: string): ShareError {
-  return new ShareError('SHARE_INPUT', message)
 }

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { printable, usageError } from '@myelin/command'
 import { type Environment, requireProgram } from '@myelin/command/processes'
 import { define, lifetime } from './agent-calls.ts'
-import { keepSharing, offeredOf, peerOption, sharingOptions, warn } from './sharing.ts'
+import { keepSharing, offeredOf, peerOption, repeated, sharingOptions, warn } from './sharing.ts'
 
 /** What programs need to start, and clients of MCP pass too. */
 const inherited =
@@ -16,9 +16,6 @@ const inherited =
 /** Without these, a server may reach nothing, or reach it in another way than its owner expects. */
 const forNetworks =
   /^(?:(?:HTTPS?|ALL)_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR)|REQUESTS_CA_BUNDLE)$/i
-
-const repeated = (value: string, describes: string) =>
-  ({ kind: 'text', value, repeats: true, describes }) as const
 
 export const mcpShare = define({
   name: 'mcp share',

@@ -31,6 +31,9 @@ interface SharingOptions {
   readonly connections: string | undefined
 }
 
+export const repeated = (value: string, describes: string) =>
+  ({ kind: 'text', value, repeats: true, describes }) as const
+
 export const peerOption = {
   kind: 'text',
   value: 'AGENT',

@@ -12,13 +12,11 @@ import { listedMax } from '../../limits.ts'
 import type { ShareMethods } from '../control-calls.ts'
 import type { StoredShare } from '../stored/stored-report.ts'
 import { define, orTooOld } from './agent-calls.ts'
-import { eventLine } from './sharing.ts'
+import { eventLine, repeated } from './sharing.ts'
 
 const operands = {
   share: { describes: 'As "myelin share list" shows it, such as mcp/notes or forward/11434.' },
 } as const
-const repeated = (value: string, describes: string) =>
-  ({ kind: 'text', value, repeats: true, describes }) as const
 
 export const shareList = define({
   name: 'share list',

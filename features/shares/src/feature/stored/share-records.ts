@@ -6,7 +6,7 @@ import { basename, join } from 'node:path'
 import { describeError, type Random, type Store, utf8Decode, utf8Encode } from '@myelin/base'
 import { isSealedSecret, openSecret, parseAgentId, sealSecret } from '@myelin/identity'
 import type { Check } from '@myelin/wire'
-import { ShareError } from '../../errors.ts'
+import { inputError } from '../../errors.ts'
 import { storeName } from '../../names.ts'
 import { planSchemas } from '../plan-schemas.ts'
 import { kindOfMethod, type Plan, type PlanTerms } from '../share-plans.ts'
@@ -62,7 +62,7 @@ export function recordOf(plan: Plan, { passphrase }: Place, random: Random): Sha
 export function planOf(record: ShareRecord, { passphrase }: Place): Plan {
   const associatedData = utf8Encode(titleOf(record))
   const opened = record.sealed && openSecret(record.sealed, { passphrase, associatedData })
-  if (opened?.ok === false) throw damaged(`its secrets cannot be opened (${opened.fault})`)
+  if (opened?.ok === false) throw inputError(`its secrets cannot be opened (${opened.fault})`)
   const terms = { ...record.terms, ...(opened && parse(opened.value)) }
   requireFields(record.method, terms, () => true)
   return { method: record.method, terms } as Plan
@@ -112,23 +112,23 @@ async function requireOwn({ path }: Place, key: string): Promise<void> {
   if (path === undefined || uid === undefined) return
   const { uid: owner, mode } = await stat(join(path, key))
   if (owner !== uid || (mode & 0o022) !== 0)
-    throw damaged('another user owns it or can change it; store the share again')
+    throw inputError('another user owns it or can change it; store the share again')
 }
 
 function decode(bytes: Uint8Array, title: string): ShareRecord {
   const record = parse(bytes) as ShareRecord
-  if (record.version > 1) throw damaged('a later version of Myelin has written it')
+  if (record.version > 1) throw inputError('a later version of Myelin has written it')
   const { method, terms, sealed } = record
   const isWhole =
     Object.hasOwn(planSchemas, method) &&
     typeof record.target === 'string' &&
     typeof record.isPaused === 'boolean' &&
     (sealed === undefined || isSealedSecret(Object(sealed)))
-  if (!isWhole) throw damaged('it is damaged')
+  if (!isWhole) throw inputError('it is damaged')
   requireFields(method, Object(terms), (name) => !secretFields.includes(name))
   const peers = method === 'share-forward' ? [terms.peer] : (terms.peers ?? [])
   if (titleOf(record) !== title || !peers.every((id) => parseAgentId(id ?? '').ok))
-    throw damaged('it is damaged')
+    throw inputError('it is damaged')
   return record
 }
 
@@ -139,7 +139,7 @@ function requireFields(
 ): void {
   for (const [name, check] of Object.entries<Check<unknown>>(planSchemas[method])) {
     const isFine = (terms[name] === undefined && check.isOptional) || check.accepts(terms[name])
-    if (isChecked(name) && !isFine) throw damaged(`${name} must be ${check.expects}`)
+    if (isChecked(name) && !isFine) throw inputError(`${name} must be ${check.expects}`)
   }
 }
 
@@ -148,10 +148,6 @@ function parse(bytes: Uint8Array): object {
   try {
     return Object(JSON.parse(utf8Decode(bytes) ?? ''))
   } catch {
-    throw damaged('it is damaged')
+    throw inputError('it is damaged')
   }
-}
-
-function damaged(problem: string): ShareError {
-  return new ShareError('SHARE_INPUT', problem)
 }

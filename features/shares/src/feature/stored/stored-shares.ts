@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { backoffBoundMs, describeError, type Timer } from '@myelin/base'
 import type { HealthLine, RemainingPart, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { ShareError } from '../../errors.ts'
+import { inputError, ShareError } from '../../errors.ts'
 import { sharesMax, storedBackoff } from '../../limits.ts'
 import { peerName, type Shares } from '../agent-shares.ts'
 import type { SharesHost } from '../host.ts'
@@ -43,7 +43,7 @@ export class StoredShares {
       const plan = withEarlierPort(asked, all)
       const isReplaced = all.has(titleOf(plan))
       if (!isReplaced && all.size >= sharesMax)
-        throw wrong(`an agent can store at most ${sharesMax} shares and forwards`)
+        throw inputError(`an agent can store at most ${sharesMax} shares and forwards`)
       const record = records.recordOf(plan, home, random)
       await this.#stop(titleOf(plan))
       const run = await this.#startRun(record, true)
@@ -57,7 +57,7 @@ export class StoredShares {
     return this.#inTurn(async (all) => {
       const title = titleIn(all, written)
       const before = all.get(title) as Found
-      if ('problem' in before) throw wrong(before.problem)
+      if ('problem' in before) throw inputError(before.problem)
       const after = edit(before)
       const { roles = [] } = after.terms
       this.#shares.requireRoles(roles.filter((role) => !before.terms.roles?.includes(role)))
@@ -233,11 +233,8 @@ function isSameTarget(one: ShareRecord, other: ShareRecord): boolean {
 /** The kind can be left out if only one share has the name. */
 function titleIn(all: ReadonlyMap<string, Found>, written: string): string {
   const found = [...all.keys()].filter((one) => one === written || one.endsWith(`/${written}`))
-  if (found.length > 1) throw wrong(`several shares have this name; write ${found.join(' or ')}`)
+  if (found.length > 1)
+    throw inputError(`several shares have this name; write ${found.join(' or ')}`)
   if (found[0] !== undefined) return found[0]
-  throw wrong('no stored share has this name; "myelin share list" shows them')
-}
-
-function wrong(message: string): ShareError {
-  return new ShareError('SHARE_INPUT', message)
+  throw inputError('no stored share has this name; "myelin share list" shows them')
 }
