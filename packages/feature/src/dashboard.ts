@@ -1,13 +1,37 @@
-// A feature's part of the dashboard: a section with tables.
+// A feature's part of the dashboard: tables, or a view with pages and actions.
 
 import type { AgentId } from '@myelin/identity'
+import type { ViewNeeds, ViewPage } from './dashboard-view.ts'
 
 export interface DashboardPart<Running> {
   readonly title: string
   /** Called every second while a page is open and the feature is. */
-  tables(running: Running, nameOf: (agent: AgentId) => string): Promise<readonly DashboardTable[]>
+  tables?(running: Running, nameOf: (agent: AgentId) => string): Promise<readonly DashboardTable[]>
   /** Called when a person answers a row. It rejects unless the answer has been stored. */
   answer?(running: Running, question: string, text: string): Promise<void>
+  /**
+   * Shown in place of the tables. It is called once for each opening of the feature. It is for the
+   * built-in features, and can change with any version.
+   */
+  view?(running: Running): Promise<DashboardView>
+}
+
+export interface ViewRequest {
+  readonly path: readonly string[]
+  readonly query: Readonly<Record<string, string>>
+  nameOf(agent: AgentId): string
+}
+
+/** Its methods are called about every second while a page is open. The page shows the message of a rejection. */
+export interface DashboardView {
+  /** Whether the navigation lists it. */
+  isUsed(): boolean | Promise<boolean>
+  /** Resolves with undefined if there is no such page. */
+  page(request: ViewRequest): Promise<ViewPage | undefined>
+  /** What it adds to the view "Needs you". */
+  needs?(request: Pick<ViewRequest, 'nameOf'>): Promise<ViewNeeds>
+  /** Resolves with a sentence that says what has happened, and rejects if nothing has. */
+  act?(name: string, given: Readonly<Record<string, string>>): Promise<string>
 }
 
 export interface DashboardTable {

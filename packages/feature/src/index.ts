@@ -37,7 +37,29 @@ export {
   payloadCheck,
   wholeCheck,
 } from './control/parameters.ts'
-export type { DashboardPart, DashboardSection, DashboardTable } from './dashboard.ts'
+export type {
+  DashboardPart,
+  DashboardSection,
+  DashboardTable,
+  DashboardView,
+  ViewRequest,
+} from './dashboard.ts'
+export type {
+  Cell,
+  Phrase,
+  Tone,
+  ViewAction,
+  ViewAddress,
+  ViewBlock,
+  ViewCard,
+  ViewFact,
+  ViewFilter,
+  ViewLink,
+  ViewNeeds,
+  ViewPage,
+  ViewRow,
+  ViewSpan,
+} from './dashboard-view.ts'
 export type { ChannelOperation, DoorMessage, DoorOperation } from './door-operations.ts'
 export type {
   AllDuties,

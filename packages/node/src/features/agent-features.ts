@@ -196,7 +196,7 @@ export class FeatureRunner implements AgentFeatures {
   /** The sections of the open features. One that fails is left out. */
   async dashboard(nameOf: (agent: AgentId) => string): Promise<readonly DashboardSection[]> {
     const sections = this.#slots.map(async ({ feature: { name, dashboard }, running }) => {
-      if (dashboard === undefined || running === undefined) return []
+      if (dashboard?.tables === undefined || running === undefined) return []
       return [{ name, title: dashboard.title, tables: await dashboard.tables(running, nameOf) }]
     })
     const settled = await Promise.allSettled(sections)

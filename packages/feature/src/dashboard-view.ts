@@ -1,0 +1,143 @@
+// A view of the dashboard as data. A feature says what to show, and the page draws it, so no feature sends markup or code.
+
+/** `bad` and `warning` draw attention. The text has to say the same, for those who see no colours. */
+export type Tone = 'good' | 'warning' | 'bad' | 'quiet' | 'active'
+
+/** A place within the view of the same feature, such as `{ path: ['job', id] }`. */
+export interface ViewAddress {
+  readonly path?: readonly string[]
+  readonly query?: Readonly<Record<string, string | undefined>>
+}
+
+export type Phrase =
+  | string
+  | number
+  | {
+      readonly text: string
+      readonly to?: ViewAddress
+      readonly isCode?: true
+      readonly tone?: Tone
+    }
+  | { readonly badge: string; readonly tone: Tone }
+  /** Unix time, shown as "5 min ago" or "in 2 h". */
+  | { readonly atMs: number }
+  /** Unix time, shown as the duration since then. */
+  | { readonly sinceMs: number }
+  | { readonly durationMs: number }
+  | { readonly bytes: number }
+  /** From 0 to 1. */
+  | { readonly progress: number }
+
+/** The phrases of a list follow each other without a space. */
+export type Cell = Phrase | readonly Phrase[]
+
+export interface ViewAction {
+  /** `name` and `given` are passed to the feature's `act`. */
+  readonly name: string
+  readonly given: Readonly<Record<string, string>>
+  readonly label: string
+  /** What it concerns. Screen readers say it after the label. */
+  readonly about: string
+  /** Adds a text field with this label, whose content is passed as `given.text`. */
+  readonly field?: string
+  /** The label for a second click, without which nothing happens. */
+  readonly confirm?: string
+}
+
+/** Something that waits for the person. */
+export interface ViewCard {
+  readonly key: string
+  /** One or two words, such as "Approval". */
+  readonly kind: string
+  readonly tone: Tone
+  readonly title: Cell
+  readonly atMs?: number | undefined
+  /** Shown whole, with its line breaks. */
+  readonly text?: string | undefined
+  readonly facts?: readonly ViewFact[]
+  readonly actions?: readonly ViewAction[]
+}
+
+export type ViewFact = readonly [label: string, value: Cell]
+
+export interface ViewRow {
+  readonly key: string
+  readonly cells: readonly Cell[]
+  /** A further line over the whole width. */
+  readonly note?: Cell | undefined
+  readonly actions?: readonly ViewAction[]
+}
+
+export interface ViewSpan extends Omit<ViewRow, 'cells'> {
+  readonly name: Cell
+  readonly state: string
+  readonly tone: Tone
+  readonly startMs: number
+  /** Missing while it lasts. */
+  readonly endMs?: number | undefined
+}
+
+export interface ViewLink {
+  readonly label: string
+  readonly to: ViewAddress
+  readonly isCurrent?: boolean
+}
+
+/** Sets one key of the query, and keeps those of the block's other filters. Without `choices`, it is a text field. */
+export interface ViewFilter {
+  readonly key: string
+  readonly label: string
+  readonly choices?: readonly string[]
+}
+
+type Content =
+  | { readonly kind: 'facts'; readonly facts: readonly ViewFact[] }
+  | { readonly kind: 'cards'; readonly cards: readonly ViewCard[] }
+  | {
+      readonly kind: 'table'
+      readonly columns: readonly string[]
+      readonly rows: readonly ViewRow[]
+    }
+  | { readonly kind: 'timeline'; readonly spans: readonly ViewSpan[] }
+  /** With `isLog`, its end stays in sight while it grows. */
+  | { readonly kind: 'text'; readonly text: string; readonly isLog?: true }
+  | {
+      readonly kind: 'chart'
+      /** The name of the horizontal axis. With `time`, `x` is Unix time in ms. */
+      readonly axis: string
+      readonly x: readonly number[]
+      readonly series: readonly { readonly name: string; readonly y: readonly (number | null)[] }[]
+    }
+
+/** A block is sent again whole when anything in it changes, so it should not hold the current time. */
+export type ViewBlock = Content & {
+  /** Unique in its page. */
+  readonly id: string
+  readonly title?: string
+  /** Shown in place of the content if that is empty. */
+  readonly empty?: Cell
+  /** Shown below the content. */
+  readonly note?: Cell | undefined
+  readonly filters?: readonly ViewFilter[]
+  readonly pages?: readonly ViewLink[]
+  /** Two such blocks stand side by side on a wide screen. */
+  readonly isHalf?: boolean
+}
+
+/** All of it together should stay under 200 kB of JSON, so long lists come in pages. */
+export interface ViewPage {
+  readonly title: Cell
+  /** The pages above this one. */
+  readonly parents?: readonly ViewLink[]
+  /** One sentence below the title. */
+  readonly summary?: Cell | undefined
+  readonly actions?: readonly ViewAction[]
+  readonly blocks: readonly ViewBlock[]
+}
+
+export interface ViewNeeds {
+  /** The most urgent first. */
+  readonly cards: readonly ViewCard[]
+  /** What the cards leave out. */
+  readonly more?: readonly (ViewLink & { readonly count: number })[]
+}
