@@ -3,13 +3,14 @@
 // package.json for each of them.
 
 import assert from 'node:assert/strict'
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
 import { minifySync } from 'rolldown/utils'
 import { mainModuleOf } from './api/entry-points.ts'
 import { layWebModules } from './bundle-browser.ts'
+import { bundlePage } from './bundle-page.ts'
 import { BundleMaps } from './coverage/bundle-maps.ts'
 import { commandThreads, embeddedThreads, threads } from './release/contents.ts'
 import { embedThread, guardOptionalImports } from './release/for-bundlers.ts'
@@ -31,6 +32,7 @@ export async function bundleCommand(
       name,
     )
   await bundle({ main, ...programs, ...threads }, { folder, isOutside })
+  await layPage(folder)
 }
 
 /**
@@ -73,7 +75,7 @@ export async function bundlePackage(folder: string): Promise<readonly string[]> 
   const embedded = await prepareForBundlers(folder, [...chunks.keys()])
   minifyThirdParties(folder, chunks)
   const modules = await layWebModules(folder)
-  return [...chunks.values(), embedded, modules].flat()
+  return [...chunks.values(), embedded, modules, await layPage(folder)].flat()
 }
 
 /** Resolves to the paths of the modules that went into the embedded threads. */
@@ -160,7 +162,7 @@ export async function bundleAlone(
   const modules = await bundle({ main }, options)
   const alone = { ...options, output: { minify: true, codeSplitting: false } }
   for (const name of commandThreads) await write({ [name]: threads[name] ?? '' }, alone)
-  return [...modules.values()].flat()
+  return [...modules.values(), await layPage(folder)].flat()
 }
 
 /** By the name of each file, the paths of the modules that went into it. */
@@ -183,10 +185,15 @@ async function bundle(
 ): Promise<Chunks> {
   const { folder } = options
   rmSync(folder, { recursive: true, force: true })
-  // The files of the dashboard are served as they are, from beside the modules.
-  const filter = (path: string) => !path.endsWith('tsconfig.json')
-  cpSync(join(root, 'features/dashboard/page'), join(folder, 'page'), { recursive: true, filter })
   return await write(input, options)
+}
+
+/** The files of the dashboard are served from beside the modules. Resolves to the paths of the modules that went into them. */
+async function layPage(folder: string): Promise<readonly string[]> {
+  const { files, modules } = await bundlePage()
+  mkdirSync(join(folder, 'page'))
+  for (const [name, content] of files) writeFileSync(join(folder, 'page', name), content)
+  return modules
 }
 
 export async function write(

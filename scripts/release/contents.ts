@@ -27,17 +27,15 @@ export const commandThreads: readonly string[] = [
 /** These need no optional package and no module of the program, so they also run in a user's bundle. */
 export const embeddedThreads: readonly string[] = ['audit-thread', 'mix-thread', 'token-thread']
 
-/** Packages of which files are read as they are, with these files: a browser loads them, or they are no JavaScript. */
+/** Packages of which files are read as they are, with these files, since not all of them are JavaScript. */
 export const copiedPackages: Readonly<Record<string, readonly string[]>> = {
   '@cedar-policy/cedar-wasm': ['package.json', 'nodejs'],
-  htm: ['package.json', 'dist/htm.mjs'],
   'node-seal': [
     'package.json',
     'dist/index_allows.js',
     'dist/seal_allows.js',
     'dist/seal_allows.wasm',
   ],
-  preact: ['package.json', 'dist/preact.mjs'],
 }
 
 /** Packages that become one module each, and keep their name. */

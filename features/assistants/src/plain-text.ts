@@ -3,6 +3,7 @@
 // and each change is counted, so that author and reader can be told.
 
 import { utf8Length } from '@myelin/base'
+import { invisible, matchAt, spellingIn } from './hidden-characters.ts'
 
 /** A text as models and people get it. */
 export interface DisplayedText {
@@ -38,29 +39,6 @@ const closingTags = new RegExp(String.raw`<\s*/\s*(${commonNames})\s*>`, 'gu')
 /** The argument of a generic type, or the placeholder in `ssh <user>@host`. */
 const typeArgument = /(?<=\w)<\s*([a-z]+)\s*>|<([a-z]+)>@/uy
 
-/** Some of the characters without a shape are part of a script or an emoji, one at a time. */
-const spelling = new RegExp(
-  [
-    // The byte order mark of a file.
-    String.raw`^\ufeff`,
-    // Joiners. After a character of ASCII, one would only hide a tag, unless a Persian ending follows.
-    String.raw`(?<=(?![\p{ASCII}\p{DI}])[\p{L}\p{M}\p{Emoji}]\ufe0f?)[\u200c\u200d]`,
-    String.raw`(?<=[\w)])\u200c(?=\p{sc=Arabic})`,
-    // Variation selectors.
-    String.raw`(?<=\p{Emoji})[\ufe0e\ufe0f]`,
-    String.raw`(?<=\p{sc=Han})[\ufe00-\ufe02\u{e0100}-\u{e011f}]`,
-    String.raw`(?<=(?=\p{L})\p{sc=Mongolian})[\u180b-\u180f]`,
-    // The ends of words in scripts without spaces.
-    String.raw`(?<=[\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}])\u200b`,
-    // Arabic and Syriac signs that span digits.
-    String.raw`[\u0600-\u0605\u06dd\u070f\u08e2]`,
-  ].join('|'),
-  'uy',
-)
-/** The flags of England, Scotland and Wales are the only emoji that are spelled with tag characters. */
-const flags =
-  /\u{1f3f4}\u{e0067}\u{e0062}(?:\u{e0065}\u{e006e}\u{e0067}|\u{e0073}\u{e0063}\u{e0074}|\u{e0077}\u{e006c}\u{e0073})\u{e007f}/gu
-
 const tagChange = 'tags that clients use for instructions begin with "‹" instead of "<"'
 
 /** In this order, because a removed character may have hidden a tag. */
@@ -79,7 +57,7 @@ const rules: readonly Rule[] = [
     change: 'terminal codes were removed',
   },
   {
-    pattern: /(?![ -~\n\t]|\r\n)[\p{DI}\p{Cf}\p{Cc}]/gu,
+    pattern: invisible,
     replacement: '',
     change: 'invisible characters were removed',
     exceptions: spellingIn,
@@ -139,13 +117,6 @@ export function withinBytes(text: string, bytesMax: number): string {
   return `${text.slice(0, read)}…`
 }
 
-function spellingIn(text: string): (offset: number) => boolean {
-  const inFlags = new Set<number>()
-  for (const { index, 0: flag } of text.matchAll(flags))
-    for (let at = 0; at < flag.length; at += 2) inFlags.add(index + at)
-  return (offset) => inFlags.has(offset) || matchAt(spelling, text, offset) !== null
-}
-
 /** What is closed somewhere is a tag, wherever it begins. */
 function typeArgumentsIn(text: string): (offset: number) => boolean {
   const tags = new Set(['system', ...Array.from(text.matchAll(closingTags), ([, name]) => name)])
@@ -153,11 +124,6 @@ function typeArgumentsIn(text: string): (offset: number) => boolean {
     const match = matchAt(typeArgument, text, offset)
     return match !== null && !tags.has(match[1] ?? match[2])
   }
-}
-
-function matchAt(sticky: RegExp, text: string, offset: number): RegExpExecArray | null {
-  sticky.lastIndex = offset
-  return sticky.exec(text)
 }
 
 /** The numbers of the lines, from 1, in which ascending offsets lie. */

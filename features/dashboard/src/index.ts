@@ -15,5 +15,13 @@
  * ```
  */
 export type { AgentConsole, ConsoleMachine, ConsoleMail, ConsoleState } from './agent-console.ts'
-export type { LongWork, MeshPicture, PageSources, PageState } from './page-news.ts'
 export { type PageRoutes, type PageRoutesParts, pageRoutes } from './page-routes.ts'
+export type {
+  LongWork,
+  MeshGraph,
+  MeshPicture,
+  NamedParts,
+  PageSources,
+  PageState,
+  PartName,
+} from './page-state.ts'

@@ -10,3 +10,5 @@ export const pagesMax = 32
 export const pageIdleMs = 12 * 3_600_000
 /** How often the tables of sockets are read for a connection. One that changes meanwhile can skip a row. */
 export const socketLooksMax = 3
+/** The cards of all features in the view "Needs you", in bytes of JSON. Further ones are only counted. */
+export const needsBytesMax = 150_000

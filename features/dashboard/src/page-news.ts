@@ -1,64 +1,12 @@
-// What the open pages show, sent when it changes. All pages share one look at the agent, and each
-// message contains only the parts that differ from the one before.
+// What the open pages show, sent when it changes. The agent is asked only for what some page reads.
 
-import { conflictsOf, type Lease, type MachineOwner, type Overview } from '@myelin/assistants'
-import { type Clock, describeError, type Logger, type MetricFamily, type Timer } from '@myelin/base'
-import type { DashboardSection } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { type AgentConsole, type ConsoleState, plainState } from './agent-console.ts'
-
-/** Who is connected with whom. */
-export interface MeshPicture {
-  readonly self: { readonly agent: AgentId; readonly name: string }
-  readonly agents: readonly {
-    readonly agent: AgentId
-    readonly name: string
-    readonly state: string
-    readonly isConnected: boolean
-  }[]
-  readonly links: readonly (readonly [AgentId, AgentId])[]
-}
-
-/** Long work of an agent in the mesh. */
-export interface LongWork {
-  readonly agent: AgentId
-  readonly name: string
-  readonly work: string
-  readonly state: string
-  readonly detail: string
-  /** From 0 to 1. */
-  readonly progress: number
-  readonly atMs: number
-}
-
-export interface PageSources {
-  /** Opens the assistants if they are closed. */
-  human(): Promise<MachineOwner>
-  /** While this is false, a page does not call `human` unless the person acts. The default is true. */
-  hasAssistants?(): boolean
-  readonly console?: AgentConsole
-  /** Asks the other members of the mesh. */
-  mesh(): Promise<MeshPicture>
-  metrics(): readonly MetricFamily[]
-  work(): readonly LongWork[]
-  /** The parts of the agent's features. */
-  sections?(): Promise<readonly DashboardSection[]>
-}
-
-/** The parts of the page, each with its current value. */
-export interface PageState extends Omit<Overview, 'nowMs' | 'leases'>, ConsoleState {
-  readonly hasAssistants: boolean
-  /** `isContested` marks one that overlaps with that of another holder, as after a split of the network. */
-  readonly leases: readonly (Lease & { readonly isContested: boolean })[]
-  readonly mesh: MeshPicture
-  readonly work: readonly LongWork[]
-  readonly sections: readonly DashboardSection[]
-  /** The sums of all series, by the name of the metric. */
-  readonly metrics: Readonly<Record<string, { readonly kind: string; readonly value: number }>>
-}
-
-/** Resolves with the parts that it has found, unless it tells them itself. */
-type Look = () => Promise<Partial<PageState>> | Promise<void>
+import { conflictsOf, type MachineOwner, type Overview } from '@myelin/assistants'
+import type { Clock, Logger, MetricFamily, Timer } from '@myelin/base'
+import { plainState } from './agent-console.ts'
+import { Feed, type Parts, type Reader } from './feed.ts'
+import { graphOf } from './mesh-graph.ts'
+import type { PageSources, PageState, PartName } from './page-state.ts'
+import { Views } from './views.ts'
 
 interface PageNewsParts {
   readonly sources: PageSources
@@ -66,16 +14,11 @@ interface PageNewsParts {
   readonly logger: Logger
 }
 
-/** A look waits this many times as long as the last one took, so that pages cost at most 5 % of a core. */
-const restFactor = 20
-const lookMsMin = 1000
-const meshMs = 15_000
-const metricsMs = 2000
-const sectionsMs = 1000
-const consoleMs = 2000
-const assistantsMs = 1000
-/** Tells a page that the agent is still there. */
-const beatMs = 20_000
+export interface Wanted {
+  readonly parts: readonly string[]
+  /** The address of a page in a view, such as `/jobs/job/ID?from=100`. */
+  readonly view?: string | undefined
+}
 
 const noAssistants = {
   hasAssistants: false,
@@ -90,154 +33,163 @@ const noAssistants = {
   refused: [],
 } satisfies Partial<PageState>
 
+/** The parts of each feed: those that a reader gets who names none, and the others. */
+const feedParts = {
+  assistants: [Object.keys(noAssistants) as PartName[], ['askers']],
+  console: [
+    ['self', 'health', 'peers', 'mail'],
+    ['checks', 'contacts', 'undelivered', 'troubleCount'],
+  ],
+  mesh: [['mesh'], []],
+  graph: [[], ['graph']],
+  metrics: [['metrics', 'work'], []],
+  sections: [['sections'], []],
+  views: [[], ['views']],
+  viewNeeds: [[], ['viewNeeds', 'viewNeedCount']],
+} satisfies Record<string, [PartName[], PartName[]]>
+type FeedName = keyof typeof feedParts
+
+const usualParts: readonly string[] = Object.values(feedParts).flatMap(([usual]) => usual)
+const meshMs = 15_000
+const slowPartsMs = 2000
+const quickPartsMs = 1000
+/** Tells a page that the agent is still there. */
+const beatMs = 3000
+
 export class PageNews implements Disposable {
+  readonly views: Views
   readonly #parts: PageNewsParts
-  readonly #readers = new Set<(line: string) => void>()
-  /** The last text of each part. */
-  readonly #told = new Map<string, string>()
-  #opened = new DisposableStack()
-  /** A slow look must not replace a later one. */
-  #consoleLooks = 0
-  #consoleLookTold = 0
+  /** By their names, and those of pages by their addresses. */
+  readonly #feeds = new Map<string, { readonly feed: Feed; readonly opened: DisposableStack }>()
+  readonly #readings = new Set<Disposable>()
 
   constructor(parts: PageNewsParts) {
     this.#parts = parts
+    this.views = new Views(parts.sources, parts.clock)
   }
 
   /** Calls back with lines of JSON: everything first, and then what has changed. */
-  read(reader: (line: string) => void): Disposable {
-    this.#readers.add(reader)
-    if (this.#readers.size === 1) this.#begin()
-    else reader(this.#lineOf([...this.#told]))
+  read(write: (line: string) => void, wanted?: Wanted): Disposable {
+    const { clock } = this.#parts
+    const reading = new DisposableStack()
+    const names = new Set(wanted?.parts ?? usualParts)
+    const isWanted = (name: string): boolean =>
+      names.has(name) || (wanted !== undefined && /^(?:page$|block:|fault:)/.test(name))
+    const reader: Reader = (parts) => {
+      const texts = parts
+        .filter(([name]) => isWanted(name))
+        .map(([name, text]) => `${JSON.stringify(name)}:${text}`)
+      if (texts.length > 0) write(`{"nowMs":${clock.wallMs()},${texts.join()}}`)
+    }
+    const keys = Object.entries(feedParts)
+      .filter(([, parts]) => parts.flat().some((part) => names.has(part)))
+      .map(([name]) => name)
+    if (wanted?.view?.startsWith('/')) keys.push(wanted.view)
+    for (const key of keys) reading.use(this.#follow(key, reader))
+    let timer: Timer
+    const beat = (): void => {
+      timer = clock.setTimer(beatMs, () => {
+        beat()
+        write('{}')
+      })
+    }
+    beat()
+    this.#readings.add(reading)
+    reading.defer(() => {
+      timer.cancel()
+      this.#readings.delete(reading)
+    })
+    return reading
+  }
+
+  /** Called after an action, so that pages show at once what it has changed. Never rejects. */
+  async refresh(): Promise<void> {
+    const changing = [...this.#feeds].filter(([key]) => /^(?:\/|console$|viewNeeds$)/.test(key))
+    await Promise.all(changing.map(([, { feed }]) => feed.refresh()))
+  }
+
+  [Symbol.dispose](): void {
+    for (const reading of this.#readings) reading[Symbol.dispose]()
+  }
+
+  #follow(key: string, reader: Reader): Disposable {
+    const shared = this.#feeds.get(key) ?? this.#open(key)
+    this.#feeds.set(key, shared)
+    shared.feed.add(reader)
     return {
       [Symbol.dispose]: () => {
-        this.#readers.delete(reader)
-        if (this.#readers.size === 0) this.#end()
+        shared.feed.readers.delete(reader)
+        if (shared.feed.readers.size > 0) return
+        this.#feeds.delete(key)
+        shared.opened.dispose()
       },
     }
   }
 
-  /** Called after an action too, so that pages show at once what it has changed. */
-  async lookAtConsole(): Promise<void> {
-    const { console } = this.#parts.sources
-    const opened = this.#opened
-    if (console === undefined || this.#readers.size === 0) return
-    const look = ++this.#consoleLooks
-    const state = await console.look()
-    if (opened.disposed || look < this.#consoleLookTold) return
-    this.#consoleLookTold = look
-    this.#tell(plainState(state))
-  }
-
-  [Symbol.dispose](): void {
-    this.#readers.clear()
-    this.#end()
-  }
-
-  #begin(): void {
-    const { sources } = this.#parts
-    this.#followAssistants()
-    this.#repeat(consoleMs, () => this.lookAtConsole())
-    this.#repeat(meshMs, async () => ({ mesh: await sources.mesh() }))
-    this.#repeat(metricsMs, async () => {
-      // The page draws a line through these values, so it needs the equal ones too.
-      this.#told.delete('metrics')
-      this.#tell({ metrics: totalsOf(sources.metrics()), work: sources.work() })
-    })
-    this.#repeat(sectionsMs, async () => ({ sections: (await sources.sections?.()) ?? [] }))
-    this.#repeat(beatMs, async () => this.#send('{}'))
+  #open(key: string): { feed: Feed; opened: DisposableStack } {
+    const { sources, clock, logger } = this.#parts
+    const opened = new DisposableStack()
+    const name = key.startsWith('/') ? 'page' : (key as FeedName)
+    if (name === 'assistants') return { feed: this.#openAssistants(opened), opened }
+    const looks: Record<typeof name, readonly [everyMs: number, look: () => Promise<Parts>]> = {
+      page: [quickPartsMs, () => this.views.page(key)],
+      console: [slowPartsMs, () => consoleParts(sources)],
+      mesh: [meshMs, async () => ({ mesh: await sources.mesh() })],
+      graph: [meshMs, async () => ({ graph: graphOf(await sources.mesh()) })],
+      metrics: [
+        slowPartsMs,
+        async () => ({ metrics: totalsOf(sources.metrics()), work: sources.work() }),
+      ],
+      sections: [quickPartsMs, async () => ({ sections: (await sources.sections?.()) ?? [] })],
+      views: [slowPartsMs, async () => ({ views: await this.views.list() })],
+      viewNeeds: [quickPartsMs, () => this.views.needs()],
+    }
+    const [everyMs, look] = looks[name]
+    // The page draws a line through the metrics, so it needs the equal ones too.
+    const feed = new Feed({ name, clock, logger, everyMs, look, repeated: 'metrics' })
+    return { feed: opened.use(feed), opened }
   }
 
   /** The assistants may open and end while a page is open. */
-  #followAssistants(): void {
-    const { sources } = this.#parts
-    const opened = this.#opened
-    const find = async () => (sources.hasAssistants?.() === false ? undefined : sources.human())
-    const look = this.#repeat(undefined, async () => {
+  #openAssistants(opened: DisposableStack): Feed {
+    const { sources, clock, logger } = this.#parts
+    const find = async (): Promise<MachineOwner | undefined> =>
+      sources.hasAssistants?.() === false ? undefined : sources.human()
+    const look = async (): Promise<Parts> => {
       const overview = await (await find())?.overview()
-      return overview === undefined ? noAssistants : partsOf(overview)
-    })
+      return overview === undefined ? { ...noAssistants, askers: [] } : assistantParts(overview)
+    }
+    const feed = opened.use(new Feed({ name: 'assistants', clock, logger, look }))
     let watched: MachineOwner | undefined
     let watching: Disposable | undefined
     opened.defer(() => watching?.[Symbol.dispose]())
-    this.#repeat(assistantsMs, async () => {
+    const watch = async (): Promise<Parts> => {
       const owner = await find()
-      if (owner === watched || opened.disposed) return
+      if (owner === watched || opened.disposed) return {}
       watching?.[Symbol.dispose]()
       watched = owner
-      watching = owner?.watch(look)
-      look()
-    })
-  }
-
-  #end(): void {
-    this.#opened.dispose()
-    this.#opened = new DisposableStack()
-    this.#told.clear()
-  }
-
-  /** Looks at once, then every `everyMs`, and whenever the function that it returns is called. */
-  #repeat(everyMs: number | undefined, look: Look): () => void {
-    const { clock, logger } = this.#parts
-    const opened = this.#opened
-    let timer: Timer | undefined
-    let isLooking = false
-    let isAsked = false
-    let restEndMs = 0
-    const run = async () => {
-      timer = undefined
-      isLooking = true
-      isAsked = false
-      const startMs = clock.monotonicMs()
-      try {
-        const parts = await look()
-        // What no page gets must not count as told.
-        if (parts && !opened.disposed) this.#tell(parts)
-      } catch (error) {
-        logger.log('debug', 'page-part-missing', { reason: describeError(error) })
-      }
-      const endMs = clock.monotonicMs()
-      restEndMs = endMs + Math.max(lookMsMin, restFactor * (endMs - startMs))
-      isLooking = false
-      if (isAsked) ask()
-      else if (everyMs !== undefined) wait(everyMs)
+      watching = owner?.watch(() => feed.ask())
+      feed.ask()
+      return {}
     }
-    const wait = (delayMs: number) => {
-      if (opened.disposed) return
-      timer?.cancel()
-      timer = clock.setTimer(delayMs, () => void run())
-    }
-    const ask = () => {
-      if (isAsked && timer !== undefined) return
-      isAsked = true
-      if (!isLooking) wait(Math.max(0, restEndMs - clock.monotonicMs()))
-    }
-    opened.defer(() => timer?.cancel())
-    void run()
-    return ask
-  }
-
-  #tell(parts: Partial<PageState>): void {
-    const changed = Object.entries(parts)
-      .map(([name, value]) => [name, JSON.stringify(value)] as const)
-      .filter(([name, text]) => this.#told.get(name) !== text)
-    for (const [name, text] of changed) this.#told.set(name, text)
-    if (changed.length > 0) this.#send(this.#lineOf(changed))
-  }
-
-  #lineOf(parts: readonly (readonly [name: string, text: string])[]): string {
-    const nowMs = this.#parts.clock.wallMs()
-    return `{${[`"nowMs":${nowMs}`, ...parts.map(([name, text]) => `"${name}":${text}`)].join()}}`
-  }
-
-  #send(line: string): void {
-    for (const reader of this.#readers) reader(line)
+    opened.use(new Feed({ name: 'owner', clock, logger, everyMs: quickPartsMs, look: watch }))
+    return feed
   }
 }
 
-function partsOf({ nowMs: _, leases, ...parts }: Overview): Partial<PageState> {
+async function consoleParts({ console }: PageSources): Promise<Parts> {
+  if (console === undefined) return {}
+  const state = await console.look()
+  const { health = [], mail, peers } = state
+  const failing = health.filter((line) => line.state !== 'ok').length
+  const troubleCount = failing + (mail?.deadLetterCount ?? 0)
+  return { ...plainState(state), checks: health, undelivered: mail, contacts: peers, troubleCount }
+}
+
+function assistantParts({ nowMs: _, leases, ...parts }: Overview): Parts {
   const marked = leases.map((one) => ({ ...one, isContested: conflictsOf(leases, one).length > 0 }))
-  return { ...parts, leases: marked, hasAssistants: true }
+  const askers = parts.needs?.map(({ id, from }) => ({ id, from }))
+  return { ...parts, leases: marked, hasAssistants: true, askers }
 }
 
 function totalsOf(families: readonly MetricFamily[]): PageState['metrics'] {

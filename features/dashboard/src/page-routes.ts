@@ -2,14 +2,14 @@
 // that the page got for its link.
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { callOwner } from '@myelin/assistants'
 import type { LocalRoutes } from '@myelin/assistants/http'
 import { readJson, refuse } from '@myelin/assistants/local-server'
 import { type Clock, type Logger, MyelinError, type Random } from '@myelin/base'
-import { consoleCall } from './agent-console.ts'
 import { PageAccess } from './page-access.ts'
+import { pageCall } from './page-calls.ts'
 import { pagePolicy, readPageFile } from './page-files.ts'
-import { PageNews, type PageSources } from './page-news.ts'
+import { PageNews, type Wanted } from './page-news.ts'
+import type { PageSources } from './page-state.ts'
 import { isOwnUser } from './peer-user.ts'
 
 export interface PageRoutesParts {
@@ -33,13 +33,14 @@ export function pageRoutes({ sources, clock, random, logger }: PageRoutesParts):
   const access = new PageAccess(clock, random)
   const news = new PageNews({ sources, clock, logger })
   const calls: Readonly<Record<string, Answer>> = {
-    'POST /page/call': (request, response) => call({ sources, news }, request, response),
-    'GET /page/news': (_request, response) => {
+    'POST /page/call': (request, response) => call({ sources, news, logger }, request, response),
+    'GET /page/news': (request, response) => {
       response.writeHead(200, { 'content-type': 'application/x-ndjson' })
-      const reading = news.read((line) => {
+      const write = (line: string): void => {
         response.write(`${line}\n`)
         if (response.writableLength > unreadBytesMax) response.destroy()
-      })
+      }
+      const reading = news.read(write, wantedBy(request))
       response.once('close', () => reading[Symbol.dispose]())
     },
   }
@@ -89,13 +90,20 @@ async function answerFile(path: string, response: ServerResponse): Promise<boole
   response.setHeader('cross-origin-opener-policy', 'same-origin')
   response.setHeader('cross-origin-resource-policy', 'same-origin')
   response.setHeader('referrer-policy', 'no-referrer')
-  if (name === 'index.html') response.setHeader('content-security-policy', pagePolicy(file.content))
+  if (name === 'index.html') response.setHeader('content-security-policy', pagePolicy)
   response.writeHead(200, { 'content-type': file.type }).end(file.content)
   return true
 }
 
+/** A reader that names no parts gets those of `PageState`. */
+function wantedBy({ url = '' }: IncomingMessage): Wanted | undefined {
+  const query = URL.parse(url, 'http://localhost')?.searchParams
+  const parts = query?.get('parts')?.split(',')
+  return parts && { parts, view: query?.get('view') ?? undefined }
+}
+
 async function call(
-  { sources, news }: { readonly sources: PageSources; readonly news: PageNews },
+  parts: Parameters<typeof pageCall>[0],
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -108,19 +116,16 @@ async function call(
   const gone = new AbortController()
   response.once('close', () => gone.abort(new Error('the page has gone')))
   try {
-    const own = consoleCall(name)
-    if (own !== undefined && sources.console !== undefined) {
-      await own(sources.console, { ...given })
-      reply(response, 200, { value: null })
-      // The action has happened, whether the look succeeds or not.
-      await news.lookAtConsole().catch(() => {})
-      return
-    }
-    const value = await callOwner(await sources.human(), name, given, gone.signal)
+    const value = await pageCall(parts, {
+      name,
+      given: given as Record<string, unknown>,
+      signal: gone.signal,
+    })
     reply(response, 200, { value: value ?? null })
   } catch (error) {
-    if (!(error instanceof MyelinError)) throw error
-    reply(response, 400, { error: error.message })
+    // A feature of a program refuses an answer with an error of its own.
+    if (!(error instanceof MyelinError) && name !== 'act') throw error
+    reply(response, 400, { error: error instanceof Error ? error.message : String(error) })
   }
 }
 

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger, sleep } from '@myelin/base'
 import { VirtualClock } from '@myelin/testkit'
-import { PageNews, type PageSources } from '../src/page-news.ts'
+import { PageNews } from '../src/page-news.ts'
+import type { PageSources } from '../src/page-state.ts'
 
 const slow = { tags: ['slow'] }
 
@@ -83,7 +84,7 @@ test('a slow look at the console does not undo a later one', slow, async () => {
   const looks = [early.promise, { self: 'later' }]
   const { clock, news, open } = newsOf({ console: { look: async () => looks.shift() } })
   const { told } = open()
-  await news.lookAtConsole()
+  await news.refresh()
   early.resolve({ self: 'earlier' })
   await clock.advance(0)
   assert.deepEqual(told('self'), ['later'])

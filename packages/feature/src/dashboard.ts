@@ -3,7 +3,7 @@
 import type { AgentId } from '@myelin/identity'
 import type { ViewNeeds, ViewPage } from './dashboard-view.ts'
 
-export interface DashboardPart<Running> {
+export interface DashboardPart<Running, Host = unknown> {
   readonly title: string
   /** Called every second while a page is open and the feature is. */
   tables?(running: Running, nameOf: (agent: AgentId) => string): Promise<readonly DashboardTable[]>
@@ -13,7 +13,9 @@ export interface DashboardPart<Running> {
    * Shown in place of the tables. It is called once for each opening of the feature. It is for the
    * built-in features, and can change with any version.
    */
-  view?(running: Running): Promise<DashboardView>
+  view?(running: Running, host: Host): Promise<DashboardView>
+  /** Whether a page opens the feature for its view although it has no stored state. */
+  isWanted?(host: Host): boolean
 }
 
 export interface ViewRequest {

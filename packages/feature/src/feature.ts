@@ -228,7 +228,7 @@ export interface Feature<
   readonly commandGroups?: Readonly<Record<string, string>>
   /** Names that shells complete, by the word after `myelin completion` that prints them. */
   readonly completions?: Readonly<Record<string, CompletedNames<MethodsOf<Shape>>>>
-  readonly dashboard?: DashboardPart<Running>
+  readonly dashboard?: DashboardPart<Running, HostOf<Settings, Shape>>
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: a list holds features of all types.

@@ -4,11 +4,12 @@ import { assistants } from '@myelin/assistants/feature'
 import type { Feature } from '@myelin/feature'
 import type { DashboardHost } from './commands/find-agent.ts'
 import type { DashboardMethods } from './control.ts'
-import type { DashboardDaemon, DashboardService } from './service.ts'
+import type { DashboardCore, DashboardDaemon, DashboardService } from './service.ts'
 
 interface Shape {
   readonly methods: DashboardMethods
   readonly commandHost: DashboardHost
+  readonly core: DashboardCore
   readonly daemon: DashboardDaemon
   readonly service: DashboardService
 }

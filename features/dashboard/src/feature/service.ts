@@ -4,20 +4,33 @@
 import type { AgentAssistants } from '@myelin/assistants/feature'
 import type { LocalService } from '@myelin/assistants/http'
 import { assert } from '@myelin/base'
-import type { DashboardSection, FeatureHost } from '@myelin/feature'
+import type { DashboardSection, FeatureHost, ViewRequest } from '@myelin/feature'
 import type { AgentConsole } from '../agent-console.ts'
-import type { LongWork, MeshPicture } from '../page-news.ts'
 import type { PageRoutes } from '../page-routes.ts'
+import type { AuditedAction, LongWork, MeshPicture, Supplied } from '../page-state.ts'
 
 /** Each agent in the answers has a name that no other agent in them has. */
 export interface DashboardDaemon {
   openConsole(): Promise<AgentConsole>
   /** Asks the other members of the mesh. */
   topology(): Promise<MeshPicture>
-  /** The parts of the agent's features. */
+  /** The tables of the agent's features. */
   sections(): Promise<readonly DashboardSection[]>
+  supplied(): Promise<readonly Supplied[]>
+  names(): ViewRequest['nameOf']
   /** Collects what agents tell of their long work, from this call on. */
   watchWork(): { list(): readonly LongWork[] } & Disposable
+}
+
+export interface DashboardCore {
+  readonly audit:
+    | {
+        record(record: {
+          readonly kind: 'DASHBOARD'
+          readonly fields: AuditedAction & { readonly timestamp: string }
+        }): Promise<void>
+      }
+    | undefined
 }
 
 export interface DashboardService extends AsyncDisposable {
@@ -32,7 +45,7 @@ interface Assistants {
 }
 
 export async function serveDashboard(
-  host: FeatureHost,
+  host: FeatureHost<object, DashboardCore>,
   daemon: DashboardDaemon,
   assistants: Assistants,
 ): Promise<DashboardService> {
@@ -51,7 +64,7 @@ export async function serveDashboard(
 }
 
 async function openPage(
-  { clock, random, logger, metrics }: FeatureHost,
+  { clock, random, logger, metrics, core }: FeatureHost<object, DashboardCore>,
   daemon: DashboardDaemon,
   assistants: Assistants,
 ): Promise<PageRoutes> {
@@ -66,7 +79,13 @@ async function openPage(
     mesh: () => daemon.topology(),
     metrics: () => metrics.families(),
     sections: () => daemon.sections(),
+    supplied: () => daemon.supplied(),
+    names: () => daemon.names(),
     work: () => work.list(),
+    audit: async (action: AuditedAction) => {
+      const fields = { ...action, timestamp: new Date(clock.wallMs()).toISOString() }
+      await core.audit?.record({ kind: 'DASHBOARD', fields })
+    },
   }
   const page = opened.use(pageRoutes({ sources, clock, random, logger }))
   return { ...page, [Symbol.dispose]: () => opened.dispose() }

@@ -14,7 +14,7 @@ test('the owner answers a job that waits for a message', { skip: withoutChromium
   const job = await jobs.submit('deploy')
   const page = await openDashboard(await openBrowser(t), machine)
   await page.setViewportSize({ width: 360, height: 740 })
-  const row = page.getByRole('row').filter({ hasText: 'deploy: final approval' })
+  const row = page.getByRole('article').filter({ hasText: 'deploy: final approval' })
   await row.getByLabel(`Answer to ${job.id}`).fill('yes')
   assert.equal(await page.evaluate('document.documentElement.scrollWidth'), 360)
   await row.getByRole('button', { name: 'Send' }).click()

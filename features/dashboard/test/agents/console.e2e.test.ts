@@ -6,6 +6,7 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { defineFeature, type HealthLine } from '@myelin/feature'
 import {
+  goTo,
   openBrowser,
   openDashboard,
   openMachine,
@@ -38,12 +39,14 @@ test(
     const page = await openDashboard(await openBrowser(t), machine)
     await page.setViewportSize({ width: 360, height: 740 })
     await page.getByText('All is well').waitFor()
+    await goTo(page, 'Health')
     await page.getByText('the oven is warm').waitFor()
+    await goTo(page, 'Needs you')
 
     const mend = `myelin oven light ${'x'.repeat(80)}`
     line = { state: 'fault', says: '<b>ann</b>\u202e has put it out', mend }
-    const card = page.getByRole('region', { name: '1 trouble' }).getByRole('listitem')
-    assert.equal(await card.locator('bdi').textContent(), '<b>ann</b> has put it out')
+    const card = page.getByRole('region', { name: '1 failing check' }).getByRole('article')
+    assert.equal(await card.locator('bdi').textContent(), '<b>ann</b>[U+202E] has put it out')
     assert.equal(await card.locator('code').textContent(), mend)
     assert.equal(await page.getByText(/All is well|Nothing needs you/).count(), 0)
     assert.equal(await page.title(), '(1) laptop · Myelin')
@@ -88,13 +91,14 @@ test(
     assert.equal(box.stats.deadLetters, 3, 'one click deletes nothing')
     await button('Delete for good: dead letter 1').click()
     await page.getByRole('main').getByText('Dead letter 1 is deleted.').waitFor()
-    await button('Retry dead letter 2').click()
+    await button('Retry: dead letter 2').click()
+    await goTo(page, 'Health')
     await page.getByText('1 mail waits for away', { exact: true }).waitFor()
     assert.deepEqual(
       box.deadLetters().map(({ number }) => number),
       [3],
     )
-    await button('Try now for away').click()
+    await button('Try now: away').click()
     await page.getByRole('main').getByText('is tried again').waitFor()
 
     const statusOf = (call: string, given: object, isSignedIn = true) =>
@@ -135,7 +139,7 @@ test('the owner sees a machine, and ends leases wherever they are kept', inChrom
   await reviewer.lease({ pattern: 'src/**', forMs: 600_000 })
   await author.lease({ pattern: 'docs/**', forMs: 600_000 })
   await laptop.agent.join(await server.agent.invite())
-  const page = await openDashboard(await openBrowser(t), laptop)
+  const page = await openDashboard(await openBrowser(t), laptop, { view: '/assistants' })
   const machines = page.getByRole('region', { name: '2 machines' })
   await machines.getByText(/127\.0\.0\.1/).waitFor()
   await machines.getByText(/^version \d+\./).waitFor()
@@ -144,7 +148,7 @@ test('the owner sees a machine, and ends leases wherever they are kept', inChrom
     [author, 'docs/**'],
   ] as const) {
     await page
-      .getByRole('button', { name: `End the lease of ${holder.address} on ${pattern}` })
+      .getByRole('button', { name: `End: the lease of ${holder.address} on ${pattern}` })
       .click()
     await page.getByRole('main').getByText(`${holder.address} is told by a letter`).waitFor()
     assert.deepEqual((await holder.leases()).leases, [])

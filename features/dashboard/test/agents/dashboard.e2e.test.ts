@@ -6,6 +6,7 @@ import { fingerprintOf } from '@myelin/assistants'
 import { openLiar } from '@myelin/fixtures/assistants/assistants-scene'
 import {
   dashboardLink,
+  goTo,
   type Machine,
   openBrowser,
   openDashboard,
@@ -85,6 +86,7 @@ test('the table of a vault follows its changes', inChromium, async (t) => {
   const board = await machine.agent.vault.open('board')
   await board.set('task/1', 'write <b>the</b> summary')
   const page = await openDashboard(await openBrowser(t), machine)
+  await goTo(page, 'Vaults')
   const row = page.getByRole('row', { name: 'task/1' })
   await row.getByText('write <b>the</b> summary').waitFor()
   await board.set('task/1', { state: 'done' })
@@ -104,7 +106,14 @@ test('keys alone are enough to answer', inChromium, async (t) => {
     await page.keyboard.press('Tab')
     visited.push(await focused())
   }
-  assert.deepEqual(visited, ['Skip to what needs you', 'yes', 'no'])
+  assert.deepEqual(visited, [
+    'Skip to the content',
+    'Needs you 1',
+    'Coding agents',
+    'Health',
+    'yes',
+    'no',
+  ])
   await page.keyboard.press('Enter')
   assert.equal(await answerTo(author), 'no')
   await page.getByText('Nothing needs you').waitFor()
@@ -123,12 +132,13 @@ test('what an assistant writes is shown as text', inChromium, async (t) => {
   const shown = await card.locator('.text').textContent()
   assert.equal(shown, `${html}\nred\n\nLetter 12345678 from human, 1 s ago\n| Do it.`)
   await card.getByRole('button', { name: '<i>yes</i>' }).waitFor()
-  await page.getByText(html).last().waitFor()
+  await goTo(page, 'Coding agents')
+  await page.locator('.task').getByText(html).first().waitFor()
   const elements = await page.locator('main img, main script, main b, main i').count()
   assert.equal(elements, 0)
   // The fake head of a letter stays inside of the text, in the thread too.
   await page.getByRole('heading', { name: 'Threads' }).waitFor()
-  await page.locator('section[aria-labelledby=threads] summary').click()
+  await page.getByRole('region', { name: 'Threads' }).locator('summary').click()
   await page.locator('.letters .text').waitFor()
   assert.equal(await page.locator('.letters > li').count(), 1)
   assert.equal(await page.locator('.letters .text').textContent(), shown)
@@ -197,7 +207,7 @@ test('the page fits a phone', inChromium, async (t) => {
   await author.ask({ text: long, choices: [long, 'no'] })
   await author.status({ task: long })
   await author.lease({ pattern: `src/${long}`, forMs: 60_000 })
-  const page = await openDashboard(await openBrowser(t), machine)
+  const page = await openDashboard(await openBrowser(t), machine, { view: '/assistants' })
   await page.setViewportSize({ width: 360, height: 740 })
   await page.getByText('Reserved').waitFor()
   for (const summary of await page.locator('.rows summary').all()) await summary.click()
@@ -252,8 +262,8 @@ test('the person accepts and refuses an owner beside its machine', inChromium, a
   })
   await other.tell()
   const isListed = async () => (await coder.who()).some(({ address }) => address === 'guest@other')
-  const page = await openDashboard(await openBrowser(t), machine)
-  const button = (verb: string) => page.getByRole('button', { name: `${verb} the owner of other` })
+  const page = await openDashboard(await openBrowser(t), machine, { view: '/assistants' })
+  const button = (verb: string) => page.getByRole('button', { name: `${verb}: the owner of other` })
   await page.getByText(`of bob, fingerprint ${fingerprintOf(other.owner)}, not accepted`).waitFor()
   assert.equal(await page.getByRole('button', { name: /the owner of/ }).count(), 1)
   assert.equal(await isListed(), false)

@@ -76,6 +76,17 @@ export interface AuditFields {
     readonly name: AuditText
     readonly timestamp: string
   }
+  /** An action of the owner in the dashboard, before it is done and after. */
+  readonly DASHBOARD: {
+    readonly event: 'requested' | 'done' | 'failed'
+    /** Such as `jobs.cancel`. */
+    readonly action: string
+    /** What it concerns, without the text that the person has written. */
+    readonly subject: AuditText
+    /** The code of a failure; otherwise empty. */
+    readonly reason: string
+    readonly timestamp: string
+  }
   /** An event of the audit log itself. */
   readonly AUDIT_LOG: {
     readonly event: 'opened' | 'records_lost' | 'entries_moved' | 'personal_data_erased'

@@ -3,6 +3,7 @@
 
 import type { Clock } from '@myelin/base'
 import { ownVersion } from '@myelin/base'
+import type { DashboardView, ViewRequest } from '@myelin/feature'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { topologyOf } from '../agent/topology.ts'
 import type { ControlMethod } from '../control/control-protocol.ts'
@@ -31,6 +32,11 @@ export interface OwnDaemon {
 }
 
 export function featureDaemon(agent: NodeAgent, clock: Clock): Omit<Needed, keyof OwnDaemon> {
+  let machines: Promise<DashboardView> | undefined
+  const names = (): ViewRequest['nameOf'] => {
+    const known = new PeerNames(agent)
+    return (id) => known.of(id, knownName(agent, id)) || id.slice(-8)
+  }
   return {
     version: ownVersion,
     openControl: () => {
@@ -46,9 +52,14 @@ export function featureDaemon(agent: NodeAgent, clock: Clock): Omit<Needed, keyo
       answerRow: (feature, question, text) => runnerOf(agent).answer(feature, question, text),
     }),
     topology: async () => new PeerNames(agent).within(await topologyOf(agent)),
-    sections: () => {
-      const names = new PeerNames(agent)
-      return runnerOf(agent).dashboard((id) => names.of(id, knownName(agent, id)) || id.slice(-8))
+    names,
+    sections: () => runnerOf(agent).dashboard(names()),
+    supplied: async () => {
+      const view = (): Promise<DashboardView> => {
+        machines ??= import('./machines-view.ts').then((one) => one.machinesView(agent, clock))
+        return machines
+      }
+      return [{ name: 'machines', title: 'Machines', view }, ...(await runnerOf(agent).supplied())]
     },
     watchWork: () => {
       const board = new ProgressBoard(agent.topics, () => clock.wallMs())

@@ -21,6 +21,7 @@ import { isOffInFipsMode } from './feature-list.ts'
 import { isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
 import { typeNamesOf } from './name-conflicts.ts'
 import { type SharedHost, Slot } from './slot.ts'
+import type { Supplied } from './supplied-views.ts'
 
 export interface FeatureHealth extends HealthLine {
   /** The name of the feature. */
@@ -201,6 +202,11 @@ export class FeatureRunner implements AgentFeatures {
     })
     const settled = await Promise.allSettled(sections)
     return settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
+  }
+
+  async supplied(): Promise<readonly Supplied[]> {
+    const { suppliedBy } = await import('./supplied-views.ts')
+    return (await Promise.all(this.#slots.map(suppliedBy))).flat()
   }
 
   /** Passes an answer from the dashboard on. False if the feature takes none. */

@@ -1,0 +1,88 @@
+// Talks to the agent of this machine. The key of this page stays in this tab.
+
+import type { NamedParts, PageState, PartName } from '@myelin/dashboard'
+import type { ViewBlock } from '@myelin/feature'
+
+export type News = Partial<PageState & NamedParts> & {
+  readonly nowMs?: number
+  readonly [block: `block:${string}`]: ViewBlock | undefined
+  /** Why a source of parts cannot be read. */
+  readonly [fault: `fault:${string}`]: string | null | undefined
+}
+
+export interface Wanted {
+  readonly parts: readonly PartName[]
+  readonly view?: string
+}
+
+const keyName = 'myelin-page-key'
+/** The agent sends something every 3 s. One that is frozen, or behind a dead tunnel, closes no connection. */
+const silenceMs = 10_000
+const callMs = 60_000
+
+export class SignedOut extends Error {}
+
+/** Exchanges the code of a link, `#CODE` or `#CODE/view`, for a key. Throws `SignedOut` if there is neither. */
+export async function enter(): Promise<void> {
+  const [, code, address = ''] = /^#([^/]+)(.*)$/.exec(location.hash) ?? []
+  if (code === undefined) return
+  const response = await fetch('/page/enter', { method: 'POST', body: JSON.stringify({ code }) })
+  // The link works once, so it is of no use in the history.
+  history.replaceState(null, '', location.pathname + (address && `#${address}`))
+  const { key, error } = await response.json()
+  if (response.ok) sessionStorage.setItem(keyName, key)
+  else if (sessionStorage.getItem(keyName) === null) throw new SignedOut(error)
+}
+
+export async function call<Value>(name: string, given: object): Promise<Value> {
+  const body = JSON.stringify({ call: name, given })
+  const doubt = (cause: unknown): never => {
+    if (cause instanceof SignedOut) throw cause
+    throw new Error(
+      'The agent has not confirmed this. Look whether it has happened before you repeat it.',
+    )
+  }
+  const signal = AbortSignal.timeout(callMs)
+  const response = await request('/page/call', { method: 'POST', body, signal }).catch(doubt)
+  if (response.status === 413) throw new Error('This text is too long.')
+  const { value, error } = await response.json().catch(doubt)
+  if (!response.ok) throw new Error(error)
+  return value
+}
+
+/** Calls back with each piece of news until the connection ends or falls silent. */
+export async function readNews(
+  { parts, view = '' }: Wanted,
+  take: (news: News) => void,
+  stop: AbortSignal,
+): Promise<void> {
+  const silence = new AbortController()
+  let timer: ReturnType<typeof setTimeout> | undefined
+  const heard = (): void => {
+    clearTimeout(timer)
+    timer = setTimeout(() => silence.abort(), silenceMs)
+  }
+  heard()
+  const query = new URLSearchParams({ parts: parts.join(), view })
+  const signal = AbortSignal.any([stop, silence.signal])
+  const response = await request(`/page/news?${query}`, { signal })
+  if (!response.ok || response.body === null) return
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
+  let rest = ''
+  for (;;) {
+    const { done, value } = await reader.read()
+    if (done || stop.aborted) return
+    heard()
+    const lines = (rest + value).split('\n')
+    rest = lines.pop() ?? ''
+    for (const line of lines) take(JSON.parse(line))
+  }
+}
+
+async function request(path: string, options: RequestInit): Promise<Response> {
+  const headers = { authorization: `Bearer ${sessionStorage.getItem(keyName) ?? ''}` }
+  const response = await fetch(path, { ...options, headers })
+  if (response.status !== 401) return response
+  sessionStorage.removeItem(keyName)
+  throw new SignedOut('A page stays signed in until its tab is closed or the agent restarts.')
+}

@@ -1,0 +1,143 @@
+// Buttons and fields that call the agent.
+
+import type { ViewAction } from '@myelin/feature'
+import type { ComponentChildren, VNode } from 'preact'
+import { useContext, useState } from 'preact/hooks'
+import { act, type Deed, state } from '../store.ts'
+import { ViewName } from './phrase.tsx'
+
+interface ButtonProps<Value> {
+  readonly deed: Deed<Value>
+  readonly label: string
+  /** What screen readers say after the label. */
+  readonly about?: string
+  readonly confirm?: string | undefined
+  readonly isPrimary?: boolean
+}
+
+/** The second click of a double click confirms nothing. */
+const doubleClickMs = 400
+
+/** A disabled button would lose the focus, so a busy one only says that it is. */
+export function Button<Value>({
+  deed,
+  label,
+  about,
+  confirm,
+  isPrimary,
+}: ButtonProps<Value>): VNode {
+  const [askedMs, setAskedMs] = useState<number>()
+  const isAsking = askedMs !== undefined
+  const shown = isAsking ? (confirm ?? label) : label
+  const click = ({ timeStamp, detail }: MouseEvent): void => {
+    if (confirm !== undefined && !isAsking) setAskedMs(timeStamp)
+    else if (detail < 2 || timeStamp - (askedMs ?? timeStamp) > doubleClickMs) {
+      setAskedMs(undefined)
+      void act(deed)
+    }
+  }
+  return (
+    <button
+      type="button"
+      class={isAsking ? 'grave' : isPrimary ? 'primary' : undefined}
+      dir="auto"
+      aria-disabled={state.busy.has(deed.about)}
+      aria-label={about && `${shown}: ${about}`}
+      onClick={click}
+      onBlur={() => setAskedMs(undefined)}
+    >
+      {shown}
+    </button>
+  )
+}
+
+interface FieldProps<Value> {
+  /** Names the half-typed text. */
+  readonly about: string
+  readonly label: string
+  readonly placeholder?: string
+  readonly button: string
+  readonly children?: ComponentChildren
+  deedFor(text: string): Deed<Value>
+}
+
+/** Enter sends, as in a chat, and Shift+Enter begins a new line. */
+export function Field<Value>(props: FieldProps<Value>): VNode {
+  const { about, label, placeholder, button, children, deedFor } = props
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault()
+    const form = event.currentTarget as HTMLFormElement
+    const text = String(new FormData(form).get('text')).trim()
+    if (text === '' || (await act(deedFor(text))) === undefined) return
+    state.drafts.delete(about)
+    for (const field of form.querySelectorAll('textarea')) field.value = ''
+  }
+  return (
+    <form key={about} class="row" onSubmit={submit}>
+      <textarea
+        name="text"
+        rows={1}
+        required
+        dir="auto"
+        aria-label={label}
+        placeholder={placeholder}
+        value={state.drafts.get(about) ?? ''}
+        onInput={({ currentTarget }) => state.drafts.set(about, currentTarget.value)}
+        onKeyDown={(event) => {
+          if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return
+          event.preventDefault()
+          event.currentTarget.form?.requestSubmit()
+        }}
+      />
+      <button type="submit" class="primary" aria-disabled={state.busy.has(about)}>
+        {button}
+      </button>
+      {children}
+    </form>
+  )
+}
+
+export function Fault({ about }: { readonly about: string }): VNode | null {
+  const fault = state.faults.get(about)
+  return fault === undefined ? null : <p class="fault">{fault}</p>
+}
+
+/** The actions that a view has supplied. */
+export function Actions({
+  of = [],
+}: {
+  readonly of: readonly ViewAction[] | undefined
+}): VNode | null {
+  const view = useContext(ViewName)
+  if (of.length === 0) return null
+  const keyOf = ({ name, given }: ViewAction): string => JSON.stringify([view, name, given])
+  const deedOf = (action: ViewAction, typed: object = {}): Deed<string> => ({
+    about: keyOf(action),
+    call: 'act',
+    given: { view, name: action.name, given: { ...action.given, ...typed } },
+    notice: String,
+  })
+  return (
+    <div class="actions">
+      {of.map((action) => {
+        const { label, about, field, confirm } = action
+        const key = keyOf(action)
+        return field === undefined ? (
+          <Button key={key} deed={deedOf(action)} label={label} about={about} confirm={confirm} />
+        ) : (
+          <Field
+            key={key}
+            about={key}
+            label={field}
+            placeholder="Your answer"
+            button={label}
+            deedFor={(text) => deedOf(action, { text })}
+          />
+        )
+      })}
+      {of.map((action) => (
+        <Fault key={`fault ${keyOf(action)}`} about={keyOf(action)} />
+      ))}
+    </div>
+  )
+}

@@ -1,0 +1,66 @@
+// Texts, links, times and amounts.
+
+import type { Cell, Phrase, ViewFact } from '@myelin/feature'
+import { createContext, type VNode } from 'preact'
+import { useContext } from 'preact/hooks'
+import { hrefOf } from '../address.ts'
+import { nowMs } from '../store.ts'
+import { bytesText, durationText, elapsedText, momentText, numberText } from '../words.ts'
+
+/** The name of the view to which addresses and actions belong. */
+export const ViewName = createContext('')
+
+export function Words({ of }: { readonly of: Cell }): VNode {
+  const phrases: readonly Phrase[] = Array.isArray(of) ? of : [of as Phrase]
+  return (
+    <>
+      {phrases.map((phrase, at) => (
+        <OnePhrase key={at} phrase={phrase} />
+      ))}
+    </>
+  )
+}
+
+function OnePhrase({ phrase }: { readonly phrase: Phrase }): VNode {
+  const view = useContext(ViewName)
+  // JSON has null for a number that is none.
+  if (phrase === null) return <span>–</span>
+  if (typeof phrase === 'string') return <bdi>{phrase}</bdi>
+  if (typeof phrase === 'number') return <span class="amount">{numberText(phrase)}</span>
+  if ('badge' in phrase) return <span class={`badge tone-${phrase.tone}`}>{phrase.badge}</span>
+  if ('atMs' in phrase) return <Moment atMs={phrase.atMs} />
+  if ('sinceMs' in phrase)
+    return <span class="amount">{elapsedText(nowMs() - phrase.sinceMs)}</span>
+  if ('durationMs' in phrase) return <span class="amount">{durationText(phrase.durationMs)}</span>
+  if ('bytes' in phrase) return <span class="amount">{bytesText(phrase.bytes)}</span>
+  if ('progress' in phrase) return <progress value={phrase.progress} aria-label="Progress" />
+  const { text, to, isCode, tone } = phrase
+  const inner = <bdi class={tone && `tone-${tone}`}>{isCode ? <code>{text}</code> : text}</bdi>
+  return to === undefined ? inner : <a href={hrefOf(view, to)}>{inner}</a>
+}
+
+export function Moment({ atMs }: { readonly atMs: number }): VNode {
+  const date = new Date(atMs)
+  return (
+    <time dateTime={date.toJSON()} title={date.toLocaleString()}>
+      {momentText(atMs, nowMs())}
+    </time>
+  )
+}
+
+export function Facts({ facts }: { readonly facts: readonly ViewFact[] }): VNode {
+  return (
+    <dl class="facts">
+      {facts.map(([label, value]) => (
+        <div key={label}>
+          <dt>
+            <bdi>{label}</bdi>
+          </dt>
+          <dd>
+            <Words of={value} />
+          </dd>
+        </div>
+      ))}
+    </dl>
+  )
+}
