@@ -325,6 +325,8 @@ export interface QueueBackend {
   cancel(id: string): Promise<JobStatus>
   /** Gives a dead or cancelled job all its attempts again, and leaves any other as it is. */
   retry(id: string, from?: string): Promise<JobStatus>
+  /** A keeper rejects with `JOB_FORBIDDEN` unless the agent has submitted the job, or may work on its queue. */
+  input(id: string): Promise<Uint8Array>
   /** The `taskDigest` of a job, to which its messages are bound. */
   task(id: string): Promise<Uint8Array>
   /** Throws `JOB_CONFLICT` if the job has ended. Workers ignore a message that is stored twice. */

@@ -38,14 +38,7 @@ export class JournalReader {
 
   async waits(): Promise<readonly HistoryEntry[]> {
     const journal = await this.#read('waits')
-    return historyOf(journal, false).filter(({ kind, name }) => {
-      const call = kind === 'wait' ? journal.index.calls.get(name) : undefined
-      return (
-        call !== undefined &&
-        isAsking(journal.status, call) &&
-        pendingAnswer(journal, name) === undefined
-      )
-    })
+    return openWaits(journal, historyOf(journal, false))
   }
 
   async retry(from: string | undefined): Promise<JobStatus> {
@@ -146,6 +139,21 @@ export class JournalReader {
     )
     return { status, task, index, inbox: new Inbox({ id, task }, index), decode }
   }
+}
+
+/** Those of the history that still need a message. */
+export function openWaits(
+  journal: ReadJournal,
+  history: readonly HistoryEntry[],
+): readonly HistoryEntry[] {
+  return history.filter(({ kind, name }) => {
+    const call = kind === 'wait' ? journal.index.calls.get(name) : undefined
+    return (
+      call !== undefined &&
+      isAsking(journal.status, call) &&
+      pendingAnswer(journal, name) === undefined
+    )
+  })
 }
 
 /** The index of a message that the worker has yet to take for this wait. */

@@ -77,7 +77,7 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
         queue: 'unused',
         limit: { starts: 9, periodMs: 100 },
       }),
-    () => talk.say(submitterCalls.task, id()),
+    () => talk.say(random.pick([submitterCalls.task, submitterCalls.input]), id()),
     () => talk.say(submitterCalls.send, { id: id(), name: 'a', data: value }),
     () => talk.say(submitterCalls.status, id()),
     () => talk.say(submitterCalls.list, { queue, state, before: id(), limit: 10 }),

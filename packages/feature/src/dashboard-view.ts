@@ -55,6 +55,8 @@ export interface ViewCard {
   /** Shown whole, with its line breaks. */
   readonly text?: string | undefined
   readonly facts?: readonly ViewFact[]
+  /** Set apart from `text` and `facts`, so that those cannot pass for it. */
+  readonly context?: readonly ViewFact[]
   readonly actions?: readonly ViewAction[]
 }
 
@@ -83,7 +85,7 @@ export interface ViewLink {
   readonly isCurrent?: boolean
 }
 
-/** Sets one key of the query, and keeps those of the block's other filters. Without `choices`, it is a text field. */
+/** Sets one key of the query, and keeps `at` and those of the block's other filters. Without `choices`, it is a text field. */
 export interface ViewFilter {
   readonly key: string
   readonly label: string

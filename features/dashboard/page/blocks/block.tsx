@@ -107,7 +107,7 @@ function Filters({ filters }: { readonly filters: readonly ViewFilter[] }): VNod
       String(value).trim(),
     ])
     for (const key of state.drafts.keys()) if (key.startsWith('filter ')) state.drafts.delete(key)
-    location.hash = hrefOf(view, { path, query: Object.fromEntries(chosen) })
+    location.hash = hrefOf(view, { path, query: { at: query.at, ...Object.fromEntries(chosen) } })
   }
   return (
     <form

@@ -30,7 +30,7 @@ export function Card({ kind, tone, title, atMs, children }: CardProps): VNode {
 }
 
 export function SuppliedCard({ card }: { readonly card: ViewCard }): VNode {
-  const { kind, tone, title, atMs, text, facts = [], actions } = card
+  const { kind, tone, title, atMs, text, facts = [], context = [], actions } = card
   return (
     <Card kind={kind} tone={tone} title={<Words of={title} />} atMs={atMs}>
       {text && (
@@ -39,6 +39,11 @@ export function SuppliedCard({ card }: { readonly card: ViewCard }): VNode {
         </pre>
       )}
       {facts.length > 0 && <Facts facts={facts} />}
+      {context.length > 0 && (
+        <div class="context">
+          <Facts facts={context} />
+        </div>
+      )}
       <Actions of={actions} />
     </Card>
   )

@@ -188,6 +188,11 @@ export class BrokerBackend implements QueueBackend {
     return this.#act(id, ({ states, entry }) => states.retry(entry, from))
   }
 
+  async input(id: string): Promise<Uint8Array> {
+    const found = await this.#find(id)
+    return await this.#records.value(found, found.record.input)
+  }
+
   async task(id: string): Promise<Uint8Array> {
     return (await this.#find(id)).record.task
   }

@@ -169,10 +169,14 @@ export class Jobs {
   /** The handle of a job in one of the `overviews`. Throws `JOB_UNKNOWN`. */
   async shown(id: string): Promise<Job> {
     checkId(id)
-    const finding = [this.own, ...this.#backends.brokers.open].map(
+    const finding = [this.own, ...this.brokers.open].map(
       async (backend) => new Job(this.#partsAt(backend, await backend.status(id))),
     )
     return await Promise.any(finding).catch(({ errors }) => Promise.reject(errors.at(-1)))
+  }
+
+  get brokers(): Backends['brokers'] {
+    return this.#backends.brokers
   }
 
   async isOwn(at: string | undefined): Promise<boolean> {
@@ -320,7 +324,7 @@ export class Jobs {
 
   /** Those of brokers are as of the last call of `health`. */
   overviews(): readonly Overview[] {
-    const { overviews } = this.#backends.brokers
+    const { overviews } = this.brokers
     try {
       const own = this.own.keeper?.overview(this.#host.clock.wallMs())
       return own === undefined ? overviews : [own, ...overviews]
@@ -331,7 +335,7 @@ export class Jobs {
   }
 
   async health(): Promise<readonly HealthLine[]> {
-    const brokers = await this.#backends.brokers.health()
+    const brokers = await this.brokers.health()
     const { bytesMax } = this.#host.settings.jobs
     const nameOf = (agent: AgentId) => this.#host.fabric.known(agent)?.name
     const own = jobsHealth(this.own.openIfUsed(), this.workers, {

@@ -1,8 +1,10 @@
-// The waits of jobs that a person can answer in the dashboard.
+// The waits of jobs as rows of their tables, and a person's answer to one.
 
 import { RecentMap, utf8Encode } from '@myelin/base'
 import { printable, showValue, typedValue } from '@myelin/command'
 import type { JobStatus } from '../backend.ts'
+import type { Job } from '../job.ts'
+import type { WaitReference } from '../journal-reader.ts'
 import type { HistoryEntry } from '../steps/history.ts'
 import type { Jobs } from './agent-jobs.ts'
 
@@ -51,9 +53,14 @@ export async function askingOf(jobs: Jobs, job: JobStatus): Promise<readonly Ask
 /** Sends a person's answer to a job. As for the command, JSON is passed as such. */
 export async function answerJob(jobs: Jobs, question: string, text: string): Promise<void> {
   const [id = '', digest, ...words] = question.split(' ')
-  const [job, name] = [await jobs.shown(id), words.join(' ')]
+  const wait = { name: words.join(' '), digest: digest === '-' ? undefined : (digest ?? '') }
+  await answerWait(await jobs.shown(id), wait, text)
+}
+
+/** A wait of an earlier version has no digest, and takes a message of its type. */
+export async function answerWait(job: Job, wait: WaitReference, text: string): Promise<void> {
   const value = typedValue(utf8Encode(text), undefined)
-  await (digest === '-' ? job.send(name, value) : job.answer({ name, digest }, value))
+  await (wait.digest === undefined ? job.send(wait.name, value) : job.answer(wait, value))
 }
 
 /** Undefined if the job has woken meanwhile. */

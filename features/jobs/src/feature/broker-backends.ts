@@ -15,7 +15,7 @@ const refreshMs = 1200
 export class BrokerBackends {
   readonly #host: JobsHost
   readonly #opening = new Map<string, Promise<BrokerBackend>>()
-  readonly #open = new Set<BrokerBackend>()
+  readonly #open = new Map<string, BrokerBackend>()
   /** Why the broker of the settings cannot be opened. */
   #refusal: string | undefined
   #isClosed = false
@@ -35,12 +35,16 @@ export class BrokerBackends {
   }
 
   get open(): readonly BrokerBackend[] {
-    return [...this.#open]
+    return [...this.#open.values()]
+  }
+
+  get byAddress(): ReadonlyMap<string, BrokerBackend> {
+    return this.#open
   }
 
   /** As of the last call of `health`. */
   get overviews(): readonly Overview[] {
-    return [...this.#open].flatMap(({ overview }) => overview.last ?? [])
+    return this.open.flatMap(({ overview }) => overview.last ?? [])
   }
 
   async health(): Promise<readonly HealthLine[]> {
@@ -57,11 +61,11 @@ export class BrokerBackends {
     const { at = '' } = this.#host.settings.jobs
     if (isBrokerAddress(at) && !this.#isClosed)
       this.#refusal = await this.of(at).then(() => undefined, describeError)
-    await Promise.all(Array.from(this.#open, ({ overview }) => overview.refresh()))
+    await Promise.all(this.open.map(({ overview }) => overview.refresh()))
   }
 
   #linkHealth(): readonly HealthLine[] {
-    return [...this.#open].flatMap(({ link: { trouble, loss, broker } }): HealthLine[] => {
+    return this.open.flatMap(({ link: { trouble, loss, broker } }): HealthLine[] => {
       const check = 'broker'
       const mend =
         'check that the broker runs, and its address; the queues then go on by themselves'
@@ -76,7 +80,7 @@ export class BrokerBackends {
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.allSettled(this.#opening.values())
-    await Promise.all(Array.from(this.#open, (backend) => backend.close()))
+    await Promise.all(this.open.map((backend) => backend.close()))
   }
 
   async #openAt(url: string): Promise<BrokerBackend> {
@@ -98,7 +102,7 @@ export class BrokerBackends {
       rules: deedRules(this.#host),
       peers: trustedPeers(this.#host),
     })
-    this.#open.add(backend)
+    this.#open.set(url, backend)
     return backend
   }
 }

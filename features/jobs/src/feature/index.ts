@@ -122,6 +122,8 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
   },
   dashboard: {
     title: 'Jobs',
+    view: async (running, host) => (await import('./view/jobs-view.ts')).jobsView(running, host),
+    isWanted: ({ settings: given }) => given.jobs.at !== undefined,
     tables: async (running, nameOf) => {
       await running.health()
       return await (await import('./job-tables.ts')).jobTables(running.overviews(), nameOf, running)

@@ -1,4 +1,4 @@
-// What people see of the jobs in the dashboard. It shows questions, but no input or result.
+// The jobs as tables, for programs that read the sections of the dashboard. They show questions, but no input or result.
 
 import type { DashboardTable } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'

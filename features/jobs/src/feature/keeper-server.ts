@@ -91,6 +91,13 @@ export class KeeperServer {
     for (const step of ['status', 'cancel', 'retry'] as const)
       rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step))
     rpc.serve(submitterCalls.task, (id) => keeperOf(id).task(caller, id))
+    rpc.serve(submitterCalls.input, async (id, { hold }) => {
+      const input = await keeperOf(id).input(caller, id, (queue) =>
+        this.#may(agent, workType, queue),
+      )
+      hold(input.length)
+      return input
+    })
     rpc.serve(submitterCalls.send, (message) => keeperOf(message.id).send(caller, message))
     rpc.serve(submitterCalls.answer, (one) => keeperOf(one.id).journals.answer(caller, one))
     rpc.serve(submitterCalls.journal, (query, { hold }) =>

@@ -109,6 +109,10 @@ export class PeerBackend implements QueueBackend {
       : this.#call(calls.retryFrom, { id, from })
   }
 
+  input(id: string): Promise<Uint8Array> {
+    return this.#call(calls.input, id)
+  }
+
   task(id: string): Promise<Uint8Array> {
     return this.#call(calls.task, id)
   }

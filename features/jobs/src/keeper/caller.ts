@@ -39,7 +39,11 @@ export function maySee(
   return reach === 'all' || (reach === 'own' && submitter === caller.agent)
 }
 
-export function requireRight(hasIt: boolean, right: 'submit' | 'manage', queue: string): void {
+export function requireRight(
+  hasIt: boolean,
+  right: 'submit' | 'manage' | 'work',
+  queue: string,
+): void {
   if (!hasIt)
     throw jobError(
       'JOB_FORBIDDEN',

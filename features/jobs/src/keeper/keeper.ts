@@ -145,6 +145,15 @@ export class Keeper {
     })
   }
 
+  /** The right to manage a queue alone shows no input of others. */
+  input(caller: Caller, id: string, mayWork: (queue: string) => boolean): Promise<Uint8Array> {
+    return this.#store.confirm((states) => {
+      const { queue, seq, submitter } = findFor(states, caller, id)
+      requireRight(submitter === caller.agent || mayWork(queue), 'work', queue)
+      return states.rows.values.input(seq)
+    })
+  }
+
   task(caller: Caller, id: string): Promise<Uint8Array> {
     return this.#store.confirm((states) => {
       const { queue, seq } = findFor(states, caller, id)

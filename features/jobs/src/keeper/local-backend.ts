@@ -100,6 +100,10 @@ export class LocalBackend implements QueueBackend {
     return await this.#keeperOf(id).act(this.#caller, id, 'retry', from)
   }
 
+  async input(id: string): Promise<Uint8Array> {
+    return await this.#keeperOf(id).input(this.#caller, id, () => true)
+  }
+
   async task(id: string): Promise<Uint8Array> {
     return await this.#keeperOf(id).task(this.#caller, id)
   }

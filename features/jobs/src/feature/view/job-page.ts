@@ -1,0 +1,240 @@
+// The page of one job.
+
+import type {
+  Cell,
+  Phrase,
+  ViewAction,
+  ViewBlock,
+  ViewFact,
+  ViewPage,
+  ViewRequest,
+} from '@myelin/feature'
+import { isEnd, type JobStatus } from '../../backend.ts'
+import { describeWait } from '../../describe-wait.ts'
+import { hasCode } from '../../errors.ts'
+import type { HistoryEntry } from '../../steps/history.ts'
+import { attemptText } from '../commands/job-output.ts'
+import { rateText } from '../job-tables.ts'
+import { waitCards } from './job-needs.ts'
+import { valueLengthMax } from './job-watch.ts'
+import {
+  clipped,
+  deleting,
+  jobAction,
+  jobAddress,
+  jobLink,
+  pauseAction,
+  reasonLengthMax,
+  reasonOf,
+  retrying,
+  shortId,
+  stateBadge,
+} from './phrases.ts'
+import type { Place } from './places.ts'
+import type { Reading } from './readings.ts'
+import type { StoreWatch } from './store-watch.ts'
+import { shownEntries, timelineBlock } from './timeline.ts'
+
+interface Child {
+  readonly entry: HistoryEntry
+  /** Undefined if it has expired, or was deleted. */
+  readonly job: JobStatus | undefined
+}
+
+const childrenMax = 20
+const questionsLengthMax = 100_000
+const waitsMax = 20
+
+export async function jobPage(
+  store: StoreWatch,
+  job: JobStatus,
+  request: ViewRequest,
+): Promise<ViewPage> {
+  const { place } = store
+  const watch = await store.job(job)
+  const [input, journal, output, result] = await Promise.all([
+    watch.input(),
+    watch.journal(job),
+    watch.output(job),
+    job.state === 'done' ? watch.result() : undefined,
+  ])
+  const { history = [] } = journal.value ?? {}
+  const children = await childrenOf(place, history, request)
+  const waits = journal.value && { ...journal.value, waits: journal.value.waits.slice(0, waitsMax) }
+  const lengthMax = questionsLengthMax / Math.max(1, waits?.waits.length ?? 0)
+  const cards = waits ? waitCards(place, job, waits, { more: [], lengthMax }) : []
+  const failure = job.stack ?? job.error
+  const blocks: (ViewBlock | false | undefined)[] = [
+    cards.length > 0 && { kind: 'cards', id: 'waits', title: 'It waits for an answer', cards },
+    journal.value === undefined
+      ? {
+          kind: 'timeline',
+          id: 'timeline',
+          title: 'Timeline',
+          spans: [],
+          empty: journal.says ?? '',
+        }
+      : history.length > 0 && timelineBlock(history, { ...request, place, job }),
+    children.length > 0 && childBlock(place, children, history),
+    job.parts > 0 && {
+      kind: 'text',
+      id: 'output',
+      title: 'Output',
+      text: output.value?.text ?? '',
+      isLog: true,
+      empty: output.says ?? 'It is empty.',
+      note:
+        output.value?.isWhole === false
+          ? `This is its end. For all of it, run: myelin job watch ${job.id}`
+          : undefined,
+    },
+    textBlock('Input', input),
+    result && textBlock('Result', result),
+    failure !== undefined &&
+      textBlock(job.state === 'dead' ? 'Error' : 'Last error', {
+        value: clipped(failure, valueLengthMax),
+      }),
+    {
+      kind: 'facts',
+      id: 'facts',
+      title: 'Details',
+      isHalf: true,
+      facts: factsOf(place, job, request),
+    },
+  ]
+  const query = { at: place.name }
+  return {
+    title: [`${job.queue} ${shortId(job.id)} `, stateBadge(job)],
+    parents: [
+      { label: 'Jobs', to: { query } },
+      { label: job.queue, to: { query: { ...query, queue: job.queue } } },
+      ...(job.parent
+        ? [{ label: `Parent ${shortId(job.parent)}`, to: jobAddress(place, job.parent) }]
+        : []),
+    ],
+    summary: await summaryOf(place, job, children),
+    actions: actionsOf(place, job),
+    blocks: blocks.filter((block) => typeof block === 'object'),
+  }
+}
+
+function textBlock(
+  title: string,
+  { value = '', says = 'There is none.' }: Reading<string>,
+): ViewBlock {
+  return { kind: 'text', id: title, title, text: value, empty: says, isHalf: true }
+}
+
+function actionsOf(place: Place, job: JobStatus): readonly ViewAction[] {
+  if (job.state === 'done') return [jobAction(place, job, deleting)]
+  if (isEnd(job.state)) return [jobAction(place, job, retrying), jobAction(place, job, deleting)]
+  return [
+    jobAction(place, job, { name: 'cancel', label: 'Cancel', confirm: 'Cancel this job' }),
+    pauseAction(place, job, ' the queue'),
+  ]
+}
+
+/** Why it waits, down to the child that does not run. */
+async function summaryOf(place: Place, job: JobStatus, children: readonly Child[]): Promise<Cell> {
+  const { state, createdMs, endedMs = createdMs } = job
+  if (state === 'dead') return { text: `It has failed: ${reasonOf(job)}`, tone: 'bad' }
+  if (isEnd(state))
+    return [
+      `It was ${state} `,
+      { atMs: endedMs },
+      ', ',
+      { durationMs: endedMs - createdMs },
+      ' after it was submitted.',
+    ]
+  const phrases: Phrase[] = [
+    await whyOf(place, job).then((why) => `${why.charAt(0).toUpperCase()}${why.slice(1)}.`),
+  ]
+  const open = children.filter((child) => child.job !== undefined && !isEnd(child.job.state))
+  const { entry, job: child } = open.find((one) => one.job?.state !== 'running') ?? open[0] ?? {}
+  if (entry === undefined || child === undefined) return phrases
+  return [
+    ...phrases,
+    ' Its child ',
+    { text: entry.name, to: jobAddress(place, child.id) },
+    ` is ${child.state}: ${await whyOf(place, child)}.`,
+  ]
+}
+
+async function whyOf(place: Place, job: JobStatus): Promise<string> {
+  const why = clipped(describeWait(job), 2 * reasonLengthMax)
+  if (job.state !== 'waiting' || job.isPaused || job.workers === 0) return why
+  const {
+    workers = [],
+    waiting = 1,
+    running = 0,
+    rateLimit,
+  } = (await place.queues()).find(({ queue }) => queue === job.queue) ?? {}
+  const slots = workers.reduce((sum, one) => sum + (one.isDraining ? 0 : one.concurrency), 0)
+  const limit = rateLimit ? `, and the queue has ${rateText(rateLimit)}` : ''
+  return `${why} among ${waiting.toLocaleString('en')}; the workers run ${running} and take ${slots} at once${limit}`
+}
+
+/** Those that are open or have failed come before those of the timeline's page. */
+async function childrenOf(
+  place: Place,
+  history: readonly HistoryEntry[],
+  { query }: ViewRequest,
+): Promise<readonly Child[]> {
+  const urgent = ['open', 'failed'].flatMap((state) => history.filter((one) => one.state === state))
+  const entries = [...new Set([...urgent, ...shownEntries(history, query).shown])].filter(
+    ({ child }) => child !== undefined,
+  )
+  const reading = entries.slice(0, childrenMax).map(async (entry) => ({
+    entry,
+    job: await place
+      .status(entry.child ?? '')
+      .catch((error) => (hasCode(error, 'JOB_UNKNOWN') ? undefined : Promise.reject(error))),
+  }))
+  return await Promise.all(reading)
+}
+
+function childBlock(
+  place: Place,
+  children: readonly Child[],
+  history: readonly HistoryEntry[],
+): ViewBlock {
+  const count = history.filter(({ kind }) => kind === 'child').length
+  return {
+    kind: 'table',
+    id: 'children',
+    title:
+      children.length < count
+        ? `Children: ${children.length} of ${count.toLocaleString('en')}`
+        : 'Children',
+    columns: ['Name', 'Job', 'Queue', 'State', 'Why'],
+    rows: children.map(({ entry: { name, state }, job }) => ({
+      key: name,
+      cells: job
+        ? [name, jobLink(place, job.id), job.queue, stateBadge(job), reasonOf(job)]
+        : [name, '', '', state, 'the job is no longer stored'],
+    })),
+  }
+}
+
+function factsOf(place: Place, job: JobStatus, { nameOf }: ViewRequest): readonly ViewFact[] {
+  const time = (atMs: number | undefined): Phrase | undefined =>
+    atMs === undefined ? undefined : { atMs }
+  const facts = {
+    Id: { text: job.id, isCode: true },
+    'Kept at': place.name,
+    Submitter: nameOf(job.submitter),
+    Worker: job.worker && nameOf(job.worker),
+    Attempt: attemptText(job, ' of '),
+    Failures: job.failures,
+    'Lost workers': job.losses,
+    Priority: job.priority,
+    Schedule: job.schedule && `${job.schedule.cron} (${job.schedule.timeZone})`,
+    Submitted: time(job.createdMs),
+    'Last start': time(job.startedMs),
+    Due: time(job.dueMs),
+    Ended: time(job.endedMs),
+    Expires: time(job.expiresMs),
+    Trace: job.trace,
+  } satisfies Record<string, Phrase | undefined>
+  return Object.entries(facts).flatMap(([label, fact]) => (fact ? [[label, fact] as const] : []))
+}

@@ -1,0 +1,157 @@
+// What the dashboard has read of one job. It reads each value once, and of the journal and the output only what is new.
+
+import type { JobStatus, Position } from '../../backend.ts'
+import { Job } from '../../job.ts'
+import type { JobParts } from '../../job-parts.ts'
+import type { JournalEntry, JournalPage } from '../../journal.ts'
+import { openWaits } from '../../journal-reader.ts'
+import { type HistoryEntry, historyOf } from '../../steps/history.ts'
+import { Inbox } from '../../steps/inbox.ts'
+import { JournalIndex } from '../../steps/journal-index.ts'
+import { decodeValue } from '../../values.ts'
+import { valueText } from './phrases.ts'
+import { type Reading, Readings } from './readings.ts'
+
+export interface Journal {
+  readonly history: readonly HistoryEntry[]
+  readonly waits: readonly HistoryEntry[]
+}
+
+export interface OutputEnd {
+  readonly text: string
+  readonly isWhole: boolean
+}
+
+export const valueLengthMax = 10_000
+export const outputLengthMax = 16_000
+const outputMsMax = 120_000
+
+export class JobWatch {
+  readonly #parts: JobParts
+  readonly #readings: Readings
+  readonly #entries: JournalEntry[] = []
+  #journal: { readonly version: string; readonly value: Journal } | undefined
+  #task: Uint8Array | undefined
+  /** The texts of the parts from `#first` on. */
+  #texts: string[] = []
+  #first = 0
+  #fence = 0
+
+  constructor(parts: JobParts) {
+    this.#parts = parts
+    this.#readings = new Readings(parts.retrier.clock)
+  }
+
+  input(): Promise<Reading<string>> {
+    const { backend, id } = this.#parts
+    return this.#readings.of('input', '', async () => {
+      const value = decodeValue('input', await this.#call(() => backend.input(id)))
+      return value === undefined || value === null ? '' : valueText(value, valueLengthMax)
+    })
+  }
+
+  /** Its signature is checked. */
+  result(): Promise<Reading<string>> {
+    return this.#readings.of('result', '', async () =>
+      valueText(await new Job(this.#parts).result(), valueLengthMax),
+    )
+  }
+
+  output(job: JobStatus): Promise<Reading<OutputEnd>> {
+    // A later attempt can replace parts without changing their number.
+    const version = job.state === 'running' ? undefined : `${versionOf(job)} ${job.parts}`
+    return this.#readings.of('output', version, () => this.#readOutput(job))
+  }
+
+  /** With `isAsleep`, nothing is asked as long as the job has not run again. */
+  journal(job: JobStatus, { isAsleep = false } = {}): Promise<Reading<Journal>> {
+    const version = isAsleep ? versionOf(job) : undefined
+    return this.#readings.of('journal', version, () => this.#readJournal(job))
+  }
+
+  async #readJournal(status: JobStatus): Promise<Journal> {
+    const { backend, id } = this.#parts
+    const entries = this.#entries
+    const next = async (): Promise<JournalPage> => {
+      const page = await this.#call(() =>
+        backend.journal({ id, index: entries.length, detail: 'outline' }),
+      )
+      entries.push(...page.entries)
+      return page
+    }
+    let page = await next()
+    while (entries.length < page.length && page.entries.length > 0) page = await next()
+    const version = `${versionOf(status)} ${entries.length}`
+    if (this.#journal?.version === version) return this.#journal.value
+    this.#task ??= await this.#call(() => backend.task(id))
+    const index = new JournalIndex()
+    await index.load({ ...page, attempt: status.attempt }, async (at) => entries.slice(at))
+    const read = {
+      status,
+      index,
+      inbox: new Inbox({ id, task: this.#task }, index),
+      decode: decodeValue,
+    }
+    const history = historyOf(read, false)
+    this.#journal = { version, value: { history, waits: openWaits(read, history) } }
+    return this.#journal.value
+  }
+
+  async #readOutput({ parts: count }: JobStatus): Promise<OutputEnd> {
+    const { backend, id, retrier } = this.#parts
+    if (count === 0) return { text: '', isWhole: true }
+    // A read waits for news, and the last part is always there.
+    let from: Position = {
+      fence: this.#fence,
+      index: Math.min(count - 1, this.#first + this.#texts.length),
+    }
+    for (;;) {
+      const page = await retrier.wait((signal) => backend.read({ id, from }, signal), {
+        timeoutMs: outputMsMax,
+      })
+      const { fence, index } = page.from
+      const isJoined = index >= this.#first && index <= this.#first + this.#texts.length
+      this.#texts = isJoined ? this.#texts.slice(0, index - this.#first) : []
+      this.#first = isJoined ? this.#first : index
+      this.#fence = fence
+      const texts = page.parts.map(partText)
+      this.#texts.push(...texts)
+      const end = index + texts.length
+      if (end >= count || texts.length === 0) return this.#endOfOutput()
+      const shownParts = Math.ceil(
+        (outputLengthMax * texts.length) / Math.max(1, texts.join('').length),
+      )
+      from = { fence, index: Math.max(end, count - shownParts) }
+    }
+  }
+
+  #endOfOutput(): OutputEnd {
+    let length = 0
+    const start = this.#texts.findLastIndex((text) => {
+      length += text.length
+      return length > outputLengthMax
+    })
+    this.#first += this.#texts.splice(0, Math.max(0, start)).length
+    return {
+      text: this.#texts.join('').slice(-outputLengthMax).toWellFormed(),
+      isWhole: this.#first === 0 && start < 0,
+    }
+  }
+
+  #call<Value>(ask: () => Promise<Value>): Promise<Value> {
+    return this.#parts.retrier.call(this.#parts.backend, ask, {})
+  }
+}
+
+function versionOf({ state, attempt, startedMs, endedMs, sleep }: JobStatus): string {
+  return JSON.stringify([state, attempt, startedMs, endedMs, sleep])
+}
+
+/** Texts follow each other directly, and other values get lines of their own. */
+function partText(part: Uint8Array): string {
+  const value = decodeValue('part', part)
+  const isText = typeof value === 'string' || value instanceof Uint8Array
+  return isText
+    ? valueText(value).slice(-outputLengthMax - 1)
+    : `${valueText(value, outputLengthMax)}\n`
+}

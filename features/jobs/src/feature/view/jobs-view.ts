@@ -1,0 +1,92 @@
+// The view "Jobs" of the dashboard.
+
+import { describeError } from '@myelin/base'
+import type { DashboardView, ViewNeeds, ViewPage, ViewRequest } from '@myelin/feature'
+import { hasCode } from '../../errors.ts'
+import type { Jobs } from '../agent-jobs.ts'
+import type { JobsHost } from '../host.ts'
+import { actOnJobs } from './actions.ts'
+import { askingCards, askingMax, needsAt, unknownCard } from './job-needs.ts'
+import { jobPage } from './job-page.ts'
+import { type Place, placeNamed, placesOf } from './places.ts'
+import { queuesPage } from './queues-page.ts'
+import { StoreWatch } from './store-watch.ts'
+
+export function jobsView(jobs: Jobs, host: JobsHost): DashboardView {
+  const stores = new Map<string, StoreWatch>()
+  const storeOf = (place: Place): StoreWatch => {
+    const key = `${place.name} ${place.at}`
+    const store = stores.get(key) ?? new StoreWatch(place)
+    stores.set(key, store)
+    return store
+  }
+  return {
+    isUsed: async () => {
+      const [first, second] = await placesOf(jobs, host)
+      if (second !== undefined || first?.at !== host.fabric.id) return true
+      return jobs.workers.all.length > 0 || (await first.queues()).length > 0
+    },
+    page: async (request) => {
+      const places = await placesOf(jobs, host)
+      const store = storeOf(placeNamed(places, request.query.at || undefined))
+      const [kind, id] = request.path
+      if (kind === undefined)
+        return await queuesPage(store, { ...request, places, nowMs: host.clock.wallMs() })
+      if (kind === 'asking') return await askingPage(store, request)
+      if (kind !== 'job' || id === undefined) return undefined
+      const job = await store.place.status(id).catch((error) => {
+        if (!hasCode(error, 'JOB_UNKNOWN') && !hasCode(error, 'JOB_INPUT')) throw error
+      })
+      return job ? await jobPage(store, job, request) : undefined
+    },
+    needs: async () => {
+      const asking = (await placesOf(jobs, host)).map((place) =>
+        needsAt(storeOf(place)).catch(
+          (error): ViewNeeds => ({
+            cards: [
+              unknownCard(place, 'cannot be read, so jobs may wait there', describeError(error)),
+            ],
+          }),
+        ),
+      )
+      const all = await Promise.all(asking)
+      return {
+        cards: all.flatMap(({ cards }) => cards),
+        more: all.flatMap(({ more = [] }) => more),
+      }
+    },
+    act: async (name, given) =>
+      await actOnJobs(jobs, placeNamed(await placesOf(jobs, host), given.at), name, given),
+  }
+}
+
+async function askingPage(store: StoreWatch, { query }: ViewRequest): Promise<ViewPage> {
+  const { place, asking } = store
+  await asking.look(place, await place.queues())
+  const { found } = asking
+  const from = Math.max(0, Math.min(Math.floor(Number(query.from)) || 0, found.length - 1))
+  const link = (label: string, next: number) => ({
+    label,
+    to: { path: ['asking'], query: { at: place.name, from: String(next) } },
+  })
+  const pages = [
+    ...(from > 0 ? [link('Previous', Math.max(0, from - askingMax))] : []),
+    ...(from + askingMax < found.length ? [link('Next', from + askingMax)] : []),
+  ]
+  const cards = await askingCards(store, found.slice(from, from + askingMax))
+  return {
+    title: 'Jobs that wait for an answer',
+    parents: [{ label: 'Jobs', to: { query: { at: place.name } } }],
+    summary: [found.length, ` at ${place.name}, the oldest first.`],
+    blocks: [
+      {
+        kind: 'cards',
+        id: 'asking',
+        title: `From ${from + 1} on`,
+        cards,
+        pages,
+        empty: 'None waits.',
+      },
+    ],
+  }
+}

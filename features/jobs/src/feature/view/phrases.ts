@@ -1,0 +1,99 @@
+// Jobs and their values in the words of the dashboard, and the actions on them. Pure.
+
+import { inspect } from 'node:util'
+import type { Phrase, Tone, ViewAction, ViewAddress, ViewFact } from '@myelin/feature'
+import { isEnd, type JobState, type JobStatus } from '../../backend.ts'
+import { describeWait } from '../../describe-wait.ts'
+import { textOrBytes } from '../commands/job-output.ts'
+import type { Place } from './places.ts'
+
+const tones: Readonly<Record<JobState, Tone>> = {
+  waiting: 'quiet',
+  delayed: 'warning',
+  running: 'active',
+  done: 'good',
+  dead: 'bad',
+  cancelled: 'quiet',
+}
+const shortIdLength = 8
+const factsMax = 16
+export const reasonLengthMax = 240
+
+export function clipped(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) return text
+  const left = (text.length - lengthMax).toLocaleString('en')
+  return `${text.slice(0, lengthMax).toWellFormed()}… (${left} more characters)`
+}
+
+/** JSON would lose dates, maps and large numbers. */
+export function valueText(value: unknown, lengthMax = Infinity): string {
+  const plain = value instanceof Uint8Array ? textOrBytes(value) : value
+  const most = Number.isFinite(lengthMax) ? lengthMax : null
+  const terms = { depth: null, maxArrayLength: most, maxStringLength: most, breakLength: 72 }
+  return clipped(typeof plain === 'string' ? plain : inspect(plain, terms), lengthMax)
+}
+
+/** A small object is easier to read as a list of its fields. Nothing is left out. */
+export function wholeValue(value: unknown): {
+  readonly text?: string
+  readonly facts: readonly ViewFact[]
+} {
+  const fields = value?.constructor === Object ? Object.entries(value) : []
+  if (fields.length === 0 || fields.length > factsMax) return { text: valueText(value), facts: [] }
+  return { facts: fields.map(([name, field]) => [name, field === '' ? "''" : valueText(field)]) }
+}
+
+/** The end of an id, since ids of one moment begin alike. */
+export function shortId(id: string): string {
+  return `…${id.slice(-shortIdLength)}`
+}
+
+export function jobAddress(
+  { name }: Place,
+  id: string,
+  query: ViewAddress['query'] = {},
+): ViewAddress {
+  return { path: ['job', id], query: { at: name, ...query } }
+}
+
+export function jobLink(place: Place, id: string): Phrase {
+  return { text: shortId(id), isCode: true, to: jobAddress(place, id) }
+}
+
+export function stateBadge({ state }: Pick<JobStatus, 'state'>): Phrase {
+  return { badge: state, tone: tones[state] }
+}
+
+/** What it waits for, or why it has failed. */
+export function reasonOf(job: JobStatus): string {
+  const reason =
+    job.state === 'dead' ? (job.error ?? '') : isEnd(job.state) ? '' : describeWait(job)
+  return clipped(reason, reasonLengthMax)
+}
+
+/** An action names the end that the person has seen, so that it meets no later one. */
+export function jobAction(
+  place: Place,
+  { id, queue, endedMs }: JobStatus,
+  { from, ...action }: Pick<ViewAction, 'name' | 'label' | 'confirm'> & { readonly from?: string },
+): ViewAction {
+  const given = {
+    at: place.name,
+    id,
+    ...(endedMs && { ended: String(endedMs) }),
+    ...(from !== undefined && { from }),
+  }
+  return { ...action, given, about: from ?? `${queue} ${shortId(id)}` }
+}
+
+export const retrying = { name: 'retry', label: 'Retry' } as const
+export const deleting = { name: 'delete', label: 'Delete', confirm: 'Delete for good' } as const
+
+export function pauseAction(
+  place: Place,
+  { queue, isPaused }: Pick<JobStatus, 'queue' | 'isPaused'>,
+  object = '',
+): ViewAction {
+  const [name, verb] = isPaused ? ['resume', 'Resume'] : ['pause', 'Pause']
+  return { name, label: verb + object, about: queue, given: { at: place.name, queue } }
+}

@@ -1,0 +1,69 @@
+// The backlog of each queue and the rate at which its jobs get done, for as long as a page looks at them.
+
+import type { Place, ShownQueue } from './places.ts'
+
+export interface Sample {
+  readonly atMs: number
+  readonly queues: ReadonlyMap<string, QueueSample>
+}
+
+interface QueueSample {
+  readonly waiting: number
+  readonly done: number | undefined
+  /** Jobs a second. Undefined for a queue that is not shown. */
+  readonly rate: number | undefined
+}
+
+const everyMs = 5000
+const samplesMax = 120
+const windowMs = 60_000
+const windowMsMin = 1000
+const listLengths = [20, 200]
+
+export class QueueHistory {
+  samples: readonly Sample[] = []
+  #sampling: Promise<void> | undefined
+
+  /** The rate is measured for the queues that `shown` names. */
+  async sample(place: Place, look: Look): Promise<void> {
+    if (look.nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) < everyMs) return
+    this.#sampling ??= this.#sample(place, look).finally(() => {
+      this.#sampling = undefined
+    })
+    await this.#sampling
+  }
+
+  async #sample(place: Place, { queues, shown, nowMs }: Look): Promise<void> {
+    const recent = this.samples.filter(({ atMs }) => atMs > nowMs - samplesMax * everyMs)
+    const last = recent.at(-1)
+    const sampling = queues.map(
+      async ({ queue, waiting, done }): Promise<[string, QueueSample]> => {
+        if (done === undefined || !shown.has(queue))
+          return [queue, { waiting, done, rate: undefined }]
+        const before =
+          last && nowMs - last.atMs <= windowMs ? last.queues.get(queue)?.done : undefined
+        const growth = (1000 * (done - (before ?? done))) / (nowMs - (last?.atMs ?? 0))
+        // Old jobs expire, so the count can grow less than jobs end. A list misses old jobs that end late.
+        const rate = Math.max(growth, done === 0 ? 0 : await listedRate(place, queue, nowMs))
+        return [queue, { waiting, done, rate: Number(rate.toPrecision(2)) }]
+      },
+    )
+    this.samples = [...recent, { atMs: nowMs, queues: new Map(await Promise.all(sampling)) }]
+  }
+}
+
+interface Look {
+  readonly queues: readonly ShownQueue[]
+  readonly shown: ReadonlySet<string>
+  readonly nowMs: number
+}
+
+async function listedRate(place: Place, queue: string, nowMs: number): Promise<number> {
+  let ends: number[] = []
+  for (const limit of listLengths) {
+    const jobs = await place.list({ queue, state: 'done', limit })
+    ends = jobs.flatMap(({ endedMs = 0 }) => (endedMs > nowMs - windowMs ? [endedMs] : []))
+    if (ends.length < limit) return (1000 * ends.length) / windowMs
+  }
+  return (1000 * ends.length) / Math.max(windowMsMin, nowMs - Math.min(...ends))
+}

@@ -1,0 +1,216 @@
+// The first page of the jobs: the queues of a store with their backlog and rate, and a list of its jobs.
+
+import type {
+  Cell,
+  Phrase,
+  ViewAction,
+  ViewBlock,
+  ViewLink,
+  ViewPage,
+  ViewRequest,
+  ViewRow,
+} from '@myelin/feature'
+import { type JobState, type JobStatus, jobStates } from '../../backend.ts'
+import { hasCode } from '../../errors.ts'
+import { rateText, remarkOn } from '../job-tables.ts'
+import { jobLink, pauseAction, reasonOf, stateBadge } from './phrases.ts'
+import type { Place, ShownQueue } from './places.ts'
+import type { Sample } from './queue-history.ts'
+import type { StoreWatch } from './store-watch.ts'
+
+const queuesMax = 25
+const choicesMax = 100
+const jobsMax = 50
+const workersMax = 3
+
+interface Look extends ViewRequest {
+  readonly places: readonly Place[]
+  readonly nowMs: number
+}
+
+export async function queuesPage({ place, history }: StoreWatch, look: Look): Promise<ViewPage> {
+  const { query, nowMs } = look
+  const all = await place.queues()
+  const chosen = all.filter(({ queue }) => queue === (query.queue || queue))
+  const load = ({ waiting, running, dead = 0 }: ShownQueue): number => waiting + running + dead
+  const shown = new Set(
+    chosen
+      .toSorted((a, b) => load(b) - load(a))
+      .slice(0, queuesMax)
+      .map(({ queue }) => queue),
+  )
+  const [list] = await Promise.all([
+    listBlock(place, all, look),
+    history.sample(place, { queues: all, shown, nowMs }),
+  ])
+  const total = (state: JobState): number => chosen.reduce((sum, one) => sum + (one[state] ?? 0), 0)
+  const rates = history.samples.at(-1)?.queues
+  const queues: ViewBlock = {
+    kind: 'table',
+    id: 'queues',
+    title:
+      shown.size < chosen.length
+        ? `The busiest ${shown.size} of ${chosen.length} queues`
+        : 'Queues',
+    columns: ['Queue', 'Waiting', 'Delayed', 'Running', 'Dead', 'Done', 'Done a second', 'Workers'],
+    rows: chosen
+      .filter(({ queue }) => shown.has(queue))
+      .map((one) => queueRow(place, one, { ...look, rate: rates?.get(one.queue)?.rate })),
+    empty: query.queue
+      ? `There is no queue "${query.queue}".`
+      : 'There is no queue yet. Submit a job with "myelin job submit".',
+  }
+  const counts = (['waiting', 'running', 'dead'] as const).flatMap((state, at) => [
+    at > 0 ? ', ' : '',
+    total(state),
+    ` ${state}`,
+  ])
+  const stores = look.places
+    .filter(({ name }) => name !== place.name)
+    .flatMap(({ name }): Phrase[] => [' Also: ', { text: name, to: { query: { at: name } } }, '.'])
+  return {
+    title: query.queue ? `Jobs of ${query.queue}` : 'Jobs',
+    ...(query.queue && { parents: [{ label: 'Jobs', to: { query: { at: query.at } } }] }),
+    summary: [...counts, ` at ${place.name}.`, ...stores],
+    actions: query.queue && total('dead') > 0 ? deadActions(place, query.queue) : [],
+    blocks: [queues, ...charts(history.samples, chosen), list],
+  }
+}
+
+function queueRow(
+  place: Place,
+  one: ShownQueue,
+  { nameOf, rate }: Look & { readonly rate: number | undefined },
+): ViewRow {
+  const { queue, waiting, workers, isPaused, rateLimit, oldestAgeMs = 0 } = one
+  const slots = workers.reduce((sum, { concurrency }) => sum + concurrency, 0)
+  const names = [...new Set(workers.map((worker) => nameOf(worker.agent) + remarkOn(worker)))]
+  const named =
+    names.slice(0, workersMax).join(', ') +
+    (names.length > workersMax ? ` and ${names.length - workersMax} more` : '')
+  const served: Cell =
+    workers.length === 0
+      ? { text: 'no worker', tone: waiting > 0 ? 'bad' : 'quiet' }
+      : `${named} (${slots} at once)`
+  const minutes = Math.floor(oldestAgeMs / 60_000)
+  const notes: Phrase[] = [
+    ...(minutes > 0
+      ? ['The oldest job has waited for ', { durationMs: minutes * 60_000 }, '. ']
+      : []),
+    ...(rateLimit ? [`It has ${rateText(rateLimit)}.`] : []),
+  ]
+  const link = { text: queue, to: { query: { at: place.name, queue } } }
+  return {
+    key: queue,
+    cells: [
+      isPaused ? [link, ' ', { badge: 'paused', tone: 'warning' }] : link,
+      waiting,
+      one.delayed ?? '',
+      one.running,
+      one.dead ?? '',
+      one.done ?? '',
+      rate ?? '',
+      served,
+    ],
+    note: notes.length > 0 ? notes : undefined,
+    actions: [pauseAction(place, one)],
+  }
+}
+
+function deadActions({ name: at }: Place, queue: string): readonly ViewAction[] {
+  const common = { given: { at, queue }, about: queue }
+  return [
+    { ...common, name: 'retry-dead', label: 'Retry all dead jobs', confirm: 'Run them all again' },
+    {
+      ...common,
+      name: 'delete-dead',
+      label: 'Delete all dead jobs',
+      confirm: 'Delete them for good',
+    },
+  ]
+}
+
+/** There are none while nothing waits and nothing gets done. */
+function charts(samples: readonly Sample[], queues: readonly ShownQueue[]): readonly ViewBlock[] {
+  const sums = (key: 'waiting' | 'rate'): number[] =>
+    samples.map((sample) =>
+      queues.reduce((sum, { queue }) => sum + (sample.queues.get(queue)?.[key] ?? 0), 0),
+    )
+  const [waiting, rate] = [sums('waiting'), sums('rate')]
+  if (![...waiting, ...rate].some(Boolean)) return []
+  const x = samples.length < 2 ? [] : samples.map(({ atMs }) => Math.round(atMs))
+  const common = {
+    kind: 'chart',
+    axis: 'time',
+    x,
+    isHalf: true,
+    empty: 'The line begins in a moment.',
+  } as const
+  return [
+    { ...common, id: 'backlog', title: 'Backlog', series: [{ name: 'waiting jobs', y: waiting }] },
+    { ...common, id: 'rate', title: 'Rate', series: [{ name: 'done a second', y: rate }] },
+  ]
+}
+
+async function listBlock(
+  place: Place,
+  queues: readonly ShownQueue[],
+  { query, nameOf }: Look,
+): Promise<ViewBlock> {
+  const { before, ...filter } = query
+  const { jobs, says = 'No job fits.' } = await listed(place, query)
+  const pages: ViewLink[] = [
+    ...(before ? [{ label: 'Newest', to: { query: filter } }] : []),
+    ...(jobs.length > jobsMax
+      ? [{ label: 'Older', to: { query: { ...filter, before: jobs[jobsMax - 1]?.id } } }]
+      : []),
+  ]
+  return {
+    kind: 'table',
+    id: 'jobs',
+    title: 'Newest jobs',
+    filters: [
+      {
+        key: 'queue',
+        label: 'Queue',
+        ...(queues.length <= choicesMax && { choices: queues.map(({ queue }) => queue) }),
+      },
+      { key: 'state', label: 'State', choices: jobStates },
+      { key: 'id', label: 'Whole id' },
+    ],
+    columns: ['Job', 'Queue', 'State', 'Why', 'Worker', 'Submitted'],
+    rows: jobs.slice(0, jobsMax).map((job) => ({
+      key: job.id,
+      cells: [
+        jobLink(place, job.id),
+        job.queue,
+        stateBadge(job),
+        reasonOf(job),
+        job.worker ? nameOf(job.worker) : '',
+        { atMs: job.createdMs },
+      ],
+    })),
+    empty: says,
+    pages,
+  }
+}
+
+async function listed(
+  place: Place,
+  { queue, state, before, id }: Look['query'],
+): Promise<{ jobs: readonly JobStatus[]; says?: string }> {
+  try {
+    if (id) return { jobs: [await place.status(id)] }
+    const filter = {
+      queue: queue || undefined,
+      state: (state || undefined) as JobState | undefined,
+    }
+    return {
+      jobs: await place.list({ ...filter, before: before || undefined, limit: jobsMax + 1 }),
+    }
+  } catch (error) {
+    if (hasCode(error, 'JOB_UNKNOWN') || hasCode(error, 'JOB_INPUT') || hasCode(error, 'JOB_FULL'))
+      return { jobs: [], says: error.message }
+    throw error
+  }
+}
