@@ -20,7 +20,6 @@ export async function bundlePage(): Promise<BuiltPage> {
     cwd: folder,
     platform: 'browser',
     resolve: { conditionNames: ['@myelin/source', 'browser', 'import'] },
-    transform: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   })
   const [script] = (await build.generate({ minify: true })).output
   const sheets = [

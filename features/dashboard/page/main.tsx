@@ -5,7 +5,7 @@ import { options, render } from 'preact'
 import { currentAddress } from './address.ts'
 import { enter, type News, readNews, SignedOut } from './agent.ts'
 import { App, shellParts, wantedFor } from './app.tsx'
-import { notify } from './assistants/notices.tsx'
+import { notify } from './notices.tsx'
 import { changed, connectionIs, drawWith, needCount, state, take } from './store.ts'
 
 const retryMs = 1000
@@ -45,7 +45,7 @@ function draw(): void {
 
 function hear(news: News): void {
   take(news)
-  if (news.askers !== undefined) notify(news.askers)
+  notify(news)
   const { machine, self } = state.news
   const count = needCount()
   document.title = `${count === 0 ? '' : `(${count}) `}${machine || self?.name || ''} · Myelin`

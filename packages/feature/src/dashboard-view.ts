@@ -18,6 +18,7 @@ export type Phrase =
       readonly isCode?: true
       readonly tone?: Tone
     }
+  | { readonly count: number; readonly to: ViewAddress }
   | { readonly badge: string; readonly tone: Tone }
   /** Unix time, shown as "5 min ago" or "in 2 h". */
   | { readonly atMs: number }

@@ -27,6 +27,12 @@ function OnePhrase({ phrase }: { readonly phrase: Phrase }): VNode {
   if (phrase === null) return <span>–</span>
   if (typeof phrase === 'string') return <bdi>{phrase}</bdi>
   if (typeof phrase === 'number') return <span class="amount">{numberText(phrase)}</span>
+  if ('count' in phrase)
+    return (
+      <a class="amount" href={hrefOf(view, phrase.to)}>
+        {numberText(phrase.count)}
+      </a>
+    )
   if ('badge' in phrase) return <span class={`badge tone-${phrase.tone}`}>{phrase.badge}</span>
   if ('atMs' in phrase) return <Moment atMs={phrase.atMs} />
   if ('sinceMs' in phrase)

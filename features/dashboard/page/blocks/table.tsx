@@ -13,7 +13,9 @@ interface TableProps {
 export function Table({ columns, rows }: TableProps): VNode {
   const hasActions = rows.some(({ actions }) => actions?.length)
   const classes = columns.map((_, at) =>
-    rows.some(({ cells }) => typeof cells[at] === 'number') ? 'number' : undefined,
+    rows.some(({ cells }) => typeof cells[at] === 'number' || 'count' in Object(cells[at]))
+      ? 'number'
+      : undefined,
   )
   return (
     <table class="list">

@@ -3,19 +3,17 @@
 import type { VNode } from 'preact'
 import { Colleagues } from '../assistants/colleagues.tsx'
 import { Leases } from '../assistants/leases.tsx'
-import { NoticeOffer } from '../assistants/notices.tsx'
 import { Owners } from '../assistants/owners.tsx'
 import { Questions } from '../assistants/questions.tsx'
 import { Threads } from '../assistants/threads.tsx'
 import { state } from '../store.ts'
 
 export function CodingAgents(): VNode {
-  const { assistants, hasAssistants } = state.news
+  const { assistants } = state.news
   return (
     <>
       <header class="head">
         <h1 tabIndex={-1}>Coding agents</h1>
-        {hasAssistants && <NoticeOffer />}
         <p class="summary">{assistants === undefined && 'Loading'}</p>
       </header>
       {assistants !== undefined && (

@@ -10,16 +10,18 @@ import { DeadLetters, Outbox } from './mail.tsx'
 
 const metrics = {
   myelin_peers: ['Sessions', 'open'],
-  myelin_messages: ['Messages', 'a second'],
+  myelin_messages: ['Messages', 'messages a second'],
   myelin_wire_bytes: ['Traffic', 'bytes a second'],
   myelin_mails: ['Stored mail', 'messages'],
-  myelin_security_events: ['Security events', 'a second'],
+  myelin_security_events: ['Security events', 'events a second'],
 } as const
 
 export function Health(): VNode {
   const { checks = [], hasAssistants } = state.news
   const well = checks.filter((line) => line.state === 'ok')
-  const rows = well.map(({ about, says }, at) => ({ key: `${at} ${about}`, cells: [about, says] }))
+  const facts = [...Map.groupBy(well, ({ about }) => about)].map(
+    ([about, lines]) => [about, lines.map(({ says }) => says).join('\n')] as const,
+  )
   return (
     <>
       <header class="head">
@@ -40,16 +42,8 @@ export function Health(): VNode {
         <Troubles />
         <Outbox />
         <DeadLetters />
-        {rows.length > 0 && (
-          <Block
-            block={{
-              kind: 'table',
-              id: 'checks',
-              title: 'Checks that pass',
-              columns: ['Part', 'Report'],
-              rows,
-            }}
-          />
+        {facts.length > 0 && (
+          <Block block={{ kind: 'facts', id: 'checks', title: 'Checks that pass', facts }} />
         )}
         {Object.entries(metrics).map(([metric, [title, unit]]) => (
           <Activity key={metric} metric={metric} title={title} unit={unit} />

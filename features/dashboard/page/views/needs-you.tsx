@@ -3,11 +3,11 @@
 import type { NamedParts } from '@myelin/dashboard'
 import type { VNode } from 'preact'
 import { hrefOf } from '../address.ts'
-import { NoticeOffer } from '../assistants/notices.tsx'
 import { Questions } from '../assistants/questions.tsx'
 import { Panel } from '../blocks/block.tsx'
 import { SuppliedCard } from '../blocks/card.tsx'
 import { ViewName } from '../blocks/phrase.tsx'
+import { NoticeOffer } from '../notices.tsx'
 import { needCount, state } from '../store.ts'
 import { counted, numberText } from '../words.ts'
 import { Troubles } from './health.tsx'
@@ -15,7 +15,7 @@ import { DeadLetters } from './mail.tsx'
 
 export function NeedsYou(): VNode {
   const { news, connection } = state
-  const { needs, checks, viewNeeds, hasAssistants } = news
+  const { needs, checks, viewNeeds } = news
   const count = needCount()
   const isWhole = needs !== undefined && checks !== undefined && viewNeeds !== undefined
   const isFailing = Object.entries(news).some(([name, says]) => name.startsWith('fault:') && says)
@@ -42,7 +42,7 @@ export function NeedsYou(): VNode {
         ))}
         <Troubles />
         <DeadLetters />
-        {hasAssistants && <NoticeOffer />}
+        <NoticeOffer />
       </div>
     </>
   )

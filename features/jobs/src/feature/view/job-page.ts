@@ -88,12 +88,14 @@ export async function jobPage(
           ? `This is its end. For all of it, run: myelin job watch ${job.id}`
           : undefined,
     },
+    failure !== undefined && {
+      kind: 'text',
+      id: 'error',
+      title: job.state === 'dead' ? 'Error' : 'Last error',
+      text: clipped(failure, valueLengthMax),
+    },
     textBlock('Input', input),
     result && textBlock('Result', result),
-    failure !== undefined &&
-      textBlock(job.state === 'dead' ? 'Error' : 'Last error', {
-        value: clipped(failure, valueLengthMax),
-      }),
     {
       kind: 'facts',
       id: 'facts',

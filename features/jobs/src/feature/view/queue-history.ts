@@ -18,7 +18,9 @@ const everyMs = 5000
 const samplesMax = 120
 const windowMs = 60_000
 const windowMsMin = 1000
-const listLengths = [20, 200]
+/** Fewer ends than these do not tell since when a queue is busy. */
+const fewEnds = 20
+const listLengths = [fewEnds, 200]
 
 export class QueueHistory {
   samples: readonly Sample[] = []
@@ -63,7 +65,8 @@ async function listedRate(place: Place, queue: string, nowMs: number): Promise<n
   for (const limit of listLengths) {
     const jobs = await place.list({ queue, state: 'done', limit })
     ends = jobs.flatMap(({ endedMs = 0 }) => (endedMs > nowMs - windowMs ? [endedMs] : []))
-    if (ends.length < limit) return (1000 * ends.length) / windowMs
+    if (ends.length < limit) break
   }
+  if (ends.length < fewEnds) return (1000 * ends.length) / windowMs
   return (1000 * ends.length) / Math.max(windowMsMin, nowMs - Math.min(...ends))
 }

@@ -22,6 +22,7 @@ const queuesMax = 25
 const choicesMax = 100
 const jobsMax = 50
 const workersMax = 3
+const shownStates = ['waiting', 'delayed', 'running', 'dead', 'done'] as const
 
 interface Look extends ViewRequest {
   readonly places: readonly Place[]
@@ -73,7 +74,8 @@ export async function queuesPage({ place, history }: StoreWatch, look: Look): Pr
     ...(query.queue && { parents: [{ label: 'Jobs', to: { query: { at: query.at } } }] }),
     summary: [...counts, ` at ${place.name}.`, ...stores],
     actions: query.queue && total('dead') > 0 ? deadActions(place, query.queue) : [],
-    blocks: [queues, ...charts(history.samples, chosen), list],
+    blocks:
+      query.state || query.id ? [queues, list] : [queues, ...charts(history.samples, chosen), list],
   }
 }
 
@@ -99,16 +101,16 @@ function queueRow(
       : []),
     ...(rateLimit ? [`It has ${rateText(rateLimit)}.`] : []),
   ]
+  const countOf = (state: JobState): Cell => {
+    const count = one[state]
+    return count ? { count, to: { query: { at: place.name, queue, state } } } : (count ?? '')
+  }
   const link = { text: queue, to: { query: { at: place.name, queue } } }
   return {
     key: queue,
     cells: [
       isPaused ? [link, ' ', { badge: 'paused', tone: 'warning' }] : link,
-      waiting,
-      one.delayed ?? '',
-      one.running,
-      one.dead ?? '',
-      one.done ?? '',
+      ...shownStates.map(countOf),
       rate ?? '',
       served,
     ],
