@@ -204,16 +204,20 @@ export class PrivateRounds implements RoundTrainer {
   }
 
   async #ask(worker: AgentId, { step, body, take }: SumQuestion): Promise<boolean> {
-    const { agent, signal, tell } = this.#parts
+    const { agent, signal, tell, onTurn } = this.#parts
     const action = aggregationActions[step]
     const drop = (reason: string) => tell({ kind: 'member-dropped', worker, step, reason })
+    onTurn?.({ worker, is: step === 'task' ? 'training' : 'summing' })
     try {
       const timeoutMs = step === 'task' ? deadlineMs('digits', this.#tookMs) : stepMs
       const options = { signal, timeoutMs }
       const answer = await agent.request(worker, 'coordination', { action, body }, options)
       const { action: answered, body: given } = answer.payload as Coordination
       const taken = answered === action ? take(given) : err('answer')
-      if (taken.ok) return true
+      if (taken.ok) {
+        onTurn?.({ worker, is: 'done' })
+        return true
+      }
       this.#parts.roster.rejected += 1
       drop(taken.fault)
     } catch (error) {

@@ -4,7 +4,7 @@ import type { Clock, Result } from '@myelin/base'
 import type { Agent, Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { TaskAssignment } from '@myelin/wire'
-import type { SentUpdate, SwarmEvent } from '../rounds/events.ts'
+import type { OnTurn, SentUpdate, SwarmEvent } from '../rounds/events.ts'
 import type { Roster } from '../rounds/roster.ts'
 import type { SwarmPlan } from './plan.ts'
 
@@ -17,6 +17,7 @@ export interface RoundParts {
   readonly plan: SwarmPlan
   readonly signal: AbortSignal
   readonly tell: (event: SwarmEvent) => void
+  readonly onTurn?: OnTurn
   /** Pays for training round `round`, from 0, once more. Resolves to false if the privacy budget is too small. */
   readonly payRepeat: (round: number) => Promise<boolean>
 }

@@ -23,7 +23,7 @@ import { receiptAction, receiptMessage } from '../receipts/receipt-checker.ts'
 import { issueReceipts } from '../receipts/round-receipt.ts'
 import { demandDigitDefences } from '../rounds/defences.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
-import type { RoundResult, SwarmEvent } from '../rounds/events.ts'
+import type { OnTurn, RoundResult, SwarmEvent } from '../rounds/events.ts'
 import { dismissWorkers } from '../rounds/farewell.ts'
 import { gather } from '../rounds/gather.ts'
 import { Roster } from '../rounds/roster.ts'
@@ -62,6 +62,8 @@ export interface SwarmCoordinatorOptions {
   readonly epsilonBefore?: number | undefined
   /** Called for each event of the training. */
   readonly onEvent?: (event: SwarmEvent) => void
+  /** @internal */
+  readonly onTurn?: OnTurn
   /**
    * Called before each round of a training with a privacy budget, and before a round or a task is repeated. The work
    * begins when the result is there, and the training fails if it rejects.
@@ -102,6 +104,7 @@ const coordinatorRules: OptionRules<SwarmCoordinatorOptions> = {
   gatherMs: is.number,
   epsilonBefore: guarantee(is.number),
   onEvent: is.callback,
+  onTurn: is.callback,
   onBudget: is.callback,
   onNetwork: is.callback,
 }
@@ -140,7 +143,7 @@ class SwarmTraining implements RoundTask<Report>, Disposable {
 
   constructor(options: SwarmCoordinatorOptions) {
     this.#options = options
-    const { agent, clock, logger, plan, random } = options
+    const { agent, clock, logger, plan, random, onTurn } = options
     const signal = AbortSignal.any([options.signal, this.#failure.signal])
     this.#network = firstNetwork(plan)
     this.#test = fitInputs(options.test, plan.shape)
@@ -163,7 +166,7 @@ class SwarmTraining implements RoundTask<Report>, Disposable {
     )
     const payRepeat = (round: number) => this.#payRepeat(round + 1)
     const coordinator = this.#coordinator
-    const parts = { agent, coordinator, roster, clock, plan, signal, tell, payRepeat }
+    const parts = { agent, coordinator, roster, clock, plan, signal, tell, payRepeat, onTurn }
     if (plan.isPrivate === true && random) this.#trainer = new PrivateRounds({ ...parts, random })
     else this.#trainer = this.#resources.use(new TaskRounds({ ...parts, random }))
     this.#resources.use(

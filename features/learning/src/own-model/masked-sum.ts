@@ -13,6 +13,7 @@ import {
   workerMetricsMax,
 } from '../limits.ts'
 import { returnMs } from '../rounds/deadline.ts'
+import { type OnTurn, turnEnd } from '../rounds/events.ts'
 import { aggregationOf, collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
 import { aggregationActions } from '../secure-aggregation/messages.ts'
 import { AnswerTimer } from './answer-timer.ts'
@@ -44,6 +45,7 @@ export interface MaskedSumParts {
   readonly deadlineMs: number | undefined
   /** What a worker has sent in a stream. */
   readonly takeUpload: (worker: AgentId) => ArrivingFile | undefined
+  readonly onTurn?: OnTurn
 }
 
 interface Asked {
@@ -166,6 +168,7 @@ export class MaskedSum {
       timer.cancel()
       this.#asked.delete(worker)
       this.#pieces.forget(worker)
+      this.#parts.onTurn?.(turnEnd(worker, reason))
       if (reason === undefined) coordinator.report(worker, taskId)
       else coordinator.giveUp(taskId)
       if (reason === undefined && step === 'task') this.#summed.add(worker)

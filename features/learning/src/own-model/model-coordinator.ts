@@ -7,7 +7,7 @@ import { checkOptions, demand, LearningError } from '../errors.ts'
 import { aggregationMembersMin } from '../limits.ts'
 import { returnMs } from '../rounds/deadline.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
-import type { TaskParameters } from '../rounds/events.ts'
+import type { OnTurn, TaskParameters } from '../rounds/events.ts'
 import { dismissWorkers } from '../rounds/farewell.ts'
 import { gather } from '../rounds/gather.ts'
 import { TaskAccount } from '../task-account.ts'
@@ -53,6 +53,7 @@ export async function runModelCoordinator(options: ModelCoordinatorOptions): Pro
 export interface TrainingOptions extends Omit<ModelCoordinatorOptions, 'model'> {
   /** Ends the training for good when it aborts. Only the checkpoint then has the weights of the last finished round. */
   readonly end?: AbortSignal
+  readonly onTurn?: OnTurn
 }
 type Outcome = Omit<ModelOutcome, 'model'> & { readonly tensors: Tensors }
 

@@ -6,6 +6,7 @@ import type { Coordinator } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { modelDeadlineMsMax } from '../limits.ts'
 import { deadlineMs, returnMs } from '../rounds/deadline.ts'
+import { type OnTurn, turnEnd } from '../rounds/events.ts'
 import type { Member, Roster } from '../rounds/roster.ts'
 import type { WholeTask } from './hiding.ts'
 
@@ -32,6 +33,7 @@ export interface ModelStepParts {
   /** How long to wait at least for a lost worker that the quorum needs. */
   readonly gatherMs: number
   readonly onSilence: (worker: AgentId, seconds: number) => void
+  readonly onTurn?: OnTurn
 }
 
 interface Turn {
@@ -121,6 +123,7 @@ export class ModelStep {
     const turn = this.#turns.get(worker)
     if (turn === undefined || turn.isOver) return
     turn.isOver = true
+    this.#parts.onTurn?.(turnEnd(worker, reason))
     if (reason === undefined) {
       this.counted.add(worker)
       this.#timesMs.push(this.#noteTime(turn))

@@ -5,7 +5,7 @@ import { Coordinator, type CoordinatorEvent, type Received } from '@myelin/fabri
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, StatusUpdate } from '@myelin/wire'
 import { taskStartsMax } from '../limits.ts'
-import type { TaskParameters } from '../rounds/events.ts'
+import type { OnTurn, TaskParameters } from '../rounds/events.ts'
 import { Roster, updateAnswer } from '../rounds/roster.ts'
 import type { GlobalModel } from './global-model.ts'
 import { digestOf, hidingActions, parametersOf } from './hiding.ts'
@@ -24,6 +24,7 @@ const detailLengthMax = 200
 type WorkersOptions = Omit<ModelCoordinatorOptions, 'model'> & {
   readonly gatherMs: number
   readonly onEvent: (event: ModelEvent) => void
+  readonly onTurn?: OnTurn
 }
 
 /** What the tasks of both steps of a round have. */
@@ -86,7 +87,7 @@ export class ModelWorkers implements AsyncDisposable {
   /** Lets each worker train the model or measure it, according to what takes the results. */
   async step({ round, model, values }: RoundInput, results: Results): Promise<ModelStep> {
     const { coordinator, roster } = this
-    const { clock, signal, gatherMs, plan, onEvent } = this.#options
+    const { clock, signal, gatherMs, plan, onEvent, onTurn } = this.#options
     const { compression, quorum = 1, deadlineMs } = plan
     const kind = kindOf(results)
     const parameters = { ...parametersOf(plan), ...values, ...(compression && { compression }) }
@@ -100,6 +101,7 @@ export class ModelWorkers implements AsyncDisposable {
       quorum: kind === 'train' ? quorum : 1,
       task: { kind, round, parameters, body: model.file },
       weightsFor: (worker) => weightsFor(this.#metadataOf(worker), model),
+      onTurn,
       onSilence: (worker, seconds) => onEvent({ kind: 'worker-silent', worker, seconds }),
     })
     this.#starts = new TaskStarts()
@@ -131,7 +133,7 @@ export class ModelWorkers implements AsyncDisposable {
     names: readonly string[] = [],
   ): Promise<Result<Uint32Array, string>> {
     const { coordinator } = this
-    const { clock, signal, random, gatherMs, plan } = this.#options
+    const { clock, signal, random, gatherMs, plan, onTurn } = this.#options
     const digest = digestOf(step.task, await model.hashed({ clock, signal }))
     this.#sum = new MaskedSum({
       coordinator,
@@ -146,6 +148,7 @@ export class ModelWorkers implements AsyncDisposable {
       random: random!,
       round: step.task.round,
       digest,
+      onTurn,
       takeUpload: (worker) => this.#transfers.take(worker),
     })
     try {

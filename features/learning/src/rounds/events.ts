@@ -49,6 +49,23 @@ export type SwarmEvent =
   /** The training ends here, since another round would exceed its privacy budget. */
   | { readonly kind: 'budget-spent'; readonly round: number; readonly epsilon: number }
 
+/**
+ * Where the work of one worker begins or ends, if no event says so. It is kept apart from the events, which programs
+ * read.
+ */
+export interface Turn {
+  readonly worker: AgentId
+  readonly is: 'training' | 'computing' | 'summing' | 'done' | 'no result' | 'left out' | 'absent'
+  readonly reason?: string | undefined
+}
+
+export type OnTurn = ((turn: Turn) => void) | undefined
+
+/** The end of a task. With a reason, it has no result. */
+export function turnEnd(worker: AgentId, reason?: string): Turn {
+  return { worker, is: reason === undefined ? 'done' : 'no result', reason }
+}
+
 /** What the worker reports to `onEvent`. */
 export type WorkerEvent =
   | { readonly kind: 'task-started'; readonly taskId: string }

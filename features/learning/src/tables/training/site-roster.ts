@@ -9,6 +9,7 @@ import type { Coordination } from '@myelin/wire'
 import { LearningError } from '../../errors.ts'
 import type { ModelEvent } from '../../own-model/model-events.ts'
 import { liarsAmong } from '../../rounds/average.ts'
+import { type OnTurn, turnEnd } from '../../rounds/events.ts'
 import { gather } from '../../rounds/gather.ts'
 import { type Member, Roster } from '../../rounds/roster.ts'
 import { aggregationOf, collectSum } from '../../secure-aggregation/collect-sum.ts'
@@ -38,6 +39,7 @@ export interface RosterParts {
   /** How long a site may be away, or work without progress. */
   readonly patienceMs: number
   readonly tell: (event: ModelEvent) => void
+  readonly onTurn?: OnTurn
 }
 
 export interface KnownSite extends Member {
@@ -107,6 +109,7 @@ export class SiteRoster implements Disposable {
     if (this.sites.length <= this.#sitesMin) throw errorOf(`${nameOf(site)} ${reason}`)
     site.absence = { kind: 'stopped', reason }
     this.#roster.refuse(site.agent, reason)
+    this.#parts.onTurn?.({ worker: site.agent, is: 'left out', reason })
     this.#parts.onNote(`${nameOf(site)} is left out: it ${reason}`)
   }
 
@@ -297,7 +300,7 @@ export class SiteRoster implements Disposable {
     body: Uint8Array,
     graceMs = () => Infinity,
   ): Promise<Uint8Array | undefined> {
-    const { agent, clock, patienceMs } = this.#parts
+    const { agent, clock, patienceMs, onTurn } = this.#parts
     const askedMs = clock.monotonicMs()
     const stop = new AbortController()
     const abort = () => stop.abort(new Error('it makes no progress'))
@@ -309,11 +312,15 @@ export class SiteRoster implements Disposable {
     let timer = clock.setTimer(1_000, look)
     this.#signal.throwIfAborted()
     this.#signal.addEventListener('abort', abort)
+    onTurn?.({ worker: site.agent, is: 'computing' })
     try {
       const options = { signal: stop.signal, timeoutMs: requestMsMax }
       const answer = await agent.request(site.agent, 'coordination', { action, body }, options)
       const given = (answer.payload as Partial<Coordination> | undefined)?.body
-      if (given instanceof Uint8Array) return given
+      if (given instanceof Uint8Array) {
+        onTurn?.(turnEnd(site.agent))
+        return given
+      }
       this.#trouble = `${nameOf(site)} answers with something else`
     } catch (error) {
       this.#signal.throwIfAborted()
@@ -324,6 +331,7 @@ export class SiteRoster implements Disposable {
       timer.cancel()
       this.#signal.removeEventListener('abort', abort)
     }
+    onTurn?.(turnEnd(site.agent, 'gave no answer'))
     return undefined
   }
 }

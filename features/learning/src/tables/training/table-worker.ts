@@ -65,6 +65,8 @@ export interface TableWorkerOptions
   readonly patienceMs: number
   /** Called each second while the table is read. */
   readonly onReading?: ((share: number) => void) | undefined
+  /** Called when it begins to answer a question, and when it has. */
+  readonly onBusy?: ((isBusy: boolean) => void) | undefined
 }
 
 export interface SiteOutcome {
@@ -212,7 +214,10 @@ class TableWorker implements Disposable {
   async #take({ from, payload: { action, body } }: Received<Coordination>): Promise<Coordination> {
     if (from !== this.#options.coordinator) throw new Refusal('this site has another coordinator')
     if (action === actions.end) return { action, body: this.#end(body) }
-    const answer = this.#turn.then(() => this.#answer(action, body, from))
+    const answer = this.#turn.then(() => {
+      this.#options.onBusy?.(true)
+      return this.#answer(action, body, from).finally(() => this.#options.onBusy?.(false))
+    })
     this.#turn = answer.catch(() => {})
     try {
       return { action, body: await answer }
