@@ -60,6 +60,8 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       (await import('@myelin/node')).keepHeapRoomy(memoryBytesMax),
     shareProgress: async (topics, status) =>
       await (await import('@myelin/node')).shareProgress(topics, status),
+    serveDashboard: async (home) =>
+      await (await import('./agent/dashboard-agent.ts')).serveDashboard(home),
     stderrLogger: async () => {
       const { createLogger, streamSink } = await import('@myelin/node')
       return createLogger({ level: 'warn', format: 'pretty', sink: streamSink(process.stderr) })

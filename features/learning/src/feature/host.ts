@@ -15,6 +15,8 @@ export interface TrainingHost extends CommandHost {
   stderrLogger(): Promise<Logger>
   /** Lets garbage take a part of the memory below this limit, so that large transfers cause fewer full collections. */
   keepHeapRoomy(memoryBytesMax: number): Promise<Disposable>
+  /** Runs an agent in this folder that has no peers, and only serves its dashboard. */
+  serveDashboard(home: string): Promise<AsyncDisposable & { link(): Promise<string> }>
   /** Tells the dashboards of the mesh. Never rejects. */
   shareProgress(topics: AgentTopics, status: StatusUpdate): Promise<void>
 }

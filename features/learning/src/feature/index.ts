@@ -2,8 +2,10 @@
 
 import type { Feature } from '@myelin/feature'
 import type { laterAccountsKey } from '../privacy/account-file.ts'
+import type { TrainingMethods } from './dashboard/control.ts'
+import type { RunningTraining } from './dashboard/shown-trainings.ts'
 import type { TrainingHost } from './host.ts'
-import type { trainingFiles, workersFolder } from './names.ts'
+import type { progressFile, trainingFiles, workersFolder } from './names.ts'
 
 /** Only its type is imported, because every agent loads this declaration. */
 const files: typeof trainingFiles = [
@@ -16,16 +18,18 @@ const files: typeof trainingFiles = [
   'report.json',
 ]
 const workers: typeof workersFolder = 'own-workers'
+const progress: typeof progressFile = 'myelin-training.json'
 const later: typeof laterAccountsKey = 'later-accounts.json'
 const accounts = ['privacy-account.json', 'prediction-account.json', 'swarm-account-*.json']
 
 interface Shape {
   readonly commandHost: TrainingHost
+  readonly methods: TrainingMethods
 }
 
-export const training: Feature<object, Record<never, never>, Shape> = {
+export const training: Feature<RunningTraining, Record<never, never>, Shape> = {
   name: 'training',
-  stores: [...files, workers, ...accounts, later].map((path) => ({
+  stores: [...files, workers, progress, ...accounts, later].map((path) => ({
     path,
     holdsHomes: path === workers,
     opensFeature: path.endsWith('.json') && path !== later,
@@ -36,6 +40,11 @@ export const training: Feature<object, Record<never, never>, Shape> = {
   })),
   restore: async (restoring) => (await import('./training-folder.ts')).restoreTraining(restoring),
   open: async ({ home }) => (await import('./training-folder.ts')).trainingDuties(home.path),
+  control: async () => (await import('./dashboard/control.ts')).trainingControl,
+  dashboard: {
+    title: 'Trainings',
+    view: async ({ shown }) => (await import('./dashboard/trainings-view.ts')).trainingsView(shown),
+  },
   commandGroups: { learn: 'Federated learning: train on data that stays where it is' },
   commands: {
     'learn start': async () => (await import('./commands/learn/start.ts')).learnStart,

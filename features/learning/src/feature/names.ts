@@ -7,6 +7,9 @@ export const accountPattern: RegExp =
 /** The homes of the workers that `learn start` runs. Version 0.1 had them beside the record. */
 export const workersFolder = 'own-workers'
 
+/** What the dashboard shows of a worker, or of a coordinator that has no `training.json`. */
+export const progressFile = 'myelin-training.json'
+
 export const trainingFiles = [
   'training.json',
   'swarm.checkpoint',

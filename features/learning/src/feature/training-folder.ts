@@ -10,8 +10,9 @@ import type { AllDuties, HealthLine, Restoring } from '@myelin/feature'
 import { lockBeside } from '@myelin/storage'
 import { readFields, saveAccount } from '../privacy/account-file.ts'
 import { awaitsStatement, markLaterAccounts, markRestored } from '../privacy/restored-account.ts'
+import { type RunningTraining, ShownTrainings } from './dashboard/shown-trainings.ts'
 import { readRecordIfAny, stateOf } from './learn/training-record.ts'
-import { accountPattern, trainingFiles, workersFolder } from './names.ts'
+import { accountPattern, progressFile, trainingFiles, workersFolder } from './names.ts'
 
 /** Two processes would each spend the whole budget, and overwrite each other's rounds. */
 export function lockTraining(home: string | undefined): Disposable | undefined {
@@ -55,7 +56,8 @@ export async function deleteTraining(
   const inOrder = found.toSorted(
     (a, b) => Number(a === 'training.json') - Number(b === 'training.json'),
   )
-  for (const name of inOrder) await rm(join(home, name), { recursive: true, force: true })
+  for (const name of [progressFile, ...inOrder])
+    await rm(join(home, name), { recursive: true, force: true })
   return found
 }
 
@@ -99,8 +101,9 @@ async function takeAccounts(original: string, folder: string): Promise<readonly 
 }
 
 /** Workers are let in by the trust store alone, so a removed one has no part left. */
-export function trainingDuties(home: string | undefined): AllDuties {
+export function trainingDuties(home: string | undefined): RunningTraining & AllDuties {
   return {
+    shown: new ShownTrainings(home),
     health: () => (home === undefined ? [] : trainingLines(home)),
     forgetPeer: async () => ({ remaining: [], unchecked: [] }),
     end: () => home && deleteTraining(home),

@@ -43,6 +43,11 @@ export const swarm = define({
       value: 'FILE',
       describes: 'File for the report of a training on a table, as a web page.',
     },
+    dashboard: {
+      kind: 'flag',
+      describes:
+        'Show the training live in your browser. The command then goes on after the result, until you press Ctrl-C.',
+    },
     transport: {
       kind: 'text',
       value: 'NAME',
@@ -76,6 +81,7 @@ export const swarm = define({
   },
   examples: [
     'myelin swarm',
+    'myelin swarm --dashboard',
     'myelin swarm --data table.csv --target price --save model.safetensors',
     'myelin swarm --agents 3 --transport ipc --kill-worker',
     'myelin swarm --private --kill-worker',
@@ -90,12 +96,16 @@ export const swarm = define({
       throw usageError(
         '--gpu computes only the proofs of --two-servers; add that option or leave out --gpu',
       )
+    await using live = options.dashboard
+      ? new (await import('../dashboard/live-dashboard.ts')).LiveDashboard(host, output, options)
+      : undefined
     if (isOnTables(options)) {
       const other = digitsOnly.find((name) => options[name])
       if (other !== undefined)
         throw usageError(`--${other} does not work with tables; leave it out`)
       const { swarmOnTable } = await import('../tables/swarm-tables.ts')
-      await swarmOnTable(options, { host, output, signal })
+      await swarmOnTable(options, { host, output, signal }, live?.record)
+      await live?.stay(signal)
       return 0
     }
     if (options.report !== undefined) throw usageError('--report needs a table and --target')
@@ -121,6 +131,7 @@ export const swarm = define({
       import('../swarm/supervisor.ts'),
       import('../swarm/view.ts'),
     ])
+    const folder = await live?.open({ rounds: plan.rounds, wanted: plan.workers })
     const startedMs = performance.now()
     const isTerminal = process.stderr.isTTY === true && !output.isJson
     const supervised = superviseSwarm({
@@ -128,7 +139,7 @@ export const swarm = define({
       rounds: plan.rounds,
       transport,
       discovery,
-      trainingWords: trainingWords(training),
+      trainingWords: [...trainingWords(training), ...(folder ? ['--record', folder] : [])],
       data,
       isPrivate: options.private,
       hasSecondServer: options['two-servers'],
@@ -150,6 +161,8 @@ export const swarm = define({
       save,
     })
     output.result(document, () => tableOf(document))
+    await live?.finish(report.outcome)
+    await live?.stay(signal)
     return 0
   },
 })

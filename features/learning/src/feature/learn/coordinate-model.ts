@@ -8,14 +8,15 @@ import { CliError, tellingStop } from '@myelin/command'
 import { modelWeightsMax } from '../../limits.ts'
 import type { CheckpointStore } from '../../own-model/model-checkpoint.ts'
 import type { ModelPlan } from '../../own-model/model-events.ts'
+import type { OnTurn } from '../../rounds/events.ts'
 import type { TrainingHost } from '../host.ts'
 import {
   type CoordinatorOptions,
   openCoordinator,
   whatStays,
 } from '../swarm/coordinate-training.ts'
+import type { TrainingLine } from '../swarm/events.ts'
 import type { Steered } from './steering.ts'
-import type { TrainingLine } from './training-record.ts'
 
 const firstName = 'first.safetensors'
 /** Garbage takes a quarter of this. */
@@ -31,13 +32,14 @@ export interface ModelTrainingOptions extends CoordinatorOptions {
 interface ModelTrainingParts {
   readonly host: TrainingHost
   readonly say: (line: TrainingLine) => void
+  readonly onTurn: OnTurn
   readonly note: (text: string) => void
   readonly signal: AbortSignal
 }
 
 export async function coordinateModel(
   options: ModelTrainingOptions,
-  { host, say, note, signal }: ModelTrainingParts,
+  { host, say, onTurn, note, signal }: ModelTrainingParts,
 ): Promise<void> {
   const [
     { fileStore, garbageCollector, systemClock, systemRandom, writeFileAtomic },
@@ -71,6 +73,7 @@ export async function coordinateModel(
       logger: await host.stderrLogger(),
       store,
       folder: home,
+      onTurn,
       onEvent: (swarm) => say({ event: 'swarm', swarm }),
     },
     model,

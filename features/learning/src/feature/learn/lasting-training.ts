@@ -4,36 +4,28 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
-import { processStart } from '@myelin/base/system'
 import { liveBlock, type Output, printable, usageError } from '@myelin/command'
 import type { TableReport } from '../../tables/table-report.ts'
 import type { TrainingHost } from '../host.ts'
 import { workersFolder } from '../names.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { coordinateTraining, trainingOf } from '../swarm/coordinate-training.ts'
+import type { TrainingLine } from '../swarm/events.ts'
 import type { TableTrainingParts } from '../tables/coordinate-tables.ts'
 import { isOnTables, readingWords, tablePlanOf } from '../tables/table-plan.ts'
 import { coordinateModel } from './coordinate-model.ts'
 import { isOwnModel, type LearnOptionValues, modelPlanOf, trainingValues } from './learn-options.ts'
 import { withModelPrivacy } from './model-privacy.ts'
+import { Recorder } from './recorder.ts'
 import { gapNotes } from './round-gaps.ts'
 import { type ProgramLink, type Steering, steer } from './steering.ts'
-import {
-  enter,
-  heartbeatMs,
-  recoverResults,
-  type TrainingLine,
-  type TrainingRecord,
-  trainingHome,
-  writeRecord,
-} from './training-record.ts'
+import { newRecord, recoverResults, type TrainingRecord, trainingHome } from './training-record.ts'
 import { mainMetric, shownMetric, trainingLines } from './training-view.ts'
 
 export const networkName = 'network.safetensors'
 
 /** People need some time to start workers on other machines. */
 const gatherMs = 60_000
-const writeMsMin = 500
 const graceMs = 3_000
 
 export interface LastingTrainingOptions {
@@ -63,10 +55,8 @@ export class LastingTraining {
   readonly #tokens: number
   readonly #workers: Child[] = []
   readonly #block: ReturnType<typeof liveBlock> | undefined
-  #hasBegun = false
+  readonly #recorder: Recorder
   #seenTokens = 0
-  #writtenMs = 0
-  #writing: Promise<void> = Promise.resolve()
 
   /** Checks the options before anything is written. */
   static async open(options: LastingTrainingOptions): Promise<LastingTraining> {
@@ -84,24 +74,11 @@ export class LastingTraining {
       throw usageError('--data makes this machine a site; leave out --here')
     if (tables && given.data !== undefined)
       await (await import('../tables/site-table.ts')).openSiteTable(given.data, given)
-    const now = Date.now()
-    const listen = options.listen.length > 0 ? options.listen : (before?.listen ?? [])
     const record: TrainingRecord = {
-      version: 1,
-      processId: process.pid,
-      processStart: processStart(),
-      state: 'waiting',
-      updatedMs: now,
-      startedMs: before?.startedMs ?? now,
-      listen,
-      options: given,
+      ...newRecord({ options: given, rounds: plan.rounds, wanted: plan.workers }, before),
+      listen: options.listen.length > 0 ? options.listen : (before?.listen ?? []),
       ...(options.steering && { steering: options.steering }),
-      rounds: plan.rounds,
-      wanted: plan.workers,
-      results: before?.results ?? [],
-      workers: (before?.workers ?? []).map((worker) => ({ ...worker, state: 'away' })),
       ...(digits && { plan: digits.plan }),
-      ...(before?.epsilon !== undefined && { epsilon: before.epsilon }),
     }
     if (before !== undefined) await recoverResults(home, record)
     const here = options.here ?? (hasModel || (tables && given.data === undefined) ? 0 : 1)
@@ -119,6 +96,7 @@ export class LastingTraining {
   ) {
     this.#options = options
     this.#record = record
+    this.#recorder = new Recorder(record, options.home)
     // A training on tables starts the site of this machine itself.
     this.#here = options.given.target === undefined ? here : 0
     this.#tokens = this.#here + others
@@ -132,9 +110,8 @@ export class LastingTraining {
     const noMesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
     const alone = { standbys: undefined, join: undefined }
     const say = (line: TrainingLine) => this.#hear(line)
-    const parts = { host, say, signal, gatherMs, epsilonBefore: this.#record.epsilon }
-    // biome-ignore lint/style/noRestrictedGlobals: a command runs on the clock of the system.
-    const beat = setInterval(() => this.#save(), heartbeatMs)
+    const { onTurn } = this.#recorder
+    const parts = { host, say, onTurn, signal, gatherMs, epsilonBefore: this.#record.epsilon }
     let report: TableReport | undefined
     try {
       if (given.target !== undefined) report = await this.#runTables(parts)
@@ -153,13 +130,11 @@ export class LastingTraining {
       }
       this.#record.state = 'ended'
     } finally {
-      clearInterval(beat)
       if (this.#record.state !== 'ended') this.#record.state = 'stopped'
       await Promise.all(this.#workers.map((worker) => worker.stop(graceMs)))
       for (const worker of this.#record.workers)
         if (worker.state !== 'sent away') worker.state = 'away'
-      this.#save()
-      await this.#writing
+      await this.#recorder[Symbol.asyncDispose]()
       this.#block?.end()
     }
     const { results, rounds } = this.#record
@@ -203,13 +178,11 @@ export class LastingTraining {
       this.#giveToken(line.token)
       return
     }
-    this.#hasBegun = true
-    const isNews = enter(this.#record, line)
+    this.#recorder.hear(line)
     const { output } = this.#options
     if (output.isJson) output.record(line, () => '')
     else if (this.#block === undefined) this.#tellPlainly(line)
     for (const note of gapNotes(this.#record, line)) this.#note(note)
-    if (isNews || Date.now() - this.#writtenMs > writeMsMin) this.#save()
     this.#draw()
   }
 
@@ -280,17 +253,5 @@ export class LastingTraining {
     // Tokens stand above the picture.
     if (this.#seenTokens < this.#tokens) return
     this.#block?.draw(trainingLines(this.#record, this.#options.home, process.stderr.columns))
-  }
-
-  /** Writes follow each other, and a failure only means an older picture elsewhere. */
-  #save(): void {
-    // A training that could not begin leaves nothing that one could go on with.
-    if (!this.#hasBegun) return
-    this.#writtenMs = Date.now()
-    this.#record.updatedMs = this.#writtenMs
-    const written = structuredClone(this.#record)
-    this.#writing = this.#writing
-      .then(() => writeRecord(this.#options.home, written))
-      .catch(() => {})
   }
 }

@@ -2,7 +2,8 @@
 
 import { printable } from '@myelin/command'
 import type { RoundGaps } from '../../own-model/model-events.ts'
-import type { TrainingLine, TrainingRecord } from './training-record.ts'
+import type { TrainingLine } from '../swarm/events.ts'
+import type { TrainingRecord } from './training-record.ts'
 
 const reasonLengthMax = 300
 

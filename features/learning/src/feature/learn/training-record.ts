@@ -5,12 +5,13 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { shellWord, utf8Encode } from '@myelin/base'
-import { isProcessRunning, writeFileAtomic } from '@myelin/base/system'
+import { isProcessRunning, processStart, writeFileAtomic } from '@myelin/base/system'
 import { CliError, type OptionSpecs } from '@myelin/command'
 import type { SwarmPlan } from '../../digits/plan.ts'
 import type { ModelEvent, RoundGaps } from '../../own-model/model-events.ts'
 import type { SwarmEvent } from '../../rounds/events.ts'
-import type { CoordinatorLine } from '../swarm/events.ts'
+import type { TrainingLine } from '../swarm/events.ts'
+import { type Activity, resumedActivity } from './activity.ts'
 import type { LearnOptionValues } from './learn-options.ts'
 import type { Steering } from './steering.ts'
 
@@ -24,7 +25,7 @@ export const trainingHomeOption = {
   },
 } as const satisfies OptionSpecs
 
-const recordName = 'training.json'
+export const recordName = 'training.json'
 /** A training that runs writes its record at least so often. */
 export const heartbeatMs = 5_000
 const silentMsMax = 4 * heartbeatMs
@@ -55,6 +56,19 @@ export interface MeasuredRound {
   readonly missing?: RoundGaps
 }
 
+export interface OwnWork {
+  readonly name: string
+  isConnected: boolean
+  isBusy: boolean
+  /** When one of the two last changed. */
+  sinceMs: number
+  /** The tasks or questions since its start, and how many updates a receipt has proved. */
+  done: number
+  confirmed: number
+  /** The last ones, newest first. */
+  tasks: { readonly id: string; readonly verdict: string; readonly tookMs: number }[]
+}
+
 export type TrainingState = 'waiting' | 'training' | 'ended' | 'stopped'
 
 export interface TrainingRecord {
@@ -81,11 +95,15 @@ export interface TrainingRecord {
   results: MeasuredRound[]
   /** How much may be known about one example so far. */
   epsilon?: number
+  /** For the dashboard. Earlier versions wrote none. */
+  activity?: Activity
+  /** Only in the record of a worker, which knows neither the rounds nor the other workers. */
+  site?: OwnWork
 }
 
 /** Throws `CLI_HOME` if there is no training. */
-export async function readRecord(home = trainingHome): Promise<TrainingRecord> {
-  const path = join(home, recordName)
+export async function readRecord(home = trainingHome, name = recordName): Promise<TrainingRecord> {
+  const path = join(home, name)
   if (!existsSync(path)) {
     const mend = 'start one with "myelin learn start", or name its folder with --home'
     throw new CliError('CLI_HOME', `there is no training in ${shellWord(home)}; ${mend}`)
@@ -112,25 +130,44 @@ export async function readRecordIfAny(home: string): Promise<TrainingRecord | un
   return existsSync(join(home, recordName)) ? await readRecord(home) : undefined
 }
 
-export async function writeRecord(home: string, record: TrainingRecord): Promise<void> {
-  await writeFileAtomic(join(home, recordName), utf8Encode(JSON.stringify(record)), 0o600)
+export async function writeRecord(
+  home: string,
+  record: TrainingRecord,
+  name = recordName,
+): Promise<void> {
+  await writeFileAtomic(join(home, name), utf8Encode(JSON.stringify(record)), 0o600)
+}
+
+/** The record of a training that this process begins. */
+export function newRecord(
+  terms: Pick<TrainingRecord, 'options' | 'rounds' | 'wanted'>,
+  before?: TrainingRecord,
+): TrainingRecord {
+  const now = Date.now()
+  return {
+    version: 1,
+    processId: process.pid,
+    processStart: processStart(),
+    state: 'waiting',
+    updatedMs: now,
+    startedMs: before?.startedMs ?? now,
+    listen: [],
+    ...terms,
+    results: before?.results ?? [],
+    workers: (before?.workers ?? []).map((worker) => ({ ...worker, state: 'away' })),
+    ...(before?.epsilon !== undefined && { epsilon: before.epsilon }),
+    activity: resumedActivity(before?.activity, now),
+  }
 }
 
 /** The state as it is now: a process that was killed could not write that it stopped. */
-export function stateOf({
-  state,
-  processId,
-  processStart,
-  updatedMs,
-}: TrainingRecord): TrainingState {
+export function stateOf(record: TrainingRecord): TrainingState {
+  const { state, processId, updatedMs } = record
   if (state === 'ended' || state === 'stopped') return state
-  return Date.now() - updatedMs < silentMsMax && isProcessRunning(processId, processStart)
+  return Date.now() - updatedMs < silentMsMax && isProcessRunning(processId, record.processStart)
     ? state
     : 'stopped'
 }
-
-/** What a coordinator says, also about your own model. */
-export type TrainingLine = CoordinatorLine | { readonly event: 'swarm'; readonly swarm: ModelEvent }
 
 /** Enters what the coordinator says into the record. Returns whether a user should see it at once. */
 export function enter(record: TrainingRecord, line: TrainingLine): boolean {

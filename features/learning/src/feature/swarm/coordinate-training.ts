@@ -4,10 +4,11 @@
 import { tellingStop, usageError } from '@myelin/command'
 import type { AuditRecord } from '@myelin/guard/audit'
 import type { StatusUpdate } from '@myelin/wire'
+import type { SwarmPlan } from '../../digits/plan.ts'
 import type { LeadershipEvent } from '../../digits/replicated-coordinator.ts'
 import type { BudgetEntry } from '../../digits/swarm-budget.ts'
 import type { Network } from '../../network.ts'
-import type { SwarmEvent } from '../../rounds/events.ts'
+import type { OnTurn, SwarmEvent } from '../../rounds/events.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import { joinCoordinators, standbysOf } from './coordinators.ts'
 import { keepingEarlierNoise, type TrainingPlace } from './earlier-noise.ts'
@@ -36,6 +37,9 @@ export interface TrainingCoordinatorOptions extends CoordinatorOptions, Training
 export interface CoordinatorParts {
   readonly host: TrainingHost
   readonly say: (line: CoordinatorLine) => void
+  readonly onTurn?: OnTurn
+  /** Called once this process has the folder for itself, before the first line. */
+  readonly onPlan?: (plan: SwarmPlan) => Promise<void>
   readonly signal: AbortSignal
   /** How long the first round waits for the next worker, until all are there. */
   readonly gatherMs?: number
@@ -46,7 +50,7 @@ export interface CoordinatorParts {
 /** Trains digits to the end of the plan. */
 export async function coordinateTraining(
   options: TrainingCoordinatorOptions,
-  { host, say, signal, gatherMs, epsilonBefore }: CoordinatorParts,
+  { host, say, onTurn, onPlan, signal, gatherMs, epsilonBefore }: CoordinatorParts,
 ): Promise<void> {
   const standbys = standbysOf(options)
   const [system, learning, { publicKeyOf }] = await Promise.all([
@@ -59,6 +63,7 @@ export async function coordinateTraining(
   const logger = await host.stderrLogger()
   const members = plan.workers + (plan.hasSecondServer === true ? 1 : 0)
   using _lock = (await import('../training-folder.ts')).lockTraining(options.home)
+  await onPlan?.(plan)
   await using agent = await openCoordinator(options, { host, members, say })
   const coordinators = await joinCoordinators({
     agent,
@@ -81,6 +86,7 @@ export async function coordinateTraining(
     signal,
     ...(gatherMs !== undefined && { gatherMs }),
     epsilonBefore,
+    onTurn,
     onEvent: (swarm: SwarmEvent | LeadershipEvent) => {
       say({ event: 'swarm', swarm })
       const status = progressOf(swarm, plan.rounds)

@@ -3,6 +3,7 @@
 
 import type { LeadershipEvent } from '../../digits/replicated-coordinator.ts'
 import type { SwarmOutcome } from '../../digits/swarm-coordinator.ts'
+import type { ModelEvent } from '../../own-model/model-events.ts'
 import type { Prio3Choice } from '../../prio3/engines/prio3-gpu.ts'
 import type { RoundResult, SwarmEvent, WorkerEvent } from '../../rounds/events.ts'
 
@@ -28,6 +29,9 @@ export type CoordinatorLine =
       readonly outcome: SwarmOutcome
       readonly roundTripMs: readonly number[]
     }
+
+/** What a coordinator says, also about your own model. */
+export type TrainingLine = CoordinatorLine | { readonly event: 'swarm'; readonly swarm: ModelEvent }
 
 export type WorkerLine =
   | {

@@ -13,6 +13,7 @@ import type { PeerInfo } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { WeightUpdate } from '../../federated.ts'
 import type { Prio3Engine } from '../../prio3/engines/program.ts'
+import type { WorkerEvent } from '../../rounds/events.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import type { WorkerLine } from './events.ts'
 import { swarmMesh, swarmMeshOptions } from './mesh-options.ts'
@@ -94,7 +95,7 @@ export async function workOnTraining(
   const { 'second-server': second } = options
   const secondServer =
     second === undefined ? undefined : agentOf('second-server', parseAgentId(second))
-  await asWorker(options, parts, ({ agent, coordinator, logger, fellows, epsilon }) =>
+  await asWorker(options, parts, ({ agent, coordinator, logger, fellows, epsilon, recorder }) =>
     runSwarmWorker({
       agent,
       coordinator,
@@ -115,9 +116,18 @@ export async function workOnTraining(
       store: options.home === undefined ? undefined : fileStore(options.home),
       tamper: options.reverse ? reversed : undefined,
       backoff: { firstMs: 100, maxMs: 2_000 },
-      onEvent: (work) => parts.say({ event: 'work', work }),
+      onEvent: (work) => {
+        recorder?.hear(work)
+        parts.say({ event: 'work', work })
+      },
     }),
   )
+}
+
+/** Keeps what the worker does for the dashboard of its owner. */
+export interface WorkRecorder extends AsyncDisposable {
+  hear(event: WorkerEvent): void
+  setBusy(isBusy: boolean): void
 }
 
 export interface JoinedWorker {
@@ -127,6 +137,8 @@ export interface JoinedWorker {
   readonly logger: Logger
   readonly fellows: readonly AgentId[] | undefined
   readonly epsilon: number | undefined
+  /** Only with a home. */
+  readonly recorder: WorkRecorder | undefined
 }
 
 /** Starts the agent of a worker, joins its coordinators, and does the work. */
@@ -179,7 +191,16 @@ export async function asWorker<Outcome>(
       'the coordinator does not have the role "coordinator" at this agent; give it that with "myelin trust add AGENT --role coordinator", and check certificates.attestedRoles',
     )
   const known = fellows.length === 0 ? undefined : fellows
-  return await work({ agent, coordinator: inTurn(coordinators), logger, fellows: known, epsilon })
+  await using recorder =
+    options.home === undefined
+      ? undefined
+      : new (await import('../dashboard/site-recorder.ts')).SiteRecorder(
+          options.home,
+          agent,
+          coordinators,
+        )
+  const coordinator = inTurn(coordinators)
+  return await work({ agent, coordinator, logger, fellows: known, epsilon, recorder })
 }
 
 function agentOf(option: 'fellow' | 'second-server', agent: Result<AgentId, string>): AgentId {

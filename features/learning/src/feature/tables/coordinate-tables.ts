@@ -4,7 +4,7 @@ import { type Store, sleep, utf8Encode } from '@myelin/base'
 import { fileStore, memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { CliError, printableReason, tellingStop } from '@myelin/command'
 import { LearningError } from '../../errors.ts'
-import type { ModelEvent } from '../../own-model/model-events.ts'
+import type { OnTurn } from '../../rounds/events.ts'
 import type { SiteReport } from '../../tables/table-report.ts'
 import type { TablePlan } from '../../tables/training/fit-plan.ts'
 import { runTableCoordinator, type TableOutcome } from '../../tables/training/table-coordinator.ts'
@@ -14,7 +14,7 @@ import { withVerdict } from '../../tables/use/report-verdict.ts'
 import type { TrainingHost } from '../host.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { openCoordinator, whatStays } from '../swarm/coordinate-training.ts'
-import type { CoordinatorLine } from '../swarm/events.ts'
+import type { TrainingLine } from '../swarm/events.ts'
 import type { SiteLine } from './join-tables.ts'
 
 export interface TableTrainingOptions {
@@ -31,9 +31,8 @@ export interface TableTrainingOptions {
 
 export interface TableTrainingParts {
   readonly host: TrainingHost
-  readonly say: (
-    line: CoordinatorLine | { readonly event: 'swarm'; readonly swarm: ModelEvent },
-  ) => void
+  readonly say: (line: TrainingLine) => void
+  readonly onTurn?: OnTurn
   readonly note: (text: string) => void
   readonly signal: AbortSignal
 }
@@ -48,7 +47,7 @@ const graceMs = 3_000
 /** The report also has the figures of the sites of this machine, which a private training does not send. */
 export async function coordinateTables(
   { plan, home, listen, own, tokens, waitMs, sitesMin }: TableTrainingOptions,
-  { host, say, note, signal }: TableTrainingParts,
+  { host, say, onTurn, note, signal }: TableTrainingParts,
 ): Promise<TableOutcome> {
   using _lock = (await import('../training-folder.ts')).lockTraining(home)
   const store = home === undefined ? memoryStore() : fileStore(home)
@@ -57,6 +56,10 @@ export async function coordinateTables(
   const mesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
   const coordinator = { ...mesh, home, listen, tokens: String(tokens) }
   await using agent = await openCoordinator(coordinator, { host, members: plan.sites, say })
+  agent.watchPeers((event) => {
+    if (event.kind === 'disconnected' && !agent.peers().some((one) => one.agent === event.agent))
+      onTurn?.({ worker: event.agent, is: 'absent' })
+  })
   const failure = new AbortController()
   const reports: SiteReport[] = []
   const doubts: string[] = []
@@ -105,6 +108,7 @@ export async function coordinateTables(
       store,
       keep,
       sitesMin,
+      onTurn,
       onNote: (text) => note(printableReason(text)),
       clock: systemClock,
       random: systemRandom,

@@ -50,8 +50,8 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
   const name = options.name ?? (basename(data).replace(/\..*$/, '').slice(0, 40) || 'site')
   const note = (text: string) => tellNote(output, `${name}: ${text}`)
   let shownShare = 0
-  const { model, report } = await asWorker({ ...options, name }, parts, (joined) =>
-    runTableWorker({
+  const { model, report } = await asWorker({ ...options, name }, parts, async (joined) => {
+    const outcome = await runTableWorker({
       agent: joined.agent,
       coordinator: joined.coordinator(),
       fellows: joined.fellows,
@@ -65,6 +65,7 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
       isPrivate: options.private,
       epsilon: joined.epsilon,
       onNote: note,
+      onBusy: (isBusy) => joined.recorder?.setBusy(isBusy),
       onDoubt: (place) => tellNote(output, place, { isDoubt: true }),
       signer: { publicKey: publicKeyOf(joined.agent.id), sign: joined.agent.security.sign },
       store: home === undefined ? undefined : fileStore(home),
@@ -73,8 +74,10 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
         if (tenths !== shownShare && tenths < 10) note(`${10 * tenths} % of the table is read`)
         shownShare = tenths
       },
-    }),
-  )
+    })
+    joined.recorder?.hear({ kind: 'training-ended' })
+    return outcome
+  })
   await saveModel(model)
   const own = [
     ...(report?.together ? qualityWarnings(report.together) : []),

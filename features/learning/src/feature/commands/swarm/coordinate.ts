@@ -1,7 +1,8 @@
 // myelin swarm coordinate: runs the coordinator of a training as one process. `myelin swarm` starts it. You can also
 // start it yourself on a machine of its own, so that workers elsewhere join with its tokens.
 
-import { type DefineCommand, defineCommand, type Output } from '@myelin/command'
+import { type DefineCommand, defineCommand } from '@myelin/command'
+import { CoordinatorRecord } from '../../dashboard/coordinator-record.ts'
 import type { TrainingHost } from '../../host.ts'
 import { coordinateTraining } from '../../swarm/coordinate-training.ts'
 import { standbyOptions } from '../../swarm/coordinators.ts'
@@ -34,6 +35,11 @@ export const swarmCoordinate = define({
       value: 'DIR',
       describes: 'Folder for keys, trust and finished rounds (default: in memory).',
     },
+    record: {
+      kind: 'text',
+      value: 'DIR',
+      describes: 'Folder for what "myelin dashboard --home DIR" shows (default: that of --home).',
+    },
     audit: {
       kind: 'flag',
       describes: 'Record in the audit log of --home what each round costs in privacy.',
@@ -51,14 +57,21 @@ export const swarmCoordinate = define({
     'myelin swarm coordinate --agents 3 --standbys 2',
   ],
   run: async ({ host, options, output, signal }) => {
-    await coordinateTraining(options, { host, say: speaker(output), signal: orParentGone(signal) })
+    const folder = options.record ?? options.home
+    await using record = folder === undefined ? undefined : new CoordinatorRecord(folder, options)
+    await coordinateTraining(options, {
+      host,
+      signal: orParentGone(signal),
+      onPlan: async (plan) => await record?.open(plan),
+      onTurn: (turn) => record?.onTurn(turn),
+      say: (line) => {
+        record?.hear(line)
+        output.record(line, () => lineText(line))
+      },
+    })
     return 0
   },
 })
-
-function speaker(output: Output): (line: CoordinatorLine) => void {
-  return (line) => output.record(line, () => lineText(line))
-}
 
 function lineText(line: CoordinatorLine): string {
   switch (line.event) {

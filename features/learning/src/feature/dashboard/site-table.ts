@@ -1,0 +1,71 @@
+// The table of the sites of a training.
+
+import type { Cell, Phrase, Tone, ViewBlock, ViewRow } from '@myelin/feature'
+import type { Doing } from '../learn/activity.ts'
+import { type PagePlace, pageOf } from './paging.ts'
+import type { Site } from './site-pace.ts'
+
+const sitesPerPage = 25
+
+const doings: Record<Doing, readonly [label: string, tone: Tone]> = {
+  training: ['training', 'active'],
+  measuring: ['measuring', 'active'],
+  computing: ['computing', 'active'],
+  summing: ['masking', 'active'],
+  receiving: ['receiving', 'active'],
+  sending: ['sending', 'active'],
+  waiting: ['waiting', 'quiet'],
+  absent: ['absent', 'bad'],
+  'no result': ['no result', 'warning'],
+  'left out': ['left out', 'bad'],
+}
+
+interface Shape extends PagePlace {
+  readonly isLive: boolean
+  readonly isTimed: boolean
+}
+
+export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
+  const { isLive, isTimed } = shape
+  const { items, pages } = pageOf(sites, { ...shape, key: 'sites', size: sitesPerPage })
+  return {
+    id: 'sites',
+    kind: 'table',
+    title: 'Sites',
+    ...pages,
+    columns: [
+      'Site',
+      ...(isLive ? ['Now', 'For'] : []),
+      ...(isTimed ? ['Work in the last rounds'] : []),
+      'Rounds missed',
+    ],
+    rows: items.map((site) => rowOf(site, shape)),
+    empty: 'No site has joined.',
+    note: isTimed
+      ? undefined
+      : 'With a privacy budget, the times of sites are not recorded, because they depend on their data.',
+  }
+}
+
+function rowOf(site: Site, { isLive, isTimed }: Shape): ViewRow {
+  const { agent, name, doing, activity, slow, isAwaited } = site
+  const marks = [...(slow ? ['slow'] : []), ...(isAwaited ? ['the round waits for it'] : [])]
+  const times = (activity?.timesMs ?? []).flatMap((durationMs) => [', ', { durationMs }]).slice(1)
+  const now = doing === undefined ? '' : nowOf(doing, activity?.task?.progress)
+  return {
+    key: agent,
+    cells: [
+      [name, ...marks.flatMap((badge): Phrase[] => [' ', { badge, tone: 'warning' }])],
+      ...(isLive ? [now, activity ? { sinceMs: activity.sinceMs } : ''] : []),
+      ...(isTimed ? [times] : []),
+      activity?.missed ?? '',
+    ],
+    note: activity?.fault?.reason,
+  }
+}
+
+function nowOf(doing: Doing, progress: number | undefined): Cell {
+  const [badge, tone] = doings[doing]
+  const hasProgress = tone === 'active' && progress !== undefined
+  return [{ badge, tone }, ...(hasProgress ? [' ', { progress }] : [])]
+}

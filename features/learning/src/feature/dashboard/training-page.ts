@@ -1,0 +1,125 @@
+// The page of one training: its state, its pace, its charts and its sites.
+
+import { shellWord } from '@myelin/base'
+import type { Cell, Phrase, ViewFact, ViewPage } from '@myelin/feature'
+import { hasBudget } from '../learn/activity.ts'
+import { isOwnModel } from '../learn/learn-options.ts'
+import { stateOf, type TrainingRecord, type TrainingState } from '../learn/training-record.ts'
+import { formatMetric, mainMetric } from '../learn/training-view.ts'
+import { chartsOf } from './charts.ts'
+import type { PagePlace } from './paging.ts'
+import { median, type Site, sitesOf } from './site-pace.ts'
+import { siteTable } from './site-table.ts'
+
+/** The estimate follows the pace of so many rounds. */
+const pacedRounds = 10
+const namedSitesMax = 3
+
+const badges: Record<TrainingState, Phrase> = {
+  waiting: { badge: 'waiting for sites', tone: 'warning' },
+  training: { badge: 'running', tone: 'active' },
+  ended: { badge: 'finished', tone: 'good' },
+  stopped: { badge: 'stopped', tone: 'bad' },
+}
+
+interface Place extends PagePlace {
+  /** Its folder, if `myelin learn start` can go on with it. */
+  readonly home: string | undefined
+}
+
+export function trainingPage(record: TrainingRecord, place: Place): ViewPage {
+  const state = stateOf(record)
+  const isLive = state === 'waiting' || state === 'training'
+  const sites = sitesOf(record, isLive, Date.now())
+  return {
+    title: titleOf(record),
+    summary: state === 'stopped' ? stopSummary(record, place.home) : summaryOf(record, sites),
+    blocks: [
+      { id: 'facts', kind: 'facts', facts: factsOf(record, state) },
+      siteTable(sites, { ...place, isLive, isTimed: !hasBudget(record) }),
+      ...chartsOf(record, place),
+    ],
+  }
+}
+
+export function titleOf({ options, site }: TrainingRecord): string {
+  if (site !== undefined) return `Site ${site.name}`
+  if (options.target !== undefined) return `Training on tables: ${options.target}`
+  return isOwnModel(options.model) ? 'Training of your own model' : 'Training on digits'
+}
+
+export function stateBadge(record: TrainingRecord): Phrase {
+  return badges[stateOf(record)]
+}
+
+export function roundsDone({ results }: TrainingRecord): number {
+  return results.at(-1)?.round ?? 0
+}
+
+function stopSummary(record: TrainingRecord, home: string | undefined): Cell {
+  const stopped = `The coordinator has stopped after ${roundsDone(record)} of ${record.rounds} rounds.`
+  if (home === undefined) return stopped
+  const text = `myelin learn start --home ${shellWord(home)}`
+  return [stopped, ' Go on with ', { text, isCode: true }]
+}
+
+function summaryOf(record: TrainingRecord, sites: readonly Site[]): Cell | undefined {
+  const isOver = record.state === 'ended'
+  if (record.state === 'waiting') {
+    const here = sites.filter(({ doing }) => doing !== 'absent' && doing !== 'left out').length
+    return `${here} of ${record.wanted} sites are here.`
+  }
+  const [slowest, ...others] = sites.filter(({ slow }) => slow !== undefined)
+  if (slowest?.slow !== undefined) {
+    const { ownMs, othersMs } = slowest.slow
+    const names = others.slice(0, namedSitesMax).map(({ name }) => name)
+    const more = others.length > names.length ? ` and ${others.length - names.length} more` : ''
+    return [
+      `${slowest.name} ${isOver ? 'was' : 'is'} the slow site: `,
+      ...(ownMs === undefined
+        ? ['it is still at work']
+        : [{ durationMs: ownMs }, ' of work per round']),
+      `, where the others ${isOver ? 'needed' : 'need'} `,
+      { durationMs: othersMs },
+      others.length > 0 ? `. Also slow: ${names.join(', ')}${more}.` : '.',
+    ]
+  }
+  const awaited = sites.find(({ isAwaited }) => isAwaited)
+  return awaited && `The round waits for ${awaited.name}.`
+}
+
+function factsOf(record: TrainingRecord, state: TrainingState): ViewFact[] {
+  const { rounds, results, epsilon, options, activity } = record
+  const done = roundsDone(record)
+  const metric = mainMetric(record)
+  const value = metric === undefined ? undefined : results.at(-1)?.metrics[metric]
+  const times = (activity?.rounds ?? []).flatMap(({ tookMs }) => tookMs ?? [])
+  const roundMs = median(times.slice(-pacedRounds))
+  const facts: (readonly [string, Cell | undefined])[] = [
+    ['State', badges[state]],
+    ['Rounds done', [`${done} of ${rounds} `, { progress: Math.min(1, done / rounds) }]],
+    [metric ?? '', value === undefined ? undefined : formatMetric(metric ?? '', value)],
+    ['Time per round', roundMs === undefined ? undefined : { durationMs: roundMs }],
+    ['Estimated end', state === 'training' ? endOf(record, roundMs) : undefined],
+    ['Finished', state === 'ended' ? { atMs: record.updatedMs } : undefined],
+    ['Last heard', state === 'stopped' ? { atMs: record.updatedMs } : undefined],
+    ['Started', { atMs: record.startedMs }],
+    ['Privacy spent', privacyOf(epsilon, options.epsilon)],
+    ['Updates', options.private === true ? 'hidden by secure aggregation' : undefined],
+  ]
+  return facts.filter((fact): fact is ViewFact => fact[1] !== undefined)
+}
+
+function endOf(record: TrainingRecord, roundMs: number | undefined): Cell {
+  if (roundMs === undefined) return 'after the first round, there is an estimate'
+  const fromMs = record.activity?.current?.sinceMs ?? record.results.at(-1)?.endedMs ?? 0
+  const atMs = fromMs + (record.rounds - roundsDone(record)) * roundMs
+  const isOverdue = Date.now() - fromMs > 2 * roundMs + 2000 || atMs < Date.now() - 2000
+  return isOverdue ? 'unknown, because this round is overdue' : { atMs }
+}
+
+/** A training on tables tells only at its end what it has spent. */
+function privacyOf(spent: number | undefined, budget: string | undefined): string | undefined {
+  if (spent === undefined) return budget && `at most ε ${budget}`
+  return `ε ${spent.toFixed(2)}${budget === undefined ? '' : ` of ${budget}`}`
+}
