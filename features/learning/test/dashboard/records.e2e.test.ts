@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
-import { eventually } from '@myelin/testkit'
+import { eventually, freePort } from '@myelin/testkit'
 import { chartsOf, factsOf, pageIn, rowsOf } from './pages.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'myelin-records-'))
@@ -64,7 +64,7 @@ test(
   slow,
   async () => {
     assert.equal((await runMyelin(['init'], inFolder)).code, 0)
-    await using agent = startMyelin(['up'], inFolder)
+    await using agent = startMyelin(['up', '--set', `http.port=${await freePort()}`], inFolder)
     const link = (...words: string[]) => runMyelin(['dashboard', '--no-open', ...words], inFolder)
     const terms = '--agents 1 --here 0 --rounds 2 --examples 300'.split(' ')
     await using start = startMyelin(['learn', 'start', ...terms], inFolder)

@@ -123,6 +123,7 @@ test('after a restart, the rounds that are reported again keep their times and c
   const first = { round: 1, updates: 1, metrics: { loss: 1 }, bytes: 0, messages: 0, missing }
   training.tell({ kind: 'model-measured', ...first })
   assert.equal(training.page().summary, '0 of 2 sites are here.')
+  assert.equal(factsOf(training.page()).State, '[waiting for sites]')
   training.round(2, { ann: 3000, bob: 3000 })
   const page = training.page()
   assert.deepEqual(chartsOf(page).get('loss'), { x: [1, 2], y: [1, 0.5] })

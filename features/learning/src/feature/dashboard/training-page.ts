@@ -4,8 +4,13 @@ import { shellWord } from '@myelin/base'
 import type { Cell, Phrase, ViewFact, ViewPage } from '@myelin/feature'
 import { hasBudget } from '../learn/activity.ts'
 import { isOwnModel } from '../learn/learn-options.ts'
-import { stateOf, type TrainingRecord, type TrainingState } from '../learn/training-record.ts'
-import { formatMetric, mainMetric } from '../learn/training-view.ts'
+import {
+  metricOf,
+  stateOf,
+  type TrainingRecord,
+  type TrainingState,
+} from '../learn/training-record.ts'
+import { mainMetric, shownMetric } from '../learn/training-view.ts'
 import { chartsOf } from './charts.ts'
 import type { PagePlace } from './paging.ts'
 import { median, type Site, sitesOf } from './site-pace.ts'
@@ -35,7 +40,8 @@ export function trainingPage(record: TrainingRecord, place: Place): ViewPage {
     title: titleOf(record),
     summary: state === 'stopped' ? stopSummary(record, place.home) : summaryOf(record, sites),
     blocks: [
-      { id: 'facts', kind: 'facts', facts: factsOf(record, state) },
+      { id: 'result', kind: 'facts', facts: resultFacts(record), isHalf: true },
+      { id: 'time', kind: 'facts', facts: timeFacts(record, state), isHalf: true },
       siteTable(sites, { ...place, isLive, isTimed: !hasBudget(record) }),
       ...chartsOf(record, place),
     ],
@@ -49,7 +55,17 @@ export function titleOf({ options, site }: TrainingRecord): string {
 }
 
 export function stateBadge(record: TrainingRecord): Phrase {
-  return badges[stateOf(record)]
+  const state = stateOf(record)
+  // The survey of tables and the first measurement come before round 1.
+  const hasBegun = record.activity?.sites.some(({ task, round }) => task || round.done > 0)
+  return state === 'waiting' && hasBegun ? { badge: 'starting', tone: 'active' } : badges[state]
+}
+
+export function lastResult(record: TrainingRecord): string | undefined {
+  const metric = mainMetric(record) ?? ''
+  const last = record.results.at(-1)
+  const value = last && metricOf(last, metric)
+  return value === undefined ? undefined : shownMetric(metric, value)
 }
 
 export function roundsDone({ results }: TrainingRecord): number {
@@ -65,10 +81,9 @@ function stopSummary(record: TrainingRecord, home: string | undefined): Cell {
 
 function summaryOf(record: TrainingRecord, sites: readonly Site[]): Cell | undefined {
   const isOver = record.state === 'ended'
-  if (record.state === 'waiting') {
-    const here = sites.filter(({ doing }) => doing !== 'absent' && doing !== 'left out').length
-    return `${here} of ${record.wanted} sites are here.`
-  }
+  const here = sites.filter(({ doing }) => doing !== 'absent' && doing !== 'left out').length
+  const presence = `${here} of ${record.wanted} sites are here.`
+  if (record.state === 'waiting') return presence
   const [slowest, ...others] = sites.filter(({ slow }) => slow !== undefined)
   if (slowest?.slow !== undefined) {
     const { ownMs, othersMs } = slowest.slow
@@ -85,33 +100,40 @@ function summaryOf(record: TrainingRecord, sites: readonly Site[]): Cell | undef
     ]
   }
   const awaited = sites.find(({ isAwaited }) => isAwaited)
-  return awaited && `The round waits for ${awaited.name}.`
+  if (awaited !== undefined) return `The round waits for ${awaited.name}.`
+  return !isOver && here < record.wanted ? presence : undefined
 }
 
-function factsOf(record: TrainingRecord, state: TrainingState): ViewFact[] {
-  const { rounds, results, epsilon, options, activity } = record
+function resultFacts(record: TrainingRecord): ViewFact[] {
+  const { rounds, epsilon, options } = record
   const done = roundsDone(record)
-  const metric = mainMetric(record)
-  const value = metric === undefined ? undefined : results.at(-1)?.metrics[metric]
-  const times = (activity?.rounds ?? []).flatMap(({ tookMs }) => tookMs ?? [])
-  const roundMs = median(times.slice(-pacedRounds))
-  const facts: (readonly [string, Cell | undefined])[] = [
-    ['State', badges[state]],
+  return known([
+    ['State', stateBadge(record)],
     ['Rounds done', [`${done} of ${rounds} `, { progress: Math.min(1, done / rounds) }]],
-    [metric ?? '', value === undefined ? undefined : formatMetric(metric ?? '', value)],
+    ['Last result', lastResult(record)],
+    ['Privacy spent', privacyOf(epsilon, options.epsilon)],
+    ['Updates', options.private === true ? 'hidden by secure aggregation' : undefined],
+  ])
+}
+
+function timeFacts(record: TrainingRecord, state: TrainingState): ViewFact[] {
+  const times = (record.activity?.rounds ?? []).flatMap(({ tookMs }) => tookMs ?? [])
+  const roundMs = median(times.slice(-pacedRounds))
+  return known([
+    ['Started', { atMs: record.startedMs }],
     ['Time per round', roundMs === undefined ? undefined : { durationMs: roundMs }],
     ['Estimated end', state === 'training' ? endOf(record, roundMs) : undefined],
     ['Finished', state === 'ended' ? { atMs: record.updatedMs } : undefined],
     ['Last heard', state === 'stopped' ? { atMs: record.updatedMs } : undefined],
-    ['Started', { atMs: record.startedMs }],
-    ['Privacy spent', privacyOf(epsilon, options.epsilon)],
-    ['Updates', options.private === true ? 'hidden by secure aggregation' : undefined],
-  ]
+  ])
+}
+
+function known(facts: readonly (readonly [string, Cell | undefined])[]): ViewFact[] {
   return facts.filter((fact): fact is ViewFact => fact[1] !== undefined)
 }
 
 function endOf(record: TrainingRecord, roundMs: number | undefined): Cell {
-  if (roundMs === undefined) return 'after the first round, there is an estimate'
+  if (roundMs === undefined) return 'unknown before the first round has ended'
   const fromMs = record.activity?.current?.sinceMs ?? record.results.at(-1)?.endedMs ?? 0
   const atMs = fromMs + (record.rounds - roundsDone(record)) * roundMs
   const isOverdue = Date.now() - fromMs > 2 * roundMs + 2000 || atMs < Date.now() - 2000

@@ -1,12 +1,11 @@
 // The view "Trainings" of the dashboard: a list, and a page for each training.
 
-import { basename } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { describeError } from '@myelin/base'
 import type { DashboardView, ViewPage, ViewRow } from '@myelin/feature'
-import { mainMetric, shownMetric } from '../learn/training-view.ts'
 import { ownWorkPage } from './own-work-page.ts'
 import type { ShownTraining, ShownTrainings } from './shown-trainings.ts'
-import { roundsDone, stateBadge, titleOf, trainingPage } from './training-page.ts'
+import { lastResult, roundsDone, stateBadge, titleOf, trainingPage } from './training-page.ts'
 
 export function trainingsView(shown: ShownTrainings): DashboardView {
   return {
@@ -41,14 +40,15 @@ async function listPage(all: readonly ShownTraining[]): Promise<ViewPage> {
 }
 
 async function rowOf({ id, folder, read }: ShownTraining): Promise<ViewRow> {
-  const name = { text: basename(folder), to: { path: [id] } }
+  // Most of them have the same name.
+  const name = { text: join(basename(dirname(folder)), basename(folder)), to: { path: [id] } }
   try {
     const record = await read()
-    const metric = mainMetric(record)
-    const value = metric === undefined ? undefined : record.results.at(-1)?.metrics[metric]
-    const result = value === undefined ? '' : shownMetric(metric ?? '', value)
     const rounds = record.site ? '' : `${roundsDone(record)} of ${record.rounds}`
-    return { key: id, cells: [name, titleOf(record), stateBadge(record), rounds, result] }
+    return {
+      key: id,
+      cells: [name, titleOf(record), stateBadge(record), rounds, lastResult(record) ?? ''],
+    }
   } catch (error) {
     const state = { badge: 'unreadable', tone: 'bad' } as const
     return { key: id, cells: [name, '', state, '', ''], note: describeError(error) }
