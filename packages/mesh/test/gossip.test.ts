@@ -273,3 +273,27 @@ test('a peer that may not receive a message cannot get it by asking', async () =
   )
   gossip.close()
 })
+
+test('a publisher that does not subscribe offers its message to the other subscribers, and then falls silent', async () => {
+  const own = new VirtualClock()
+  const subscribers = peers.slice(1, 10).map(({ agent }) => agent)
+  const { gossip, sent, sentOf } = scene({
+    clock: own,
+    candidates: (tag) => (tag === newsTag ? [] : subscribers),
+  })
+  const to = topicId('weather')
+  assert.equal(gossip.publish(tagOf(to), envelope({ to })), 6)
+  await own.advance(1000)
+  for (const { to, message } of sentOf('have')) {
+    const offer = decodeGossip(message)
+    assert.ok(offer.ok && offer.value.kind === 'have')
+    gossip.receive(to, encodeGossip({ kind: 'want', ids: offer.value.ids }))
+  }
+  const served = sentOf('message').map(({ to }) => to)
+  assert.deepEqual(served.sort(), subscribers.toSorted())
+  await own.advance(2000)
+  sent.length = 0
+  await own.advance(60_000)
+  assert.deepEqual(sent, [])
+  gossip.close()
+})

@@ -11,7 +11,7 @@ import type { AgentId } from '@myelin/identity'
 import { decodeEnvelope } from '@myelin/wire'
 import { fraction, someOf } from '../choice.ts'
 import type { GossipFault } from './gossip-fault.ts'
-import { History } from './history.ts'
+import { History, type Kept } from './history.ts'
 import { Intake, type Taken } from './intake.ts'
 import { keepLetter, letterOf, markOf, type SignedMessage } from './letter.ts'
 import {
@@ -276,25 +276,43 @@ export class Gossip {
   }
 
   #heartbeat(): void {
-    const { clock, send } = this.#parts
-    const { heartbeatMs, historyGossip, meshN } = this.#options
+    const { heartbeatMs, historyGossip } = this.#options
     const nowMs = this.#nowMs()
     this.#scores.refresh(heartbeatMs / 1000, this.#allMeshes())
     this.#offers.refresh(nowMs)
+    const latest = this.#history.latest(historyGossip)
     for (const [tag, topic] of this.#topics) {
       topic.refresh(nowMs)
       const newcomers = topic.takeNewcomers()
-      const latest = this.#history.latest(tag, historyGossip)
-      if (latest.length === 0) continue
-      for (const peer of [...newcomers, ...topic.others(meshN, nowMs)]) {
-        const offered = latest.filter((kept) => this.#recipients.includes(peer, kept, kept.message))
-        const ids = offered.slice(-idsInFrameMax).map(({ id }) => id)
-        if (ids.length > 0) send(peer, encodeGossip({ kind: 'have', tag, ids }))
-      }
+      const kept = latest.get(tag)
+      if (kept !== undefined)
+        this.#offer(tag, kept, [...newcomers, ...this.#others(tag, topic.peers, nowMs)])
+    }
+    // The receivers of a fanout may have no way to the other subscribers.
+    for (const [tag, kept] of latest) {
+      const fanout = this.#topics.has(tag) ? undefined : this.#fanouts.peek(tag)
+      if (fanout !== undefined) this.#offer(tag, kept, this.#others(tag, fanout, nowMs))
     }
     this.#recipients.refresh()
     this.#history.shift()
-    this.#timer = clock.setTimer(heartbeatMs, () => this.#heartbeat())
+    this.#timer = this.#parts.clock.setTimer(heartbeatMs, () => this.#heartbeat())
+  }
+
+  /** Returns some subscribers that do not get the messages of a topic at once. */
+  #others(tag: TopicTag, receivers: ReadonlySet<AgentId>, nowMs: number): AgentId[] {
+    const { candidates, random } = this.#parts
+    const outside = candidates(tag).filter(
+      (peer) => !receivers.has(peer) && this.#scores.of(peer, nowMs) >= thresholds.gossip,
+    )
+    return someOf(outside, this.#options.meshN, random)
+  }
+
+  #offer(tag: TopicTag, latest: readonly Kept[], peers: readonly AgentId[]): void {
+    for (const peer of peers) {
+      const offered = latest.filter((kept) => this.#recipients.includes(peer, kept, kept.message))
+      const ids = offered.slice(-idsInFrameMax).map(({ id }) => id)
+      if (ids.length > 0) this.#parts.send(peer, encodeGossip({ kind: 'have', tag, ids }))
+    }
   }
 
   #allMeshes(): Set<AgentId> {

@@ -48,10 +48,9 @@ export class History {
     return kept
   }
 
-  /** Returns the messages of a topic from the latest heartbeats. */
-  latest(tag: TopicTag, heartbeats: number): Kept[] {
-    const windows = this.#windows.slice(0, heartbeats)
-    return windows.flatMap((kept) => kept.filter((one) => one.tag === tag))
+  /** Returns the messages from the latest heartbeats, by topic. */
+  latest(heartbeats: number): Map<TopicTag, Kept[]> {
+    return Map.groupBy(this.#windows.slice(0, heartbeats).flat(), ({ tag }) => tag)
   }
 
   /** Call this after each heartbeat. */

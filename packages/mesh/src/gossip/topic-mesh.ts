@@ -104,15 +104,6 @@ export class TopicMesh {
     return newcomers
   }
 
-  /** Returns other subscribers that may be offered messages. */
-  others(count: number, nowMs: number): AgentId[] {
-    const { candidates, tag, scores, random } = this.#parts
-    const outside = candidates(tag).filter(
-      (peer) => !this.peers.has(peer) && scores.of(peer, nowMs) >= thresholds.gossip,
-    )
-    return someOf(outside, count, random)
-  }
-
   #invite(count: number, nowMs: number, scoreMin = 0): void {
     const { candidates, tag, scores, random, send } = this.#parts
     const fit = new Set([...candidates(tag), ...this.#named])
