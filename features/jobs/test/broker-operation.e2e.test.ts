@@ -93,7 +93,22 @@ test('NATS: consumers do not grow with keys, submitters or priorities', {
     await Promise.all(all)
   }
   // One is for the jobs without a key, and one for their expiry.
-  assert.ok((await natsConsumers(settings.at)) <= 2)
+  assert.ok((await natsConsumers(settings.at)).length <= 2)
+})
+
+test('NATS: an idle worker does not go through the jobs that expire next week', {
+  skip: nats.skip,
+}, async (t) => {
+  const { submitter, worker, settings } = await brokerScene(t, servers.NATS.url)
+  submitter.jobs.work('q', () => 1)
+  for (let n = 0; n < 60; n++) await (await submitter.jobs.submit('q', n)).result()
+  // An agent looks for expired jobs when it begins to work.
+  await (await worker()).jobs.work('q', () => 1).ready
+  const putOff = async () =>
+    Math.max(...(await natsConsumers(settings.at)).map((one) => one.num_ack_pending))
+  await eventually(async () => (await putOff()) > 0)
+  await sleep(500)
+  assert.ok((await putOff()) < 16, `${await putOff()} tickets were put off`)
 })
 
 test('NATS: jobs run, wait and are retried within tight limits, and health names the one that refuses', {

@@ -49,6 +49,8 @@ export class NatsTickets {
     string,
     { readonly tickets: Ticket[]; readonly stored: Promise<unknown> }
   >()
+  /** The subjects whose jobs are expiring now. */
+  readonly #ripening = new Set<string>()
   #endsMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: TicketParts) {
@@ -167,9 +169,8 @@ export class NatsTickets {
       // The agent that has put off a ticket may have gone.
       nextMs = Math.min(nextMs, nowMs() + (kind === 'delay' ? spanMs / 4 : spanMs))
       if (kind !== 'delay' && !isEndsTurn) return
-      const batch = kind === 'expiry' ? limits.dueMax / limits.expiriesMax : limits.dueMax
-      const drawn = await this.draw(subject, batch, 'consume')
-      if (drawn.length >= batch) [nextMs, this.#endsMs] = [0, Number.NEGATIVE_INFINITY]
+      const { drawn, hasMore } = await this.#drawTimed(subject, kind === 'expiry')
+      if (hasMore) [nextMs, this.#endsMs] = [0, Number.NEGATIVE_INFINITY]
       const advance = async (ticket: Drawn) => {
         const { dueMs = 0, madeMs } = ticket
         // A long delay moves on to a shorter level in time, since those before it hold it up.
@@ -188,6 +189,20 @@ export class NatsTickets {
       await Promise.all((await this.counts(start)).keys().map((level) => look(`${start}.${level}`)))
     const jobs = await this.#redeem(ripe, ({ dueMs }, { filing }) => filing.dueMs === dueMs)
     return { jobs, nextMs }
+  }
+
+  /**
+   * Jobs expire in about the order of their tickets, and each ticket that is drawn early costs a command
+   * to put it off. So it draws only one of those, unless the last ones were about to expire.
+   */
+  async #drawTimed(subject: string, isExpiry: boolean) {
+    const expiries = this.#ripening.delete(subject) ? limits.dueMax / limits.expiriesMax : 1
+    const batch = isExpiry ? expiries : limits.dueMax
+    const drawn = await this.draw(subject, batch, 'consume')
+    const soonMs = this.#parts.nowMs() + limits.pollMs
+    const isRipening = isExpiry && drawn.some(({ dueMs = 0 }) => dueMs <= soonMs)
+    if (isRipening) this.#ripening.add(subject)
+    return { drawn, hasMore: drawn.length >= batch && (isRipening || !isExpiry) }
   }
 
   /** See nats-feed.ts. A worker that the jobs fill wakes the next, so one notification is enough for many. */
