@@ -202,6 +202,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#connection.stream.remoteAddress
   }
 
+  get via(): string | undefined {
+    return this.#connection.stream.via
+  }
+
   get transport(): string {
     return this.#connection.stream.transport
   }

@@ -88,6 +88,8 @@ export interface Session extends AsyncDisposable {
   readonly isOpen: boolean
   readonly remoteAddress: string
   readonly transport: string
+  /** The proxy or the neighbour through which it leads, as in `ByteStream.via`. */
+  readonly via?: string | undefined
   /** Counters since the session began. */
   readonly stats: SessionStats
   /** Size of the largest message that the peer accepts, in bytes. */

@@ -34,6 +34,8 @@ export interface ByteStream {
   readonly localAddress: string
   /** The multiaddr of the other end, as far as it is known. */
   readonly remoteAddress: string
+  /** The first hop, if that is not the peer: the URL of a proxy without its login, or the id of the neighbour in a tunnel. */
+  readonly via?: string | undefined
   /**
    * Bytes that only the two ends of an outer secure channel know (TLS exporter). The session adds
    * them to its handshake.

@@ -82,6 +82,7 @@ for (const scheme of ['http', 'https'])
       await eventually(() => bytes === 5e6)
       stream.destroy()
       assert.equal(stream.remoteAddress, address)
+      assert.equal(stream.via, url.replace('ann:sesame@', ''))
       assert.deepEqual(asked, [`hub.test Basic ${btoa('ann:sesame')}`])
     })
 

@@ -28,12 +28,13 @@ export function tunnelStream(
   stream: TunnelBase,
   reader: Pick<TunnelReader, 'next'>,
   clock: Clock,
-  names: MessageStreamNames & { readonly isPadded?: boolean },
+  names: MessageStreamNames & Pick<ByteStream, 'isPadded' | 'via'>,
 ): ByteStream {
   const made = new MessageStream(names, (events) => socketOf(stream, reader, clock, events))
   // The other routes through agents are anonymous, and carry cells of one length.
   return Object.assign(made, {
     isPadded: names.isPadded ?? names.transport !== tunnelTransportName,
+    via: names.via,
   })
 }
 

@@ -119,6 +119,7 @@ export class Tunnels implements StreamTransport {
       transport: this.name,
       localAddress,
       remoteAddress: address,
+      via: next,
     })
   }
 
@@ -152,6 +153,7 @@ export class Tunnels implements StreamTransport {
       transport: this.name,
       localAddress: tunnelAddress(to),
       remoteAddress: tunnelAddress(from),
+      via: from,
       // The last agent of an onion route allows no further hop.
       isPadded: hops === 0,
     }

@@ -92,6 +92,10 @@ export class RoamingStream implements ByteStream {
     return this.#line.stream.remoteAddress
   }
 
+  get via(): string | undefined {
+    return this.#line.stream.via
+  }
+
   /** What is sent again does not count: it was accepted once already. */
   get bufferedBytes(): number {
     return this.#laterBytes + this.#line.stream.bufferedBytes

@@ -69,6 +69,10 @@ export class MovingStream implements ByteStream {
     return this.#first.remoteAddress
   }
 
+  get via(): string | undefined {
+    return this.#first.via
+  }
+
   get bufferedBytes(): number {
     return this.#first.bufferedBytes + (this.#hasMoved() ? this.#output.bufferedBytes : 0)
   }

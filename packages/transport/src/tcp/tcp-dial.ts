@@ -101,7 +101,10 @@ function dialDirectly<Outcome>(dial: Dialling<Outcome>): Promise<Outcome> {
   }).catch(rethrow)
 }
 
-async function dialThrough<Outcome>(dial: Dialling<Outcome>, proxy: ProxyChoice): Promise<Outcome> {
+async function dialThrough<Outcome extends Connection>(
+  dial: Dialling<Outcome>,
+  proxy: ProxyChoice,
+): Promise<Outcome> {
   const { what, endpoint, signal } = dial
   if (!proxy.server.ok)
     throw new TransportError('TRANSPORT_PROXY', `${what}: ${proxy.server.fault}`, { kind: 'usage' })
@@ -115,7 +118,8 @@ async function dialThrough<Outcome>(dial: Dialling<Outcome>, proxy: ProxyChoice)
     return httpConnect(raw, { what, server, endpoint, signal, wrap })
   }
   try {
-    return await dialDirectly({ ...dial, endpoint: { ...server, family: 0 }, wrap: ask })
+    const opened = await dialDirectly({ ...dial, endpoint: { ...server, family: 0 }, wrap: ask })
+    return Object.assign(opened, { via: server.name })
   } catch (error) {
     const { code, kind, cause } = error as TransportError
     if (code === 'TRANSPORT_ABORTED') throw error
