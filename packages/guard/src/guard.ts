@@ -188,10 +188,11 @@ export class Guard {
 
   /**
    * Whether the policy engine, if there is one, allows a new session. A refusal is counted and
-   * logged.
+   * logged, unless `isLogged` is false.
    */
-  admits(request: Omit<AccessRequest, 'self' | 'nowMs'>): boolean {
+  admits(request: Omit<AccessRequest, 'self' | 'nowMs'>, { isLogged = true } = {}): boolean {
     if (this.#engine === undefined) return true
+    const log = isLogged ? this.#log : undefined
     const { peer: agent, remoteAddress: detail } = request
     const self = this.#self ?? agent
     let decision: 'allow' | 'deny' = 'deny'
@@ -199,10 +200,10 @@ export class Guard {
       decision = this.#engine.authorize({ ...request, self, nowMs: this.#clock.wallMs() })
     } catch (error) {
       const reason = describeError(error)
-      this.#log.record({ kind: 'policy-engine-failed', severity: 'alert', agent, detail: reason })
+      log?.record({ kind: 'policy-engine-failed', severity: 'alert', agent, detail: reason })
     }
     if (decision === 'allow') return true
-    this.#log.record({ kind: 'policy-engine-denied', severity: 'warning', agent, detail })
+    log?.record({ kind: 'policy-engine-denied', severity: 'warning', agent, detail })
     return false
   }
 

@@ -8,7 +8,7 @@ import type { AdmissionAudit } from './admission-audit.ts'
 interface CacheParts {
   readonly guard: Guard
   readonly clock: Clock
-  readonly log: SecurityLog
+  readonly log: SecurityLog | undefined
   readonly audit?: AdmissionAudit | undefined
 }
 
@@ -64,6 +64,6 @@ export class JudgementCache {
   #refuse(agent: AgentId, { step, reason }: Refused, before: Judgement | undefined): void {
     if (before?.isAdmitted === false && before.reason === reason) return
     const detail = `by way of others: ${step}`
-    this.#parts.log.record({ kind: 'author-refused', severity: 'warning', agent, reason, detail })
+    this.#parts.log?.record({ kind: 'author-refused', severity: 'warning', agent, reason, detail })
   }
 }

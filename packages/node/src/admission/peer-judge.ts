@@ -70,11 +70,15 @@ export class PeerJudge {
   readonly #parts: PeerJudgeParts
   readonly #keys: PostQuantumCheck
   readonly #kept: JudgementCache
+  readonly #previews: JudgementCache
 
   constructor(parts: PeerJudgeParts) {
     this.#parts = parts
     this.#kept = new JudgementCache(parts, (agent) =>
       this.#judge(agent, this.#factsOfAbsent(agent)),
+    )
+    this.#previews = new JudgementCache({ ...parts, log: undefined }, (agent) =>
+      this.#judge(agent, this.#factsOfAbsent(agent), '', { isLogged: false }),
     )
     this.#keys = new PostQuantumCheck(parts)
     this.past = new PastRights({
@@ -120,6 +124,11 @@ export class PeerJudge {
   /** Judges an agent by what is known of it, for messages that others bring from it. */
   of(agent: AgentId): Judgement {
     return this.#kept.of(agent).judgement
+  }
+
+  /** The same for a report. The agent has asked for nothing, so a refusal is not logged. */
+  preview(agent: AgentId): Judgement {
+    return this.isHeld ? unconfirmed : this.#previews.of(agent).judgement
   }
 
   /**
@@ -236,6 +245,7 @@ export class PeerJudge {
   /** Call this when more is known of an agent: its record with a mesh pass, or its post-quantum key. */
   forget(agent: AgentId): void {
     this.#kept.delete(agent)
+    this.#previews.delete(agent)
     this.past.forget(agent)
   }
 
@@ -297,10 +307,10 @@ export class PeerJudge {
   }
 
   /** Decides on an agent that no session has shown. */
-  #judge(peer: AgentId, facts: PeerFacts, remoteAddress = ''): Judgement {
+  #judge(peer: AgentId, facts: PeerFacts, remoteAddress = '', logging = {}): Judgement {
     const { guard, recordOf } = this.#parts
     const who = { peer, name: recordOf(peer)?.name ?? '', remoteAddress, isInitiator: false }
-    return judgePeer(facts, (grant) => guard.admits({ ...who, ...rightsOf(grant) }))
+    return judgePeer(facts, (grant) => guard.admits({ ...who, ...rightsOf(grant) }, logging))
   }
 
   /** The same for one with a connection, whose network counts too. */
