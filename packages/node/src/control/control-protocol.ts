@@ -41,7 +41,7 @@ export interface ControlMachine {
   /** Empty if it is not known. */
   readonly name: string
   readonly isConnected: boolean
-  /** That of its session, or else the one that is tried first. */
+  /** That of its session, or else a known one: if possible, one that works from other machines. */
   readonly address?: string | undefined
   /** Its release of Myelin, if it has said so. */
   readonly version?: string | undefined

@@ -1,0 +1,61 @@
+// The machines that an agent knows, for `myelin status` and the dashboard.
+
+import { redactAddresses } from '@myelin/base'
+import { isNearAddress } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
+import type { Session } from '@myelin/session'
+import { tunnelTarget } from '@myelin/transport'
+import type { NodeAgent } from '../agent/node-agent.ts'
+import { type KnownAgent, knownAgents } from '../agent/topology.ts'
+import type { AgentCore } from '../core.ts'
+import type { Contact } from '../health/contacts.ts'
+import { knownName } from './known-name.ts'
+
+export interface KnownMachine {
+  readonly id: AgentId
+  /** Empty if it is not known. */
+  readonly name: string
+  readonly session: Session | undefined
+  readonly version: string | undefined
+  /** That of its session, or else the best known one. It is redacted. */
+  readonly address: string | undefined
+  /** Undefined unless discovery has found it, or it is a member of the mesh. */
+  readonly meshState: KnownAgent['state'] | undefined
+  readonly contact: Contact
+}
+
+/** Those that are connected, trusted or found, and the `others`. */
+export function knownMachines(agent: NodeAgent, others: readonly AgentId[] = []): KnownMachine[] {
+  const { fabric, contacts } = coreOf(agent)
+  const sessions = fabric.sessions()
+  const found = new Map(
+    knownAgents(agent).flatMap((one) => (one.state === 'left' ? [] : [[one.agent, one]])),
+  )
+  const trusted = agent.trust.list().map((one) => one.agent)
+  const ids = new Set([...sessions.keys(), ...trusted, ...found.keys(), ...others])
+  ids.delete(agent.id)
+  return [...ids].map((id) => {
+    const session = sessions.get(id)
+    const address = session?.remoteAddress ?? bestOf(fabric.known(id)?.addresses ?? [])
+    return {
+      id,
+      name: knownName(agent, id) || session?.peer.name || (found.get(id)?.name ?? ''),
+      session,
+      version: contacts.versionOf(id),
+      address: address && redactAddresses(address),
+      meshState: found.get(id)?.state,
+      contact: contacts.of(id),
+    }
+  })
+}
+
+/** Every agent has these parts, but they are no part of its public type. */
+export function coreOf(agent: NodeAgent): AgentCore {
+  return agent as unknown as AgentCore
+}
+
+/** A loopback address says little about where a peer is, and that of a tunnel nothing. */
+export function bestOf(addresses: readonly string[]): string | undefined {
+  const own = addresses.filter((address) => !tunnelTarget(address).ok)
+  return own.find((address) => !isNearAddress(address)) ?? own[0] ?? addresses[0]
+}
