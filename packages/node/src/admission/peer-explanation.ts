@@ -92,7 +92,7 @@ function blockWords({ rules }: Pick<Guard, 'rules'>, from: string | undefined): 
     : 'It is not blocked, and its network may connect.'
 }
 
-const vouchers: Readonly<Record<Voucher, string>> = {
+export const vouchers: Readonly<Record<Voucher, string>> = {
   manual: 'An operator trusts it',
   configuration: 'The configuration names it',
   token: 'It joined with a join token',

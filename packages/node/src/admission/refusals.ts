@@ -1,7 +1,7 @@
 // Translates a refusal into the code that the peer gets and the kind that the own log records.
 
 import type { Expulsion } from '@myelin/fabric'
-import type { Refused } from '@myelin/guard'
+import type { Refused, SecurityEvent } from '@myelin/guard'
 import type { Admission, SessionErrorCode } from '@myelin/session'
 
 /** The text that a peer gets with the code. The detailed reason stays in the own log. */
@@ -48,6 +48,13 @@ export function refusalKind(refused: Refused): string | undefined {
   if (step === 'engine') return undefined
   if (step === 'trust' && isJoinFault.has(reason)) return reason.replaceAll('_', '-')
   return step === 'block' ? 'peer-blocked' : 'peer-not-trusted'
+}
+
+/** Whether an event of the security log says that a peer has got no session. */
+export function isHandshakeRefusal({ kind }: SecurityEvent): boolean {
+  return /^(?:certificate-(?:invalid|expired|revoked)|peer-not-trusted|post-quantum-refused)$/.test(
+    kind,
+  )
 }
 
 const isJoinFault: ReadonlySet<string> = new Set(['token_unknown', 'token_expired'])

@@ -1,27 +1,48 @@
-// The view "Machines" of the dashboard.
+// The view "Machines" of the dashboard: a list, a page for each machine, and two actions.
 
-import type { Clock } from '@myelin/base'
-import type { DashboardView } from '@myelin/feature'
+import { type Clock, describeError, withDeadline } from '@myelin/base'
+import { type DashboardView, parameterFault } from '@myelin/feature'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { statusOf } from '../control/control-status.ts'
+import { machineList } from './machines/machine-list.ts'
+import { machinePage } from './machines/machine-page.ts'
+import {
+  type MachineReport,
+  machineReports,
+  plainReason,
+  roundTripText,
+} from './machines/machine-report.ts'
+import { TripProbes } from './machines/trip-probes.ts'
+
+const actionMs = 15_000
 
 export function machinesView(agent: NodeAgent, clock: Clock): DashboardView {
-  const machines = () => statusOf({ agent, clock }).machines ?? []
+  const probes = new TripProbes(clock)
+  const find = (id: string | undefined) => machineReports(agent).find((one) => one.id === id)
   return {
-    isUsed: () => machines().length > 0,
-    page: async ({ nameOf }) => ({
-      title: 'Machines',
-      blocks: [
-        {
-          kind: 'table',
-          id: 'machines',
-          columns: ['Machine', 'State', 'Address', 'Version'],
-          rows: machines().map(({ agent: id, isConnected, address = '', version = '' }) => ({
-            key: id,
-            cells: [nameOf(id), isConnected ? 'connected' : 'not connected', address, version],
-          })),
-        },
-      ],
-    }),
+    isUsed: () => agent.trust.list().length > 0 || machineReports(agent).length > 0,
+    async page({ path: [id, ...rest], query }) {
+      if (id === undefined) return machineList(agent, query, probes)
+      const machine = rest.length === 0 ? find(id) : undefined
+      if (machine === undefined) return undefined
+      probes.refresh([machine])
+      return machinePage(agent, machine)
+    },
+    async act(name, given) {
+      const machine = find(given.id)
+      if (machine === undefined) throw parameterFault('this agent does not know that machine')
+      const limit = { clock, timeoutMs: actionMs, what: 'the machine' }
+      return await withDeadline(perform(agent, name, machine), limit).catch((error: unknown) => {
+        // The error of a dial names the address, which may hold a key.
+        throw parameterFault(plainReason(describeError(error)))
+      })
+    },
   }
+}
+
+async function perform(agent: NodeAgent, action: string, machine: MachineReport): Promise<string> {
+  const { id, name } = machine
+  if (action === 'ping') return `${name} has answered in ${roundTripText(await agent.ping(id))}.`
+  if (action !== 'connect') throw new Error(`there is no action "${action}"`)
+  await agent.connect(id)
+  return `${name} is connected.`
 }

@@ -6,14 +6,37 @@ import type { Fabric, PeerEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Releases } from '@myelin/session'
 
+export interface Failure {
+  readonly code: string
+  readonly reason: string
+}
+
 export interface Contact {
   /** When the last session ended, as Unix time in ms. */
   readonly endedMs?: number | undefined
+  readonly ending?: Failure | undefined
+  /** Bytes of the sessions that have ended. */
+  readonly bytesSent?: number
+  readonly bytesReceived?: number
   /** Since when the agent has been calling in vain, on the monotonic clock, and the latest reason. */
   readonly failing?: { readonly sinceMs: number; readonly reason: string } | undefined
+  /** When the latest attempt since the last session began, and when the next one is due, as Unix time in ms. */
+  readonly calledMs?: number | undefined
+  readonly retryMs?: number | undefined
+  /** Why the latest attempt to keep it connected has failed, which may be before any address was dialled. */
+  readonly fault?: string | undefined
+  /** The latest failure of each address since the last session. */
+  readonly dials?: readonly (Failure & { readonly address: string })[] | undefined
 }
 
 const contactsMax = 4096
+const dialsMax = 16
+const untried = {
+  calledMs: undefined,
+  retryMs: undefined,
+  fault: undefined,
+  dials: undefined,
+} as const
 
 export class Contacts {
   /** When the agent started, as Unix time in ms. */
@@ -44,13 +67,31 @@ export class Contacts {
   }
 
   #note(event: PeerEvent): void {
-    if (event.kind === 'connected') this.#change(event.peer.agent, { failing: undefined })
-    else if (event.kind === 'disconnected')
-      this.#change(event.agent, { endedMs: this.#clock.wallMs() })
-    else if (event.kind === 'reconnecting') {
-      const sinceMs = this.of(event.agent).failing?.sinceMs ?? this.#clock.monotonicMs()
-      this.#change(event.agent, { failing: { sinceMs, reason: event.reason } })
+    const agent = event.kind === 'connected' ? event.peer.agent : event.agent
+    const change = this.#changeBy(event, this.of(agent))
+    if (change !== undefined) this.#change(agent, change)
+  }
+
+  #changeBy(event: PeerEvent, before: Contact): Contact | undefined {
+    const nowMs = this.#clock.wallMs()
+    if (event.kind === 'connected') return { ...untried, failing: undefined }
+    if (event.kind === 'connecting') return { calledMs: nowMs, retryMs: undefined }
+    if (!('code' in event)) return undefined
+    const { code, reason } = event
+    if (event.kind === 'dial-failed') {
+      const { address } = event
+      const others = (before.dials ?? []).filter((one) => one.address !== address)
+      return { dials: [...others, { address, code, reason }].slice(-dialsMax) }
     }
+    if (event.kind === 'disconnected') {
+      const bytesSent = (before.bytesSent ?? 0) + event.stats.bytesSent
+      const bytesReceived = (before.bytesReceived ?? 0) + event.stats.bytesReceived
+      return { ...untried, endedMs: nowMs, ending: { code, reason }, bytesSent, bytesReceived }
+    }
+    if (event.kind !== 'reconnecting') return undefined
+    const sinceMs = before.failing?.sinceMs ?? this.#clock.monotonicMs()
+    const fault = event.wasConnected ? undefined : reason
+    return { failing: { sinceMs, reason }, fault, retryMs: nowMs + event.retryMs }
   }
 
   #change(agent: AgentId, change: Contact): void {

@@ -1,0 +1,108 @@
+// The first page of the view "Machines": all known machines, those with trouble first.
+
+import {
+  type Cell,
+  pageOfList,
+  type Tone,
+  type ViewPage,
+  type ViewRequest,
+  type ViewRow,
+} from '@myelin/feature'
+import type { NodeAgent } from '../../agent/node-agent.ts'
+import { counted } from '../../health/health-lines.ts'
+import * as reports from './machine-report.ts'
+import { type MachineReport, machineReports } from './machine-report.ts'
+import type { TripProbes } from './trip-probes.ts'
+
+const reasonCharactersMax = 240
+const ranks: Readonly<Record<Tone, number>> = { bad: 0, warning: 1, active: 2, good: 2, quiet: 3 }
+const byName = new Intl.Collator('en', { numeric: true })
+const stateFilters = new Map<string, (machine: MachineReport) => boolean>([
+  ['connected', ({ session }) => session !== undefined],
+  ['not connected', ({ session }) => session === undefined],
+])
+
+export function machineList(
+  agent: NodeAgent,
+  query: ViewRequest['query'],
+  probes: TripProbes,
+): ViewPage {
+  const all = machineReports(agent)
+  const wanted = (query.name ?? '').trim().toLowerCase()
+  const found = all
+    .filter(({ id, name }) => name.toLowerCase().includes(wanted) || id.toLowerCase() === wanted)
+    .filter(stateFilters.get(query.state ?? '') ?? (() => true))
+    .sort((a, b) => ranks[a.tone] - ranks[b.tone] || byName.compare(a.name, b.name))
+  const { items, links } = pageOfList(found, { query })
+  probes.refresh(items)
+  const filters = [
+    { key: 'name', label: 'Name' },
+    { key: 'state', label: 'State', choices: [...stateFilters.keys()] },
+  ]
+  const invite = { text: 'myelin invite', isCode: true } as const
+  return {
+    title: 'Machines',
+    summary: summaryOf(all),
+    blocks: [
+      {
+        id: 'machines',
+        kind: 'table',
+        columns: [
+          'Machine',
+          'State',
+          'Path',
+          'Round trip',
+          'Traffic',
+          'Version',
+          'Roles',
+          'Expiry',
+        ],
+        rows: items.map((one) => rowOf(agent, one)),
+        empty:
+          all.length === 0
+            ? ['This agent knows no other machine. To add one, run ', invite, '.']
+            : 'No machine matches the filter.',
+        ...(all.length > 0 && { filters }),
+        ...links,
+      },
+    ],
+  }
+}
+
+function summaryOf(all: readonly MachineReport[]): Cell | undefined {
+  if (all.length === 0) return undefined
+  const connected = all.filter(({ session }) => session !== undefined).length
+  const troubled = all.filter(({ tone }) => ranks[tone] < ranks.good).length
+  const count = `${connected} of ${all.length} connected.`
+  if (troubled === 0) return count
+  const text = `${counted(troubled, 'machine')} ${troubled === 1 ? 'has' : 'have'} trouble.`
+  return [`${count} `, { text, tone: 'bad' }]
+}
+
+function rowOf(agent: NodeAgent, machine: MachineReport): ViewRow {
+  const { id, session, state, tone, version = '', roles, contact } = machine
+  const [expiry] = reports.expiriesOf(agent, machine)
+  return {
+    key: id,
+    cells: [
+      reports.linkTo(machine),
+      { badge: state, tone },
+      machine.path ?? '',
+      session ? reports.roundTripText(session.stats.roundTripMs) : '',
+      session || contact.endedMs !== undefined ? reports.trafficOf(agent, machine) : '',
+      version,
+      roles.join(', '),
+      expiry ? [`${expiry.what} `, { atMs: expiry.atMs }] : '',
+    ],
+    note: session ? undefined : noteOf(machine),
+  }
+}
+
+function noteOf({ reason = '', isBlocked, contact: { endedMs, retryMs } }: MachineReport): Cell {
+  const isLong = reason.length > reasonCharactersMax
+  return [
+    isLong ? `${reason.slice(0, reasonCharactersMax).toWellFormed()}…` : reason,
+    ...(endedMs === undefined ? [] : [' · Last contact ', { atMs: endedMs }]),
+    ...(retryMs === undefined || isBlocked ? [] : [' · Next attempt ', { atMs: retryMs }]),
+  ]
+}

@@ -1,0 +1,106 @@
+// The page of one machine: its connection or why it has none, its rights, and its addresses.
+
+import { redactAddresses } from '@myelin/base'
+import { holeTransportName } from '@myelin/fabric'
+import type { Cell, ViewAction, ViewFact, ViewPage, ViewRow } from '@myelin/feature'
+import type { Session } from '@myelin/session'
+import { vouchers } from '../../admission/peer-explanation.ts'
+import type { NodeAgent } from '../../agent/node-agent.ts'
+import { coreOf } from '../../control/known-machines.ts'
+import { waysTo } from '../../control/peer-ways.ts'
+import type { MachineReport } from './machine-report.ts'
+import * as reports from './machine-report.ts'
+
+export function machinePage(agent: NodeAgent, machine: MachineReport): ViewPage {
+  const { id, name, session, state, tone, reason } = machine
+  const ping: ViewAction = {
+    name: 'ping',
+    given: { id },
+    label: 'Measure round trip',
+    about: name,
+  }
+  const connection = session ? sessionFacts(agent, machine, session) : absenceFacts(agent, machine)
+  return {
+    title: name,
+    parents: [{ label: 'Machines', to: {} }],
+    summary: [{ badge: state, tone }, reason ? ` ${reason}` : ''],
+    actions: session ? [ping] : reports.connectActions(machine),
+    blocks: [
+      { id: 'connection', title: 'Connection', kind: 'facts', facts: connection, isHalf: true },
+      {
+        id: 'rights',
+        title: 'Identity and rights',
+        kind: 'facts',
+        facts: rightsFacts(agent, machine),
+        isHalf: true,
+      },
+      {
+        id: 'addresses',
+        title: 'Addresses',
+        kind: 'table',
+        columns: ['Address', 'State'],
+        rows: addressRows(agent, machine),
+        empty: 'No address of it is known.',
+      },
+    ],
+  }
+}
+
+function sessionFacts(agent: NodeAgent, machine: MachineReport, session: Session): ViewFact[] {
+  const { roundTripMs } = session.stats
+  const hole = agent.network.nat?.outcome(machine.id)
+  const isHoleMissing = hole?.isOpen === false && session.transport !== holeTransportName
+  const kind = roundTripMs === undefined ? '' : ', the shortest of the latest measurements'
+  return [
+    ['Path', machine.path ?? ''],
+    ...optional('Hole punching', isHoleMissing && `failed: ${reports.plainReason(hole.reason)}`),
+    ['Opened by', session.isInitiator ? 'this agent' : 'the peer'],
+    ['Round trip', `${reports.roundTripText(roundTripMs)}${kind}`],
+    ['Traffic', reports.trafficOf(agent, machine)],
+  ]
+}
+
+function absenceFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
+  const { fabric, access } = coreOf(agent)
+  const { endedMs, calledMs, retryMs } = machine.contact
+  const since = (atMs: number | undefined): Cell =>
+    atMs === undefined ? 'none since this agent started' : { atMs }
+  const unplanned = fabric.isKept(machine.id) ? 'under way' : 'when a session is needed'
+  const next = retryMs === undefined ? unplanned : { atMs: retryMs }
+  const untilMs = access.guard.restraints.get(machine.id)?.untilMs
+  const blockEnd = untilMs === undefined ? 'when you trust it again' : { atMs: untilMs }
+  return [
+    ['Last contact', since(endedMs)],
+    ...optional('Last attempt', calledMs !== undefined && { atMs: calledMs }),
+    ...optional('Next attempt', reports.connectActions(machine).length > 0 && next),
+    ...optional('Block ends', machine.isBlocked && blockEnd),
+    ['Traffic', reports.trafficOf(agent, machine)],
+  ]
+}
+
+function rightsFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
+  const { id, version = 'unknown', roles } = machine
+  const judgement = coreOf(agent).access.judge.preview(id)
+  const expiries = reports.expiriesOf(agent, machine)
+  return [
+    ['Agent id', { text: id, isCode: true }],
+    ['Version', version],
+    ['Roles', roles.join(', ') || 'none'],
+    ...optional('Admission', judgement.isAdmitted && `${vouchers[judgement.by]}.`),
+    ...expiries.map(({ what, atMs }): ViewFact => [`${what} expiry`, { atMs }]),
+    ...optional('Expiry', judgement.isAdmitted && expiries.length === 0 && 'none'),
+  ]
+}
+
+function addressRows(agent: NodeAgent, { id, contact }: MachineReport): ViewRow[] {
+  return waysTo(agent, id).map(({ address, isUsed, reason }, at) => {
+    const failure = contact.dials?.find((one) => one.address === address)?.reason
+    const why = failure?.replace(`cannot dial ${address}: `, '') ?? reason
+    const state = isUsed ? `in use: ${reason}` : reports.plainReason(why)
+    return { key: String(at), cells: [{ text: redactAddresses(address), isCode: true }, state] }
+  })
+}
+
+function optional(label: string, value: Cell | false): ViewFact[] {
+  return value === false ? [] : [[label, value]]
+}

@@ -1,0 +1,29 @@
+// Pings the sessions that a page shows. A quiet session may otherwise know only the round trip of its handshake,
+// which includes the work of both sides. It has no timer, so it does nothing while no page is open.
+
+import type { Clock } from '@myelin/base'
+import type { Session } from '@myelin/session'
+
+const pauseMs = 60_000
+/** More pings at once would measure each other. */
+const pingsPerLookMax = 10
+
+export class TripProbes {
+  readonly #clock: Clock
+  readonly #pingedMs = new WeakMap<Session, number>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** The answers reach the statistics of the sessions, where a later look finds them. */
+  refresh(shown: readonly { readonly session: Session | undefined }[]): void {
+    const nowMs = this.#clock.monotonicMs()
+    const isDue = (session: Session) => nowMs - (this.#pingedMs.get(session) ?? -Infinity) > pauseMs
+    const open = shown.flatMap(({ session }) => (session?.isOpen ? session : []))
+    for (const session of open.filter(isDue).slice(0, pingsPerLookMax)) {
+      this.#pingedMs.set(session, nowMs)
+      session.ping().catch(() => {})
+    }
+  }
+}
