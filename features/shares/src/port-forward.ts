@@ -13,6 +13,8 @@ export interface Forwarding {
   readonly clock: Clock
   /** Ends the listener and its connections. */
   readonly signal: AbortSignal
+  /** Gets the connections for as long as they are open. */
+  readonly links: Set<Link>
   open(signal: AbortSignal): Promise<Link>
   failed(error: unknown): void
   /** Called when the share has taken a connection. */
@@ -21,8 +23,7 @@ export interface Forwarding {
 
 /** Resolves with the port when it listens. */
 export async function forwardPort(forwarding: Forwarding): Promise<number> {
-  const { port, signal, failed } = forwarding
-  const links = new Set<Link>()
+  const { port, signal, failed, links } = forwarding
   const opener = new PatientOpener(forwarding)
   const server = createServer(socketOptions, async (socket) => {
     const local = pipeLink(socket, socket)

@@ -12,12 +12,16 @@ import { type ShareKind, shareKinds, streamType } from '../names.ts'
 import { type Opening, readLine, refuse } from '../protocol.ts'
 import type { AuditedCall, Service, ShareEvent } from '../service.ts'
 import { type SessionStream, StreamLink } from '../stream-link.ts'
+import { Forwards } from './forwards.ts'
 import type { SharesHost } from './host.ts'
 import { handledFor, type Queues, tellOffers } from './offers.ts'
+import { mayUse } from './share-rule.ts'
 
 export interface ShareTerms {
   readonly kind: ShareKind
   readonly name: string
+  /** For people, and without secrets. */
+  readonly target?: string
   readonly description?: string | undefined
   readonly peers: readonly AgentId[]
   readonly roles: readonly string[]
@@ -39,6 +43,7 @@ interface Share extends ShareTerms {
   readonly connections: Map<Link, { readonly peer: AgentId; readonly ended: Promise<void> }>
   /** Why the last connection has failed on this side. */
   failure?: string | undefined
+  usedMs?: number
 }
 
 const openingSchema = {
@@ -47,6 +52,7 @@ const openingSchema = {
 }
 
 export class Shares {
+  readonly forwards: Forwards
   readonly #host: SharesHost
   readonly #queues: () => Queues
   readonly #shares = new Map<string, Share>()
@@ -56,6 +62,7 @@ export class Shares {
   constructor(host: SharesHost, queues: () => Queues) {
     this.#queues = queues
     this.#host = host
+    this.forwards = new Forwards(host)
     this.#refusals = new TokenBucket(limits.refusalRate, host.clock.monotonicMs())
   }
 
@@ -115,6 +122,10 @@ export class Shares {
     } catch (error) {
       refuse(link, error)
     }
+  }
+
+  running(): readonly Readonly<Share>[] {
+    return [...this.#shares.values()]
   }
 
   health(others: readonly string[] = []): HealthLine[] {
@@ -196,12 +207,10 @@ export class Shares {
     throw new ShareError('SHARE_BUSY', `the share takes ${bound}; try again later`)
   }
 
-  #isAllowed({ peers, roles }: Share, peer: AgentId): boolean {
+  #isAllowed(share: Share, peer: AgentId): boolean {
     const { fabric, guard, judge } = this.#host
     const [session] = fabric.sessionsWith(peer)
-    if (session === undefined || judge.isShut(peer)) return false
-    const isNamed = peers.includes(peer) || session.roles.some((role) => roles.includes(role))
-    return isNamed && guard.permits(peer, session, streamType)
+    return session !== undefined && !judge.isShut(peer) && mayUse(guard, share, peer, session)
   }
 
   async #serve(share: Share, link: StreamLink, peer: AgentId): Promise<void> {
@@ -212,6 +221,7 @@ export class Shares {
       await audit({ event: 'connected' })
       tell({ event: 'connected' })
       share.failure = undefined
+      share.usedMs = this.#host.clock.wallMs()
       await share.service.serve({ link, peer, peerName: share.nameOf(peer), check, tell, audit })
       link.close()
       tell({ event: 'disconnected' })

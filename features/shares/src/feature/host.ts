@@ -1,7 +1,9 @@
 // What shares need of their agent, and their settings.
 
 import { group, type HostOf, texts } from '@myelin/feature'
+import type { Judgement } from '@myelin/guard'
 import type { AuditRecord } from '@myelin/guard/audit'
+import type { AgentId } from '@myelin/identity'
 
 export const settings = {
   offers: group('What peers see with "myelin offers"; see docs/guides/tool-servers.md.', {
@@ -21,6 +23,10 @@ export interface SharesCore {
   readonly configuration: object
   /** Undefined if the agent keeps no audit log. */
   readonly audit: { record(record: AuditRecord): Promise<void> } | undefined
+  /** As `judge.of` and `judge.awaitsSession`, but it logs no refusal. */
+  previewPeer(peer: AgentId): { readonly judgement: Judgement; readonly awaitsSession: boolean }
+  /** They include those that only a certificate admits. */
+  rememberedPeers(): readonly AgentId[]
 }
 
 export type SharesHost = HostOf<typeof settings, { readonly core: SharesCore }>

@@ -110,9 +110,10 @@ export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
       return yield { ...stored, warnings: [...stored.warnings, ...waits] }
     }
     const events = eventsUntil<ForwardEvent>(signal)
-    const failed = (error: unknown) => events.push({ event: 'failed', text: describeError(error) })
-    const port = await plans.startForward(host, terms, { signal, failed })
-    checkOffer().catch(failed)
+    const failed = (text: string) => void events.push({ event: 'failed', text })
+    const { forwards } = (await call.slot.open()).shares
+    const port = await forwards.start(terms, { signal, failed, isStored: false })
+    checkOffer().catch((error: unknown) => failed(describeError(error)))
     yield { event: 'listening', peer, port, ...(warnings.length > 0 && { warnings }) }
     yield* events
   },
@@ -152,7 +153,7 @@ async function* share(
   const tell: ShareTerms['tell'] = (peer, event) =>
     void events.push({ ...event, peer, name: nameOf(peer) })
   const { shares } = await call.slot.open()
-  const terms = { ...plan.terms, kind, peers, nameOf, tell }
+  const terms = { ...plan.terms, kind, peers, target: plans.targetOf(plan), nameOf, tell }
   const shared = await shares.add(terms, () => plans.openService(plan, host))
   addAbortListener(signal, () => void shared[Symbol.asyncDispose]())
   yield { event: 'sharing', peers, warnings }

@@ -1,9 +1,8 @@
 // What the owner asks for when it shares something or forwards a port, and how that is started. Commands
 // that keep running and stored shares use the same plans.
 
-import { resolve } from 'node:path'
+import { basename, resolve } from 'node:path'
 import type { SecretOwner } from '@myelin/command/secret-files'
-import type { AgentId } from '@myelin/identity'
 import { ShareError } from '../errors.ts'
 import { FolderService, type FolderTerms } from '../files/folder-service.ts'
 import { exposureOf } from '../mcp/exposed-secrets.ts'
@@ -11,12 +10,11 @@ import type { ServerUrl } from '../mcp/http-session.ts'
 import { type McpTerms, mcpService } from '../mcp/mcp-service.ts'
 import type { ServerCommand } from '../mcp/process-server.ts'
 import type { ShareKind } from '../names.ts'
-import { type Forwarding, forwardPort } from '../port-forward.ts'
 import { type PortTarget, portService } from '../port-service.ts'
-import { openShare } from '../protocol.ts'
 import type { Service } from '../service.ts'
 import { type Carried, ownUmask, surrounded } from '../surroundings.ts'
 import type { ShareTerms } from './agent-shares.ts'
+import type { ForwardTerms } from './forwards.ts'
 import type { SharesHost } from './host.ts'
 
 export interface Offered
@@ -35,7 +33,7 @@ export interface PlanTerms {
   readonly 'share-url': Offered & Omit<McpTerms, 'server'> & ServerUrl
   readonly 'share-port': Offered & PortTarget
   readonly 'share-folder': Offered & FolderTerms
-  readonly 'share-forward': Remote & { readonly port: number }
+  readonly 'share-forward': ForwardTerms
 }
 
 /** Its peers are ids. */
@@ -51,6 +49,15 @@ export const kindOfMethod: Readonly<Record<SharePlan['method'], ShareKind>> = {
   'share-folder': 'files',
 }
 
+/** What is shared, for people. Arguments and the path of a URL may be secrets. */
+export function targetOf({ method, terms }: Plan): string {
+  if (method === 'share-command') return `${basename(terms.command[0] ?? '')} in ${terms.folder}`
+  if (method === 'share-url') return URL.parse(terms.url)?.origin ?? ''
+  if (method === 'share-folder') return `${terms.folder}, up to ${terms.quotaBytes} bytes`
+  if (method === 'share-forward') return terms.name
+  return `${terms.host.includes(':') ? `[${terms.host}]` : terms.host}:${terms.port}`
+}
+
 export function openService({ method, terms }: SharePlan, { clock }: SharesHost): Service {
   if (method === 'share-port') return portService(terms)
   if (method === 'share-folder') {
@@ -59,17 +66,6 @@ export function openService({ method, terms }: SharePlan, { clock }: SharesHost)
   }
   if (method === 'share-url') return mcpService({ ...terms, server: terms })
   return mcpService({ ...terms, server: { ...terms, command: surrounded(terms.command, terms) } })
-}
-
-/** Resolves with the port when it listens. */
-export function startForward(
-  host: SharesHost,
-  { peer, name, port }: PlanTerms['share-forward'],
-  run: Pick<Forwarding, 'signal' | 'failed' | 'taken'>,
-): Promise<number> {
-  const opening = { peer: peer as AgentId, kind: 'port', name } as const
-  const open = (signal: AbortSignal) => openShare(host, opening, signal)
-  return forwardPort({ ...run, port, clock: host.clock, open })
 }
 
 /** Returns a warning for each argument or root with secrets. Throws if a root holds a home. */

@@ -11,6 +11,7 @@ import type { AgentAccess } from '../admission/agent-access.ts'
 import { anonymousPathCheck } from '../admission/anonymous-paths.ts'
 import { CarriedCredentials } from '../admission/carried-credentials.ts'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
+import { isUnshown } from '../admission/peer-facts.ts'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
@@ -95,6 +96,11 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     issueJoinToken: (options: JoinTokenOptions) => issueJoinToken(joining, options),
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
+    previewPeer: (peer: AgentId) => {
+      const judgement = access.judge.preview(peer)
+      return { judgement, awaitsSession: isUnshown(judgement) }
+    },
+    rememberedPeers: () => state.memory.list().map((one) => one.agent),
     admitsNamed: (peer: AgentId) => access.judge.admitsNamed(peer),
     past: access.judge.past,
     checkAnonymousPath: anonymousPathCheck({ ...state, guard: access.guard }),

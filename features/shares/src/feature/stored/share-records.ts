@@ -2,14 +2,14 @@
 // What may hold a secret is encrypted with the passphrase of the home, if it has one.
 
 import { stat } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { describeError, type Random, type Store, utf8Decode, utf8Encode } from '@myelin/base'
 import { isSealedSecret, openSecret, parseAgentId, sealSecret } from '@myelin/identity'
 import type { Check } from '@myelin/wire'
 import { inputError } from '../../errors.ts'
 import { storeName } from '../../names.ts'
 import { planSchemas } from '../plan-schemas.ts'
-import { kindOfMethod, type Plan, type PlanTerms } from '../share-plans.ts'
+import { kindOfMethod, type Plan, type PlanTerms, targetOf } from '../share-plans.ts'
 
 const secretFields = ['command', 'environment', 'url', 'headers']
 const keyForm = new RegExp(`^${storeName}/(mcp|port|files|forward)-([\\w.-]+)\\.json$`)
@@ -95,15 +95,6 @@ export async function deleteRecord({ store }: Place, title: string): Promise<voi
 
 function keyOf(title: string): string {
   return `${storeName}/${title.replace('/', '-')}.json`
-}
-
-/** Arguments and the path of a URL may be secrets. */
-function targetOf({ method, terms }: Plan): string {
-  if (method === 'share-command') return `${basename(terms.command[0] ?? '')} in ${terms.folder}`
-  if (method === 'share-url') return URL.parse(terms.url)?.origin ?? ''
-  if (method === 'share-folder') return `${terms.folder}, up to ${terms.quotaBytes} bytes`
-  if (method === 'share-forward') return terms.name
-  return `${terms.host.includes(':') ? `[${terms.host}]` : terms.host}:${terms.port}`
 }
 
 /** A record names a command to run, so no other user may have written it. */

@@ -1,14 +1,13 @@
 // One stored share or forward while it runs. Its events go to the log, and the last ones stay in memory.
 
 import { existsSync } from 'node:fs'
-import { describeError } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { ShareError } from '../../errors.ts'
 import { storedEventsMax } from '../../limits.ts'
 import type { ShareEvent } from '../../service.ts'
 import { peerName, type Shared, type Shares } from '../agent-shares.ts'
 import type { SharesHost } from '../host.ts'
-import { exposuresOf, kindOfMethod, openService, type Plan, startForward } from '../share-plans.ts'
+import { exposuresOf, kindOfMethod, openService, type Plan } from '../share-plans.ts'
 import { planOf, type ShareRecord, titleOf } from './share-records.ts'
 
 export type StoredEvent = ShareEvent & {
@@ -21,8 +20,6 @@ export class StoredRun {
   readonly events: StoredEvent[] = []
   record: ShareRecord
   warnings: readonly string[] = []
-  /** Why the last connection of a forward has failed. */
-  failure: string | undefined
   readonly #host: SharesHost
   readonly #ended = new AbortController()
   #shared: Shared | undefined
@@ -41,15 +38,10 @@ export class StoredRun {
     const run = new StoredRun(host, record)
     const plan = planOf(record, host.home)
     if (plan.method === 'share-forward') {
-      const port = await startForward(host, plan.terms, {
+      const port = await shares.forwards.start(plan.terms, {
+        isStored: true,
         signal: run.#ended.signal,
-        failed: (error) => {
-          run.failure = describeError(error)
-          run.#tell(plan.terms.peer as AgentId, { event: 'failed', text: run.failure })
-        },
-        taken: () => {
-          run.failure = undefined
-        },
+        failed: (text) => run.#tell(plan.terms.peer as AgentId, { event: 'failed', text }),
       })
       run.record = { ...record, terms: { ...record.terms, port } }
       return run
@@ -60,6 +52,7 @@ export class StoredRun {
       ...plan.terms,
       kind: kindOfMethod[plan.method],
       peers: plan.terms.peers as AgentId[],
+      target: record.target,
       isStored: true,
       nameOf: (peer: AgentId) => peerName(host, peer),
       tell: (peer: AgentId, event: ShareEvent) => run.#tell(peer, event),
