@@ -3,6 +3,7 @@
 import {
   type DashboardTable,
   type DashboardView,
+  pageOfList,
   parameterFault,
   type ViewAction,
   type ViewBlock,
@@ -41,19 +42,14 @@ function blockOf(
   at: string,
   query: ViewRequest['query'],
 ): ViewBlock {
-  const asked = query.table === at ? Math.max(0, Number(query.from) || 0) : 0
-  const from = asked < rows.length ? asked : 0
-  const pageAt = (label: string, next: number) => ({
-    label,
-    to: { query: { table: at, from: String(next) } },
-  })
+  const { items, links } = pageOfList(rows, { query, key: `page-${at}`, size: rowsMax })
   return {
     kind: 'table',
     id: `${at} ${id}`,
     title: name,
     empty: 'It is empty.',
     columns: ['Name', 'Value', 'Changed by'],
-    rows: rows.slice(from, from + rowsMax).map((row) => ({
+    rows: items.map((row) => ({
       key: row.question ?? row.key,
       cells: [
         row.key,
@@ -62,10 +58,7 @@ function blockOf(
       ],
       actions: actionsOf(row),
     })),
-    pages: [
-      ...(from > 0 ? [pageAt('Previous', Math.max(0, from - rowsMax))] : []),
-      ...(from + rowsMax < rows.length ? [pageAt('Next', from + rowsMax)] : []),
-    ],
+    ...links,
   }
 }
 

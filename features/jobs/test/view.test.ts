@@ -114,7 +114,7 @@ test('questions beyond the first are counted, and have pages', slow, async (t) =
   assert.equal(cards[0].actions, undefined, 'what is not shown whole cannot be answered')
   const [whole] = (await block('waits', cards[0].title[0].to.path)).cards
   assert.deepEqual([whole.text.length, whole.actions.length], [5000, 1])
-  const rest = await block('asking', ['asking'], { from: '25' })
+  const rest = await block('asking', ['asking'], { page: '2' })
   assert.deepEqual(
     rest.cards.map(({ text }: Loose) => text),
     ['n25', 'n26', 'n27', 'n28', 'n29'],

@@ -108,11 +108,13 @@ type Content =
       readonly kind: 'chart'
       /** The name of the horizontal axis. With `time`, `x` is Unix time in ms. */
       readonly axis: string
+      /** For amounts, whose small changes would otherwise look large. */
+      readonly isFromZero?: boolean | undefined
       readonly x: readonly number[]
       readonly series: readonly { readonly name: string; readonly y: readonly (number | null)[] }[]
     }
 
-/** A block is sent again whole when anything in it changes, so it should not hold the current time. */
+/** A block or row is sent again when anything in it changes, so it should not hold the current time. */
 export type ViewBlock = Content & {
   /** Unique in its page. */
   readonly id: string

@@ -129,4 +129,4 @@ export {
   isolationFileName,
   type Restoring,
 } from './stores.ts'
-export { pageOfList } from './view-pages.ts'
+export { type PageTerms, pageOfList } from './view-pages.ts'

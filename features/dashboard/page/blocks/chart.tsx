@@ -9,7 +9,7 @@ import { Table } from './table.tsx'
 
 export type ChartProps = Pick<
   Extract<ViewBlock, { kind: 'chart' }>,
-  'axis' | 'x' | 'series' | 'title'
+  'axis' | 'isFromZero' | 'x' | 'series' | 'title'
 >
 
 const height = 190
@@ -17,7 +17,13 @@ const colourCount = 6
 const dark = matchMedia('(prefers-color-scheme: dark)')
 const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 4 })
 
-export function Chart({ axis, x, series, title = 'Chart' }: ChartProps): VNode {
+export function Chart({
+  axis,
+  isFromZero = axis === 'time',
+  x,
+  series,
+  title = 'Chart',
+}: ChartProps): VNode {
   const figure = useRef<HTMLDivElement>(null)
   const plot = useRef<Plot>(undefined)
   const [pointed, setPointed] = useState<number | null>(null)
@@ -26,7 +32,7 @@ export function Chart({ axis, x, series, title = 'Chart' }: ChartProps): VNode {
   useEffect(() => {
     const place = figure.current?.querySelector<HTMLElement>('.plot')
     if (!figure.current || !place) return undefined
-    const made = new Plot(optionsFor(figure.current, { axis, setPointed }), [[]], place)
+    const made = new Plot(optionsFor(figure.current, { axis, isFromZero, setPointed }), [[]], place)
     const sizes = new ResizeObserver(() => made.setSize({ width: place.clientWidth, height }))
     sizes.observe(place)
     plot.current = made
@@ -54,7 +60,7 @@ export function Chart({ axis, x, series, title = 'Chart' }: ChartProps): VNode {
             </li>
           )
         })}
-        <li class="quiet">{pointed === null ? 'latest' : place(x[pointed])}</li>
+        <li class="quiet">{place(x[pointed ?? x.length - 1])}</li>
       </ul>
       <details onToggle={({ currentTarget }) => setListed(currentTarget.open)}>
         <summary class="quiet" aria-label={`Values of ${title}`}>
@@ -79,7 +85,15 @@ export function Chart({ axis, x, series, title = 'Chart' }: ChartProps): VNode {
 /** A canvas knows no style sheet, so the colours are read from the legend. */
 function optionsFor(
   figure: HTMLElement,
-  { axis, setPointed }: { readonly axis: string; setPointed(index: number | null): void },
+  {
+    axis,
+    isFromZero,
+    setPointed,
+  }: {
+    readonly axis: string
+    readonly isFromZero: boolean
+    setPointed(index: number | null): void
+  },
 ): Plot.Options {
   const swatches = [...figure.querySelectorAll('.swatch')]
   const { color, borderTopColor } = getComputedStyle(figure.querySelector('.plot') ?? figure)
@@ -101,7 +115,7 @@ function optionsFor(
       x: { time: isTime },
       y: {
         range: (_, low, high) =>
-          isTime && low >= 0 ? [0, 1.1 * high || 1] : Plot.rangeNum(low, high, 0.1, true),
+          isFromZero && low >= 0 ? [0, 1.1 * high || 1] : Plot.rangeNum(low, high, 0.1, true),
       },
     },
     axes: [

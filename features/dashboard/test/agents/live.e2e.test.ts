@@ -130,7 +130,7 @@ test(
     await page.getByText('Nothing needs you').waitFor()
     assert.deepEqual(answers, ['q1'])
     await goTo(page, 'Clinic')
-    await page.getByRole('link', { name: 'Next' }).click()
+    await page.getByRole('link', { name: '101–150' }).click()
     await page.getByRole('row', { name: 'bed 149' }).waitFor()
     isBroken = true
     await page.getByRole('alert').getByText('the ward is closed').waitFor()

@@ -44,6 +44,7 @@ interface Child {
 const childrenMax = 20
 const questionsLengthMax = 100_000
 const waitsMax = 20
+const shortHistoryMax = 12
 
 export async function jobPage(
   store: StoreWatch,
@@ -64,8 +65,10 @@ export async function jobPage(
   const lengthMax = questionsLengthMax / Math.max(1, waits?.waits.length ?? 0)
   const cards = waits ? waitCards(place, job, waits, { more: [], lengthMax }) : []
   const failure = job.stack ?? job.error
-  const blocks: (ViewBlock | false | undefined)[] = [
-    cards.length > 0 && { kind: 'cards', id: 'waits', title: 'It waits for an answer', cards },
+  const asking =
+    cards.length > 0 &&
+    ({ kind: 'cards', id: 'waits', title: 'It waits for an answer', cards } as const)
+  const steps: (ViewBlock | false)[] = [
     journal.value === undefined
       ? {
           kind: 'timeline',
@@ -76,6 +79,8 @@ export async function jobPage(
         }
       : history.length > 0 && timelineBlock(history, { ...request, place, job }),
     children.length > 0 && childBlock(place, children, history),
+  ]
+  const values: (ViewBlock | false | undefined)[] = [
     job.parts > 0 && {
       kind: 'text',
       id: 'output',
@@ -103,6 +108,11 @@ export async function jobPage(
       isHalf: true,
       facts: factsOf(place, job, request),
     },
+  ]
+  // A long timeline would push the values out of sight.
+  const blocks = [
+    asking,
+    ...(history.length > shortHistoryMax ? [...values, ...steps] : [...steps, ...values]),
   ]
   const query = { at: place.name }
   return {

@@ -1,7 +1,13 @@
 // The view "Jobs" of the dashboard.
 
 import { describeError } from '@myelin/base'
-import type { DashboardView, ViewNeeds, ViewPage, ViewRequest } from '@myelin/feature'
+import {
+  type DashboardView,
+  pageOfList,
+  type ViewNeeds,
+  type ViewPage,
+  type ViewRequest,
+} from '@myelin/feature'
 import { hasCode } from '../../errors.ts'
 import type { Jobs } from '../agent-jobs.ts'
 import type { JobsHost } from '../host.ts'
@@ -60,31 +66,23 @@ export function jobsView(jobs: Jobs, host: JobsHost): DashboardView {
   }
 }
 
-async function askingPage(store: StoreWatch, { query }: ViewRequest): Promise<ViewPage> {
+async function askingPage(store: StoreWatch, request: ViewRequest): Promise<ViewPage> {
   const { place, asking } = store
   await asking.look(place, await place.queues())
   const { found } = asking
-  const from = Math.max(0, Math.min(Math.floor(Number(query.from)) || 0, found.length - 1))
-  const link = (label: string, next: number) => ({
-    label,
-    to: { path: ['asking'], query: { at: place.name, from: String(next) } },
-  })
-  const pages = [
-    ...(from > 0 ? [link('Previous', Math.max(0, from - askingMax))] : []),
-    ...(from + askingMax < found.length ? [link('Next', from + askingMax)] : []),
-  ]
-  const cards = await askingCards(store, found.slice(from, from + askingMax))
+  const { items, links } = pageOfList(found, { ...request, size: askingMax })
+  const cards = await askingCards(store, items)
   return {
     title: 'Jobs that wait for an answer',
     parents: [{ label: 'Jobs', to: { query: { at: place.name } } }],
-    summary: [found.length, ` at ${place.name}, the oldest first.`],
+    summary: [found.length, ` at ${place.name}.`],
     blocks: [
       {
         kind: 'cards',
         id: 'asking',
-        title: `From ${from + 1} on`,
+        title: 'The oldest first',
         cards,
-        pages,
+        ...links,
         empty: 'None waits.',
       },
     ],

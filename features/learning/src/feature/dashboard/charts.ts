@@ -1,11 +1,11 @@
 // The charts of a training by round. Each has one series, because metrics differ in their scales.
 
 import type { ViewBlock } from '@myelin/feature'
+import { type PageTerms, pageOfList } from '@myelin/feature'
 import { hasBudget } from '../learn/activity.ts'
 import { isOwnModel } from '../learn/learn-options.ts'
 import { metricOf, type TrainingRecord } from '../learn/training-record.ts'
 import { mainMetric } from '../learn/training-view.ts'
-import { type PagePlace, pageOf } from './paging.ts'
 
 const chartsPerPage = 12
 const pointsMax = 300
@@ -18,7 +18,7 @@ interface Chart {
   points(): readonly Point[]
 }
 
-export function chartsOf(record: TrainingRecord, place: PagePlace): ViewBlock[] {
+export function chartsOf(record: TrainingRecord, place: PageTerms): ViewBlock[] {
   const { results, activity } = record
   const rounds = (activity?.rounds ?? []).filter(({ tookMs }) => tookMs !== undefined)
   const names = new Set(results.flatMap(({ metrics }) => Object.keys(metrics)))
@@ -40,10 +40,10 @@ export function chartsOf(record: TrainingRecord, place: PagePlace): ViewBlock[] 
     { id: 'seconds', title: 'seconds per round', points: () => times },
   ].map((chart) => (chart.points().some(isKnown) ? [chart] : []))
   const all = [...metrics.slice(0, 2), ...(own[0] ?? []), ...metrics.slice(2), ...(own[1] ?? [])]
-  const { items, pages } = pageOf(all, { ...place, key: 'charts', size: chartsPerPage })
+  const { items, links } = pageOfList(all, { ...place, key: 'charts', size: chartsPerPage })
   const blocks = items.map((chart, at) => ({
     ...blockOf(chart),
-    ...(at === items.length - 1 && pages),
+    ...(at === items.length - 1 && links),
   }))
   if (metrics.length > 0) return blocks
   const empty = hasBudget(record)
@@ -56,7 +56,16 @@ function blockOf({ id, title, points }: Chart): ViewBlock {
   const kept = thinned(points().filter(isKnown))
   const series = [{ name: title, y: kept.map(([, value]) => Number(value.toPrecision(5))) }]
   const x = kept.map(([round]) => round)
-  return { id, title, kind: 'chart', axis: 'Round', x, series, isHalf: true }
+  return {
+    id,
+    title,
+    kind: 'chart',
+    axis: 'Round',
+    isFromZero: id === 'seconds',
+    x,
+    series,
+    isHalf: true,
+  }
 }
 
 function isKnown(point: Point): point is readonly [number, number] {

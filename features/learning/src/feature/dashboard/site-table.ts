@@ -1,8 +1,8 @@
 // The table of the sites of a training.
 
 import type { Cell, Phrase, Tone, ViewBlock, ViewRow } from '@myelin/feature'
+import { type PageTerms, pageOfList } from '@myelin/feature'
 import type { Doing } from '../learn/activity.ts'
-import { type PagePlace, pageOf } from './paging.ts'
 import type { Site } from './site-pace.ts'
 
 const sitesPerPage = 25
@@ -20,19 +20,19 @@ const doings: Record<Doing, readonly [label: string, tone: Tone]> = {
   'left out': ['left out', 'bad'],
 }
 
-interface Shape extends PagePlace {
+interface Shape extends PageTerms {
   readonly isLive: boolean
   readonly isTimed: boolean
 }
 
 export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
   const { isLive, isTimed } = shape
-  const { items, pages } = pageOf(sites, { ...shape, key: 'sites', size: sitesPerPage })
+  const { items, links } = pageOfList(sites, { ...shape, key: 'sites', size: sitesPerPage })
   return {
     id: 'sites',
     kind: 'table',
     title: 'Sites',
-    ...pages,
+    ...links,
     columns: [
       'Site',
       ...(isLive ? ['Now', 'For'] : []),

@@ -1,7 +1,7 @@
 // The page of one training: its state, its pace, its charts and its sites.
 
 import { shellWord } from '@myelin/base'
-import type { Cell, Phrase, ViewFact, ViewPage } from '@myelin/feature'
+import type { Cell, PageTerms, Phrase, ViewFact, ViewPage } from '@myelin/feature'
 import { hasBudget } from '../learn/activity.ts'
 import { isOwnModel } from '../learn/learn-options.ts'
 import {
@@ -12,7 +12,6 @@ import {
 } from '../learn/training-record.ts'
 import { mainMetric, shownMetric } from '../learn/training-view.ts'
 import { chartsOf } from './charts.ts'
-import type { PagePlace } from './paging.ts'
 import { median, type Site, sitesOf } from './site-pace.ts'
 import { siteTable } from './site-table.ts'
 
@@ -27,7 +26,7 @@ const badges: Record<TrainingState, Phrase> = {
   stopped: { badge: 'stopped', tone: 'bad' },
 }
 
-interface Place extends PagePlace {
+interface Place extends PageTerms {
   /** Its folder, if `myelin learn start` can go on with it. */
   readonly home: string | undefined
 }
