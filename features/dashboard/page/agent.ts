@@ -1,11 +1,13 @@
 // Talks to the agent of this machine. The key of this page stays in this tab.
 
 import type { NamedParts, PageState, PartName } from '@myelin/dashboard'
-import type { ViewBlock } from '@myelin/feature'
+import { isPagePart, joinPage } from '@myelin/dashboard/page-parts'
+import type { ViewPage } from '@myelin/feature'
 
 export type News = Partial<PageState & NamedParts> & {
   readonly nowMs?: number
-  readonly [block: `block:${string}`]: ViewBlock | undefined
+  /** Null if the view has no such page. The agent sends it in parts. */
+  readonly page?: ViewPage | null
   /** Why a source of parts cannot be read. */
   readonly [fault: `fault:${string}`]: string | null | undefined
 }
@@ -69,13 +71,29 @@ export async function readNews(
   if (!response.ok || response.body === null) return
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''
+  const join = pageJoiner()
   for (;;) {
     const { done, value } = await reader.read()
     if (done || stop.aborted) return
     heard()
     const lines = (rest + value).split('\n')
     rest = lines.pop() ?? ''
-    for (const line of lines) take(JSON.parse(line))
+    for (const line of lines) take(join(JSON.parse(line)))
+  }
+}
+
+/** Puts the page together whenever one of its parts has changed. */
+function pageJoiner(): (news: object) => News {
+  let known: Record<string, unknown> = {}
+  return (news) => {
+    const { page: changed, other = [] } = Object.groupBy(Object.entries(news), ([name]) =>
+      isPagePart(name) ? 'page' : 'other',
+    )
+    if (changed === undefined) return news as News
+    const all = { ...known, ...Object.fromEntries(changed) }
+    const { page, used } = joinPage(all)
+    known = Object.fromEntries([...used].map((name) => [name, all[name]]))
+    return { ...Object.fromEntries(other), page }
   }
 }
 

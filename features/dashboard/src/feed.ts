@@ -22,6 +22,8 @@ export interface FeedParts {
 const restFactor = 20
 /** The same for a regular look, whose time is mostly spent waiting for the network. */
 const regularRestFactor = 4
+/** What changes much is looked at less often, for pages behind slow links. */
+const bytesPerMsMax = 8
 const restMsMin = 1000
 const regularRestMsMax = 15_000
 /** From then on, pages say that what they show may be old. */
@@ -34,6 +36,8 @@ export class Feed implements Disposable {
   #told = new Map<string, string>()
   #timer: Timer | undefined
   #restEndMs = 0
+  /** The changes since the last rest. */
+  #sentBytes = 0
   #isLooking = false
   #isAsked = false
   #isClosed = false
@@ -96,10 +100,12 @@ export class Feed implements Disposable {
     const endMs = clock.monotonicMs()
     const tookMs = endMs - startMs
     this.#restEndMs = endMs + Math.max(restMsMin, restFactor * tookMs)
+    const restMs = Math.max(regularRestFactor * tookMs, this.#sentBytes / bytesPerMsMax)
+    this.#sentBytes = 0
     this.#isLooking = false
     if (this.#isAsked) this.#wait(this.#restEndMs - endMs)
     else if (everyMs !== undefined)
-      this.#wait(Math.max(everyMs, Math.min(regularRestMsMax, regularRestFactor * tookMs)))
+      this.#wait(Math.max(everyMs, Math.min(regularRestMsMax, restMs)))
   }
 
   #wait(delayMs: number): void {
@@ -116,6 +122,7 @@ export class Feed implements Disposable {
       ([name, text]) => name === this.#parts.repeated || this.#told.get(name) !== text,
     )
     this.#told = new Map(isWhole ? texts : [...this.#told, ...texts])
+    if (this.#begun > 1) this.#sentBytes += changed.reduce((sum, [, text]) => sum + text.length, 0)
     for (const reader of this.readers) reader(changed)
   }
 }

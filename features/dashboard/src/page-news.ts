@@ -5,6 +5,7 @@ import type { Clock, Logger, MetricFamily, Timer } from '@myelin/base'
 import { plainState } from './agent-console.ts'
 import { Feed, type Parts, type Reader } from './feed.ts'
 import { graphOf } from './mesh-graph.ts'
+import { isPagePart } from './page-parts.ts'
 import type { PageSources, PageState, PartName } from './page-state.ts'
 import { Views } from './views.ts'
 
@@ -74,7 +75,7 @@ export class PageNews implements Disposable {
     const reading = new DisposableStack()
     const names = new Set(wanted?.parts ?? usualParts)
     const isWanted = (name: string): boolean =>
-      names.has(name) || (wanted !== undefined && /^(?:page$|block:|fault:)/.test(name))
+      names.has(name) || (wanted !== undefined && (isPagePart(name) || name.startsWith('fault:')))
     const reader: Reader = (parts) => {
       const texts = parts
         .filter(([name]) => isWanted(name))

@@ -7,7 +7,6 @@ import type {
   DashboardTable,
   DashboardView,
   ViewNeeds,
-  ViewPage,
   ViewRequest,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -114,8 +113,6 @@ export interface NamedParts {
   readonly views: readonly ListedView[]
   readonly viewNeeds: readonly (ListedView & ViewNeeds)[]
   readonly viewNeedCount: number
-  /** The page whose address the reader has named, or null if there is none. Its blocks are the parts `block:ID`. */
-  readonly page: (Omit<ViewPage, 'blocks'> & { readonly blocks: readonly string[] }) | null
 }
 
 export type PartName = keyof PageState | keyof NamedParts

@@ -9,6 +9,7 @@ import {
 } from '@myelin/feature'
 import type { Parts } from './feed.ts'
 import { needsBytesMax } from './limits.ts'
+import { splitPage } from './page-parts.ts'
 import type { ListedView, NamedParts, PageSources } from './page-state.ts'
 import { tablesView } from './tables-view.ts'
 
@@ -51,12 +52,7 @@ export class Views {
       nameOf: this.#nameOf(),
     }
     const page = view && (await this.#within(lookMsMax, view.page(request)))
-    if (page === undefined) return { page: null }
-    const blocks = page.blocks.map((block) => [`block:${block.id}`, block])
-    return {
-      ...Object.fromEntries(blocks),
-      page: { ...page, blocks: page.blocks.map(({ id }) => id) },
-    }
+    return page === undefined ? { page: null } : splitPage(page)
   }
 
   /** A view that cannot tell counts as a need, since it may hide others. */

@@ -37,7 +37,9 @@ export function Table({ columns, rows }: TableProps): VNode {
         <tbody key={key}>
           <tr>
             <th scope="row" class={classes[0]}>
-              <Words of={first} />
+              <div class="first">
+                <Words of={first} />
+              </div>
             </th>
             {cells.map((cell, at) => (
               <td

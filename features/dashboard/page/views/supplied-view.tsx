@@ -28,10 +28,9 @@ export function SuppliedView(): VNode {
         </p>
       </header>
       <div class="blocks" aria-busy={isPageOld}>
-        {shown?.blocks.map((id) => {
-          const block = news[`block:${id}`]
-          return block && <Block key={id} block={block} />
-        })}
+        {shown?.blocks.map((block) => (
+          <Block key={block.id} block={block} />
+        ))}
       </div>
     </ViewName.Provider>
   )

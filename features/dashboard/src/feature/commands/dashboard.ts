@@ -8,7 +8,7 @@ const define: DefineCommand<DashboardHost> = defineCommand
 
 export const dashboard = define({
   name: 'dashboard',
-  summary: 'Open the page on which you watch an agent and answer your coding agents.',
+  summary: 'Open the page on which you watch jobs, machines and trainings, and answer questions.',
   details: [
     'Prints a link and opens it in your browser. The link works once and for five minutes; run the command again for another. The page stays signed in until its tab is closed.',
     'The page comes from the agent that "myelin status" shows. One in your data folder is started in the background if it is not running. If you have none, the page comes from the background agent of this machine.',
