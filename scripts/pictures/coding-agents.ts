@@ -1,10 +1,9 @@
 // Takes the picture of the dashboard in docs/guides/coding-agents.md, with Debian's Chromium:
 //
-//   node --conditions=@myelin/source scripts/dashboard-picture.ts [FILE]
+//   node --conditions=@myelin/source scripts/pictures/coding-agents.ts [FILE]
 
 import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { systemRandom } from '@myelin/base/system'
 import type { Machine } from '@myelin/fixtures/assistants/dashboard-scene'
 import { MeshKey } from '@myelin/identity'
@@ -19,14 +18,12 @@ const { openBrowser, openDashboard, openMachine } = await import(
 )
 
 const path = process.argv[2] ?? 'docs/dashboard.png'
-/** Until the page has asked for the mesh again. */
-const quietMs = 17_000
 await using opened = new AsyncDisposableStack()
 const scene = { after: (end: () => unknown) => opened.defer(async () => void (await end())) }
 
 const key = MeshKey.generate(systemRandom).toText()
 const machines: Machine[] = []
-for (const name of ['laptop', 'server', 'desktop', 'nas', 'builder']) {
+for (const name of ['laptop', 'server']) {
   const machine = await openMachine(scene, {
     name,
     listen: ['/ip4/127.0.0.1/tcp/0'],
@@ -60,9 +57,8 @@ await author.ask({
 })
 await reviewer.ask({ text: 'Which licence should the new package have?' })
 
-const page = await openDashboard(await openBrowser(scene), laptop)
-await page.setViewportSize({ width: 1100, height: 870 })
-await page.getByText('5 machines').waitFor()
-await sleep(quietMs)
+const page = await openDashboard(await openBrowser(scene), laptop, { view: '/assistants' })
+await page.setViewportSize({ width: 1280, height: 870 })
+await page.getByText('2 machines').waitFor()
 await page.screenshot({ path })
 console.log(`saved ${path}`)
