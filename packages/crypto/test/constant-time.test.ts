@@ -171,6 +171,8 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/mesh/src/membership/signed-view.ts': 'public keys',
   'features/onion/src/hop-choice.ts': 'salted hashes of public keys, with each other',
   'features/threshold/src/signed-form.ts': 'two encodings of what is to be signed',
+  'features/shares/src/feature/view/share-users.ts': 'names of machines, for their order',
+  'packages/node/src/daemon/machines/machine-list.ts': 'names of machines, for their order',
   'packages/wire/src/cbor/cbor.ts': 'the keys of a map',
 }
 
