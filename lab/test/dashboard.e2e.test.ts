@@ -3,12 +3,12 @@
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { silentLogger } from '@myelin/base'
 import { machinesScene } from '@myelin/fixtures/agents/machines-scene'
+import { type AxeResults, axe, withoutAxe } from '@myelin/fixtures/assistants/axe'
 import {
   type Machine,
   openBrowser,
@@ -22,21 +22,19 @@ import { startTraining, trainingLink } from '@myelin/fixtures/learning/training-
 import { training } from '@myelin/learning/feature'
 import type { NodeAgent } from '@myelin/node'
 import { shares } from '@myelin/shares/feature'
-import type { AxeResults } from 'axe-core'
 import type { Page } from 'playwright-core'
 
 const bytesMax = 300_000
 /** A view is measured for so long after it has appeared, with its updates. */
 const watchMs = 5000
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 const server = await sharedServer(redis)
-const terms = { skip: withoutChromium, timeout: 900_000 }
+const terms = { skip: withoutChromium || withoutAxe, timeout: 900_000 }
 
 type Views = Readonly<Record<string, readonly [address: string, shows: string | RegExp]>>
 
 async function visit(t: TestContext, machine: Machine, views: Views, { isJudged = true } = {}) {
   const page = await openDashboard(await openBrowser(t), machine, {
-    script: axe,
+    script: readFileSync(axe.script, 'utf8'),
     view: '/health?first',
   })
   const faults: string[] = []
@@ -179,7 +177,7 @@ test(
 
 test('the views of 100,000 jobs in Redis', {
   ...terms,
-  skip: withoutChromium || redis.skip,
+  skip: terms.skip || redis.skip,
 }, async (t) => {
   const { settings } = await brokerScene(t, server.url)
   const machine = await openMachine(t, { jobs: settings, logger: silentLogger })

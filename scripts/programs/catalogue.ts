@@ -1,6 +1,7 @@
 // The programs of others that tests use as judges and peers, by where they come from. versions.ts has their versions.
 
 import { join } from 'node:path'
+import { axe } from '@myelin/fixtures/assistants/axe'
 import { mcpPrograms } from '@myelin/fixtures/shares/mcp-programs'
 import { goPeerPath, goPeerSource } from '@myelin/fixtures/transports/go-peer'
 import { toolsFolder } from '@myelin/testkit'
@@ -165,6 +166,20 @@ export const toBuild: readonly (Server & {
     program: join(mcpPrograms.modules, 'ai'),
     for: 'clients and servers of MCP, and the AI SDK',
     command: ['npm', 'install', '--ignore-scripts', '--prefix', mcpPrograms.folder, ...mcpForNode],
+  },
+  {
+    package: 'axe-core',
+    version: versions.npm['axe-core'],
+    program: axe.script,
+    for: 'the accessibility of the dashboard',
+    command: [
+      'npm',
+      'install',
+      '--ignore-scripts',
+      '--prefix',
+      axe.folder,
+      `axe-core@${versions.npm['axe-core']}`,
+    ],
   },
   {
     package: 'mcp-for-python',

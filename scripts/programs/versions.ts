@@ -70,6 +70,7 @@ export const versions = {
     '@opentelemetry/sdk-trace-base': '2.2.0',
     '@types/node': '22.19.1',
     ai: '7.1.5',
+    'axe-core': '4.14.1',
     esbuild: '0.28.2',
     next: '16.5.3',
     pnpm: '12.31.0',
