@@ -35,7 +35,8 @@ export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
     ...links,
     columns: [
       'Site',
-      ...(isLive ? ['Now', 'For'] : []),
+      ...(isLive ? ['Now'] : []),
+      ...(isLive && isTimed ? ['For'] : []),
       ...(isTimed ? ['Work in the last rounds'] : []),
       'Rounds missed',
     ],
@@ -56,7 +57,8 @@ function rowOf(site: Site, { isLive, isTimed }: Shape): ViewRow {
     key: agent,
     cells: [
       [name, ...marks.flatMap((badge): Phrase[] => [' ', { badge, tone: 'warning' }])],
-      ...(isLive ? [now, activity ? { sinceMs: activity.sinceMs } : ''] : []),
+      ...(isLive ? [now] : []),
+      ...(isLive && isTimed ? [activity ? { sinceMs: activity.sinceMs } : ''] : []),
       ...(isTimed ? [times] : []),
       activity?.missed ?? '',
     ],

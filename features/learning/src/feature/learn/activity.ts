@@ -209,8 +209,12 @@ function change(
   }
   const before = doingOf(site)
   apply(site)
-  if (hasBudget(record)) site.round.workedMs = 0
   if (doingOf(site) !== before) site.sinceMs = nowMs
+  if (!hasBudget(record)) return
+  // How long a site works depends on its data, so all its times are the start of the round.
+  site.round.workedMs = 0
+  site.sinceMs = record.activity?.current?.sinceMs ?? 0
+  site.task &&= { ...site.task, sinceMs: site.sinceMs }
 }
 
 function newSite(agent: string, sinceMs: number): SiteActivity {
