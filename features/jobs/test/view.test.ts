@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { silentLogger } from '@myelin/base'
 import { aborted, reaches, scene } from '@myelin/fixtures/jobs/job-scene'
 import { openShop } from '@myelin/fixtures/jobs/shop-scene'
@@ -9,6 +10,7 @@ import type { Loose } from '@myelin/fixtures/shares/line-client'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { runnerOf } from '../../../packages/node/src/features/agent-features.ts'
+import { LocalBackend } from '../src/keeper/local-backend.ts'
 
 const slow = { tags: ['slow'] }
 const quiet = { logger: silentLogger }
@@ -106,8 +108,11 @@ test(
 test('questions beyond the first are counted, and have pages', slow, async (t) => {
   const agent = await scene(t).boot('shop', quiet)
   agent.jobs.work('q', (job) => job.receive('approval', { question: job.input }))
-  for (let n = 0; n < 30; n += 1)
+  for (let n = 0; n < 30; n += 1) {
     await reaches(await agent.jobs.submit('q', n === 0 ? 'x'.repeat(5000) : `n${n}`), 'delayed')
+    // Jobs of one millisecond have no order.
+    await sleep(2)
+  }
   const { needs, block } = await viewOf(agent)
   const { cards, more } = await needs()
   assert.deepEqual([cards.length, more[0].count], [25, 5])
@@ -176,5 +181,97 @@ test('lists and timelines come in pages that leave nothing out', slow, async (t)
   assert.deepEqual(
     [...new Set(names)],
     Array.from({ length: 120 }, (_, n) => `step s${n}`),
+  )
+})
+
+test(
+  'a question counts while its job runs a step beside it, or has woken in a paused queue',
+  slow,
+  async (t) => {
+    const agent = await scene(t).boot('shop', quiet)
+    const { jobs } = agent
+    jobs.work('busy', (job) =>
+      Promise.all([
+        job.receive('stop'),
+        job.receive('ok', { question: 'Beside?' }),
+        job.step('long', () => aborted(job.signal)),
+      ]),
+    )
+    jobs.work('paused', (job) =>
+      Promise.all([job.receive('ok', { question: 'Woken?' }), job.receive('poke')]),
+    )
+    await jobs.submit('busy')
+    const woken = await jobs.submit('paused')
+    const { needs } = await viewOf(agent)
+    const texts = async () =>
+      (await needs()).cards
+        .flatMap(({ text }: Loose) => text ?? [])
+        .sort()
+        .join()
+    await eventually(async () => (await texts()) === 'Beside?,Woken?')
+    await jobs.pause('paused')
+    await woken.send('poke')
+    await reaches(woken, 'waiting')
+    for (let look = 0; look < 3; look += 1) assert.equal(await texts(), 'Beside?,Woken?')
+    assert.equal((await needs()).cards.length, 2, 'nobody has to send "stop"')
+  },
+)
+
+test('many delayed jobs that come after a look hide no question', slow, async (t) => {
+  const agent = await scene(t).boot('shop', quiet)
+  agent.jobs.work('q', (job) => job.receive('approval', { question: 'Go on?' }))
+  const delay = (count: number) =>
+    Promise.all(
+      Array.from({ length: count }, () => agent.jobs.submit('q', 0, { delayMs: 3_600_000 })),
+    )
+  await delay(1)
+  const { needs } = await viewOf(agent)
+  for (const [at, count] of [600, 3000].entries()) {
+    assert.equal((await needs()).cards.length, at)
+    await reaches(await agent.jobs.submit('q'), 'delayed')
+    await delay(count)
+    assert.equal((await needs()).cards.length, at + 1)
+  }
+})
+
+test(
+  'a journal that is slow to read offers no answer to what the job no longer asks',
+  slow,
+  async (t) => {
+    const agent = await scene(t).boot('shop', quiet)
+    agent.jobs.work('q', async (job) => {
+      for (const euros of [5, 50_000])
+        await job.receive(`refund ${euros}`, { question: `Refund ${euros}?` })
+    })
+    const job = await agent.jobs.submit('q')
+    await reaches(job, 'delayed')
+    const { view, block } = await viewOf(agent)
+    const cards = async () => (await block('asking', ['asking'])).cards
+    await view.act('answer', { ...(await cards())[0].actions[0].given, text: 'yes' })
+    await eventually(async () => (await job.status()).sleep?.messages[0] === 'refund 50000')
+    const [held, { journal }] = [Promise.withResolvers<void>(), LocalBackend.prototype]
+    t.mock.method(LocalBackend.prototype, 'journal', function (this: LocalBackend, query: Loose) {
+      return held.promise.then(() => journal.call(this, query))
+    })
+    assert.deepEqual(
+      (await cards()).map(({ text, actions }: Loose) => [text, actions]),
+      [['It is being read.', undefined]],
+    )
+    held.resolve()
+    await eventually(async () => (await cards())[0].text === 'Refund 50000?')
+  },
+)
+
+test('a keeper that is away hides no question of the agent’s own store', slow, async (t) => {
+  const { boot, guestOf } = scene(t)
+  const keeper = await boot('keeper', quiet)
+  const agent = await guestOf(keeper, 'shop', { ...quiet, jobs: { at: 'keeper' } })
+  agent.jobs.work('q', (job) => job.receive('ok', { question: 'Here?' }), { at: agent.id })
+  await reaches(await agent.jobs.submit('q', 0, { at: agent.id }), 'delayed')
+  await keeper.close()
+  const { cards } = await (await viewOf(agent)).needs()
+  assert.deepEqual(
+    cards.map(({ kind }: Loose) => kind),
+    ['Unknown', 'Question'],
   )
 })

@@ -45,13 +45,18 @@ async function actOnQueue(jobs: Jobs, { at }: Place, name: string, queue: string
 }
 
 async function actOnJob(place: Place, name: string, id: string, given: Given): Promise<string> {
-  const { state, queue, endedMs } = await place.status(id)
+  const { state, queue, startedMs, endedMs, sleep } = await place.status(id)
   const job = new Job({ ...(await place.partsOf(id)), queue })
   const subject = `${queue} ${shortId(id)}`
   const conflict = (says: string): JobError =>
     jobError('JOB_CONFLICT', `the job ${subject} ${says}`)
   if (name === 'answer') {
     const { wait = '', digest, text = '' } = given
+    if (
+      digest === undefined &&
+      (given.started !== String(startedMs) || !sleep?.messages.includes(wait))
+    )
+      throw conflict('no longer waits for this message')
     await answerWait(job, { name: wait, digest }, text)
     return `The answer "${clipped(text, echoLengthMax)}" is stored for ${subject}.`
   }

@@ -2,7 +2,6 @@
 
 import type { ViewCard, ViewFact, ViewNeeds } from '@myelin/feature'
 import type { JobStatus } from '../../backend.ts'
-import { hasCode } from '../../errors.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import type { Journal } from './job-watch.ts'
 import {
@@ -11,11 +10,13 @@ import {
   jobAction,
   jobAddress,
   jobLink,
+  reasonLengthMax,
   retrying,
   shortId,
   wholeValue,
 } from './phrases.ts'
 import type { Place, ShownQueue } from './places.ts'
+import { beingRead, type Reading } from './readings.ts'
 import type { StoreWatch } from './store-watch.ts'
 
 export const askingMax = 25
@@ -23,10 +24,11 @@ const deadMax = 5
 const inputLengthMax = 400
 const errorLengthMax = 600
 /** An answer signs the whole question, so a longer one is answered only on the page of its job. */
-const questionLengthMax = 4000
+const questionBytesMax = 4000
+const waitsOfJobMax = 3
 
 export async function needsAt(store: StoreWatch): Promise<ViewNeeds> {
-  const { place, asking } = store
+  const { place } = store
   const queues = await place.queues()
   if (queues.some(({ dead }) => dead === undefined))
     return {
@@ -37,8 +39,10 @@ export async function needsAt(store: StoreWatch): Promise<ViewNeeds> {
         ),
       ],
     }
-  const [dead] = await Promise.all([deadJobs(place, queues), asking.look(place, queues)])
-  const { found, unmet } = asking
+  const [dead, { found, unmet }] = await Promise.all([
+    deadJobs(place, queues),
+    store.asking(queues),
+  ])
   const cards = [...(await askingCards(store, found.slice(0, askingMax))), ...dead.cards]
   if (unmet > 0)
     cards.push(
@@ -65,7 +69,7 @@ export async function needsAt(store: StoreWatch): Promise<ViewNeeds> {
 
 export function unknownCard({ name }: Place, says: string, text?: string): ViewCard {
   return {
-    key: `unknown ${name}`,
+    key: `unknown ${name} ${says.slice(0, 9)}`,
     kind: 'Unknown',
     tone: 'warning',
     title: `${name} ${says}`,
@@ -77,87 +81,106 @@ export async function askingCards(
   store: StoreWatch,
   jobs: readonly JobStatus[],
 ): Promise<readonly ViewCard[]> {
-  const { place, asking } = store
-  const cards = (await asking.confirm(place, jobs)).map(
-    async (job): Promise<readonly ViewCard[]> => {
-      const watch = await store.job(job)
-      const [journal, input] = await Promise.all([
-        watch.journal(job, { isAsleep: true }),
-        watch.input(),
-      ])
-      const known = clipped(input.value ?? input.says ?? '', inputLengthMax)
-      const more: ViewFact[] =
-        known === '' ? [] : [['Input of the job', { text: known, tone: 'quiet' }]]
-      if (journal.value !== undefined)
-        return waitCards(place, job, journal.value, { more, lengthMax: questionLengthMax })
-      return [
-        {
-          ...headOf(place, job),
-          key: job.id,
-          kind: 'Question',
-          tone: 'active',
-          text: journal.says,
-          facts: more,
-        },
-      ]
-    },
-  )
+  const cards = (await store.confirm(jobs)).map(async (job): Promise<readonly ViewCard[]> => {
+    const watch = await store.job(job)
+    const [journal, input] = await Promise.all([
+      watch.journal(job, { isCached: true }),
+      watch.input(),
+    ])
+    const known = clipped(input.value ?? input.says ?? '', inputLengthMax)
+    const more: ViewFact[] =
+      known === '' ? [] : [['Input of the job', { text: known, tone: 'quiet' }]]
+    // A job that runs may listen for a message such as "stop", which nobody has to send.
+    const isNeeded = ({ question }: Wait): boolean =>
+      job.sleep !== undefined || question !== undefined
+    return waitCards(store.place, job, journal, {
+      more,
+      isNeeded,
+      waitsMax: waitsOfJobMax,
+      bytesMax: questionBytesMax,
+    })
+  })
   return (await Promise.all(cards)).flat()
 }
 
+type Wait = Partial<HistoryEntry> & { readonly name: string }
+
 interface CardTerms {
-  readonly more: readonly ViewFact[]
-  readonly lengthMax: number
+  readonly more?: readonly ViewFact[]
+  readonly waitsMax: number
+  /** Of all questions of the job together. */
+  readonly bytesMax: number
+  isNeeded?(wait: Wait): boolean
 }
 
-/** A card for each open wait. One of an earlier version has only its type, and no digest. */
+/** A card for each open wait. A journal that was read before the job's last change offers no answer. */
 export function waitCards(
   place: Place,
   job: JobStatus,
-  { waits, history }: Journal,
-  { more, lengthMax }: CardTerms,
+  journal: Reading<Journal>,
+  terms: CardTerms,
 ): readonly ViewCard[] {
-  const { id, queue, error, sleep } = job
-  const unnamed = (sleep?.messages ?? [])
-    .filter((type) => !history.some((one) => one.type === type && one.state === 'open'))
-    .map((name): Partial<HistoryEntry> & { name: string } => ({ name }))
-  return [...waits, ...unnamed].map(({ name, question, digest, startedMs, dueMs }) => {
-    const { text, facts } =
-      question === undefined ? { text: undefined, facts: [] } : wholeValue(question)
-    const head = headOf(place, job, name)
-    const card = {
-      ...head,
-      key: `${id} ${name} ${digest}`,
-      kind: question === undefined ? 'Wait' : 'Question',
-      tone: 'active',
-      atMs: startedMs ?? head.atMs,
-    } as const
-    if (JSON.stringify([text, facts]).length > lengthMax)
-      return {
-        ...card,
-        text: `Its question is too long to be shown here. Open the job, or run: myelin job show ${id}`,
-      }
-    const about = `${queue} ${shortId(id)}, ${name}`
-    const given = { at: place.name, id, wait: name, ...(digest !== undefined && { digest }) }
-    const remarks: ViewFact[] = [
-      ...(dueMs === undefined ? [] : [['The wait ends', { atMs: dueMs }] as const]),
-      ...(error === undefined
-        ? []
-        : [
-            [
-              'Remark of the worker',
-              { text: clipped(error, errorLengthMax), tone: 'warning' },
-            ] as const,
-          ]),
-    ]
-    return {
-      ...card,
-      text,
-      facts,
-      context: [...more, ...remarks],
-      actions: [{ name: 'answer', label: 'Send', field: `Answer to ${about}`, about, given }],
-    }
+  const { more = [], waitsMax, isNeeded = () => true } = terms
+  const hint = (text: string): ViewCard => ({
+    ...headOf(place, job),
+    key: job.id,
+    kind: 'Wait',
+    tone: 'active',
+    text,
   })
+  if (!journal.value?.isCurrent)
+    return job.sleep?.messages.length
+      ? [{ ...hint(journal.says ?? beingRead.says), context: more }]
+      : []
+  const waits = [
+    ...journal.value.waits,
+    ...journal.value.unnamed.map((name): Wait => ({ name })),
+  ].filter(isNeeded)
+  let { bytesMax } = terms
+  const cards = waits.slice(0, waitsMax).map((wait, at) => {
+    const card = waitCard(place, job, wait, at === 0 ? more : [])
+    const bytes = Buffer.byteLength(JSON.stringify([card.text, card.facts]))
+    if (bytes > bytesMax && wait.question !== undefined) {
+      const text = `Its question is too long to be shown here. Open the job, or run: myelin job show ${job.id}`
+      return { ...hint(text), key: card.key, title: card.title }
+    }
+    bytesMax -= bytes
+    return card
+  })
+  const left = waits.length - cards.length
+  return left === 0
+    ? cards
+    : [...cards, hint(`Further waits of this job, which appear when these are answered: ${left}`)]
+}
+
+function waitCard(place: Place, job: JobStatus, wait: Wait, more: readonly ViewFact[]): ViewCard {
+  const { id, queue, error } = job
+  const { name, question, digest, startedMs = job.startedMs, dueMs } = wait
+  const about = `${queue} ${shortId(id)}, ${name}`
+  // A wait without a digest is named by the run that has begun it.
+  const given = {
+    at: place.name,
+    id,
+    wait: name,
+    ...(digest === undefined ? { started: String(job.startedMs) } : { digest }),
+  }
+  const context = [...more]
+  if (dueMs !== undefined) context.push(['The wait ends', { atMs: dueMs }])
+  if (error !== undefined)
+    context.push([
+      'Remark of the worker',
+      { text: clipped(error, reasonLengthMax), tone: 'warning' },
+    ])
+  return {
+    ...headOf(place, job, name),
+    ...(question !== undefined && wholeValue(question)),
+    key: `${id} ${name} ${digest}`,
+    kind: question === undefined ? 'Wait' : 'Question',
+    tone: 'active',
+    atMs: startedMs,
+    context,
+    actions: [{ name: 'answer', label: 'Send', field: `Answer to ${about}`, about, given }],
+  }
 }
 
 function headOf(place: Place, job: JobStatus, wait?: string): Pick<ViewCard, 'title' | 'atMs'> {
@@ -194,9 +217,5 @@ async function deadJobs(
 
 /** The parent of a child has gone on without it, or starts it again in a retry of its own. */
 async function isRetriedAlone(place: Place, { parent }: JobStatus): Promise<boolean> {
-  if (parent === undefined) return true
-  return await place.status(parent).then(
-    ({ schedule }) => schedule !== undefined,
-    (error) => (hasCode(error, 'JOB_UNKNOWN') ? false : Promise.reject(error)),
-  )
+  return parent === undefined || (await place.find(parent))?.schedule !== undefined
 }

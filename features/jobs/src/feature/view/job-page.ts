@@ -11,7 +11,6 @@ import type {
 } from '@myelin/feature'
 import { isEnd, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
-import { hasCode } from '../../errors.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import { attemptText } from '../commands/job-output.ts'
 import { rateText } from '../job-tables.ts'
@@ -42,7 +41,7 @@ interface Child {
 }
 
 const childrenMax = 20
-const questionsLengthMax = 100_000
+const questionsBytesMax = 80_000
 const waitsMax = 20
 const shortHistoryMax = 12
 
@@ -61,9 +60,7 @@ export async function jobPage(
   ])
   const { history = [] } = journal.value ?? {}
   const children = await childrenOf(place, history, request)
-  const waits = journal.value && { ...journal.value, waits: journal.value.waits.slice(0, waitsMax) }
-  const lengthMax = questionsLengthMax / Math.max(1, waits?.waits.length ?? 0)
-  const cards = waits ? waitCards(place, job, waits, { more: [], lengthMax }) : []
+  const cards = waitCards(place, job, journal, { waitsMax, bytesMax: questionsBytesMax })
   const failure = job.stack ?? job.error
   const asking =
     cards.length > 0 &&
@@ -198,9 +195,7 @@ async function childrenOf(
   )
   const reading = entries.slice(0, childrenMax).map(async (entry) => ({
     entry,
-    job: await place
-      .status(entry.child ?? '')
-      .catch((error) => (hasCode(error, 'JOB_UNKNOWN') ? undefined : Promise.reject(error))),
+    job: await place.find(entry.child ?? ''),
   }))
   return await Promise.all(reading)
 }

@@ -15,7 +15,13 @@ import { type Reading, Readings } from './readings.ts'
 export interface Journal {
   readonly history: readonly HistoryEntry[]
   readonly waits: readonly HistoryEntry[]
+  /** The types of messages for which it sleeps in a wait of an earlier version, which has no name. */
+  readonly unnamed: readonly string[]
+  /** False if the job has changed since this was read. */
+  readonly isCurrent: boolean
 }
+
+type StoredJournal = Omit<Journal, 'isCurrent'> & { readonly of: string; readonly length: number }
 
 export interface OutputEnd {
   readonly text: string
@@ -30,7 +36,7 @@ export class JobWatch {
   readonly #parts: JobParts
   readonly #readings: Readings
   readonly #entries: JournalEntry[] = []
-  #journal: { readonly version: string; readonly value: Journal } | undefined
+  #journal: StoredJournal | undefined
   #task: Uint8Array | undefined
   /** The texts of the parts from `#first` on. */
   #texts: string[] = []
@@ -63,13 +69,18 @@ export class JobWatch {
     return this.#readings.of('output', version, () => this.#readOutput(job))
   }
 
-  /** With `isAsleep`, nothing is asked as long as the job has not run again. */
-  journal(job: JobStatus, { isAsleep = false } = {}): Promise<Reading<Journal>> {
-    const version = isAsleep ? versionOf(job) : undefined
-    return this.#readings.of('journal', version, () => this.#readJournal(job))
+  /** With `isCached`, nothing is asked as long as a job that sleeps has not run again. */
+  async journal(job: JobStatus, { isCached = false } = {}): Promise<Reading<Journal>> {
+    const version = isCached && job.sleep !== undefined ? versionOf(job) : undefined
+    const { value, ...rest } = await this.#readings.of('journal', version, () =>
+      this.#readJournal(job),
+    )
+    return value === undefined
+      ? rest
+      : { value: { ...value, isCurrent: value.of === versionOf(job) } }
   }
 
-  async #readJournal(status: JobStatus): Promise<Journal> {
+  async #readJournal(status: JobStatus): Promise<StoredJournal> {
     const { backend, id } = this.#parts
     const entries = this.#entries
     const next = async (): Promise<JournalPage> => {
@@ -81,8 +92,8 @@ export class JobWatch {
     }
     let page = await next()
     while (entries.length < page.length && page.entries.length > 0) page = await next()
-    const version = `${versionOf(status)} ${entries.length}`
-    if (this.#journal?.version === version) return this.#journal.value
+    const [of, { length }] = [versionOf(status), entries]
+    if (this.#journal?.of === of && this.#journal.length === length) return this.#journal
     this.#task ??= await this.#call(() => backend.task(id))
     const index = new JournalIndex()
     await index.load({ ...page, attempt: status.attempt }, async (at) => entries.slice(at))
@@ -93,8 +104,11 @@ export class JobWatch {
       decode: decodeValue,
     }
     const history = historyOf(read, false)
-    this.#journal = { version, value: { history, waits: openWaits(read, history) } }
-    return this.#journal.value
+    const unnamed = (status.sleep?.messages ?? []).filter(
+      (type) => !history.some((one) => one.type === type),
+    )
+    this.#journal = { of, length, history, unnamed, waits: openWaits(read, history) }
+    return this.#journal
   }
 
   async #readOutput({ parts: count }: JobStatus): Promise<OutputEnd> {

@@ -1,6 +1,5 @@
 // The view "Jobs" of the dashboard.
 
-import { describeError } from '@myelin/base'
 import {
   type DashboardView,
   pageOfList,
@@ -22,7 +21,7 @@ export function jobsView(jobs: Jobs, host: JobsHost): DashboardView {
   const stores = new Map<string, StoreWatch>()
   const storeOf = (place: Place): StoreWatch => {
     const key = `${place.name} ${place.at}`
-    const store = stores.get(key) ?? new StoreWatch(place)
+    const store = stores.get(key) ?? new StoreWatch(place, host.clock)
     stores.set(key, store)
     return store
   }
@@ -46,16 +45,9 @@ export function jobsView(jobs: Jobs, host: JobsHost): DashboardView {
       return job ? await jobPage(store, job, request) : undefined
     },
     needs: async () => {
-      const asking = (await placesOf(jobs, host)).map((place) =>
-        needsAt(storeOf(place)).catch(
-          (error): ViewNeeds => ({
-            cards: [
-              unknownCard(place, 'cannot be read, so jobs may wait there', describeError(error)),
-            ],
-          }),
-        ),
+      const all = await Promise.all(
+        (await placesOf(jobs, host)).map((place) => latestNeeds(storeOf(place))),
       )
-      const all = await Promise.all(asking)
       return {
         cards: all.flatMap(({ cards }) => cards),
         more: all.flatMap(({ more = [] }) => more),
@@ -66,10 +58,17 @@ export function jobsView(jobs: Jobs, host: JobsHost): DashboardView {
   }
 }
 
+/** A store that is slow or away holds up no other, and keeps the cards that it had. */
+async function latestNeeds(store: StoreWatch): Promise<ViewNeeds> {
+  const { value, says, isLate } = await store.readings.of('needs', undefined, () => needsAt(store))
+  if (value !== undefined && !isLate) return value
+  const unknown = unknownCard(store.place, 'does not tell whether jobs wait there', says)
+  return { ...value, cards: [unknown, ...(value?.cards ?? [])] }
+}
+
 async function askingPage(store: StoreWatch, request: ViewRequest): Promise<ViewPage> {
-  const { place, asking } = store
-  await asking.look(place, await place.queues())
-  const { found } = asking
+  const { place } = store
+  const { found } = await store.asking(await place.queues())
   const { items, links } = pageOfList(found, { ...request, size: askingMax })
   const cards = await askingCards(store, items)
   return {

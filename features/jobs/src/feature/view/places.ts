@@ -1,7 +1,8 @@
 // The stores whose jobs the dashboard shows: that of the agent, the keeper of `jobs.at`, and the open brokers.
 
+import { withDeadline } from '@myelin/base'
 import type { JobStatus } from '../../backend.ts'
-import { jobError } from '../../errors.ts'
+import { hasCode, jobError } from '../../errors.ts'
 import type { JobParts } from '../../job-parts.ts'
 import type { ListOptions } from '../../options.ts'
 import type { QueueLoad } from '../../overview.ts'
@@ -21,11 +22,14 @@ export interface Place {
   partsOf(id: string): Promise<JobParts>
   /** Rejects with `JOB_UNKNOWN`. */
   status(id: string): Promise<JobStatus>
+  /** Resolves with undefined instead. */
+  find(id: string): Promise<JobStatus | undefined>
 }
 
 const ownName = 'this agent'
+const openingMs = 1500
 
-/** The usual one comes first. Rejects if that is a broker that cannot be opened. */
+/** The usual one comes first. One that cannot be reached holds up no other. */
 export async function placesOf(
   jobs: Jobs,
   { fabric, settings, clock }: JobsHost,
@@ -35,20 +39,29 @@ export async function placesOf(
   const add = (title: string, at: string, queues: Place['queues']): void => {
     const isTaken = places.some(({ name }) => name === title)
     const partsOf = (id: string): Promise<JobParts> => jobs.partsOf(id, { at })
+    const status = async (id: string): Promise<JobStatus> => {
+      const { backend, retrier } = await partsOf(id)
+      return await retrier.call(backend, () => backend.status(id), {})
+    }
     places.push({
       name: isTaken ? `${title} (${places.length + 1})` : title,
       at,
       queues,
       partsOf,
       list: (options) => jobs.list({ ...options, at }),
-      status: async (id) => {
-        const { backend, retrier } = await partsOf(id)
-        return await retrier.call(backend, () => backend.status(id), {})
-      },
+      status,
+      find: (id) =>
+        status(id).catch((error) =>
+          hasCode(error, 'JOB_UNKNOWN') ? undefined : Promise.reject(error),
+        ),
     })
   }
-  if (usual !== undefined && isBrokerAddress(usual)) await jobs.brokers.of(usual)
-  else if (usual !== undefined && !(await jobs.isOwn(usual)))
+  if (usual !== undefined && isBrokerAddress(usual)) {
+    const terms = { clock, timeoutMs: openingMs, what: 'opening the broker' }
+    await withDeadline(jobs.brokers.of(usual), terms).catch((error) =>
+      add('the broker of jobs.at', usual, () => Promise.reject(error)),
+    )
+  } else if (usual !== undefined && usual !== fabric.id && usual !== fabric.name)
     add(usual, usual, () => jobs.queues({ at: usual }))
   for (const [url, { link, overview }] of jobs.brokers.byAddress)
     add(link.broker.title, url, async () => {

@@ -6,16 +6,21 @@ import { type Clock, describeError, withDeadline } from '@myelin/base'
 export interface Reading<Value> {
   readonly value?: Value
   readonly says?: string
+  /** Whether the read that will replace the value has been under way for long. */
+  readonly isLate?: boolean
 }
 
 interface Known {
   version: string | undefined
-  work: Promise<void> | undefined
+  /** `patience` resolves when the read has ended, or has been waited for enough. */
+  work: { readonly startMs: number; readonly patience: Promise<unknown> } | undefined
   last: Reading<unknown>
   againMs: number
 }
 
+export const beingRead = { says: 'It is being read.' } as const
 const patienceMs = 1500
+const lateMs = 8000
 /** A read that has failed is repeated after this time. */
 const failureMs = 10_000
 
@@ -37,16 +42,16 @@ export class Readings {
     const known = this.#known.get(name) ?? {
       version,
       work: undefined,
-      last: { says: 'It is being read.' },
+      last: beingRead,
       againMs: -Infinity,
     }
     this.#known.set(name, known)
-    const isOld =
-      version === undefined || version !== known.version || clock.monotonicMs() >= known.againMs
+    const startMs = clock.monotonicMs()
+    const isOld = version === undefined || version !== known.version || startMs >= known.againMs
     if (known.work === undefined && isOld) {
       const end = (last: Reading<Value>, againMs: number): void =>
         void Object.assign(known, { version, work: undefined, last, againMs })
-      known.work = read().then(
+      const reading = read().then(
         (value) => end({ value }, Infinity),
         (error) =>
           end(
@@ -54,8 +59,13 @@ export class Readings {
             clock.monotonicMs() + failureMs,
           ),
       )
-      await withDeadline(known.work, { clock, timeoutMs: patienceMs, what: name }).catch(() => {})
+      const patience = withDeadline(reading, { clock, timeoutMs: patienceMs, what: name }).catch(
+        () => {},
+      )
+      known.work = { startMs, patience }
     }
-    return known.last as Reading<Value>
+    await known.work?.patience
+    const isLate = clock.monotonicMs() - (known.work?.startMs ?? Infinity) > lateMs
+    return { ...(known.last as Reading<Value>), isLate }
   }
 }

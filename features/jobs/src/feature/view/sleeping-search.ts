@@ -1,6 +1,7 @@
 // Finds the jobs of one store that sleep until a message comes. No store lists them, so it goes through the delayed jobs: through
 // few in each look, and through many a page at a time.
 
+import type { Clock } from '@myelin/base'
 import type { JobStatus } from '../../backend.ts'
 import { hasCode } from '../../errors.ts'
 import { listedMax } from '../../limits.ts'
@@ -14,6 +15,8 @@ interface Pass {
   seen: Set<string>
   /** The delayed jobs that no pass has met yet. */
   unmet: number
+  /** The delayed jobs at its last turn. */
+  count: number
   turn: number
 }
 
@@ -22,74 +25,79 @@ const pageLength = 250
 const newestLength = 25
 /** Until all have been met once, a look reads this many long pages of a queue. */
 const firstPagesMax = 4
+/** After a longer time without a look, as when no page was open, all jobs count as unmet again. */
+const pauseMsMax = 30_000
 
-export class AskingSearch {
+export class SleepingSearch {
+  readonly #place: Place
+  readonly #clock: Clock
   readonly #passes = new Map<string, Pass>()
   #turn = 0
-  #looking: Promise<void> | undefined
+  #lookedMs = -Infinity
 
-  /** The oldest first. A job may have woken since it was met. */
+  constructor(place: Place, clock: Clock) {
+    this.#place = place
+    this.#clock = clock
+  }
+
+  /** A job may have woken since it was met. */
   get found(): readonly JobStatus[] {
-    const all = [...this.#passes.values()].flatMap(({ found }) => [...found.values()])
-    return all.sort((a, b) => a.createdMs - b.createdMs || (a.id < b.id ? -1 : 1))
+    return [...this.#passes.values()].flatMap(({ found }) => [...found.values()])
   }
 
   get unmet(): number {
     return [...this.#passes.values()].reduce((sum, { unmet }) => sum + unmet, 0)
   }
 
-  look(place: Place, queues: readonly ShownQueue[]): Promise<void> {
-    this.#looking ??= this.#look(place, queues).finally(() => {
-      this.#looking = undefined
-    })
-    return this.#looking
+  /** Returns false if it had not found this job. */
+  forget({ id, queue }: JobStatus): boolean {
+    return this.#passes.get(queue)?.found.delete(id) === true
   }
 
-  /** Reads these again, and resolves with those that still wait. */
-  async confirm(place: Place, jobs: readonly JobStatus[]): Promise<readonly JobStatus[]> {
-    const reading = jobs.map(async ({ id, queue }) => {
-      const job = await place
-        .status(id)
-        .catch((error) => (hasCode(error, 'JOB_UNKNOWN') ? undefined : Promise.reject(error)))
-      if (job !== undefined && isAsking(job)) return [job]
-      this.#passes.get(queue)?.found.delete(id)
-      return []
-    })
-    return (await Promise.all(reading)).flat()
-  }
-
-  async #look(place: Place, queues: readonly ShownQueue[]): Promise<void> {
+  /** Looks must not overlap. */
+  async look(queues: readonly ShownQueue[]): Promise<void> {
+    const hasPaused = this.#clock.wallMs() - this.#lookedMs > pauseMsMax
     const counts = new Map(
       queues.flatMap(({ queue, delayed }) => (delayed ? [[queue, delayed]] : [])),
     )
     for (const queue of this.#passes.keys()) if (!counts.has(queue)) this.#passes.delete(queue)
-    for (const [queue, unmet] of counts)
-      if (!this.#passes.has(queue))
-        this.#passes.set(queue, {
-          before: undefined,
-          found: new Map(),
-          seen: new Set(),
-          unmet,
-          turn: 0,
-        })
+    for (const [queue, count] of counts) {
+      const known = this.#passes.get(queue)
+      if (known !== undefined && !hasPaused && count - known.count < listedMax - newestLength)
+        continue
+      const found = known?.found ?? new Map()
+      this.#passes.set(queue, {
+        before: undefined,
+        found,
+        seen: new Set(),
+        unmet: count,
+        count,
+        turn: 0,
+      })
+    }
     const due = [...this.#passes].sort(([, a], [, b]) => a.turn - b.turn).slice(0, queuesInLookMax)
     const ends = await Promise.allSettled(
-      due.map(([queue, pass]) => this.#advance(place, queue, pass)),
+      due.map(([queue, pass]) => this.#advance(queue, pass, counts.get(queue) ?? 0)),
     )
     for (const end of ends) if (end.status === 'rejected') throw end.reason
+    this.#lookedMs = this.#clock.wallMs()
   }
 
-  async #advance(place: Place, queue: string, pass: Pass): Promise<void> {
+  async #advance(queue: string, pass: Pass, count: number): Promise<void> {
+    const place = this.#place
     pass.turn = ++this.#turn
     const meet = async (limit: number, before?: string): Promise<readonly JobStatus[]> => {
       const jobs = await place.list({ queue, state: 'delayed', limit, before })
-      for (const job of jobs.filter(isAsking)) {
+      for (const job of jobs.filter(sleepsForMessage)) {
         pass.found.set(job.id, job)
         pass.seen.add(job.id)
       }
       return jobs
     }
-    if (pass.before !== undefined) await meet(newestLength)
+    const growth = Math.max(0, count - pass.count)
+    if (pass.before !== undefined || newestLength + growth > pageLength)
+      await meet(newestLength + growth)
+    pass.count = count
     const [limit, pages] = pass.unmet > 0 ? [listedMax, firstPagesMax] : [pageLength, 1]
     for (let page = 0; page < pages; page += 1) {
       const { before } = pass
@@ -108,6 +116,6 @@ export class AskingSearch {
   }
 }
 
-function isAsking({ sleep }: JobStatus): boolean {
+export function sleepsForMessage({ sleep }: JobStatus): boolean {
   return (sleep?.messages.length ?? 0) > 0
 }
