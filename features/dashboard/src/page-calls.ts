@@ -34,7 +34,8 @@ export async function pageCall(
     if (own !== undefined && sources.console !== undefined) return await own(sources.console, given)
     return await callOwner(await sources.human(), name, given, signal)
   }
-  if (readingCalls.includes(name)) return await run()
+  // The first of these opens the assistants, so that other machines can write to their owner.
+  if (readingCalls.includes(name) && sources.hasAssistants?.() !== false) return await run()
   const action = recorded(name === 'act' ? `${textOf(given.view)}.${textOf(given.name)}` : name)
   const subject = subjectOf(name === 'act' ? Object(given.given) : given)
   const end = async (event: 'done' | 'failed', reason: string): Promise<void> => {

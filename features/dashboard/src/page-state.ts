@@ -2,13 +2,7 @@
 
 import type { Lease, MachineOwner, Overview } from '@myelin/assistants'
 import type { MetricFamily } from '@myelin/base'
-import type {
-  DashboardSection,
-  DashboardTable,
-  DashboardView,
-  ViewNeeds,
-  ViewRequest,
-} from '@myelin/feature'
+import type { DashboardSection, Supplied, ViewNeeds, ViewRequest } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { AgentConsole, ConsoleState } from './agent-console.ts'
 
@@ -48,12 +42,6 @@ export interface LongWork {
   readonly progress: number
   readonly atMs: number
 }
-
-/** What the agent or one of its features supplies: a view, or tables. */
-export type Supplied = { readonly name: string; readonly title: string } & (
-  | { view(): Promise<DashboardView> }
-  | { tables(nameOf: ViewRequest['nameOf']): Promise<readonly DashboardTable[]> }
-)
 
 export interface PageSources {
   /** Opens the assistants if they are closed. */

@@ -3,20 +3,27 @@
 import type { AgentId } from '@myelin/identity'
 import type { ViewNeeds, ViewPage } from './dashboard-view.ts'
 
-export interface DashboardPart<Running, Host = unknown> {
+export interface DashboardPart<Running> {
   readonly title: string
   /** Called every second while a page is open and the feature is. */
-  tables?(running: Running, nameOf: (agent: AgentId) => string): Promise<readonly DashboardTable[]>
+  tables(running: Running, nameOf: (agent: AgentId) => string): Promise<readonly DashboardTable[]>
   /** Called when a person answers a row. It rejects unless the answer has been stored. */
   answer?(running: Running, question: string, text: string): Promise<void>
-  /**
-   * Shown in place of the tables. It is called once for each opening of the feature. It is for the
-   * built-in features, and can change with any version.
-   */
-  view?(running: Running, host: Host): Promise<DashboardView>
+}
+
+export interface DashboardViewPart<Running, Host> {
+  readonly title: string
+  /** Called once for each opening of the feature. */
+  open(running: Running, host: Host): Promise<DashboardView>
   /** Whether a page opens the feature for its view although it has no stored state. */
   isWanted?(host: Host): boolean
 }
+
+/** What the agent or one of its features gives the page: a view, or tables. */
+export type Supplied = { readonly name: string; readonly title: string } & (
+  | { view(): Promise<DashboardView> }
+  | { tables(nameOf: ViewRequest['nameOf']): Promise<readonly DashboardTable[]> }
+)
 
 export interface ViewRequest {
   readonly path: readonly string[]

@@ -11,7 +11,7 @@ import type { RelayOffer } from '@myelin/mesh'
 import type { StreamTransport } from '@myelin/transport'
 import type { MessageType } from '@myelin/wire'
 import type { CallBasics, DoorCaller, FeatureControl } from './control/methods.ts'
-import type { DashboardPart } from './dashboard.ts'
+import type { DashboardPart, DashboardViewPart } from './dashboard.ts'
 import type { DoorOperation } from './door-operations.ts'
 import type { AllDuties, FeatureDuties, HealthLine } from './duties.ts'
 import type { FeatureHost } from './host.ts'
@@ -228,7 +228,9 @@ export interface Feature<
   readonly commandGroups?: Readonly<Record<string, string>>
   /** Names that shells complete, by the word after `myelin completion` that prints them. */
   readonly completions?: Readonly<Record<string, CompletedNames<MethodsOf<Shape>>>>
-  readonly dashboard?: DashboardPart<Running, HostOf<Settings, Shape>>
+  readonly dashboard?: DashboardPart<Running>
+  /** Shown in place of the tables. It is for the built-in features, and can change with any version. */
+  readonly dashboardView?: DashboardViewPart<Running, HostOf<Settings, Shape>>
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: a list holds features of all types.

@@ -42,6 +42,7 @@ export type {
   DashboardSection,
   DashboardTable,
   DashboardView,
+  Supplied,
   ViewRequest,
 } from './dashboard.ts'
 export type {

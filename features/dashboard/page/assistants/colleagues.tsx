@@ -2,6 +2,7 @@
 
 import type { Colleague, Presence } from '@myelin/assistants'
 import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
 import { Panel } from '../blocks/block.tsx'
 import { Button, Fault, Field } from '../blocks/controls.tsx'
 import { Moment } from '../blocks/phrase.tsx'
@@ -79,9 +80,10 @@ function Assistant({
 }): VNode {
   const { address, client, project, task, seenMs, unread, presence } = assistant
   const [name, machine] = address.split('@')
+  const [hadDraft] = useState(state.drafts.has(address))
   return (
     <li class={presence}>
-      <details open={state.drafts.has(address) || undefined}>
+      <details open={hadDraft}>
         <summary>
           <span class="name">
             <bdi>{name}</bdi>

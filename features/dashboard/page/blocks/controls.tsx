@@ -44,6 +44,8 @@ export function Button<Value>({
       aria-disabled={state.busy.has(deed.about)}
       aria-label={about && `${shown}: ${about}`}
       onClick={click}
+      // A key that is held would confirm what its first stroke has asked.
+      onKeyDown={(event) => event.repeat && event.key === 'Enter' && event.preventDefault()}
       onBlur={() => setAskedMs(undefined)}
     >
       {shown}

@@ -4,10 +4,10 @@
 import type { AgentAssistants } from '@myelin/assistants/feature'
 import type { LocalService } from '@myelin/assistants/http'
 import { assert } from '@myelin/base'
-import type { DashboardSection, FeatureHost, ViewRequest } from '@myelin/feature'
+import type { DashboardSection, FeatureHost, Supplied, ViewRequest } from '@myelin/feature'
 import type { AgentConsole } from '../agent-console.ts'
 import type { PageRoutes } from '../page-routes.ts'
-import type { AuditedAction, LongWork, MeshPicture, Supplied } from '../page-state.ts'
+import type { AuditedAction, LongWork, MeshPicture } from '../page-state.ts'
 
 /** Each agent in the answers has a name that no other agent in them has. */
 export interface DashboardDaemon {

@@ -120,10 +120,13 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job-beat': 'whole',
     'job-drain': 'whole',
   },
+  dashboardView: {
+    title: 'Jobs',
+    open: async (running, host) => (await import('./view/jobs-view.ts')).jobsView(running, host),
+    isWanted: ({ settings: given }) => given.jobs.at !== undefined,
+  },
   dashboard: {
     title: 'Jobs',
-    view: async (running, host) => (await import('./view/jobs-view.ts')).jobsView(running, host),
-    isWanted: ({ settings: given }) => given.jobs.at !== undefined,
     tables: async (running, nameOf) => {
       await running.health()
       return await (await import('./job-tables.ts')).jobTables(running.overviews(), nameOf, running)

@@ -41,9 +41,9 @@ export const training: Feature<RunningTraining, Record<never, never>, Shape> = {
   restore: async (restoring) => (await import('./training-folder.ts')).restoreTraining(restoring),
   open: async ({ home }) => (await import('./training-folder.ts')).trainingDuties(home.path),
   control: async () => (await import('./dashboard/control.ts')).trainingControl,
-  dashboard: {
+  dashboardView: {
     title: 'Trainings',
-    view: async ({ shown }) => (await import('./dashboard/trainings-view.ts')).trainingsView(shown),
+    open: async ({ shown }) => (await import('./dashboard/trainings-view.ts')).trainingsView(shown),
   },
   commandGroups: { learn: 'Federated learning: train on data that stays where it is' },
   commands: {

@@ -46,9 +46,9 @@ export const shares: Feature<OpenShares, typeof settings, Shape> = {
     return new AsyncDisposableStack()
   },
   control: async () => (await import('./control.ts')).shareControl,
-  dashboard: {
+  dashboardView: {
     title: 'Shares',
-    view: async (open, host) => (await import('./view/shares-view.ts')).sharesView(open, host),
+    open: async (open, host) => (await import('./view/shares-view.ts')).sharesView(open, host),
   },
   commandGroups: {
     share: 'Manage the shares and forwards that start with the agent',

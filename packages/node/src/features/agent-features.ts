@@ -12,6 +12,7 @@ import type {
   GroupMembers,
   HealthLine,
   RemainingParts,
+  Supplied,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
@@ -21,7 +22,6 @@ import { isOffInFipsMode } from './feature-list.ts'
 import { isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
 import { typeNamesOf } from './name-conflicts.ts'
 import { type SharedHost, Slot } from './slot.ts'
-import type { Supplied } from './supplied-views.ts'
 
 export interface FeatureHealth extends HealthLine {
   /** The name of the feature. */
@@ -197,7 +197,7 @@ export class FeatureRunner implements AgentFeatures {
   /** The sections of the open features. One that fails is left out. */
   async dashboard(nameOf: (agent: AgentId) => string): Promise<readonly DashboardSection[]> {
     const sections = this.#slots.map(async ({ feature: { name, dashboard }, running }) => {
-      if (dashboard?.tables === undefined || running === undefined) return []
+      if (dashboard === undefined || running === undefined) return []
       return [{ name, title: dashboard.title, tables: await dashboard.tables(running, nameOf) }]
     })
     const settled = await Promise.allSettled(sections)

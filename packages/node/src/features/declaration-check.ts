@@ -46,6 +46,7 @@ const featureKeys: Readonly<Record<keyof AnyFeature, true>> = {
   commandGroups: true,
   completions: true,
   dashboard: true,
+  dashboardView: true,
 }
 const storeKeys: Readonly<Record<keyof FeatureStore, true>> = {
   path: true,
