@@ -45,6 +45,8 @@ export const state: State = {
 
 const samplesMax = 150
 const noticeMs = 15_000
+const waitingMs = 2000
+const unconfirmed = 'The agent has not confirmed this yet.'
 
 let draw = (): void => {}
 let isDrawing = false
@@ -110,9 +112,11 @@ export async function act<Value = null>(deed: Deed<Value>): Promise<Value | unde
   state.busy.add(about)
   state.faults.delete(about)
   changed()
+  const waiting = setTimeout(() => tell(unconfirmed, Infinity), waitingMs)
   try {
     const value = await call<Value>(deed.call, deed.given)
     if (notice !== undefined) tell(typeof notice === 'string' ? notice : notice(value))
+    else if (state.notice === unconfirmed) tell('')
     if (deed.settles) state.settled.add(about)
     return value
   } catch (error) {
@@ -125,16 +129,18 @@ export async function act<Value = null>(deed: Deed<Value>): Promise<Value | unde
     }
     return undefined
   } finally {
+    clearTimeout(waiting)
     state.busy.delete(about)
     changed()
   }
 }
 
-function tell(notice: string): void {
+function tell(notice: string, forMs = noticeMs): void {
   state.notice = notice
   clearTimeout(noticeTimer)
+  if (forMs === Infinity) return
   noticeTimer = setTimeout(() => {
     if (state.connection !== 'signed-out') state.notice = ''
     changed()
-  }, noticeMs)
+  }, forMs)
 }

@@ -114,7 +114,13 @@ export class Views {
   }
 
   #within<Value>(timeoutMs: number, work: Promise<Value>): Promise<Value> {
-    return withDeadline(work, { clock: this.#clock, timeoutMs, what: 'reading it' })
+    return withDeadline(work, { clock: this.#clock, timeoutMs, what: 'reading it' }).catch(
+      (error) => {
+        throw error?.code === 'BASE_DEADLINE'
+          ? new Error(`there is no answer after ${timeoutMs / 1000} s`)
+          : error
+      },
+    )
   }
 
   #nameOf(): ViewRequest['nameOf'] {

@@ -151,6 +151,11 @@ export interface PageQuery {
   readonly from: Position | undefined
 }
 
+export interface InputQuery {
+  readonly id: string
+  readonly isWhole: boolean
+}
+
 export interface Page {
   /** The position of the first part. Its index is below that of the query if parts were replaced. */
   readonly from: Position
@@ -325,8 +330,11 @@ export interface QueueBackend {
   cancel(id: string): Promise<JobStatus>
   /** Gives a dead or cancelled job all its attempts again, and leaves any other as it is. */
   retry(id: string, from?: string): Promise<JobStatus>
-  /** A keeper rejects with `JOB_FORBIDDEN` unless the agent has submitted the job, or may work on its queue. */
-  input(id: string): Promise<Uint8Array>
+  /**
+   * Without `isWhole`, another machine gives no input that is large. A keeper rejects with `JOB_FORBIDDEN` unless
+   * the agent has submitted the job, or may work on its queue.
+   */
+  input(query: InputQuery): Promise<Uint8Array | undefined>
   /** The `taskDigest` of a job, to which its messages are bound. */
   task(id: string): Promise<Uint8Array>
   /** Throws `JOB_CONFLICT` if the job has ended. Workers ignore a message that is stored twice. */

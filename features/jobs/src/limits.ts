@@ -206,3 +206,5 @@ assert(
 assert(stepBytesMax <= valueBytesMax, 'an entry holds a step')
 assert(9 * concurrencyMax < unreadAnswersMax, 'a worker has one call under way for each attempt')
 assert(signedResultsMax <= 255 && lanesCount <= 256, 'each fits in a byte')
+/** An input up to this size is sent to a dashboard that has not asked for all of it. */
+export const briefInputBytesMax = 8 * kib

@@ -10,6 +10,7 @@ import type { Loose } from '@myelin/fixtures/shares/line-client'
 import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { runnerOf } from '../../../packages/node/src/features/agent-features.ts'
+import { PeerBackend } from '../src/feature/peer-backend.ts'
 import { LocalBackend } from '../src/keeper/local-backend.ts'
 
 const slow = { tags: ['slow'] }
@@ -274,4 +275,35 @@ test('a keeper that is away hides no question of the agent’s own store', slow,
     cards.map(({ kind }: Loose) => kind),
     ['Unknown', 'Question'],
   )
+})
+
+test('a far keeper sends a large input only when the person asks for it', slow, async (t) => {
+  const { boot, guestOf } = scene(t)
+  const keeper = await boot('keeper', quiet)
+  keeper.jobs.work('q', (job) => job.receive('ok', { question: 'Accept this scan?' }))
+  const job = await keeper.jobs.submit('q', 'x'.repeat(100_000))
+  await reaches(job, 'delayed')
+  const { input } = PeerBackend.prototype
+  t.mock.method(PeerBackend.prototype, 'input', function (this: PeerBackend, query: Loose) {
+    return sleep(100).then(() => input.call(this, query))
+  })
+  const { needs, block } = await viewOf(await guestOf(keeper, 'far', { jobs: { at: 'keeper' } }))
+  const [card] = (await needs()).cards
+  assert.deepEqual([card.text, card.actions.length], ['Accept this scan?', 1])
+  assert.match(card.context[0][1].text, /It is large/)
+  const { to } = (await block('Input', ['job', job.id])).empty
+  assert.match((await block('Input', to.path, to.query)).text, /^x{10000}… \(90,000 more/)
+  const [own] = (await (await viewOf(keeper)).needs()).cards
+  assert.match(own.context[0][1].text, /^x{400}… \(99,600 more/)
+})
+
+test('among many queues, those in which something happens come first', slow, async (t) => {
+  const agent = await scene(t).boot('shop', quiet)
+  for (let n = 0; n < 30; n += 1) await agent.jobs.submit(`idle-${n}`)
+  const { largeRefund } = await openShop(agent)
+  const { block } = await viewOf(agent)
+  const names = async (queues: string) =>
+    (await block('queues', [], { queues })).rows.map(({ key }: Loose) => key)
+  assert.deepEqual((await names('1')).slice(0, 3), ['order', largeRefund.queue, 'report'])
+  assert.equal(new Set([...(await names('1')), ...(await names('2'))]).size, 34)
 })

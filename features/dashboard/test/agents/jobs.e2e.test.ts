@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { silentLogger } from '@myelin/base'
 import {
+  goTo,
   openBrowser,
   openDashboard,
   openMachine,
@@ -102,3 +104,21 @@ for (const { name, skip } of [{ name: 'SQLite', skip: false } as const, redis, n
     await page.getByText('It was cancelled').waitFor()
   })
 }
+
+test('Redis: a page says why while the broker is away, and never that all is well', {
+  skip: withoutChromium || redis.skip,
+}, async (t) => {
+  await using server = await redis.start()
+  const { settings } = await brokerScene(t, server.url)
+  const machine = await openMachine(t, { jobs: settings, logger: silentLogger })
+  const job = await machine.agent.jobs.submit('idle', 0, { delayMs: 3_600_000 })
+  const page = await openDashboard(await openBrowser(t), machine, { view: `/jobs/job/${job.id}` })
+  await server[Symbol.asyncDispose]()
+  await page
+    .getByRole('alert')
+    .getByText(/out of date/)
+    .waitFor()
+  assert.doesNotMatch((await page.getByRole('alert').textContent()) ?? '', /takes long/)
+  await goTo(page, 'Needs you')
+  await page.getByText('does not tell whether jobs wait there').waitFor()
+})

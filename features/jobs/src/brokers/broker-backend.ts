@@ -5,6 +5,7 @@ import { equalConstantTime } from '@myelin/crypto'
 import type { AttemptPolicy } from '../attempt-rules.ts'
 import {
   type Consumer,
+  type InputQuery,
   isEnd,
   type JobEnd,
   type JobFilter,
@@ -188,9 +189,10 @@ export class BrokerBackend implements QueueBackend {
     return this.#act(id, ({ states, entry }) => states.retry(entry, from))
   }
 
-  async input(id: string): Promise<Uint8Array> {
+  async input({ id, isWhole }: InputQuery): Promise<Uint8Array | undefined> {
     const found = await this.#find(id)
-    return await this.#records.value(found, found.record.input)
+    const { input } = found.record
+    return isWhole ? await this.#records.value(found, input) : input.inline
   }
 
   async task(id: string): Promise<Uint8Array> {

@@ -59,10 +59,10 @@ export async function openJobs(host: JobsHost): Promise<Jobs> {
 export class Jobs {
   readonly own: LocalBackend
   readonly workers: Workers
+  readonly backends: Backends
   readonly #host: JobsHost
   readonly #tracing: { readonly tracer: Tracer } & AsyncDisposable
   readonly #retrier: Retrier
-  readonly #backends: Backends
   readonly #server: KeeperServer
   readonly #search: WorkerSearch
 
@@ -94,7 +94,7 @@ export class Jobs {
         }),
       opened: () => search.opened(),
     })
-    this.#backends = new Backends(host, this.own)
+    this.backends = new Backends(host, this.own)
     this.#server = new KeeperServer({
       host,
       backend: this.own,
@@ -124,7 +124,7 @@ export class Jobs {
   ): Promise<Job<Result, Part>> {
     const order = this.#orderOf(queue, input, options)
     const { id } = order
-    const backend = await this.#backends.of(options.at, options)
+    const backend = await this.backends.of(options.at, options)
     const attributes = spanFacts(queue, id)
     const span = this.#tracing.tracer.begin(`send ${queue}`, {
       kind: 'producer',
@@ -161,7 +161,7 @@ export class Jobs {
   ): Promise<Job<Result, Part>> {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
-    const backend = await this.#backends.of(options.at, options)
+    const backend = await this.backends.of(options.at, options)
     const { queue } = await this.#retrier.call(backend, () => backend.status(id), options)
     return new Job(this.#partsAt(backend, { id, queue }))
   }
@@ -169,25 +169,21 @@ export class Jobs {
   /** The handle of a job in one of the `overviews`. Throws `JOB_UNKNOWN`. */
   async shown(id: string): Promise<Job> {
     checkId(id)
-    const finding = [this.own, ...this.brokers.open].map(
+    const finding = [this.own, ...this.backends.brokers.open].map(
       async (backend) => new Job(this.#partsAt(backend, await backend.status(id))),
     )
     return await Promise.any(finding).catch(({ errors }) => Promise.reject(errors.at(-1)))
   }
 
-  get brokers(): Backends['brokers'] {
-    return this.#backends.brokers
-  }
-
   async isOwn(at: string | undefined): Promise<boolean> {
-    return (await this.#backends.of(at)) === this.own
+    return (await this.backends.of(at)) === this.own
   }
 
   /** What a handle needs, without asking the keeper. */
   async partsOf(id: string, options: PlaceOptions & WaitOptions): Promise<JobParts> {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
-    const backend = await this.#backends.of(options.at, options)
+    const backend = await this.backends.of(options.at, options)
     return this.#partsAt(backend, { id, queue: '' })
   }
 
@@ -204,7 +200,7 @@ export class Jobs {
   async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
     checkOptions('jobs.list', options, listRules)
     const { queue, state, before, limit = limits.listedDefault } = options
-    const backend = await this.#backends.of(options.at, options)
+    const backend = await this.backends.of(options.at, options)
     return await this.#retrier.call(
       backend,
       () => backend.list({ queue, state, before, limit }),
@@ -223,7 +219,7 @@ export class Jobs {
    */
   async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
     checkOptions('jobs.queues', options, callRules)
-    const backend = await this.#backends.of(options.at, options)
+    const backend = await this.backends.of(options.at, options)
     return await this.#retrier.call(backend, () => backend.queues(), options)
   }
 
@@ -245,7 +241,7 @@ export class Jobs {
         'JOB_INPUT',
         'say which jobs to delete, with "queue", "state" or "olderThanMs"',
       )
-    return await deleteAll(await this.#backends.of(options.at, options), this.#retrier, options)
+    return await deleteAll(await this.backends.of(options.at, options), this.#retrier, options)
   }
 
   /**
@@ -292,7 +288,7 @@ export class Jobs {
     checkOptions('jobs.setRateLimit', options, callRules)
     if (limit !== null) checkRateLimit(limit)
     const copy = limit === null ? undefined : { starts: limit.starts, periodMs: limit.periodMs }
-    const backend = await this.#backends.of(options.at, options)
+    const backend = await this.backends.of(options.at, options)
     await this.#retrier.call(backend, () => backend.setRateLimit(queue, copy), options)
   }
 
@@ -304,7 +300,7 @@ export class Jobs {
     hooks: WorkerHooks = {},
   ): Promise<StartedWorker> {
     const at = options.at ?? this.#host.settings.jobs.at
-    const backend = await this.#backends.of(at)
+    const backend = await this.backends.of(at)
     // The setting names the agent itself where all agents share one configuration.
     if (at !== undefined && backend === this.own) this.own.open()
     return this.workers.start({
@@ -324,7 +320,7 @@ export class Jobs {
 
   /** Those of brokers are as of the last call of `health`. */
   overviews(): readonly Overview[] {
-    const { overviews } = this.brokers
+    const { overviews } = this.backends.brokers
     try {
       const own = this.own.keeper?.overview(this.#host.clock.wallMs())
       return own === undefined ? overviews : [own, ...overviews]
@@ -335,7 +331,7 @@ export class Jobs {
   }
 
   async health(): Promise<readonly HealthLine[]> {
-    const brokers = await this.brokers.health()
+    const brokers = await this.backends.brokers.health()
     const { bytesMax } = this.#host.settings.jobs
     const nameOf = (agent: AgentId) => this.#host.fabric.known(agent)?.name
     const own = jobsHealth(this.own.openIfUsed(), this.workers, {
@@ -363,7 +359,7 @@ export class Jobs {
     await this.workers.close()
     this.#search[Symbol.dispose]()
     this.#server.close()
-    await this.#backends.close()
+    await this.backends.close()
     await this.#tracing[Symbol.asyncDispose]()
   }
 
@@ -380,7 +376,7 @@ export class Jobs {
   ): Promise<void> {
     checkQueue(queue)
     checkOptions(`jobs.${step}`, options, callRules)
-    const backend = await this.#backends.of(options.at, options)
+    const backend = await this.backends.of(options.at, options)
     await this.#retrier.call(backend, () => backend.setPaused(queue, step === 'pause'), options)
   }
 

@@ -10,7 +10,12 @@ import type { WorkerLink } from '../keeper/dispatcher.ts'
 import type { Keeper } from '../keeper/keeper.ts'
 import { keeperWasAway, type Loss, type Registration, workerLost } from '../keeper/leases.ts'
 import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
-import { reasonLengthMax, stepNameBytesMax, workersPerPeerMax } from '../limits.ts'
+import {
+  briefInputBytesMax,
+  reasonLengthMax,
+  stepNameBytesMax,
+  workersPerPeerMax,
+} from '../limits.ts'
 import { beat, keeperNotices, submitterCalls, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import { PageChains } from '../rpc/page-chains.ts'
@@ -91,10 +96,11 @@ export class KeeperServer {
     for (const step of ['status', 'cancel', 'retry'] as const)
       rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step))
     rpc.serve(submitterCalls.task, (id) => keeperOf(id).task(caller, id))
-    rpc.serve(submitterCalls.input, async (id, { hold }) => {
+    rpc.serve(submitterCalls.input, async ({ id, isWhole }, { hold }) => {
       const input = await keeperOf(id).input(caller, id, (queue) =>
         this.#may(agent, workType, queue),
       )
+      if (!isWhole && input.length > briefInputBytesMax) return undefined
       hold(input.length)
       return input
     })

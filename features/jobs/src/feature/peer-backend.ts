@@ -4,6 +4,7 @@ import { MyelinError, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
+  InputQuery,
   JobFilter,
   JobInState,
   JobOrder,
@@ -109,8 +110,8 @@ export class PeerBackend implements QueueBackend {
       : this.#call(calls.retryFrom, { id, from })
   }
 
-  input(id: string): Promise<Uint8Array> {
-    return this.#call(calls.input, id)
+  input(query: InputQuery): Promise<Uint8Array | undefined> {
+    return this.#call(calls.input, query)
   }
 
   task(id: string): Promise<Uint8Array> {

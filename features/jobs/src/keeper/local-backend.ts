@@ -3,6 +3,7 @@
 import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
+  InputQuery,
   JobFilter,
   JobInState,
   JobOrder,
@@ -100,7 +101,7 @@ export class LocalBackend implements QueueBackend {
     return await this.#keeperOf(id).act(this.#caller, id, 'retry', from)
   }
 
-  async input(id: string): Promise<Uint8Array> {
+  async input({ id }: InputQuery): Promise<Uint8Array> {
     return await this.#keeperOf(id).input(this.#caller, id, () => true)
   }
 

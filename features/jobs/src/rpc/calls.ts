@@ -111,7 +111,7 @@ export const submitterCalls = {
     flag,
   ),
   retryFrom: call(37, record({ id, from: nameField }), status(3)),
-  input: call(38, id, bytes(limits.valueBytesMax)),
+  input: call(38, record({ id, isWhole: flag }), optional(bytes(limits.valueBytesMax))),
 } as const
 
 /** On a stream of the type `myelin-job-work`, from the worker. */

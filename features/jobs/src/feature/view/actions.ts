@@ -37,8 +37,10 @@ async function actOnQueue(jobs: Jobs, { at }: Place, name: string, queue: string
       ? `The queue ${queue} is paused. Running jobs finish.`
       : `The queue ${queue} goes on.`
   }
-  if (name === 'retry-dead')
-    return `Jobs of ${queue} that were retried: ${await changeAll(jobs, 'retry', { queue, at })}.`
+  if (name === 'retry-dead') {
+    const count = await changeAll(jobs, 'retry', { queue, at })
+    return `Jobs of ${queue} that were retried: ${count}. A child of a workflow stays dead until its parent is retried.`
+  }
   if (name === 'delete-dead')
     return `Jobs of ${queue} that were deleted: ${await jobs.delete({ queue, state: 'dead', at })}.`
   throw unknownAction(name)

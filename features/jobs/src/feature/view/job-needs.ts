@@ -21,7 +21,6 @@ import type { StoreWatch } from './store-watch.ts'
 
 export const askingMax = 25
 const deadMax = 5
-const inputLengthMax = 400
 const errorLengthMax = 600
 /** An answer signs the whole question, so a longer one is answered only on the page of its job. */
 const questionBytesMax = 4000
@@ -87,7 +86,10 @@ export async function askingCards(
       watch.journal(job, { isCached: true }),
       watch.input(),
     ])
-    const known = clipped(input.value ?? input.says ?? '', inputLengthMax)
+    const known =
+      input.value === 'large'
+        ? 'It is large. Open the job to load it.'
+        : (input.value?.start ?? input.says ?? '')
     const more: ViewFact[] =
       known === '' ? [] : [['Input of the job', { text: known, tone: 'quiet' }]]
     // A job that runs may listen for a message such as "stop", which nobody has to send.

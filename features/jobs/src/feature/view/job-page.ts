@@ -53,7 +53,7 @@ export async function jobPage(
   const { place } = store
   const watch = await store.job(job)
   const [input, journal, output, result] = await Promise.all([
-    watch.input(),
+    watch.input({ isWhole: request.query.input === 'whole' }),
     watch.journal(job),
     watch.output(job),
     job.state === 'done' ? watch.result() : undefined,
@@ -96,7 +96,15 @@ export async function jobPage(
       title: job.state === 'dead' ? 'Error' : 'Last error',
       text: clipped(failure, valueLengthMax),
     },
-    textBlock('Input', input),
+    input.value === 'large'
+      ? {
+          ...textBlock('Input', {}),
+          empty: {
+            text: 'It is large. Load it.',
+            to: jobAddress(place, job.id, { input: 'whole' }),
+          },
+        }
+      : textBlock('Input', { ...input, value: input.value?.text ?? '' }),
     result && textBlock('Result', result),
     {
       kind: 'facts',

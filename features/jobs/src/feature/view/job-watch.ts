@@ -23,6 +23,11 @@ export interface Journal {
 
 type StoredJournal = Omit<Journal, 'isCurrent'> & { readonly of: string; readonly length: number }
 
+export interface Input {
+  readonly text: string
+  readonly start: string
+}
+
 export interface OutputEnd {
   readonly text: string
   readonly isWhole: boolean
@@ -30,6 +35,8 @@ export interface OutputEnd {
 
 export const valueLengthMax = 10_000
 export const outputLengthMax = 16_000
+const startLengthMax = 400
+const nearMs = 50
 const outputMsMax = 120_000
 
 export class JobWatch {
@@ -48,11 +55,17 @@ export class JobWatch {
     this.#readings = new Readings(parts.retrier.clock)
   }
 
-  input(): Promise<Reading<string>> {
-    const { backend, id } = this.#parts
-    return this.#readings.of('input', '', async () => {
-      const value = decodeValue('input', await this.#call(() => backend.input(id)))
-      return value === undefined || value === null ? '' : valueText(value, valueLengthMax)
+  /** From a store that is far, a large input comes only with `isWhole`, because it would hold up all other reads. */
+  input({ isWhole = false } = {}): Promise<Reading<Input | 'large'>> {
+    const { backend, id, retrier } = this.#parts
+    return this.#readings.of(`input ${isWhole}`, '', async () => {
+      const startMs = retrier.clock.monotonicMs()
+      let bytes = await this.#call(() => backend.input({ id, isWhole }))
+      if (retrier.clock.monotonicMs() - startMs < nearMs)
+        bytes ??= await this.#call(() => backend.input({ id, isWhole: true }))
+      if (bytes === undefined) return 'large'
+      const value = decodeValue('input', bytes) ?? ''
+      return { text: valueText(value, valueLengthMax), start: valueText(value, startLengthMax) }
     })
   }
 

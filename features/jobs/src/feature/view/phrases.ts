@@ -30,7 +30,10 @@ export function valueText(value: unknown, lengthMax = Infinity): string {
   const plain = value instanceof Uint8Array ? textOrBytes(value) : value
   const most = Number.isFinite(lengthMax) ? lengthMax : null
   const terms = { depth: null, maxArrayLength: most, maxStringLength: most, breakLength: 72 }
-  return clipped(typeof plain === 'string' ? plain : inspect(plain, terms), lengthMax)
+  if (typeof plain === 'string') return clipped(plain, lengthMax)
+  const text = inspect(plain, terms)
+  // This text may already lack much, so no number would be true.
+  return text.length > lengthMax ? `${text.slice(0, lengthMax).toWellFormed()}… (and more)` : text
 }
 
 /** A small object is easier to read as a list of its fields. Nothing is left out. */

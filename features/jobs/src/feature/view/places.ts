@@ -1,24 +1,27 @@
 // The stores whose jobs the dashboard shows: that of the agent, the keeper of `jobs.at`, and the open brokers.
 
 import { withDeadline } from '@myelin/base'
-import type { JobStatus } from '../../backend.ts'
+import { readAgentId } from '@myelin/identity'
+import type { JobStatus, QueueBackend } from '../../backend.ts'
 import { hasCode, jobError } from '../../errors.ts'
 import type { JobParts } from '../../job-parts.ts'
-import type { ListOptions } from '../../options.ts'
+import { checkId, checkOptions, type ListOptions, listRules } from '../../options.ts'
 import type { QueueLoad } from '../../overview.ts'
+import { Retrier } from '../../retrier.ts'
 import type { Jobs } from '../agent-jobs.ts'
 import type { JobsHost } from '../host.ts'
 import { isBrokerAddress } from '../names.ts'
 
 export type ShownQueue = Omit<QueueLoad, 'oldestAgeMs'> & { readonly oldestAgeMs?: number }
 
+/** Its calls reject at once while the store is away, since the page asks again anyway. */
 export interface Place {
   /** Names it in addresses. It is never dialled, and holds no password. */
   readonly name: string
   /** The option `at`, which may hold one. */
   readonly at: string
   queues(): Promise<readonly ShownQueue[]>
-  list(options: ListOptions): Promise<readonly JobStatus[]>
+  list(options: ListOptions & { readonly limit: number }): Promise<readonly JobStatus[]>
   partsOf(id: string): Promise<JobParts>
   /** Rejects with `JOB_UNKNOWN`. */
   status(id: string): Promise<JobStatus>
@@ -26,57 +29,89 @@ export interface Place {
   find(id: string): Promise<JobStatus | undefined>
 }
 
-const ownName = 'this agent'
+interface Store {
+  readonly name: string
+  readonly at: string
+  readonly queues?: Place['queues']
+  /** Why it is known to be away. */
+  trouble?(): string | undefined
+}
+
 const openingMs = 1500
 
 /** The usual one comes first. One that cannot be reached holds up no other. */
-export async function placesOf(
-  jobs: Jobs,
-  { fabric, settings, clock }: JobsHost,
-): Promise<readonly Place[]> {
-  const { at: usual } = settings.jobs
-  const places: Place[] = []
-  const add = (title: string, at: string, queues: Place['queues']): void => {
-    const isTaken = places.some(({ name }) => name === title)
-    const partsOf = (id: string): Promise<JobParts> => jobs.partsOf(id, { at })
-    const status = async (id: string): Promise<JobStatus> => {
-      const { backend, retrier } = await partsOf(id)
-      return await retrier.call(backend, () => backend.status(id), {})
-    }
-    places.push({
-      name: isTaken ? `${title} (${places.length + 1})` : title,
-      at,
-      queues,
-      partsOf,
-      list: (options) => jobs.list({ ...options, at }),
-      status,
-      find: (id) =>
-        status(id).catch((error) =>
-          hasCode(error, 'JOB_UNKNOWN') ? undefined : Promise.reject(error),
-        ),
-    })
-  }
-  if (usual !== undefined && isBrokerAddress(usual)) {
+export async function placesOf(jobs: Jobs, host: JobsHost): Promise<readonly Place[]> {
+  const { fabric, settings, clock } = host
+  const { at: usual = fabric.id } = settings.jobs
+  const isOwn = usual === fabric.id || usual === fabric.name
+  const { brokers } = jobs.backends
+  const stores: Store[] = []
+  if (isBrokerAddress(usual)) {
     const terms = { clock, timeoutMs: openingMs, what: 'opening the broker' }
-    await withDeadline(jobs.brokers.of(usual), terms).catch((error) =>
-      add('the broker of jobs.at', usual, () => Promise.reject(error)),
+    await withDeadline(brokers.of(usual), terms).catch((error: Error) =>
+      stores.push({ name: 'the broker of jobs.at', at: usual, trouble: () => error.message }),
     )
-  } else if (usual !== undefined && usual !== fabric.id && usual !== fabric.name)
-    add(usual, usual, () => jobs.queues({ at: usual }))
-  for (const [url, { link, overview }] of jobs.brokers.byAddress)
-    add(link.broker.title, url, async () => {
-      if (link.trouble === undefined) await overview.refresh()
-      const why = link.trouble ?? `${link.broker.title} does not tell its queues`
-      return overview.last?.queues ?? Promise.reject(jobError('JOB_UNREACHABLE', why))
+  } else if (!isOwn)
+    stores.push({
+      name: readAgentId(usual) === undefined ? usual : `the keeper …${usual.slice(-8)}`,
+      at: usual,
     })
-  if (jobs.own.openIfUsed() !== undefined || usual === undefined || places.length === 0)
-    add(ownName, fabric.id, async () => jobs.own.keeper?.overview(clock.wallMs()).queues ?? [])
-  const rank = ({ at }: Place): number => Number(at !== (usual ?? fabric.id))
-  return places.sort((a, b) => rank(a) - rank(b))
+  for (const [at, { link, overview }] of brokers.byAddress) {
+    const queues: Place['queues'] = async () => {
+      await overview.refresh()
+      if (overview.last !== undefined) return overview.last.queues
+      throw new Error(link.trouble ?? `${link.broker.title} does not tell its queues`)
+    }
+    stores.push({ name: link.broker.title, at, queues, trouble: () => link.trouble })
+  }
+  const queues: Place['queues'] = async () => jobs.own.keeper?.overview(clock.wallMs()).queues ?? []
+  if (jobs.own.openIfUsed() !== undefined || isOwn)
+    stores.push({ name: 'this agent', at: fabric.id, queues })
+  const rank = ({ at }: Store): number => Number(at !== (isOwn ? fabric.id : usual))
+  return stores
+    .sort((a, b) => rank(a) - rank(b))
+    .map((store, at) => {
+      const isFirst = stores.findIndex(({ name }) => name === store.name) === at
+      return placeOf(jobs, host, isFirst ? store : { ...store, name: `${store.name} (${at + 1})` })
+    })
 }
 
 export function placeNamed(places: readonly Place[], name: string | undefined): Place {
   const place = name === undefined ? places[0] : places.find((one) => one.name === name)
   if (place !== undefined) return place
   throw jobError('JOB_INPUT', `this agent has no jobs at "${name}" now`)
+}
+
+function placeOf(jobs: Jobs, { clock }: JobsHost, { name, at, queues, trouble }: Store): Place {
+  const retrier = new Retrier(clock)
+  const ask = async <Value>(call: (backend: QueueBackend) => Promise<Value>): Promise<Value> => {
+    const away = trouble?.()
+    if (away !== undefined) throw new Error(away)
+    const backend = await jobs.backends.of(at)
+    // The retrier repeats a call only for this code, and still limits its time.
+    const final = (error: unknown): never => {
+      throw hasCode(error, 'JOB_UNREACHABLE') ? new Error(error.message) : error
+    }
+    return await retrier.call(backend, () => call(backend).catch(final), {})
+  }
+  const status: Place['status'] = async (id) => {
+    checkId(id)
+    return await ask((backend) => backend.status(id))
+  }
+  return {
+    name,
+    at,
+    queues: () => ask<readonly ShownQueue[]>(queues ?? ((backend) => backend.queues())),
+    partsOf: (id) => jobs.partsOf(id, { at }),
+    list: async (options) => {
+      checkOptions('jobs.list', options, listRules)
+      const { queue, state, before, limit } = options
+      return await ask((backend) => backend.list({ queue, state, before, limit }))
+    },
+    status,
+    find: (id) =>
+      status(id).catch((error) =>
+        hasCode(error, 'JOB_UNKNOWN') ? undefined : Promise.reject(error),
+      ),
+  }
 }

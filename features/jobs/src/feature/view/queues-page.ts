@@ -10,6 +10,7 @@ import type {
   ViewRequest,
   ViewRow,
 } from '@myelin/feature'
+import { pageOfList } from '@myelin/feature'
 import { type JobState, type JobStatus, jobStates } from '../../backend.ts'
 import { hasCode } from '../../errors.ts'
 import { rateText, remarkOn } from '../job-tables.ts'
@@ -33,13 +34,15 @@ export async function queuesPage({ place, history }: StoreWatch, look: Look): Pr
   const { query, nowMs } = look
   const all = await place.queues()
   const chosen = all.filter(({ queue }) => queue === (query.queue || queue))
-  const load = ({ waiting, running, dead = 0 }: ShownQueue): number => waiting + running + dead
-  const shown = new Set(
-    chosen
-      .toSorted((a, b) => load(b) - load(a))
-      .slice(0, queuesMax)
-      .map(({ queue }) => queue),
-  )
+  // An order by their counts would move the rows all the time.
+  const rank = (one: ShownQueue): number =>
+    (['running', 'dead', 'delayed', 'waiting'] as const)
+      .map((state) => Boolean(one[state]))
+      .concat(true)
+      .indexOf(true)
+  const ordered = chosen.length > queuesMax ? chosen.toSorted((a, b) => rank(a) - rank(b)) : chosen
+  const { items, links } = pageOfList(ordered, { query, key: 'queues', size: queuesMax })
+  const shown = new Set(items.map(({ queue }) => queue))
   const [list] = await Promise.all([
     listBlock(place, all, look),
     history.sample(place, { queues: all, shown, nowMs }),
@@ -49,19 +52,15 @@ export async function queuesPage({ place, history }: StoreWatch, look: Look): Pr
   const queues: ViewBlock = {
     kind: 'table',
     id: 'queues',
-    title:
-      shown.size < chosen.length
-        ? `The busiest ${shown.size} of ${chosen.length} queues`
-        : 'Queues',
+    title: 'Queues',
+    ...links,
     columns: ['Queue', 'Waiting', 'Delayed', 'Running', 'Dead', 'Done', 'Done a second', 'Workers'],
-    rows: chosen
-      .filter(({ queue }) => shown.has(queue))
-      .map((one) => queueRow(place, one, { ...look, rate: rates?.get(one.queue)?.rate })),
+    rows: items.map((one) => queueRow(place, one, { ...look, rate: rates?.get(one.queue)?.rate })),
     empty: query.queue
       ? `There is no queue "${query.queue}".`
       : 'There is no queue yet. Submit a job with "myelin job submit".',
   }
-  const counts = (['waiting', 'running', 'dead'] as const).flatMap((state, at) => [
+  const counts = (['waiting', 'delayed', 'running', 'dead'] as const).flatMap((state, at) => [
     at > 0 ? ', ' : '',
     total(state),
     ` ${state}`,
@@ -97,7 +96,7 @@ function queueRow(
   const minutes = Math.floor(oldestAgeMs / 60_000)
   const notes: Phrase[] = [
     ...(minutes > 0
-      ? ['The oldest job has waited for ', { durationMs: minutes * 60_000 }, '. ']
+      ? ['The oldest waiting job was submitted ', { durationMs: minutes * 60_000 }, ' ago. ']
       : []),
     ...(rateLimit ? [`It has ${rateText(rateLimit)}.`] : []),
   ]

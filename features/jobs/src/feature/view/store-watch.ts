@@ -77,7 +77,13 @@ export class StoreWatch {
     const before = this.#sleeping.found
     await this.#sleeping.look(queues)
     const asleep = new Set(this.#sleeping.found.map(({ id }) => id))
-    for (const job of before) if (!asleep.has(job.id)) this.#awake.woke(job)
+    // No more jobs can have woken than a queue has that wait or run.
+    const room = new Map(queues.map(({ queue, waiting, running }) => [queue, waiting + running]))
+    for (const [queue, jobs] of Map.groupBy(
+      before.filter(({ id }) => !asleep.has(id)),
+      (job) => job.queue,
+    ))
+      for (const job of jobs.slice(0, room.get(queue) ?? 0)) this.#awake.woke(job)
     await this.#awake.look(queues)
   }
 }
