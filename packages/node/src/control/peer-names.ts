@@ -27,6 +27,11 @@ export class PeerNames {
     return isShared || readAgentId(claimed) !== undefined ? '' : claimed
   }
 
+  /** The same, or else the end of the id. */
+  shown(id: AgentId, claimed: string): string {
+    return this.of(id, claimed) || id.slice(-8)
+  }
+
   /**
    * Copies plain data, and corrects the `name` of every object that also has an `agent`. Such objects
    * get `isNameGiven`, too.

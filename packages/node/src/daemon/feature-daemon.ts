@@ -35,7 +35,7 @@ export function featureDaemon(agent: NodeAgent, clock: Clock): Omit<Needed, keyo
   let machines: Promise<DashboardView> | undefined
   const names = (): ViewRequest['nameOf'] => {
     const known = new PeerNames(agent)
-    return (id) => known.of(id, knownName(agent, id)) || id.slice(-8)
+    return (id) => known.shown(id, knownName(agent, id))
   }
   return {
     version: ownVersion,

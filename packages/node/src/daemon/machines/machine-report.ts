@@ -33,8 +33,7 @@ export function machineReports(agent: NodeAgent): MachineReport[] {
   // A peer that only a certificate or a pass admits must not vanish when that expires.
   const remembered = memory.list().map((one) => one.agent)
   const names = new PeerNames(agent)
-  const nameOf = (id: AgentId, claimed = knownName(agent, id)) =>
-    names.of(id, claimed) || id.slice(-8)
+  const nameOf = (id: AgentId, claimed = knownName(agent, id)) => names.shown(id, claimed)
   return knownMachines(agent, remembered).map((known) => {
     const machine = { ...known, name: nameOf(known.id, known.name) }
     const { id, session } = machine
