@@ -61,7 +61,7 @@ async function play({ line: check, advice, prepare }: Trouble, isFirst: boolean)
   const page = isFirst && chromiumPath !== undefined ? await openPage(scene) : undefined
   await page?.goto(await linkOf(watched))
   await page
-    ?.getByRole('region', { name: /trouble/ })
+    ?.getByRole('region', { name: /failing check/ })
     .getByText(line.mend.replaceAll('"', ''))
     .first()
     .waitFor()
