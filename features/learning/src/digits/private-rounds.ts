@@ -121,8 +121,10 @@ export class PrivateRounds implements RoundTrainer {
     )
     const updates = sums.flatMap((sum) => (sum.ok ? [sum.value] : []))
     const failed = sums.find((sum) => !sum.ok)
-    // Half of the groups would be too few for a robust rule.
-    if (failed !== undefined && 2 * updates.length <= sums.length) return failed
+    // Half of the groups would be too few for a robust rule, and of two sums it cannot tell the wrong one.
+    const isFew =
+      2 * updates.length <= sums.length || updates.length < robustMembersMin / aggregationMembersMin
+    if (failed !== undefined && isFew) return failed
     this.#tookMs = clock.monotonicMs() - startedMs
     const { rule } = plan
     const changes = updates.map(({ change }) => change)
