@@ -1,7 +1,8 @@
 // No way to start an agent loses a requirement of its home, and no way is forgotten.
 
 import assert from 'node:assert/strict'
-import { globSync, readFileSync } from 'node:fs'
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import {
@@ -11,6 +12,8 @@ import {
   tryStart,
 } from '@myelin/fixtures/rights/start-matrix'
 import { starts } from '@myelin/fixtures/rights/starts'
+import { callAgent } from '@myelin/node/control/call'
+import { serveDashboard } from '../src/agent/dashboard-agent.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 
@@ -34,10 +37,20 @@ test('whatever creates an agent belongs to a way to start that is tried', () => 
       .split('\n')
       .some((line) => creation.test(line) && !line.trimStart().startsWith('*')),
   )
-  // A dark domain is an agent of its own, with its own options.
   const known = [
+    // It has a new, temporary home, and no peer can reach it.
+    'apps/cli/src/agent/dashboard-agent.ts',
+    // A dark domain is an agent of its own, with its own options.
     'features/dark/src/feature/dark-domain.ts',
     ...starts.flatMap(({ sources }) => sources),
   ]
   assert.deepEqual(found.toSorted(), known.toSorted())
+})
+
+test('the agent that only serves a dashboard listens for no peer', async (t) => {
+  const home = mkdtempSync(join(tmpdir(), 'myelin-dashboard-'))
+  t.after(() => rmSync(home, { recursive: true, force: true }))
+  await using _ = await serveDashboard(home)
+  const { addresses, machines } = await callAgent(home, 'status', {})
+  assert.deepEqual([addresses, machines], [[], []])
 })
