@@ -33,13 +33,17 @@ export interface DashboardLoad {
 const full: DashboardLoad = { assistants: 100, changesPerSecond: 5, turnMs: 10_000, turns: 2 }
 const quick: DashboardLoad = { assistants: 5, changesPerSecond: 20, turnMs: 200, turns: 1 }
 
+/** What the page asks for while it shows the coding agents. */
+const shownParts =
+  'self,machine,owner,hasAssistants,views,askers,troubleCount,viewNeedCount,needs,assistants,threads,leases,machines,contacts,refused,isApproving'
+
 /** Enters with the code of the link, reads the news and prints how many bytes they have. */
 const reader = `
   const { origin, hash } = new URL(process.argv[1])
   const body = JSON.stringify({ code: hash.slice(1) })
   const { key } = await (await fetch(origin + '/page/enter', { method: 'POST', body })).json()
   const headers = { authorization: 'Bearer ' + key }
-  for await (const chunk of (await fetch(origin + '/page/news', { headers })).body)
+  for await (const chunk of (await fetch(origin + '/page/news?parts=${shownParts}', { headers })).body)
     process.stdout.write(chunk.length + '\\n')
 `
 
