@@ -4,6 +4,7 @@ import type { ViewBlock } from '@myelin/feature'
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import Plot from 'uplot'
+import { changed } from '../store.ts'
 import { numberText } from '../words.ts'
 import { Table } from './table.tsx'
 
@@ -16,6 +17,8 @@ const height = 190
 const colourCount = 6
 const dark = matchMedia('(prefers-color-scheme: dark)')
 const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 4 })
+
+dark.addEventListener('change', changed)
 
 export function Chart({
   axis,
