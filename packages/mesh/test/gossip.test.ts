@@ -297,3 +297,23 @@ test('a publisher that does not subscribe offers its message to the other subscr
   assert.deepEqual(sent, [])
   gossip.close()
 })
+
+test('direct peers get every message without a graft, and a message does not go back to its sender', async () => {
+  const own = new VirtualClock()
+  const direct = [ben.agent, cem.agent]
+  const { gossip, sent, sentOf } = scene({
+    clock: own,
+    candidates: () => [],
+    directPeers: () => direct,
+  })
+  assert.equal(gossip.reach(newsTag), 2)
+  assert.equal(gossip.publish(newsTag, envelope()), 2)
+  gossip.receive(ben.agent, encodeGossip({ kind: 'message', envelope: envelope() }))
+  await own.advance(60_000)
+  assert.deepEqual(
+    sentOf('message').map(({ to }) => to),
+    [ben.agent, cem.agent, cem.agent],
+  )
+  assert.equal(sent.length, 3)
+  gossip.close()
+})

@@ -132,13 +132,14 @@ export class Gossip {
     const content = { tag, type: read.ok ? read.value.type : '' }
     this.#history.add(id, content, frame)
     this.counts.published += 1
-    return this.#pass(frame, content, this.#audience(tag))
+    return this.#pass(frame, content, this.#withDirect(tag, this.#audience(tag)))
   }
 
   /** Returns the number of peers to which a message would be sent at once. */
   reach(tag: TopicTag): number {
     const nowMs = this.#nowMs()
-    return [...this.#audience(tag)].filter((peer) => this.#mayHear(peer, nowMs)).length
+    const peers = [...this.#withDirect(tag, this.#audience(tag))]
+    return peers.filter((peer) => this.#mayHear(peer, nowMs)).length
   }
 
   /** Call this when the peer has disconnected or unsubscribed. */
@@ -223,7 +224,7 @@ export class Gossip {
     const content = { tag: tagOf(envelope.to), type: envelope.type }
     this.#history.add(id, content, frame)
     this.counts.delivered += 1
-    this.#pass(frame, content, topic.peers, [by, author])
+    this.#pass(frame, content, this.#withDirect(content.tag, topic.peers), [by, author])
     for (const listener of topic.listeners) listener.handle(taken)
   }
 
@@ -243,6 +244,11 @@ export class Gossip {
     }
     this.counts.sent += sent
     return sent
+  }
+
+  #withDirect(tag: TopicTag, peers: ReadonlySet<AgentId>): ReadonlySet<AgentId> {
+    const direct = this.#parts.directPeers?.(tag) ?? []
+    return direct.length === 0 ? peers : new Set([...peers, ...direct])
   }
 
   #mayHear(peer: AgentId, nowMs: number): boolean {
@@ -266,8 +272,7 @@ export class Gossip {
 
   #enter(tag: TopicTag, listener: Listener): TopicMesh | undefined {
     if (this.#topics.size >= topicsMax) return undefined
-    const { candidates, random, send } = this.#parts
-    const common = { candidates, random, send, options: this.#options, scores: this.#scores }
+    const common = { ...this.#parts, options: this.#options, scores: this.#scores }
     const nowMs = this.#nowMs()
     const topic = new TopicMesh({ ...common, tag }, listener, nowMs)
     this.#topics.set(tag, topic)

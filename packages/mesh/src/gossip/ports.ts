@@ -76,6 +76,10 @@ export interface GossipParts {
   readonly options?: GossipOptions | undefined
   /** Returns reachable subscribers of a topic, more than `meshHigh` if there are enough. */
   candidates(tag: TopicTag): readonly AgentId[]
+  /** Returns peers that get every message of a topic, without graft or prune (gossipsub's direct peers). */
+  directPeers?(tag: TopicTag): readonly AgentId[]
+  /** After how many heartbeats one peer of a topic is replaced; 10 by default. */
+  readonly rotationHeartbeats?: number | undefined
   /** Whether messages of an author are accepted. By default all are. */
   admits?(author: AgentId): boolean
   /**

@@ -10,7 +10,8 @@ import type { GossipOptions, GossipParts, Listener } from './ports.ts'
 import { type Scores, thresholds } from './scores.ts'
 import type { TopicTag } from './topic.ts'
 
-export interface TopicMeshParts extends Pick<GossipParts, 'candidates' | 'random' | 'send'> {
+export interface TopicMeshParts
+  extends Pick<GossipParts, 'candidates' | 'random' | 'rotationHeartbeats' | 'send'> {
   readonly tag: TopicTag
   readonly options: Required<GossipOptions>
   readonly scores: Scores
@@ -20,7 +21,7 @@ export interface TopicMeshParts extends Pick<GossipParts, 'candidates' | 'random
  * How often one peer is replaced. Otherwise, two halves that were separated could stay apart
  * although each is complete.
  */
-const rotationHeartbeats = 10
+const rotationByDefault = 10
 /** If the median score is lower, better peers are added from time to time. */
 const medianScoreMin = 5
 const opportunity = { heartbeats: 60, peers: 2 } as const
@@ -77,7 +78,7 @@ export class TopicMesh {
 
   /** Brings the number of peers back to its target, with the best ones that are available. */
   refresh(nowMs: number): void {
-    const { options, scores, random } = this.#parts
+    const { options, scores, random, rotationHeartbeats = rotationByDefault } = this.#parts
     const { meshN, meshLow, meshHigh } = options
     for (const peer of this.peers) if (scores.of(peer, nowMs) < 0) this.#sendAway(peer, nowMs)
     if (this.peers.size < meshLow) this.#invite(meshN - this.peers.size, nowMs)
