@@ -11,6 +11,7 @@ import { accusationSigningBytes, sealAccusation } from '../src/membership/accusa
 import type { Claim } from '../src/membership/claims.ts'
 import { decodeMessage, encodeMessage } from '../src/membership/message.ts'
 import { presenceSigningBytes, sealPresence } from '../src/membership/presence.ts'
+import { summaryMaskBytes } from '../src/membership/summary.ts'
 
 verifies('R046', 'R083', 'R130')
 
@@ -254,4 +255,21 @@ test('a peer cannot drive an incarnation into the future by accusing each next o
   assert.equal(membership.incarnation, nowMs + 20)
   hear(ben, accusation(ann, nowMs + 20, ben))
   assert.equal(membership.incarnation, nowMs + 21, 'others are still answered')
+})
+
+test('a member that is alone neither probes nor repeats its news, and does both when another joins', async () => {
+  const { clock, sent, membership, nowMs } = scene()
+  await clock.advance(2000)
+  assert.equal(clock.timersPending, 2, 'only the renewal of its presence and the exchange')
+  // What a new member learns in an exchange is no news, so nothing is spread here.
+  const state = { claims: [presence(ben, nowMs)], body: new Uint8Array(summaryMaskBytes) }
+  assert.ok(membership.receive(ben.agent, encodeMessage('state', state)).ok)
+  await clock.advance(200)
+  const kinds = () =>
+    sent.map(({ message }) => decodeMessage(message)).map((it) => it.ok && it.value)
+  assert.ok(kinds().some((message) => message && message.claims.length > 0))
+  await clock.advance(800)
+  assert.ok(kinds().some((message) => message && message.kind === 'ping'))
+  membership.close()
+  assert.equal(clock.timersPending, 0)
 })

@@ -17,7 +17,12 @@ import { type Entry, isLiving, MemberTable, memberOf } from './member-table.ts'
 import { decodeMessage, type MembershipMessage } from './message.ts'
 import { Neighbourhood } from './neighbourhood.ts'
 import { OwnPresence } from './own-presence.ts'
-import { type Member, type MembershipParts, membershipDefaults } from './ports.ts'
+import {
+  type Member,
+  type MembershipEvent,
+  type MembershipParts,
+  membershipDefaults,
+} from './ports.ts'
 import type { Presence } from './presence.ts'
 import { Prober } from './prober.ts'
 import { Register } from './register.ts'
@@ -83,7 +88,7 @@ export class Membership {
       ...common,
       ledger: this.#ledger,
       admits,
-      tell: parts.tell,
+      tell: (event) => this.#tell(event),
       spread: (claim) => this.#isNews && voice.spread(claim),
       doubt: (entry) => prober.hurry(entry),
       returned: (returned) => this.#exchange.beginSoon(returned),
@@ -198,6 +203,11 @@ export class Membership {
     this.#isClosed = true
     for (const part of [this.#own, this.#voice, this.#prober, this.#exchange]) part.close()
     for (const entry of [...this.#table.entries()]) this.#register.remove(entry)
+  }
+
+  #tell(event: MembershipEvent): void {
+    if (event.kind === 'joined') for (const part of [this.#prober, this.#voice]) part.wake()
+    this.#parts.tell(event)
   }
 
   #learn(from: AgentId, { claims }: MembershipMessage): Result<undefined, ClaimFault> {

@@ -7,7 +7,7 @@ import type { AgentId } from '@myelin/identity'
 import { fraction, someOf } from '../choice.ts'
 import { favoursMax, transferBytesPerMs } from './limits.ts'
 import type { LocalHealth } from './local-health.ts'
-import type { Entry } from './member-table.ts'
+import type { Entry, MemberTable } from './member-table.ts'
 import type { MessageKind } from './message.ts'
 import type { MembershipOptions } from './ports.ts'
 
@@ -16,6 +16,7 @@ export interface ProberParts {
   readonly random: Random
   readonly options: Required<MembershipOptions>
   readonly health: LocalHealth
+  readonly table: Pick<MemberTable, 'living'>
   /** Returns the members to watch. */
   neighbours(): readonly Entry[]
   progress(agent: AgentId): number
@@ -61,6 +62,7 @@ export class Prober {
   #probe: Probe | undefined
   #number: number
   #timer: Timer | undefined
+  #isAsleep = false
 
   constructor(parts: ProberParts) {
     this.#parts = parts
@@ -70,6 +72,13 @@ export class Prober {
   start(): void {
     const { clock, random, options } = this.#parts
     this.#timer = clock.setTimer(fraction(random) * options.probeMs, () => this.#begin())
+  }
+
+  /** Call this when a member has joined. An agent that is alone sets no timer. */
+  wake(): void {
+    if (!this.#isAsleep) return
+    this.#isAsleep = false
+    this.start()
   }
 
   /** Probes a doubtful member next. */
@@ -115,15 +124,17 @@ export class Prober {
 
   close(): void {
     this.#timer?.cancel()
+    this.#isAsleep = false
     this.#probe = undefined
     for (const [number, favour] of this.#favours) this.#endFavour(number, favour)
   }
 
   #begin(): void {
-    const { clock, options, health, say } = this.#parts
+    const { clock, options, health, table, say } = this.#parts
     const target = this.#next()
     if (target === undefined) {
-      this.#timer = clock.setTimer(options.probeMs, () => this.#begin())
+      this.#isAsleep = table.living === 0
+      if (!this.#isAsleep) this.#timer = clock.setTimer(options.probeMs, () => this.#begin())
       return
     }
     const [number, sentMs] = [this.#nextNumber(), clock.monotonicMs()]

@@ -51,8 +51,14 @@ export class Voice {
 
   /** Passes a claim on to the mesh. */
   spread(claim: Claim): void {
-    const { clock, random, options } = this.#parts
     this.#rumours.add(claim)
+    this.wake()
+  }
+
+  /** Call this when a member has joined. News waits without a timer while this agent is alone. */
+  wake(): void {
+    const { clock, random, options } = this.#parts
+    if (this.#rumours.size === 0) return
     this.#timer ??= clock.setTimer(fraction(random) * options.newsMs, () => this.#tellNews())
   }
 
@@ -67,7 +73,7 @@ export class Voice {
   }
 
   #tellNews(): void {
-    const { clock, random, options, send } = this.#parts
+    const { clock, random, options, table, send } = this.#parts
     const listeners = someOf(this.#parts.neighbours(), options.newsListeners, random)
     const claims =
       listeners.length === 0
@@ -77,7 +83,7 @@ export class Voice {
       const message = encodeMessage('news', { claims })
       for (const { presence } of listeners) send(presence.agent, message)
     }
-    const isDone = this.#rumours.size === 0
+    const isDone = this.#rumours.size === 0 || table.living === 0
     this.#timer = isDone ? undefined : clock.setTimer(options.newsMs, () => this.#tellNews())
   }
 
