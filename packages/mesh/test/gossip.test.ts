@@ -8,7 +8,7 @@ import { type Delivery, Gossip, type GossipParts, tagOf, topicId } from '@myelin
 import { eventually, Simulation, VirtualClock, verifies } from '@myelin/testkit'
 import { GossipCluster, keysFor } from '../../../lab/sim/mesh/gossip-cluster.ts'
 import { RingDirectory } from '../../../lab/sim/mesh/ring-directory.ts'
-import { decodeGossip, encodeGossip } from '../src/gossip/message.ts'
+import { decodeGossip, encodeGossip, type MessageId } from '../src/gossip/message.ts'
 
 verifies('R039', 'R275', 'R276', 'R277', 'R284')
 
@@ -316,4 +316,64 @@ test('direct peers get every message without a graft, and a message does not go 
   )
   assert.equal(sent.length, 3)
   gossip.close()
+})
+
+/** Gossip without candidates, whose heartbeat has gone to sleep if it may. */
+async function lonelyScene(options: Partial<GossipParts> = { sleepsWhenIdle: true }) {
+  const own = new VirtualClock()
+  const candidates: AgentId[] = []
+  const made = scene({ clock: own, candidates: () => candidates, ...options })
+  await own.advance(2000)
+  return { ...made, own, candidates }
+}
+
+test('the heartbeat sleeps without candidates, until it is woken', async () => {
+  const { gossip, own, candidates } = await lonelyScene()
+  assert.equal(own.timersPending, 0)
+  candidates.push(ben.agent)
+  gossip.wake()
+  await own.advance(1000)
+  assert.deepEqual(gossip.meshOf(newsTag), [ben.agent])
+  gossip.close()
+  gossip.wake()
+  assert.equal(own.timersPending, 0)
+})
+
+test('a program that never wakes gossip keeps its heartbeat', async () => {
+  const { gossip, own, candidates } = await lonelyScene({})
+  candidates.push(ben.agent)
+  await own.advance(1000)
+  assert.deepEqual(gossip.meshOf(newsTag), [ben.agent])
+  gossip.close()
+})
+
+test('the heartbeat runs while a message is kept or awaited, and then sleeps despite direct peers', async () => {
+  const directPeers = () => [ben.agent]
+  const { gossip, own } = await lonelyScene({ sleepsWhenIdle: true, directPeers })
+  const offer = encodeGossip({ kind: 'have', tag: newsTag, ids: ['x'.repeat(16) as MessageId] })
+  const causes = [
+    () => gossip.publish(newsTag, envelope()),
+    () => gossip.receive(ben.agent, encodeGossip({ kind: 'message', envelope: envelope() })),
+    () => gossip.receive(ben.agent, offer),
+  ]
+  for (const cause of causes) {
+    cause()
+    await own.advance(2000)
+    assert.equal(own.timersPending, 1)
+    await own.advance(10_000)
+    assert.equal(own.timersPending, 0)
+  }
+})
+
+test('a bad score recovers as fast while the heartbeat sleeps', async () => {
+  const scores = []
+  for (const sleepsWhenIdle of [true, false]) {
+    const { gossip, own, say } = await lonelyScene({ sleepsWhenIdle })
+    say(ben, envelope({ signer: cem }))
+    assert.ok(gossip.scoreOf(ben.agent) <= -10)
+    await own.advance(100_000)
+    scores.push(gossip.scoreOf(ben.agent).toFixed(6))
+    gossip.close()
+  }
+  assert.equal(scores[0], scores[1])
 })

@@ -6,11 +6,12 @@
 // Pure: clock, random numbers and connections are passed in. Messages may be lost, repeated and
 // reordered.
 
-import { err, ok, RecentMap, type Result, type Timer } from '@myelin/base'
+import { err, ok, RecentMap, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { decodeEnvelope } from '@myelin/wire'
 import { fraction, someOf } from '../choice.ts'
 import type { GossipFault } from './gossip-fault.ts'
+import { Heartbeat } from './heartbeat.ts'
 import { History, type Kept } from './history.ts'
 import { Intake, type Taken } from './intake.ts'
 import { keepLetter, letterOf, markOf, type SignedMessage } from './letter.ts'
@@ -54,7 +55,7 @@ export class Gossip {
   readonly #topics = new Map<TopicTag, TopicMesh>()
   /** The receivers of messages for topics to which this agent does not subscribe. */
   readonly #fanouts = new RecentMap<TopicTag, Set<AgentId>>(fanoutTopicsMax)
-  #timer: Timer | undefined
+  readonly #heartbeat: Heartbeat
 
   constructor(parts: GossipParts) {
     const { clock, admits, verify, verifyApart, send } = parts
@@ -62,6 +63,7 @@ export class Gossip {
     this.#options = { ...gossipDefaults, ...parts.options }
     const scores = new Scores(parts.networkOf ?? (() => undefined))
     this.#scores = scores
+    this.#heartbeat = new Heartbeat(clock, this.#options.heartbeatMs, () => this.#beat())
     this.#history = new History(this.#options.historyLength)
     this.#recipients = new Recipients({ ...parts, meshN: this.#options.meshN })
     this.#offers = new Offers({ scores, seen: this.#seen, send })
@@ -81,13 +83,17 @@ export class Gossip {
   }
 
   start(): void {
-    const { clock, random } = this.#parts
-    const firstMs = fraction(random) * this.#options.heartbeatMs
-    this.#timer = clock.setTimer(firstMs, () => this.#heartbeat())
+    this.#heartbeat.next(fraction(this.#parts.random) * this.#options.heartbeatMs)
+  }
+
+  /** With `sleepsWhenIdle`, call this when a topic may have a new candidate. */
+  wake(): void {
+    this.#ageScores()
+    this.#heartbeat.wake()
   }
 
   close(): void {
-    this.#timer?.cancel()
+    this.#heartbeat.close()
     for (const topic of this.#topics.values()) topic.close(this.#nowMs())
     this.#topics.clear()
   }
@@ -98,11 +104,13 @@ export class Gossip {
   }
 
   scoreOf(peer: AgentId): number {
+    this.#ageScores()
     return this.#scores.of(peer, this.#nowMs())
   }
 
   /** Subscribes until disposed. Returns undefined if there are too many topics. */
   listen(tag: TopicTag, listener: Listener): Disposable | undefined {
+    this.wake()
     const topic = this.#topics.get(tag) ?? this.#enter(tag, listener)
     const own = { ...listener }
     topic?.listeners.add(own)
@@ -122,6 +130,7 @@ export class Gossip {
    * belongs to a batch. Returns the number of peers to which it was sent at once.
    */
   publish(tag: TopicTag, envelope: Uint8Array, proof?: Uint8Array): number {
+    this.wake()
     const message: SignedMessage =
       proof === undefined ? { kind: 'message', envelope } : { kind: 'batched', proof, envelope }
     const { id, mark, frame } = letterOf(message, encodeGossip(message))
@@ -137,6 +146,7 @@ export class Gossip {
 
   /** Returns the number of peers to which a message would be sent at once. */
   reach(tag: TopicTag): number {
+    this.#ageScores()
     const nowMs = this.#nowMs()
     const peers = [...this.#withDirect(tag, this.#audience(tag))]
     return peers.filter((peer) => this.#mayHear(peer, nowMs)).length
@@ -150,6 +160,7 @@ export class Gossip {
 
   /** Handles a message from an authenticated peer. */
   receive(from: AgentId, bytes: Uint8Array): Result<undefined, GossipFault> {
+    this.wake()
     const nowMs = this.#nowMs()
     const taken = this.#take(from, bytes, nowMs)
     if (!taken.ok) this.counts.refused += 1
@@ -218,6 +229,8 @@ export class Gossip {
 
   #accepted(topic: TopicMesh, taken: Taken): void {
     const { id, mark, envelope, author, frame, by } = taken
+    // A validator may have taken longer than a heartbeat.
+    this.wake()
     const nowMs = this.#nowMs()
     this.#known.add(mark, nowMs)
     this.#scores.broughtNew(by, nowMs)
@@ -280,7 +293,7 @@ export class Gossip {
     return topic
   }
 
-  #heartbeat(): void {
+  #beat(): void {
     const { heartbeatMs, historyGossip } = this.#options
     const nowMs = this.#nowMs()
     this.#scores.refresh(heartbeatMs / 1000, this.#allMeshes())
@@ -300,7 +313,19 @@ export class Gossip {
     }
     this.#recipients.refresh()
     this.#history.shift()
-    this.#timer = this.#parts.clock.setTimer(heartbeatMs, () => this.#heartbeat())
+    if (this.#parts.sleepsWhenIdle === true && this.#isIdle()) this.#heartbeat.sleep()
+    else this.#heartbeat.next()
+  }
+
+  #isIdle(): boolean {
+    const isLonely = [...this.#topics.values()].every((topic) => topic.isLonely)
+    return isLonely && this.#history.isEmpty && !this.#offers.isWaiting
+  }
+
+  /** Old events also lose weight while the heartbeat sleeps. */
+  #ageScores(): void {
+    const missed = this.#heartbeat.takeMissed()
+    if (missed > 0) this.#scores.refresh((missed * this.#options.heartbeatMs) / 1000, [])
   }
 
   /** Returns some subscribers that do not get the messages of a topic at once. */

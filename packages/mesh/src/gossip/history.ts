@@ -25,6 +25,10 @@ export class History {
     this.#length = length
   }
 
+  get isEmpty(): boolean {
+    return this.#kept.size === 0
+  }
+
   /** Returns false if there is no room. The message is then not offered to others. */
   add(id: MessageId, { tag, type }: Content, message: Uint8Array): boolean {
     const isFull = this.#kept.size >= historyMessagesMax

@@ -23,6 +23,11 @@ export class Offers {
     this.#parts = parts
   }
 
+  /** Whether a requested message has yet to arrive. */
+  get isWaiting(): boolean {
+    return this.#promises.size > 0
+  }
+
   consider(from: AgentId, ids: readonly MessageId[], nowMs: number): void {
     const { scores, seen, send } = this.#parts
     const heard = (this.#heard.get(from) ?? 0) + 1

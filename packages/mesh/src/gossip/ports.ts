@@ -80,6 +80,11 @@ export interface GossipParts {
   directPeers?(tag: TopicTag): readonly AgentId[]
   /** After how many heartbeats one peer of a topic is replaced; 10 by default. */
   readonly rotationHeartbeats?: number | undefined
+  /**
+   * Lets the heartbeat sleep while no message is kept or awaited, and no topic has a peer or a
+   * candidate. You then have to call `wake` when there may be a new candidate.
+   */
+  readonly sleepsWhenIdle?: boolean | undefined
   /** Whether messages of an author are accepted. By default all are. */
   admits?(author: AgentId): boolean
   /**

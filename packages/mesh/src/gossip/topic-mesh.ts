@@ -44,10 +44,17 @@ export class TopicMesh {
   /** Peers that were added since the last heartbeat. */
   readonly #newcomers = new Set<AgentId>()
   #heartbeats = 0
+  /** As of the last search for peers. */
+  #hasCandidates = true
 
   constructor(parts: TopicMeshParts, { rate = topicRate }: Listener, nowMs: number) {
     this.#parts = parts
     this.bucket = new TokenBucket(rate, nowMs)
+  }
+
+  /** Whether it has no peer, and knows none that it could ask, now or after a backoff. */
+  get isLonely(): boolean {
+    return this.peers.size === 0 && !this.#hasCandidates
   }
 
   /** Handles the request of a peer to be added. */
@@ -109,6 +116,7 @@ export class TopicMesh {
     const { candidates, tag, scores, random, send } = this.#parts
     const fit = new Set([...candidates(tag), ...this.#named])
     this.#named = []
+    this.#hasCandidates = fit.size > 0
     for (const peer of fit) {
       const isFree = !this.peers.has(peer) && (this.#backoffs.get(peer)?.untilMs ?? 0) <= nowMs
       if (!isFree || scores.of(peer, nowMs) < scoreMin) fit.delete(peer)
