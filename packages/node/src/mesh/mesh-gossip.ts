@@ -105,6 +105,7 @@ export class MeshGossip implements Disposable {
       clock: choreClock(clock),
       random,
       options,
+      sleepsWhenIdle: true,
       candidates: (tag) => this.#candidates(tag),
       admits: (author) => membership.member(author) !== undefined,
       verifyApart: verifyEnvelopeApart,
@@ -146,6 +147,7 @@ export class MeshGossip implements Disposable {
   met({ agent, readsBatches }: Pick<Member, 'agent' | 'readsBatches'>): void {
     if (readsBatches) this.#plainReaders.delete(agent)
     else this.#plainReaders.add(agent)
+    this.#gossip.wake()
   }
 
   /** Called when a member has failed or left. */
