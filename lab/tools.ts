@@ -66,6 +66,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       summary: 'explore every state of small Raft and PBFT clusters',
     },
     mesh: { file: 'lab/sim/mesh/main.ts', summary: 'measure a mesh of up to thousands of hosts' },
+    'bounded-mesh': {
+      file: 'lab/sim/bounded-mesh/main.ts',
+      summary: 'simulate a mesh with bounded views, of 10,000 members that come and go',
+    },
     anonymity: {
       file: 'lab/sim/mixes/main.ts',
       summary: 'run published attacks against simulated mixes',

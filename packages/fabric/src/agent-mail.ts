@@ -71,7 +71,7 @@ export function agentMailbox(parts: AgentMailParts): Mailbox {
     directPath({
       clock,
       link: (agent) => connections().links.get(agent),
-      hasAddress: (agent) => connections().hasAddress(agent),
+      hasAddress: (agent) => connections().mayFind(agent),
       keep: (agent) => connections().keeper.keep(agent),
     }),
   )

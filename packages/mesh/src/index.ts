@@ -11,6 +11,10 @@
  */
 
 export { type Balance, balances } from './balances.ts'
+export { BoundedMembership } from './bounded/bounded-membership.ts'
+export { boundedGossipPeers, type GossipPeers } from './bounded/gossip-peers.ts'
+export type { BoundedParts } from './bounded/ports.ts'
+export { RevocationSpread } from './bounded/revocation-spread.ts'
 export {
   Directory,
   type DiscoveryEvent,
@@ -53,6 +57,7 @@ export {
 } from './gossip/ports.ts'
 export { Publisher, type PublisherParts } from './gossip/publisher.ts'
 export { everybody, everybodyTag, type TopicTag, tagOf, topicId } from './gossip/topic.ts'
+export { agentKey, type Key, nameKey, prefixKey, topicKey } from './kademlia/keys.ts'
 export type { Accusation } from './membership/accusation.ts'
 export { ClaimBook, type ClaimFault } from './membership/claims.ts'
 export { presenceTopicsMax } from './membership/limits.ts'

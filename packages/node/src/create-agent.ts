@@ -25,6 +25,7 @@ import { avoidingHoles } from './agent/tunnel-route.ts'
 import { isAuditInUse } from './audit/late-audit.ts'
 import { explicitValue } from './configuration/defaults.ts'
 import type { ConfiguredLogger } from './configuration/log-setup.ts'
+import { poolOfView } from './configuration/pool-defaults.ts'
 import { openOwnControl } from './control/own-control.ts'
 import { Introductions } from './discovery/introductions.ts'
 import { featureList } from './features/feature-list.ts'
@@ -129,6 +130,7 @@ async function compose(
       clock,
       logger,
       agent: () => agent.fabric,
+      findRoute: (to) => agent.mesh?.bounded?.locate(to),
       route: avoidingHoles(
         () => agent.fabric,
         (...tunnel) => {
@@ -222,7 +224,11 @@ function fabricParts(
     sessionsMax,
     handshakesPendingMax,
     datagramBytesMax: configuration.udp.datagramBytesMax,
-    pool: { ...pool, roundTripMsMax: explicitValue(configuration.pool, 'roundTripMsMax') },
+    pool: {
+      ...pool,
+      ...poolOfView(configuration),
+      roundTripMsMax: explicitValue(configuration.pool, 'roundTripMsMax'),
+    },
     circuits: { failuresMax: circuitFailuresMax, openMs: circuitOpenMs },
     delivery: { ...configuration.delivery, ttlMs: explicitValue(configuration.delivery, 'ttlMs') },
     requestTimeoutMs: explicitValue(configuration.request, 'timeoutMs'),

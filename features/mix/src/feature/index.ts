@@ -71,7 +71,8 @@ export const mixes: Feature<RunningMix, Settings, Shape> = {
 }
 
 function isConfigured({ core, settings }: Host): boolean {
-  return core.configuration.mesh.isOn && settings.mix.isOn
+  const { isOn, view } = core.configuration.mesh
+  return isOn && view === 'full' && settings.mix.isOn
 }
 
 /** It holds before the agent listens, so mail that is sent before the feature opens waits for the mixes. */

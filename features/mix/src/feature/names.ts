@@ -7,6 +7,7 @@ export const delaysType = 'mix-delays'
 export const listType = 'mix-list'
 
 export function noMix(): NodeError {
-  const message = 'this agent has no part in mixes; it needs the settings mesh.isOn and mix.isOn'
+  const message =
+    'this agent has no part in mixes; it needs the settings mesh.isOn and mix.isOn, and mesh.view must be full'
   return new NodeError('NODE_PEER', message)
 }

@@ -24,7 +24,7 @@ import type { RelayMesh } from './relay-agents.ts'
 import { groupOf, presentAgents, type RelayHost, relayAgents } from './relay-agents.ts'
 
 export interface OnionCore {
-  readonly configuration: { readonly mesh: { readonly isOn: boolean } }
+  readonly configuration: { readonly mesh: { readonly isOn: boolean; readonly view: string } }
   readonly mesh: RelayMesh | undefined
   readonly mailKeys: MailKeys
 }

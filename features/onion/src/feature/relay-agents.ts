@@ -9,6 +9,7 @@ import type { PeerRecord } from '@myelin/identity'
 import { type AgentId, mailKeyOf } from '@myelin/identity'
 import type { Member } from '@myelin/mesh'
 import { decodeOffer, type RelayOffer } from '@myelin/mesh'
+import { TransportError } from '@myelin/transport'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import { addressGroup } from '../address-group.ts'
 
@@ -34,6 +35,8 @@ export interface RelayWish {
 export interface RelayMesh {
   /** That of this agent. */
   readonly offer: RelayOffer
+  /** Neighbours could steer a choice among a part of the members, so there are no relays then. */
+  readonly isBounded?: boolean
   members(): readonly Member[]
   member(agent: AgentId): Member | undefined
   record(agent: AgentId): Promise<PeerRecord | undefined>
@@ -54,6 +57,7 @@ export function presentAgents(
   { service, without }: RelayWish,
 ): readonly AgentId[] {
   const { fabric, mesh } = host
+  if (mesh?.isBounded) return []
   const alive = (mesh?.members() ?? []).filter(({ state }) => state === 'alive')
   // A dark domain would see who uses it as a relay.
   const peers = fabric.peers().filter(({ transport }) => transport !== darkTransportName)
@@ -76,6 +80,10 @@ export async function relayAgents(
   wish: RelayWish,
   random: Random,
 ): Promise<readonly RelayAgent[]> {
+  if (host.mesh?.isBounded) {
+    const message = 'onion routes need the list of all members; set mesh.view to full'
+    throw new TransportError('TRANSPORT_UNREACHABLE', message, { kind: 'usage' })
+  }
   const present = shuffled(presentAgents(host, wish), random)
   const found = await Promise.all(present.map((agent) => relayOf(host, agent)))
   return found.filter((relay) => relay !== undefined)

@@ -44,6 +44,8 @@ export interface Meeting {
 
 /** Remembers the addresses and static keys of peers, and finds a peer by id, name or address. */
 export class AddressBook {
+  /** Looks for the addresses of an agent, and learns them. */
+  locate: ((agent: AgentId) => Promise<void>) | undefined
   readonly #peers = new Map<AgentId, KnownPeer>()
   #newest = new NewestRecords()
   /**

@@ -205,11 +205,7 @@ export class Connections {
 
   /** Throws `FABRIC_PEER_UNKNOWN` for a peer without a session and without an address. */
   requireReachable(agent: AgentId): void {
-    if (
-      this.links.any(agent) === undefined &&
-      !this.hasAddress(agent) &&
-      !this.openings.has(agent)
-    ) {
+    if (this.links.any(agent) === undefined && !this.mayFind(agent) && !this.openings.has(agent)) {
       const message = `no address of ${agent} is known; give one that ends in /p2p/${agent}`
       throw new FabricError('FABRIC_PEER_UNKNOWN', message, { kind: 'usage' })
     }
@@ -217,6 +213,11 @@ export class Connections {
 
   hasAddress(agent: AgentId): boolean {
     return (this.book.get(agent)?.addresses.length ?? 0) > 0
+  }
+
+  /** Whether an address is known, or can be looked for. */
+  mayFind(agent: AgentId): boolean {
+    return this.book.locate !== undefined || this.hasAddress(agent)
   }
 
   /** Handlers that register the session as a link before its first message is dispatched. */

@@ -112,19 +112,21 @@ export class Dialer {
   }
 
   #start(agent: AgentId, options: AttemptOptions & { readonly isSuccessor?: boolean }): Dialing {
-    const { pool, tell } = this.#parts
+    const { book, pool, tell } = this.#parts
     const dialing = { ...Promise.withResolvers<Link>(), addresses: options.addresses }
     this.#dialing.set(agent, dialing)
     const attempt = async () => {
       tell({ kind: 'connecting', agent })
       return await this.#circuits.watch(agent, () => this.#dialPatiently(agent, options))
     }
-    pool
-      .open(attempt, options)
-      .then(dialing.resolve, dialing.reject)
-      .finally(() => {
-        if (this.#dialing.get(agent) === dialing) this.#dialing.delete(agent)
-      })
+    const open = () => pool.open(attempt, options)
+    const known = options.addresses ?? book.get(agent)?.addresses ?? []
+    // The search needs sessions of its own, so it holds no place in the pool. The peer may call meanwhile.
+    const search = known.length === 0 ? book.locate?.(agent) : undefined
+    const searched = () => (this.#dialing.get(agent) === dialing ? open() : dialing.promise)
+    ;(search?.then(searched) ?? open()).then(dialing.resolve, dialing.reject).finally(() => {
+      if (this.#dialing.get(agent) === dialing) this.#dialing.delete(agent)
+    })
     return dialing
   }
 

@@ -69,6 +69,17 @@ export class Targets {
     return isOpen && this.names?.isPending(to, wait) === true
   }
 
+  /** Until disposed, an agent without a known address is looked for before it is dialled. */
+  locateWith(locate: (agent: AgentId) => Promise<void>): Disposable {
+    const { book } = this.#connections
+    book.locate = locate
+    return {
+      [Symbol.dispose]: () => {
+        book.locate = undefined
+      },
+    }
+  }
+
   /** The agents in the address book that have a name which `matches`. */
   named(matches: (name: string | undefined) => boolean): AgentId[] {
     return this.#connections.book.named(matches)

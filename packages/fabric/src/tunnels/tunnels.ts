@@ -43,6 +43,8 @@ export interface TunnelParts {
    * tried again without that neighbour.
    */
   route(to: AgentId, from?: AgentId, refusers?: ReadonlySet<AgentId>): AgentId | undefined
+  /** Looks for a route before a tunnel is opened. Returns undefined if the routes are known. */
+  findRoute?(to: AgentId): Promise<void> | undefined
 }
 
 /** Counters of tunnels. */
@@ -76,6 +78,9 @@ export class Tunnels implements StreamTransport {
   async dial(address: string, { signal }: DialOptions = {}): Promise<ByteStream> {
     const { route } = this.#parts
     const to = this.#target(address)
+    const search = this.#parts.findRoute?.(to)
+    if (search !== undefined) await search
+    if (search !== undefined && signal?.aborted) throw aborted(address, signal.reason)
     const refusers = this.#refusers.take(to, () => new Set())
     let next = route(to, undefined, refusers)
     if (next === undefined && refusers.size > 0) {

@@ -112,7 +112,10 @@ export function isLiving({ state }: Entry): boolean {
   return state === 'alive' || state === 'suspect'
 }
 
-export function memberOf({ presence, state, sinceMs, roundTripMs }: Entry): Member {
+export function memberOf(
+  entry: Pick<Entry, 'presence' | 'state' | 'sinceMs' | 'roundTripMs'>,
+): Member {
+  const { presence, state, sinceMs, roundTripMs } = entry
   const { agent, name, addresses, topics, position, recordSequence, incarnation } = presence
   const said = { agent, name, addresses, topics, position, recordSequence, incarnation }
   return { ...said, readsBatches: presence.readsBatches === true, state, sinceMs, roundTripMs }

@@ -19,6 +19,7 @@ import {
   ByteReader,
   ByteWriter,
   concatBytes,
+  equalBytes,
   err,
   hexDecode,
   hexEncode,
@@ -34,6 +35,8 @@ import * as limits from './limits.ts'
 const version = 1
 const signatureBytes = 64
 const tagBytes = 8
+/** Behind version, agent and incarnation. */
+const fieldsOffset = 41
 const unitsOfDegree = 1e7
 const domain = utf8Encode('myelin presence 1')
 
@@ -100,6 +103,12 @@ export function openPresence(
   if (!verify(fields.publicKey, concatBytes(domain, body), signature))
     return err('presence_signature')
   return ok({ ...fields, agent: agentIdOf(fields.publicKey), encoded })
+}
+
+/** Whether two presences of an agent differ only in the time of their signing. */
+export function saysTheSame(one: Presence, other: Presence): boolean {
+  const said = ({ encoded }: Presence) => encoded.subarray(fieldsOffset, -signatureBytes)
+  return equalBytes(said(one), said(other))
 }
 
 function encodeBody(body: PresenceBody): Uint8Array {

@@ -300,6 +300,8 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
         () => ownHealth(this, state),
         async () => this.portHealth.map((line) => ({ ...line, about: 'listen' })),
         async () => (this.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
+        async () =>
+          (this.mesh?.bounded?.health() ?? []).map((line) => ({ ...line, about: 'mesh' })),
         () => restoreHealth(state.configuration.home),
         () => this.features.health(),
       ],

@@ -103,6 +103,7 @@ export async function listServices(
   }
   if (isWanted(fabric.id))
     note({ agent: fabric.id, name: fabric.name }, servedOf(ownTypes(agent), mesh?.served ?? []))
+  if (topic !== undefined && mesh?.isBounded) await mesh.find({ topic, signal })
   const peers = candidatesOf(agent, topic).filter(isWanted)
   for (const id of peers.splice(askedMax)) unanswered.push({ ...named(id), reason: 'NOT_ASKED' })
   const work = async () => {

@@ -176,6 +176,12 @@ export const ownRelations: readonly Relation<Configuration>[] = [
     expected: 'from mesh.meshLow to mesh.meshHigh',
   },
   {
+    paths: ['mesh.topology', 'mesh.view'],
+    holds: ({ mesh }) => mesh.view !== 'bounded' || mesh.topology === 'mesh',
+    problem: 'is computed from the list of all members, which a bounded view does not have',
+    expected: 'mesh, or mesh.view = "full"',
+  },
+  {
     paths: ['mesh.historyGossip', 'mesh.historyLength'],
     holds: ({ mesh }) => mesh.historyGossip <= mesh.historyLength,
     problem:

@@ -50,6 +50,8 @@ export interface DiscoverySnapshot {
 /** If two agents find each other, one of them connects first. The other waits this long, in ms. */
 const courtesyMs = 2_000
 
+const lookAgainMs = 2_000
+
 /** Attempts in a row. After that, the agent is called again when it is seen again. */
 const attemptsMax = 6
 
@@ -129,7 +131,11 @@ export class AgentDiscovery implements AsyncDisposable {
         (agent.fabric.isConnected(found) || agent.mesh?.member(found)?.state === 'alive')
       )
         return found
-      await withDeadline(promise, { clock, signal, what: who })
+      const { bounded } = agent.mesh ?? {}
+      if (found && (await bounded?.isLiving(found, signal))) return found
+      // A bounded view hears of no newcomer, so it has to ask again.
+      const pause = bounded && clock.setTimer(lookAgainMs, resolve)
+      await withDeadline(promise, { clock, signal, what: who }).finally(() => pause?.cancel())
     }
   }
 
@@ -137,6 +143,8 @@ export class AgentDiscovery implements AsyncDisposable {
   async firstSearch(id: AgentId, { signal, timeoutMs = nameWaitMs }: NameWait): Promise<void> {
     const { clock, meshTrust } = this.#parts
     const leftMs = Math.min(timeoutMs, this.#startedMs + nameWaitMs - clock.monotonicMs())
+    const { bounded } = this.#parts.agent.mesh ?? {}
+    if (bounded !== undefined) return void (await bounded.isLiving(id, signal))
     if (meshTrust === undefined || leftMs <= 0) return
     const over = new AbortController()
     const finding = this.whenPeer(id, { signal: over.signal })
@@ -225,8 +233,10 @@ export class AgentDiscovery implements AsyncDisposable {
   #changed({ kind, found }: DiscoveryEvent): void {
     const { agent: id, addresses, record } = found
     const { agent, logger } = this.#parts
+    // With a bounded view, sessions come and go with each lookup.
+    const level = agent.mesh?.isBounded ? 'debug' : 'info'
     if (kind !== 'updated')
-      logger.log('info', kind === 'joined' ? 'agent-found' : 'agent-left', { agent: id })
+      logger.log(level, kind === 'joined' ? 'agent-found' : 'agent-left', { agent: id })
     if (kind === 'left') {
       this.#drop(id)
       // There is room for another.
@@ -242,7 +252,7 @@ export class AgentDiscovery implements AsyncDisposable {
     const { agent, clock, connectionsMax, logger } = this.#parts
     const { agent: id } = found
     // The topology of the mesh decides with which members an agent keeps a session.
-    if (agent.mesh?.member(id)?.state === 'alive') {
+    if (agent.mesh?.isBounded || agent.mesh?.member(id)?.state === 'alive') {
       this.#drop(id)
       return
     }

@@ -7,6 +7,8 @@ export function gossip(mesh: AgentMesh): Discovery {
   return {
     name: 'gossip',
     start: async (host) => {
+      // A bounded view keeps no list, and discovery knows the members with a session anyway.
+      if (mesh.isBounded) return new AsyncDisposableStack()
       const lifetimeMs = Number.POSITIVE_INFINITY
       for (const { agent, addresses, state } of mesh.members())
         if (state === 'alive') host.seen({ agent, addresses, lifetimeMs })

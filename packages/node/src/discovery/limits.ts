@@ -20,3 +20,7 @@ export const rememberedNamesMax = 4_096
 
 /** Earlier holders of one name that are remembered. */
 export const earlierHoldersMax = 8
+
+/** With a bounded view: how long the lookup of a name counts, and the pause between two while a call waits, in ms. */
+export const lookupValidMs = 30_000
+export const lookupPauseMs = 1_000

@@ -9,7 +9,7 @@ import { type Fabric, FabricError } from '@myelin/fabric'
 import { type AgentId, agentNameText, type TrustEntry, type TrustStore } from '@myelin/identity'
 import { isDarkPeer } from '@myelin/transport/hidden-address'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
-import { earlierHoldersMax, rememberedNamesMax } from './limits.ts'
+import { earlierHoldersMax, lookupValidMs, rememberedNamesMax } from './limits.ts'
 
 export interface NameClaimParts {
   readonly agent: { readonly fabric: Fabric; readonly mesh: AgentMesh | undefined }
@@ -40,6 +40,7 @@ export class NameClaims {
   resolve(name: string): AgentId | undefined {
     const candidates = this.candidates(name)
     const [agent] = candidates
+    if (agent !== undefined) this.#requireLookup(name)
     if (candidates.length > 1) {
       const mend = `give an agent id, or choose one with the option trust: [{ agent: ID, name: '${name}' }]`
       const message = `"${name}": several peers have this name (${candidates.join(', ')}); ${mend}`
@@ -47,6 +48,15 @@ export class NameClaims {
     }
     if (agent !== undefined && this.#given(name).length === 0) this.#hold(name, agent)
     return agent
+  }
+
+  /** With a bounded view: whether the members that claim the name have to be looked up again. */
+  isLookupDue(name: string, validMs: number): boolean {
+    const names = this.#parts.agent.mesh?.bounded?.names
+    if (names === undefined || name === '') return false
+    const { agent: holder } = this.#holders.peek(agentNameText(name)) ?? {}
+    if (holder !== undefined && this.#isConnectedAs(holder, name)) return false
+    return names.ageMs(name) > validMs && this.#given(name).length === 0
   }
 
   /** The agents that the name may stand for, by what is known at present. */
@@ -77,11 +87,26 @@ export class NameClaims {
     const { fabric, mesh } = agent
     const isIt = matcher(name)
     const members = (mesh?.members() ?? []).filter(({ state }) => !hasEnded(state))
-    const named = [...trust.list(), ...members].filter((one) => isIt(one.name))
+    const found = mesh?.bounded?.names.claimants(name) ?? []
+    const named = [...trust.list(), ...members, ...found].filter((one) => isIt(one.name))
     const connected = [...fabric.sessions().keys()].filter((id) => this.#isConnectedAs(id, name))
     return [
       ...new Set([...fabric.targets.named(isIt), ...named.map((one) => one.agent), ...connected]),
     ]
+  }
+
+  /** A claimant that happens to be known must not get a name that an unknown member claims too. */
+  #requireLookup(name: string): void {
+    const names = this.#parts.agent.mesh?.bounded?.names
+    if (names === undefined || this.#given(name).length > 0) return
+    if (this.#holders.peek(agentNameText(name)) !== undefined && !names.isCrowded(name)) return
+    const isOpen = this.isLookupDue(name, 2 * lookupValidMs)
+    if (isOpen) void names.lookUp(name)
+    else if (!names.isCrowded(name)) return
+    const problem = isOpen
+      ? 'it is not known yet which members have this name; try again'
+      : 'many members have this name; give an agent id'
+    throw new FabricError('FABRIC_PEER_UNKNOWN', `"${name}": ${problem}`, { kind: 'usage' })
   }
 
   /** An agent that joined with a token has brought its own name. */

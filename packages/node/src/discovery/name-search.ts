@@ -59,6 +59,7 @@ export class NameSearch implements NameResolver {
   isPending(name: string, wait: NameWait): boolean {
     // A call must not overtake those that wait.
     if (this.#searches.size > 0 && this.#searches.has(keyOf(name, wait))) return true
+    if (this.#claims.isLookupDue(name, limits.lookupValidMs)) return true
     return this.#searches.size < limits.nameSearchesMax && this.#toProbe(name, wait) !== undefined
   }
 
@@ -88,6 +89,8 @@ export class NameSearch implements NameResolver {
   async #search(name: string, wait: NameWait, search: Search): Promise<void> {
     const { agent, clock } = this.#parts
     while (search.callers > 0) {
+      const validMs = this.#toProbe(name, wait) ? limits.lookupPauseMs : limits.lookupValidMs
+      if (this.#claims.isLookupDue(name, validMs)) await agent.mesh?.bounded?.names.lookUp(name)
       const open = this.#toProbe(name, wait)
       if (open === undefined) return
       const room = limits.probesMax - this.#probing.size

@@ -2,7 +2,7 @@
 // neighbours and with the members that it talks to, not with all members. A session starts with the
 // first message, and the pool closes it when it is no longer needed.
 
-import { type Clock, choreClock, ok, type Random, RecentMap } from '@myelin/base'
+import { type Clock, choreClock, type Logger, type Random } from '@myelin/base'
 import type { PublicationHandler } from '@myelin/fabric'
 import {
   type BroadcastOutcome,
@@ -12,27 +12,31 @@ import {
   type Received,
   type ServedTopic,
 } from '@myelin/fabric'
-import { allows } from '@myelin/guard'
-import type { AgentId, PeerRecord, TrustChange } from '@myelin/identity'
+import type { AgentId, PeerRecord } from '@myelin/identity'
 import {
   encodeOffer,
+  everybodyTag,
   type Member,
   Membership,
   type MembershipEvent,
+  type MembershipParts,
+  nearestFirst,
   offerOf,
   type RelayOffer,
   signView,
   tagOf,
   topicId,
 } from '@myelin/mesh'
-import { darkTransportName } from '@myelin/transport/hidden-address'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { explicitValue } from '../configuration/defaults.ts'
 import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
 import { Anycast, type AnycastOptions } from './anycast.ts'
-import { LossySender } from './lossy-sender.ts'
+import { boundedTopology } from './bounded/bounded-topology.ts'
+import { BoundedView } from './bounded/bounded-view.ts'
+import { type AnyMembership, MemberLink } from './member-link.ts'
+import { type MeshFindOptions, searchOf } from './member-search.ts'
 import type { MeshSubscribeOptions } from './mesh-gossip.ts'
 import { MeshGossip } from './mesh-gossip.ts'
 import { readMesh } from './mesh-metrics.ts'
@@ -40,7 +44,7 @@ import { MeshPapers } from './mesh-papers.ts'
 import { MeshRecords } from './mesh-records.ts'
 import { multicast } from './multicast.ts'
 import { prefixAddresses } from './prefix-addresses.ts'
-import { Silence } from './silence.ts'
+import { boundedTopicMembers, fullTopicMembers, type TopicMembers } from './topic-members.ts'
 
 export interface AgentMeshParts {
   readonly agent: AgentCore
@@ -50,15 +54,8 @@ export interface AgentMeshParts {
   readonly offers: Partial<Omit<RelayOffer, 'run'>>
   readonly clock: Clock
   readonly random: Random
+  readonly logger: Logger
 }
-
-const typeName = 'mesh-members'
-/**
- * Limits for messages that wait for the session with one member, and with all. Further ones are
- * dropped, which membership tolerates.
- */
-const waiting = { messagesMax: 16, bytesMax: 4 * 1024 * 1024 } as const
-const evictedMax = 1024
 
 /** The members of the mesh, and the messages between them (docs/concepts/mesh.md). */
 export class AgentMesh implements AsyncDisposable {
@@ -66,10 +63,8 @@ export class AgentMesh implements AsyncDisposable {
   readonly offer: RelayOffer
   readonly #parts: AgentMeshParts
   readonly #listeners = new Set<(event: MembershipEvent) => void>()
-  /** Members that this agent no longer trusts. News about them is ignored. */
-  readonly #evicted = new RecentMap<AgentId, true>(evictedMax)
-  readonly #silence: Silence
-  readonly #membership: Membership
+  readonly #membership: AnyMembership
+  readonly #topics: TopicMembers
   readonly #gossip: MeshGossip
   readonly #anycast: Anycast
   readonly #records: MeshRecords
@@ -77,64 +72,75 @@ export class AgentMesh implements AsyncDisposable {
   readonly #open = new AsyncDisposableStack()
   /** Which members keep sessions with each other, and how the others are reached. */
   readonly topology: AgentTopology
+  /** Undefined with a full view. @internal */
+  readonly bounded: BoundedView | undefined
 
   constructor(parts: AgentMeshParts) {
     const { agent, configuration, home, clock, random } = parts
     this.#parts = parts
     this.offer = offerOf(parts.offers, clock.wallMs())
-    this.#silence = new Silence(clock)
     const { probeMs, ...gossipOptions } = configuration.mesh
-    agent.fabric.types.register<Uint8Array>({
-      name: typeName,
-      encode: (bytes) => bytes,
-      decode: ok,
+    const link = new MemberLink({
+      ...parts,
+      membership: () => this.#membership,
+      unreachable: (id) => this.bounded?.membership.unreachable(id),
     })
-    const sender = new LossySender(agent.fabric, { type: typeName, priority: 'high', ...waiting })
-    const canCall = (id: AgentId) => this.#canCall(id)
-    const membership = new Membership({
+    const canCall = (id: AgentId) => link.canCall(id)
+    const membershipParts: MembershipParts = {
+      ...link.ports,
       agent: agent.fabric.id,
       signer: home.keys,
       clock: choreClock(clock),
       random,
       options: { probeMs },
-      send: (to, message) => {
-        if (this.#silence.allows(to)) sender.send(to, message)
-      },
       tell: (event) => this.#tell(event),
       describe: () => this.#describe(),
-      admits: ({ agent: id }) => this.#evicted.peek(id) === undefined,
-      canCall: (presence) => canCall(presence.agent),
-      progress: (id) =>
-        agent.fabric.sessionsWith(id)[0]?.outageMs ? agent.fabric.transferredBytes(id) : 0,
-    })
-    this.#membership = membership
-    const common = { agent, home, clock, random, membership, canCall }
-    const isSilent = (id: AgentId) => this.#silence.isSilent(id)
-    this.#records = new MeshRecords(common)
-    const papers = new MeshPapers({ ...common, records: this.#records })
+    }
+    const bounded =
+      configuration.mesh.view === 'bounded' ? this.#openBounded(membershipParts) : undefined
+    this.bounded = bounded
+    if (bounded === undefined) {
+      const full = new Membership(membershipParts)
+      this.#membership = full
+      this.#topics = fullTopicMembers(full, canCall, random)
+    } else {
+      this.#membership = bounded.membership
+      this.#topics = boundedTopicMembers(agent.fabric.id, bounded)
+    }
+    const [membership, members] = [this.#membership, this.#topics]
+    const common = { agent, home, clock, random, membership, canCall, isBounded: this.isBounded }
+    const isSilent = (id: AgentId) => link.silence.isSilent(id)
+    this.#records = new MeshRecords({ ...common, fetching: (id) => papers.fetching(id) })
+    const papers: MeshPapers = new MeshPapers({ ...common, records: this.#records })
     this.#papers = papers
-    this.#gossip = new MeshGossip({ ...common, papers, isSilent, options: gossipOptions })
-    const subscribers = (topic: string) => this.callable(topic)
+    this.#gossip = new MeshGossip({ ...common, members, papers, isSilent, options: gossipOptions })
     const timeoutMs = explicitValue(configuration.request, 'timeoutMs')
-    this.#anycast = new Anycast({ fabric: agent.fabric, clock, random, timeoutMs, subscribers })
+    this.#anycast = new Anycast({ fabric: agent.fabric, clock, random, timeoutMs, members })
     this.#open.defer(() => membership.close())
-    for (const part of [this.#records, papers, this.#gossip]) this.#open.use(part)
-    this.#open.use(agent.fabric.handle(typeName, (message) => this.#take(message)))
-    this.#open.use(this.#watchPeers())
-    this.#open.use(home.trust.watch((id, _before, change) => this.#trustChanged(id, change)))
+    for (const part of [this.#records, papers, this.#gossip, link]) this.#open.use(part)
+    link.listen()
     readMesh(agent.metrics, { members: () => this.members(), counts: this.#gossip.counts })
     membership.start()
     this.topology = this.#open.use(
-      keepTopology({ agent, mesh: this, configuration, clock, canCall }),
+      bounded === undefined
+        ? keepTopology({ agent, mesh: this, configuration, clock, canCall })
+        : boundedTopology(agent, this, bounded.membership),
     )
-    agent.fabric.findOtherwise(prefixAddresses({ mesh: this, topology: this.topology, canCall }))
-    for (const { agent: id, transport } of agent.fabric.peers())
-      if (transport !== darkTransportName) this.#connected(id)
-    // A member that connects to us may not know our current address yet, so we also connect to those that we knew.
-    for (const { agent: id } of agent.memory.list()) if (canCall(id)) membership.join(id)
+    const { topology } = this
+    const below = bounded && ((prefix: string) => nearestFirst(bounded.names.below(prefix), random))
+    agent.fabric.findOtherwise(prefixAddresses({ mesh: this, topology, canCall, below }))
+    link.enter()
   }
 
-  /** All known members except this agent. Members that have failed or left are listed for a day. */
+  /** Whether this agent knows only a part of the members (docs/guides/large-meshes.md). */
+  get isBounded(): boolean {
+    return this.bounded !== undefined
+  }
+
+  /**
+   * All known members except this agent. Members that have failed or left are listed for a day. A
+   * bounded view lists only those with which this agent has to do.
+   */
   members(): Member[] {
     return this.#membership.members()
   }
@@ -145,12 +151,25 @@ export class AgentMesh implements AsyncDisposable {
 
   /** The living members that this agent may call, or those of them that subscribe to a topic. */
   callable(topic?: string): Member[] {
-    return this.#gossip.callable(topic)
+    const tag = topic === undefined ? everybodyTag : tagOf(topicId(topic))
+    void this.#topics.prepare(tag)
+    return this.#topics.reachable(tag)
+  }
+
+  /**
+   * Returns the living members with an id, a name or a topic. A bounded view looks them up, and
+   * returns up to 32 that have answered.
+   */
+  async find(options: MeshFindOptions): Promise<Member[]> {
+    const { key, matches } = searchOf(options)
+    const isLiving = ({ state }: Member) => state === 'alive' || state === 'suspect'
+    const found = (await this.bounded?.living(key, options.signal)) ?? this.members()
+    return found.filter((member) => isLiving(member) && matches(member))
   }
 
   /** Whether a member has announced the topic. */
   subscribes(agent: AgentId, topic: string): boolean {
-    return this.member(agent)?.topics.includes(tagOf(topicId(topic))) === true
+    return this.#topics.subscribes(agent, tagOf(topicId(topic)))
   }
 
   /**
@@ -278,12 +297,15 @@ export class AgentMesh implements AsyncDisposable {
     await this.#open.disposeAsync()
   }
 
-  #take({ payload, from }: Received<Uint8Array>): void {
-    this.#silence.heard(from)
-    const taken = this.#membership.receive(from, payload)
-    if (taken.ok || taken.fault === 'peer_muted') return
-    const [kind, severity, detail] = ['membership-invalid', 'warning', taken.fault] as const
-    this.#parts.agent.securityLog.record({ kind, severity, agent: from, detail })
+  #openBounded(membership: MembershipParts): BoundedView {
+    const view = new BoundedView({
+      ...this.#parts,
+      membership,
+      topicPeers: () => this.#gossip.topicPeers,
+      ended: (id) => this.#gossip.gone(id),
+      searched: () => this.#gossip.wake(),
+    })
+    return this.#open.use(view)
   }
 
   #tell(event: MembershipEvent): void {
@@ -303,60 +325,9 @@ export class AgentMesh implements AsyncDisposable {
     const { name, addresses, sequence } = this.#parts.agent.record()
     const callable = addresses.filter((address) => parseRelayAddress(address) === undefined)
     const position = ownPosition(this.#parts.configuration)
-    const topics = [...this.#gossip.topics, encodeOffer(this.offer)]
+    // Routes and mixes need a full list, and a bounded view would publish the offer as a topic.
+    const topics = [...this.#gossip.topics, ...(this.isBounded ? [] : [encodeOffer(this.offer)])]
     const said = { name, addresses: callable, recordSequence: sequence, topics, position }
     return { ...said, readsBatches: true }
-  }
-
-  /** An agent that does not know us would refuse us and count the attempt as suspicious. */
-  #canCall(id: AgentId): boolean {
-    const { home, configuration } = this.#parts
-    const { certificates, mesh } = configuration
-    // An agent that we do not know may have a certificate or a pass.
-    const mayProveItself = certificates.admission !== 'ignore' || mesh.admission === 'accept'
-    return home.trust.get(id) === undefined ? mayProveItself : this.#mayBeTold(id)
-  }
-
-  /** Our own rules may keep a peer out of the mesh, because a relay, for example, need not be a member. */
-  #mayBeTold(id: AgentId): boolean {
-    const { agent } = this.#parts
-    const roles = agent.access.judge.storedRoles(id)
-    return (
-      roles === undefined || allows(agent.access.guard.rules.policy, roles, 'receives', typeName)
-    )
-  }
-
-  #watchPeers(): Disposable {
-    const { agent } = this.#parts
-    return agent.fabric.watchPeers((event) => {
-      if (event.kind === 'connected') {
-        // A dark domain is no member, and the members must not learn of it.
-        if (event.peer.transport !== darkTransportName) this.#connected(event.peer.agent)
-      } else if (event.kind === 'disconnected' && !agent.fabric.isConnected(event.agent))
-        this.#membership.disconnected(event.agent)
-    })
-  }
-
-  /** Every peer with a session may be a member too. One that is not ignores the message. */
-  #connected(id: AgentId): void {
-    if (!this.#mayBeTold(id)) return
-    // It has a session, so whatever kept it out has ended.
-    this.#evicted.delete(id)
-    this.#silence.met(id)
-    this.#membership.connected(id)
-    if (this.#membership.member(id) === undefined) this.#membership.greet(id)
-  }
-
-  #trustChanged(id: AgentId, change: TrustChange): void {
-    if (change !== 'added') {
-      this.#evicted.take(id, () => true)
-      this.#membership.evict(id)
-    } else if (this.#evicted.peek(id) !== undefined) this.#readmit(id)
-  }
-
-  /** The other members have no news of it, so we ask the agent itself. */
-  #readmit(id: AgentId): void {
-    this.#evicted.delete(id)
-    if (this.#canCall(id)) this.#membership.join(id)
   }
 }

@@ -141,7 +141,7 @@ export function ownPosition({ mesh }: Configuration): Position | undefined {
 }
 
 /** By now, a member that was reached through others may have announced an address of its own. */
-function takeShortCut(agent: AgentCore, id: AgentId): void {
+export function takeShortCut(agent: AgentCore, id: AgentId): void {
   const session = agent.fabric.peers().find((peer) => peer.agent === id)
   if (session?.transport !== tunnelTransportName || session.direction === 'in') return
   const direct = (agent.fabric.known(id)?.addresses ?? []).filter(
@@ -156,7 +156,7 @@ function isThere(member: Member | undefined): member is Member {
 }
 
 /** True if an agent can only be reached through others. */
-function isHidden({ addresses }: Pick<Member, 'addresses'>): boolean {
+export function isHidden({ addresses }: Pick<Member, 'addresses'>): boolean {
   return addresses.every((address) => tunnelTarget(address).ok)
 }
 

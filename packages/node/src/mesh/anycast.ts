@@ -1,7 +1,7 @@
 // A request to one subscriber of a topic (docs/guides/anycast.md). `Turns` chooses among the
 // subscribers, and `Failover` decides when another one may be asked.
 
-import type { Clock, Random } from '@myelin/base'
+import { type Clock, type Random, withDeadline } from '@myelin/base'
 import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
 import {
   type Fabric,
@@ -15,8 +15,9 @@ import {
   resourceOfTopic,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { type Balance, balances, type Member, Turns } from '@myelin/mesh'
+import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/mesh'
 import type { RequestOptions } from '@myelin/session'
+import type { TopicMembers } from './topic-members.ts'
 
 /** Options of `anycast`. `timeoutMs` covers all attempts together. */
 export interface AnycastOptions extends RequestOptions, MessageOptions {
@@ -36,8 +37,7 @@ export interface AnycastParts {
   readonly random: Random
   /** For calls that name no time limit. */
   readonly timeoutMs: number | undefined
-  /** The living subscribers that this agent may call. */
-  subscribers(topic: string): readonly Member[]
+  readonly members: Pick<TopicMembers, 'isPartial' | 'prepare' | 'reachable'>
 }
 
 const checkOptions = optionCheck(misuse)
@@ -74,7 +74,13 @@ export class Anycast {
     const choice = this.#choice(topic, type, options)
     const { stallMs, timeoutMs = stallMs === undefined ? this.#parts.timeoutMs : undefined } =
       options
-    return await this.#failover.request(choice, payload, { ...forRequest(options), timeoutMs })
+    const searching = this.#search(topic, { ...options, timeoutMs })
+    const left = searching === undefined ? timeoutMs : await searching
+    this.#requireWhole(topic, options)
+    return await this.#failover.request(choice, payload, {
+      ...forRequest(options),
+      timeoutMs: left,
+    })
   }
 
   stream(
@@ -83,7 +89,39 @@ export class Anycast {
     payload: unknown,
     options: AnycastOptions,
   ): AsyncGenerator<Received> {
-    return this.#failover.stream(this.#choice(topic, type, options), payload, forRequest(options))
+    const choice = this.#choice(topic, type, options)
+    const open = (timeoutMs: number | undefined) => {
+      this.#requireWhole(topic, options)
+      return this.#failover.stream(choice, payload, { ...forRequest(options), timeoutMs })
+    }
+    const searching = this.#search(topic, options)
+    if (searching === undefined) return open(options.timeoutMs)
+    // The caller may never read the stream.
+    searching.catch(() => {})
+    return (async function* () {
+      yield* open(await searching)
+    })()
+  }
+
+  /** Resolves to what is left of the time limit. Undefined if the known subscribers will do. */
+  #search(topic: string, options: AnycastOptions): Promise<number | undefined> | undefined {
+    const { members, clock } = this.#parts
+    const { signal, timeoutMs } = options
+    const searching = members.prepare(tagOf(topicId(topic)))
+    if (searching === undefined) return undefined
+    const startMs = clock.monotonicMs()
+    const limit = timeoutMs === undefined || timeoutMs === Infinity ? {} : { timeoutMs }
+    const what = `the search for the subscribers of "${topic}"`
+    return withDeadline(searching, { ...limit, clock, signal, what }).then(
+      () => timeoutMs && Math.max(1, timeoutMs - (clock.monotonicMs() - startMs)),
+    )
+  }
+
+  /** Callers that see different parts of a pool would send one key to different workers. */
+  #requireWhole(topic: string, { key }: AnycastOptions): void {
+    if (key === undefined || !this.#parts.members.isPartial(tagOf(topicId(topic)))) return
+    const mend = 'leave out the key, or split the pool into topics of fewer than 32 workers'
+    throw misuse(`"${topic}" has more subscribers than a bounded view knows; ${mend}`)
   }
 
   #choice(topic: string, type: string, options: AnycastOptions): PeerChoice {
@@ -96,7 +134,8 @@ export class Anycast {
       const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
       throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
     }
-    const members = () => this.#parts.subscribers(topic).filter(({ agent }) => isFor(agent))
+    const tag = tagOf(topicId(topic))
+    const members = () => this.#parts.members.reachable(tag).filter(({ agent }) => isFor(agent))
     return {
       subject: { type, about: resourceOfTopic(topic) },
       isSticky: key !== undefined,

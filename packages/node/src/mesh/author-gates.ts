@@ -29,7 +29,7 @@ export class AuthorGates {
     const retry = (hasNews: boolean) => hasNews && this.#give(delivery, to)
     // Without papers the author stays refused, which the judge has logged.
     this.#papers
-      .fetch(author)
+      .fetch(author, delivery.by)
       .then(retry)
       .catch(() => {})
   }

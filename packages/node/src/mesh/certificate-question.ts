@@ -3,11 +3,12 @@
 //
 //   mesh-certificate, relay-certificate  an agent's key (32) → its credentials, or nothing
 
-import { emptyBytes, ok } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
-import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
+import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { type Credentials, decodeCredentials } from '@myelin/session'
 import type { AgentCore } from '../core.ts'
+import { registerBytes } from './byte-types.ts'
+import { answerAbout, type Fetching } from './paper-sources.ts'
 
 /**
  * There are two names for one question, because a role may admit a peer to the mesh but not as a
@@ -16,7 +17,6 @@ import type { AgentCore } from '../core.ts'
 export type CertificateQuestion = 'mesh-certificate' | 'relay-certificate'
 
 const answerMs = 5_000
-const keyBytes = 32
 
 type Asker = Pick<Fabric, 'types' | 'request'>
 
@@ -24,12 +24,13 @@ type Asker = Pick<Fabric, 'types' | 'request'>
 export function serveCertificates(
   agent: Pick<AgentCore, 'access' | 'certificates' | 'fabric'>,
   type: CertificateQuestion,
+  fetching?: Fetching,
 ): Disposable {
-  registerQuestion(agent.fabric, type)
+  registerBytes(agent.fabric, type)
   const shownBy = (id: AgentId) =>
     id === agent.fabric.id ? agent.certificates.credentials : agent.access.judge.credentialsOf(id)
   return agent.fabric.handle(type, ({ payload }: { payload: Uint8Array }) =>
-    payload.length === keyBytes ? (shownBy(agentIdOf(payload))?.encoded ?? emptyBytes) : emptyBytes,
+    answerAbout(payload, fetching, (id) => shownBy(id)?.encoded),
   )
 }
 
@@ -39,7 +40,7 @@ export async function askForCertificate(
   type: CertificateQuestion,
   { peer, about }: { readonly peer: AgentId; readonly about: AgentId },
 ): Promise<Credentials | undefined> {
-  registerQuestion(agent, type)
+  registerBytes(agent, type)
   try {
     const answer = await agent.request(peer, type, publicKeyOf(about), { stallMs: answerMs })
     const credentials = decodeCredentials(answer.payload as Uint8Array)
@@ -47,9 +48,4 @@ export async function askForCertificate(
   } catch {
     return undefined
   }
-}
-
-function registerQuestion({ types }: Pick<Asker, 'types'>, name: CertificateQuestion): void {
-  if (types.get(name) !== undefined) return
-  types.register<Uint8Array>({ name, encode: (bytes) => bytes, decode: ok })
 }

@@ -11,6 +11,8 @@ export interface LossySenderOptions {
   /** Limits for messages to one member, and for the bytes to all, that wait for a session or for room in it. */
   readonly messagesMax: number
   readonly bytesMax: number
+  /** Called when a message could not be sent. */
+  failed?(to: AgentId): void
 }
 
 export class LossySender {
@@ -41,6 +43,9 @@ export class LossySender {
       if (left > 0) this.#waiting.set(to, left)
       else this.#waiting.delete(to)
     }
-    this.#agent.tell(to, type, message, { priority, carries }).then(done, done)
+    this.#agent.tell(to, type, message, { priority, carries }).then(done, () => {
+      done()
+      this.#options.failed?.(to)
+    })
   }
 }

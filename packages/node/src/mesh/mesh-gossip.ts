@@ -2,7 +2,7 @@
 // messages are signed by their author and forwarded by members. Each recipient judges them as if the
 // author had sent them in a session, and each member sends them only to those that may receive them.
 
-import { type Clock, choreClock, ok, type Random, type Rate, RecentMap } from '@myelin/base'
+import { type Clock, choreClock, type Random, type Rate, RecentMap } from '@myelin/base'
 import { checkOptions, guarantee, is } from '@myelin/base/options'
 import {
   FabricError,
@@ -26,7 +26,6 @@ import {
   type GossipOptions,
   type Member,
   type Membership,
-  nearestFirst,
   Publisher,
   presenceTopicsMax,
   type TopicTag,
@@ -38,8 +37,10 @@ import { withoutTextMark } from '@myelin/wire/values'
 import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
+import { registerBytes } from './byte-types.ts'
 import { LossySender } from './lossy-sender.ts'
 import type { MeshPapers } from './mesh-papers.ts'
+import type { TopicMembers } from './topic-members.ts'
 
 export interface MeshGossipParts {
   readonly agent: AgentCore
@@ -47,7 +48,8 @@ export interface MeshGossipParts {
   readonly clock: Clock
   readonly random: Random
   readonly options: GossipOptions
-  readonly membership: Membership
+  readonly membership: Pick<Membership, 'announce'>
+  readonly members: TopicMembers
   readonly papers: MeshPapers
   /** Members with which this agent may open a session. */
   canCall(agent: AgentId): boolean
@@ -68,8 +70,6 @@ const typeName = 'mesh-gossip'
 /** The largest message to many, in bytes, because it crosses the connection of each member several times. */
 const payloadBytesMax = 1024 * 1024
 const waiting = { messagesMax: 1024, bytesMax: 64 * 1024 * 1024 } as const
-/** Number of subscribers from which the mesh of a topic is chosen. */
-const candidatesMax = 32
 /** Topics without a subscription whose latest messages can be offered again. */
 const publishedMax = 1024
 /** Topics that the others learn of. Two tags of a presence say what the agent can do. */
@@ -91,28 +91,21 @@ export class MeshGossip implements Disposable {
   readonly #published = new RecentMap<TopicTag, string>(publishedMax)
 
   constructor(parts: MeshGossipParts) {
-    const { agent, home, clock, random, options, membership } = parts
+    const { agent, home, clock, random, options, members } = parts
     this.#parts = parts
     const gates = new AuthorGates(agent, parts.papers)
     this.#gates = gates
-    agent.fabric.types.register<Uint8Array>({
-      name: typeName,
-      encode: (bytes) => bytes,
-      decode: ok,
-    })
+    registerBytes(agent.fabric, typeName)
     const sender = new LossySender(agent.fabric, { type: typeName, priority: 'normal', ...waiting })
     const gossip = new Gossip({
       clock: choreClock(clock),
       random,
       options,
       sleepsWhenIdle: true,
-      candidates: (tag) => this.#candidates(tag),
-      admits: (author) => membership.member(author) !== undefined,
+      ...members.peers,
       verifyApart: verifyEnvelopeApart,
       refused: (by, fault) => this.#refused(by, fault),
-      readsBatches: (peer) => membership.member(peer)?.readsBatches === true,
       mayReceive: (peer, content) => this.#mayReceive(peer, content),
-      reserves: (tag) => this.#reachable(tag).map((member) => member.agent),
       send: (to, message, content) => {
         if (!parts.isSilent(to)) sender.send(to, message, content && this.#subjectOf(content))
       },
@@ -139,6 +132,11 @@ export class MeshGossip implements Disposable {
     return [...this.#topics.keys()]
   }
 
+  /** The members with which this agent exchanges the messages of its topics. */
+  get topicPeers(): AgentId[] {
+    return this.topics.flatMap((tag) => this.#gossip.meshOf(tag))
+  }
+
   get served(): ServedTopic[] {
     return [...this.#served]
   }
@@ -147,6 +145,11 @@ export class MeshGossip implements Disposable {
   met({ agent, readsBatches }: Pick<Member, 'agent' | 'readsBatches'>): void {
     if (readsBatches) this.#plainReaders.delete(agent)
     else this.#plainReaders.add(agent)
+    this.#gossip.wake()
+  }
+
+  /** Called when a topic may have further subscribers. */
+  wake(): void {
     this.#gossip.wake()
   }
 
@@ -214,11 +217,6 @@ export class MeshGossip implements Disposable {
     return subscription
   }
 
-  /** The living members that this agent may call, or those of them that subscribe to a topic. */
-  callable(topic?: string): Member[] {
-    return this.#reachable(topic === undefined ? everybodyTag : tagOf(topicId(topic)))
-  }
-
   [Symbol.dispose](): void {
     this.#everybody?.[Symbol.dispose]()
     this.#publisher?.[Symbol.dispose]()
@@ -244,6 +242,8 @@ export class MeshGossip implements Disposable {
         kind: 'usage',
       })
     }
+    const searching = this.#parts.members.prepare(tagOf(to))
+    if (searching !== undefined) await searching
     const id = random.fill(new Uint8Array(16))
     const from = home.keys.publicKey
     const head = { version: 1, id, from, to, type, timestampMs: Math.floor(clock.wallMs()) }
@@ -265,23 +265,6 @@ export class MeshGossip implements Disposable {
     const payload = decoded.value
     const [kind, priority] = ['message', 'normal'] as const
     return validate({ topic, type, payload, from, kind, timestampMs, priority })
-  }
-
-  /** Members that subscribe to the topic and can be reached: neighbours, and some others. */
-  #candidates(tag: TopicTag): AgentId[] {
-    const { membership, random } = this.#parts
-    if (tag === everybodyTag) return membership.neighbours()
-    return nearestFirst(this.#reachable(tag), random)
-      .slice(0, candidatesMax)
-      .map(({ agent }) => agent)
-  }
-
-  /** All living subscribers of a topic that this agent may call. */
-  #reachable(tag: TopicTag): Member[] {
-    const { membership, canCall } = this.#parts
-    const living = () => membership.members().filter(({ state }) => state === 'alive')
-    const listeners = tag === everybodyTag ? living() : membership.listeners(tag)
-    return listeners.filter((member) => canCall(member.agent))
   }
 
   /**

@@ -8,25 +8,24 @@ import type { Credentials } from '@myelin/session'
 import type { AgentCore } from '../core.ts'
 import { askForCertificate, serveCertificates } from './certificate-question.ts'
 import type { MeshRecords } from './mesh-records.ts'
+import { type SourceParts, sourcesOf } from './paper-sources.ts'
 
-/** Number of members that are asked, the agent itself first. */
-const askedMax = 4
 /** If no member had anything about an agent, it is not asked for again within this time, in ms. */
 const pauseMs = 30_000
 /** The least time between two rounds of questions to all members, in ms. */
 const roundMs = 300_000
 const rememberedMax = 4096
 
-export interface MeshPapersParts {
+export interface MeshPapersParts extends SourceParts {
   readonly agent: AgentCore
   readonly clock: Clock
-  readonly membership: Membership
+  readonly membership: SourceParts['membership'] & Pick<Membership, 'members'>
   readonly records: MeshRecords
-  canCall(agent: AgentId): boolean
 }
 
 interface Search {
   readonly atMs: number
+  readonly isForwarded: boolean
   readonly found: Promise<boolean>
 }
 
@@ -38,16 +37,27 @@ export class MeshPapers implements Disposable {
 
   constructor(parts: MeshPapersParts) {
     this.#parts = parts
-    this.#handling = serveCertificates(parts.agent, 'mesh-certificate')
+    this.#handling = serveCertificates(parts.agent, 'mesh-certificate', (id) => this.fetching(id))
+  }
+
+  /** The search for the papers of an author whose message this agent has forwarded. */
+  fetching(id: AgentId): Promise<unknown> | undefined {
+    const search = this.#searches.peek(id)
+    return this.#parts.isBounded && search?.isForwarded ? search.found : undefined
   }
 
   /** Returns whether there is something new that supports an agent. Searches run one at a time, and not too often. */
-  fetch(id: AgentId): Promise<boolean> {
+  fetch(id: AgentId, forwarder?: AgentId): Promise<boolean> {
     const atMs = this.#parts.clock.monotonicMs()
     const before = this.#searches.peek(id)
     if (before !== undefined && atMs < before.atMs + pauseMs) return before.found
     this.#searches.delete(id)
-    return this.#searches.take(id, () => ({ atMs, found: this.#search(id) })).found
+    const search = {
+      atMs,
+      isForwarded: forwarder !== undefined,
+      found: this.#search(id, forwarder),
+    }
+    return this.#searches.take(id, () => search).found
   }
 
   /** Asks about every member, also about the known ones, so that no question shows which is wanted. */
@@ -67,22 +77,21 @@ export class MeshPapers implements Disposable {
     this.#handling[Symbol.dispose]()
   }
 
-  async #search(id: AgentId): Promise<boolean> {
+  async #search(id: AgentId, forwarder: AgentId | undefined): Promise<boolean> {
     const { agent, records } = this.#parts
     const { judge } = agent.access
-    await records.get(id)
+    await records.get(id, forwarder)
     judge.forget(id)
     if (judge.of(id).isAdmitted) return true
-    const credentials = await this.#certificateOf(id)
+    const credentials = await this.#certificateOf(id, forwarder)
     if (credentials !== undefined && judge.learnCredentials(id, credentials)) return true
     // The session for that question may have proved its post-quantum key.
     return judge.of(id).isAdmitted
   }
 
-  async #certificateOf(id: AgentId): Promise<Credentials | undefined> {
-    const { agent, membership, canCall } = this.#parts
-    const others = membership.neighbours().filter((other) => other !== id)
-    for (const peer of (canCall(id) ? [id, ...others] : others).slice(0, askedMax)) {
+  async #certificateOf(id: AgentId, forwarder?: AgentId): Promise<Credentials | undefined> {
+    const { agent } = this.#parts
+    for (const peer of sourcesOf(this.#parts, id, forwarder)) {
       const found = await askForCertificate(agent.fabric, 'mesh-certificate', { peer, about: id })
       if (found !== undefined) return found
     }

@@ -2,59 +2,43 @@
 // itself contains the static key and the keys for encrypted mail, and is a thousand bytes longer
 // than what all members have to know. It is signed by its agent, so any member may pass it on.
 
-import { emptyBytes, ok } from '@myelin/base'
-import {
-  type AgentId,
-  agentIdOf,
-  decodePeerRecord,
-  type PeerRecord,
-  publicKeyOf,
-} from '@myelin/identity'
+import { type AgentId, decodePeerRecord, type PeerRecord, publicKeyOf } from '@myelin/identity'
 import type { Membership } from '@myelin/mesh'
 import { isDarkPeer } from '@myelin/transport/hidden-address'
 import type { AgentCore } from '../core.ts'
+import { registerBytes } from './byte-types.ts'
+import { answerAbout, type Fetching, type SourceParts, sourcesOf } from './paper-sources.ts'
 
 const typeName = 'mesh-record'
 const answerMs = 5_000
-/** Number of members that are asked, the agent itself first. */
-const askedMax = 4
 
-export interface MeshRecordsParts {
+export interface MeshRecordsParts extends SourceParts {
   readonly agent: AgentCore
-  readonly membership: Membership
-  canCall(agent: AgentId): boolean
+  readonly membership: SourceParts['membership'] & Pick<Membership, 'member'>
+  readonly fetching: Fetching
 }
 
 export class MeshRecords implements Disposable {
+  readonly #parts: MeshRecordsParts
   readonly #agent: AgentCore
-  readonly #membership: Membership
-  readonly #canCall: (agent: AgentId) => boolean
   readonly #handling: Disposable
 
-  constructor({ agent, membership, canCall }: MeshRecordsParts) {
+  constructor(parts: MeshRecordsParts) {
+    const { agent } = parts
+    this.#parts = parts
     this.#agent = agent
-    this.#membership = membership
-    this.#canCall = canCall
-    agent.fabric.types.register<Uint8Array>({
-      name: typeName,
-      encode: (bytes) => bytes,
-      decode: ok,
-    })
+    registerBytes(agent.fabric, typeName)
     this.#handling = agent.fabric.handle(typeName, ({ payload }: { payload: Uint8Array }) =>
-      payload.length === 32
-        ? (this.#shared(agentIdOf(payload))?.encoded ?? emptyBytes)
-        : emptyBytes,
+      answerAbout(payload, parts.fetching, (id) => this.#shared(id)?.encoded),
     )
   }
 
   /** Returns the newest record of a member, from the member itself or from others. Undefined if none has it. */
-  async get(id: AgentId): Promise<PeerRecord | undefined> {
+  async get(id: AgentId, forwarder?: AgentId): Promise<PeerRecord | undefined> {
     const agent = this.#agent
-    const newest = this.#membership.member(id)?.recordSequence ?? 0
+    const newest = this.#parts.membership.member(id)?.recordSequence ?? 0
     let best = this.#known(id)
-    const others = this.#membership.neighbours().filter((other) => other !== id)
-    const asked = this.#canCall(id) ? [id, ...others] : others
-    for (const peer of asked.slice(0, askedMax)) {
+    for (const peer of sourcesOf(this.#parts, id, forwarder)) {
       if (best !== undefined && best.sequence >= newest) break
       const found = await this.#ask(peer, id)
       if (found === undefined || found.sequence <= (best?.sequence ?? 0)) continue

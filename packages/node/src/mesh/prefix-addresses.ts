@@ -3,6 +3,7 @@
 
 import { RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { Member } from '@myelin/mesh'
 import type { AgentTopology, MemberList } from './agent-topology.ts'
 
 const prefixesMax = 1_024
@@ -12,15 +13,18 @@ export interface PrefixParts {
   readonly topology: Pick<AgentTopology, 'routes'>
   /** True if an agent would accept a session with this one. */
   canCall(id: AgentId): boolean
+  /** With a bounded view: the members that a lookup of the prefix has found, the nearest first. */
+  readonly below?: ((prefix: string) => readonly Member[]) | undefined
 }
 
 /** Returns a function that finds the member for a prefix, or undefined if none is below it. */
 export function prefixAddresses(parts: PrefixParts): (prefix: string) => AgentId | undefined {
-  const { mesh, topology, canCall } = parts
+  const { mesh, topology, canCall, below } = parts
   const chosen = new RecentMap<string, AgentId>(prefixesMax)
   return (prefix) => {
+    const found = below?.(prefix)
     const isBelow = (id: AgentId | undefined) => {
-      const member = id && mesh.member(id)
+      const member = id && (mesh.member(id) ?? found?.find(({ agent }) => agent === id))
       return (
         member?.state === 'alive' && member.name.startsWith(`${prefix}/`) && canCall(member.agent)
       )
@@ -29,7 +33,9 @@ export function prefixAddresses(parts: PrefixParts): (prefix: string) => AgentId
     if (isBelow(known)) return known
     chosen.delete(prefix)
     // The routes are in the order of their length.
-    const nearest = [...topology.routes().keys()].find(isBelow)
+    const nearest = (found?.map(({ agent }) => agent) ?? [...topology.routes().keys()]).find(
+      isBelow,
+    )
     return nearest && chosen.take(prefix, () => nearest)
   }
 }

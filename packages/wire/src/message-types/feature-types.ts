@@ -12,6 +12,8 @@ const ownTypes: ReadonlySet<string> = new Set([
   'mesh-observe',
   'mesh-punch',
   'mesh-record',
+  'mesh-revocations',
+  'mesh-routing',
   'mesh-services',
   'mixed-mail',
   'relay-certificate',

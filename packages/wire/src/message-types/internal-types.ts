@@ -39,6 +39,7 @@ export const joinedTypeNames: ReadonlySet<string> = new Set([
   introductionsTypeName,
   'discovery',
   'mesh-members',
+  'mesh-routing',
   'mesh-links',
   'cluster-frame',
 ])

@@ -183,6 +183,11 @@ export class CertificateVerifier {
     return result
   }
 
+  /** The newest revocation lists whose signature was verified, in DER. @internal */
+  get verifiedCrls(): Uint8Array[] {
+    return this.#trust.lists.genuine
+  }
+
   /** Replaces all anchors. Throws like the constructor, and then changes nothing. */
   updateAnchors(anchors: readonly Uint8Array[]): void {
     this.#trust = { ...this.#trust, anchors: anchorsByName(anchors) }

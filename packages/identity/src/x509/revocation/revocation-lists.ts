@@ -91,6 +91,11 @@ export class RevocationLists {
     return this.#generation
   }
 
+  /** The newest lists whose signature was verified, in DER. */
+  get genuine(): Uint8Array[] {
+    return Array.from(this.#genuine.values(), ({ list }) => list.encoded)
+  }
+
   /**
    * `known` are the known authorities with the name of the list's issuer. A list that breaks the
    * rules is returned as a fault, but the certificates in it count as revoked.

@@ -21,6 +21,14 @@ export const meshSettings = group(
   'The mesh, whose members keep track of each other; see docs/concepts/mesh.md.',
   {
     isOn: flag('Be a member of a mesh.', { default: false }),
+    view: choice(
+      'Know all members (full), or a few, and look others up when they are needed (bounded); see docs/guides/large-meshes.md. It must be the same at all members.',
+      { choices: ['full', 'bounded'], default: 'full' },
+    ),
+    routing: choice(
+      'With a bounded view: answer the lookups of other members (server), never do (client), or do unless this agent is seen behind a NAT (auto).',
+      { choices: ['auto', 'server', 'client'], default: 'auto' },
+    ),
     probeMs: integer(
       'How often a neighbour is probed. Choose a longer time for a mesh with poor connections.',
       milliseconds(second, 100, 60 * second),

@@ -1,0 +1,51 @@
+// Passes the revocation lists of an agent's verifier to its neighbours, and takes theirs.
+
+import type { Clock } from '@myelin/base'
+import type { Received } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
+import { RevocationSpread } from '@myelin/mesh'
+import type { AgentCore } from '../../core.ts'
+import { registerBytes } from '../byte-types.ts'
+import { LossySender } from '../lossy-sender.ts'
+
+export interface RevocationParts {
+  readonly agent: AgentCore
+  readonly clock: Clock
+  neighbours(): readonly AgentId[]
+}
+
+const type = 'mesh-revocations'
+const waiting = { messagesMax: 256, bytesMax: 64 * 1024 * 1024 } as const
+
+export function spreadRevocations({
+  agent: { fabric, certificates },
+  clock,
+  neighbours,
+}: RevocationParts): Disposable & { offer(to: AgentId): void } {
+  const { verifier } = certificates
+  registerBytes(fabric, type)
+  const sender = new LossySender(fabric, { type, priority: 'normal', ...waiting })
+  const spread = new RevocationSpread({
+    clock,
+    neighbours,
+    lists: () => verifier?.verifiedCrls ?? [],
+    take: (list) => void verifier?.updateCrl(list),
+    send: (to, message) => sender.send(to, message),
+  })
+  const open = new DisposableStack()
+  open.defer(() => spread.close())
+  open.use(
+    fabric.handle(type, ({ from, payload }: Received<Uint8Array>) => {
+      if (verifier !== undefined) spread.receive(from, payload)
+    }),
+  )
+  open.use(verifier?.watch(() => void spread.changed()))
+  if (verifier !== undefined) spread.start()
+  return {
+    offer: (to) => {
+      // A list that came before the certificate of its issuer is verified without notice.
+      if (!spread.changed()) spread.offer(to)
+    },
+    [Symbol.dispose]: () => open.dispose(),
+  }
+}

@@ -1,0 +1,173 @@
+// Joins a membership to the agent's sessions and trust: it carries the messages, reports sessions
+// that begin and end, and keeps out the agents that this one no longer trusts.
+
+import { type Clock, type Logger, RecentMap } from '@myelin/base'
+import type { Received } from '@myelin/fabric'
+import { allows } from '@myelin/guard'
+import type { AgentId, TrustChange } from '@myelin/identity'
+import type { BoundedMembership, Membership, MembershipParts } from '@myelin/mesh'
+import { darkTransportName } from '@myelin/transport/hidden-address'
+import type { Configuration } from '../configuration/config-settings.ts'
+import type { AgentCore } from '../core.ts'
+import type { Home } from '../home/home.ts'
+import { registerBytes } from './byte-types.ts'
+import { LossySender } from './lossy-sender.ts'
+import { Silence } from './silence.ts'
+
+export type AnyMembership = Membership | BoundedMembership
+
+export interface MemberLinkParts {
+  readonly agent: AgentCore
+  readonly configuration: Configuration
+  readonly home: Home
+  readonly clock: Clock
+  readonly logger: Logger
+  membership(): AnyMembership
+  unreachable(agent: AgentId): void
+}
+
+const typeNames = { full: 'mesh-members', bounded: 'mesh-routing' } as const
+/**
+ * Limits for messages that wait for the session with one member, and with all. Further ones are
+ * dropped, which membership tolerates.
+ */
+const waiting = { messagesMax: 16, bytesMax: 4 * 1024 * 1024 } as const
+const evictedMax = 1024
+/** With a bounded view, so many of the peers from before a restart are tried. Most will have no session with it again. */
+const rememberedSeedsMax = 8
+
+export class MemberLink implements Disposable {
+  readonly silence: Silence
+  readonly #parts: MemberLinkParts
+  readonly #type: string
+  /** Whether an agent that this one does not know may show a certificate or a pass. */
+  readonly #admitsOthers: boolean
+  readonly #sender: LossySender
+  /** Members that this agent no longer trusts. News about them is ignored. */
+  readonly #evicted = new RecentMap<AgentId, true>(evictedMax)
+  readonly #open = new DisposableStack()
+
+  constructor(parts: MemberLinkParts) {
+    const { agent, configuration, clock, unreachable } = parts
+    this.#parts = parts
+    this.#type = typeNames[configuration.mesh.view]
+    this.#admitsOthers =
+      configuration.certificates.admission !== 'ignore' || agent.record().pass !== undefined
+    this.silence = new Silence(clock)
+    for (const type of Object.values(typeNames)) registerBytes(agent.fabric, type)
+    const sending = { type: this.#type, priority: 'high', failed: unreachable } as const
+    this.#sender = new LossySender(agent.fabric, { ...sending, ...waiting })
+  }
+
+  /** What a membership needs of sessions and trust. */
+  get ports(): Pick<MembershipParts, 'admits' | 'canCall' | 'progress' | 'send'> {
+    const { fabric } = this.#parts.agent
+    return {
+      send: (to, message) => {
+        if (this.silence.allows(to)) this.#sender.send(to, message)
+      },
+      admits: ({ agent }) => this.#evicted.peek(agent) === undefined,
+      canCall: ({ agent }) => this.canCall(agent),
+      progress: (id) => (fabric.sessionsWith(id)[0]?.outageMs ? fabric.transferredBytes(id) : 0),
+    }
+  }
+
+  listen(): void {
+    const { agent, home } = this.#parts
+    for (const type of Object.values(typeNames)) {
+      const take = type === this.#type ? this.#take.bind(this) : this.#reportOtherView()
+      this.#open.use(agent.fabric.handle(type, take))
+    }
+    this.#open.use(this.#watchPeers())
+    this.#open.use(home.trust.watch((id, _before, change) => this.#trustChanged(id, change)))
+  }
+
+  /** Greets the peers that this agent has, and those that it had before its restart. */
+  enter(): void {
+    const { agent, configuration, membership } = this.#parts
+    for (const { agent: id, transport } of agent.fabric.peers())
+      if (transport !== darkTransportName) this.#connected(id)
+    const known = agent.memory.list().filter((peer) => this.canCall(peer.agent))
+    const isBounded = configuration.mesh.view === 'bounded'
+    const joined = known.filter(({ isJoined }) => isJoined)
+    // A member that connects to us may not know our current address yet, so we also connect to those that we knew.
+    for (const { agent: id } of isBounded
+      ? [...joined, ...known.slice(-rememberedSeedsMax)]
+      : known)
+      membership().join(id)
+  }
+
+  /** An agent that does not know us would refuse us and count the attempt as suspicious. */
+  canCall(id: AgentId): boolean {
+    return this.#parts.home.trust.get(id) === undefined ? this.#admitsOthers : this.#mayBeTold(id)
+  }
+
+  [Symbol.dispose](): void {
+    this.#open.dispose()
+  }
+
+  #take({ payload, from }: Received<Uint8Array>): void {
+    this.silence.heard(from)
+    const taken = this.#parts.membership().receive(from, payload)
+    if (taken.ok || taken.fault === 'peer_muted') return
+    const [kind, severity, detail] = ['membership-invalid', 'warning', taken.fault] as const
+    this.#parts.agent.securityLog.record({ kind, severity, agent: from, detail })
+  }
+
+  #reportOtherView(): (message: Received<Uint8Array>) => void {
+    const { configuration, logger } = this.#parts
+    const reported = new RecentMap<AgentId, true>(evictedMax)
+    const mend = `set mesh.view to the same value at all members; here it is ${configuration.mesh.view}`
+    return ({ from: agent }) => {
+      if (!reported.peek(agent)) logger.log('warn', 'mesh-view-differs', { agent, mend })
+      reported.take(agent, () => true)
+    }
+  }
+
+  /** Our own rules may keep a peer out of the mesh, because a relay, for example, need not be a member. */
+  #mayBeTold(id: AgentId): boolean {
+    const { agent } = this.#parts
+    const roles = agent.access.judge.storedRoles(id)
+    return (
+      roles === undefined || allows(agent.access.guard.rules.policy, roles, 'receives', this.#type)
+    )
+  }
+
+  #watchPeers(): Disposable {
+    const { agent, membership } = this.#parts
+    return agent.fabric.watchPeers((event) => {
+      if (event.kind === 'connected') {
+        // A dark domain is no member, and the members must not learn of it.
+        if (event.peer.transport !== darkTransportName) this.#connected(event.peer.agent)
+      } else if (event.kind === 'disconnected' && !agent.fabric.isConnected(event.agent)) {
+        const wasIdle = /^SESSION_(?:GOING_AWAY|CLOSED)$/.test(event.code)
+        const told: Pick<BoundedMembership, 'disconnected'> = membership()
+        told.disconnected(event.agent, wasIdle)
+      }
+    })
+  }
+
+  /** Every peer with a session may be a member too. One that is not ignores the message. */
+  #connected(id: AgentId): void {
+    if (!this.#mayBeTold(id)) return
+    const membership = this.#parts.membership()
+    // It has a session, so whatever kept it out has ended.
+    this.#evicted.delete(id)
+    this.silence.met(id)
+    membership.connected(id)
+    if (membership.member(id) === undefined) membership.greet(id)
+  }
+
+  #trustChanged(id: AgentId, change: TrustChange): void {
+    if (change !== 'added') {
+      this.#evicted.take(id, () => true)
+      this.#parts.membership().evict(id)
+    } else if (this.#evicted.peek(id) !== undefined) this.#readmit(id)
+  }
+
+  /** The other members have no news of it, so we ask the agent itself. */
+  #readmit(id: AgentId): void {
+    this.#evicted.delete(id)
+    if (this.canCall(id)) this.#parts.membership().join(id)
+  }
+}
