@@ -17,6 +17,8 @@ const notedSettings: Readonly<Record<string, string | undefined>> = {
   listen: '--listen',
   peers: '--peer',
   'mesh.keyFile': '--mesh-key',
+  'mesh.view': undefined,
+  'mesh.routing': undefined,
   announce: undefined,
   'discovery.use': undefined,
   'discovery.bootstrap': undefined,

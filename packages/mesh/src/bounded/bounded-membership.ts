@@ -190,7 +190,7 @@ export class BoundedMembership {
 
   /** Call this when another message than those of membership could not be sent to a member. */
   doubt(agent: AgentId): void {
-    if (!this.#isClosed && !this.#requests.isAsking(agent)) this.#probes.probe(agent)
+    if (!this.#requests.isAsking(agent)) this.#probes.probe(agent)
   }
 
   /** Call this when the agent has called a member for a reason of its own, so that it is listed. */

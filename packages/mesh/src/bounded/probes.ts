@@ -39,6 +39,7 @@ export class Probes {
   readonly #running = new Map<AgentId, (() => void)[]>()
   readonly #doubts = new Map<AgentId, Timer>()
   #timer: Timer | undefined
+  #isClosed = false
 
   constructor(parts: ProbesParts) {
     this.#parts = parts
@@ -57,6 +58,10 @@ export class Probes {
   probe(agent: AgentId, options: ProbeOptions = {}): void {
     const { clock, requests, list, neighbours, failed } = this.#parts
     const { isDirect = list.get(agent)?.isServer === true, incarnation = 0, done } = options
+    if (this.#isClosed) {
+      done?.()
+      return
+    }
     const running = this.#running.get(agent)
     const callers = running ?? []
     if (done !== undefined) callers.push(done)
@@ -94,6 +99,7 @@ export class Probes {
   }
 
   close(): void {
+    this.#isClosed = true
     this.#timer?.cancel()
     for (const timer of this.#doubts.values()) timer.cancel()
     for (const caller of [...this.#running.values()].flat()) caller()
