@@ -1,20 +1,24 @@
 // What members of a mesh tell each other. Signatures would stop nearly every mutation, so here each one counts as genuine: what
-// comes behind them must hold too. The last two are whole receivers, which may refuse, and may not throw or grow.
+// comes behind them must hold too. The last four are whole receivers, which may refuse, and may not throw or grow.
 
 import assert from 'node:assert/strict'
 import { equalBytes, kib } from '@myelin/base'
 import { AgentKeys, sealEnvelope } from '@myelin/identity'
 import {
+  agentKey,
+  BoundedMembership,
   ClaimBook,
   everybody,
   everybodyTag,
   Gossip,
   Membership,
   openView,
+  RevocationSpread,
   signView,
 } from '@myelin/mesh'
 import { type FuzzTarget, SeededRandom, VirtualClock } from '@myelin/testkit'
 import { encodeGossip } from '../../../packages/mesh/src/gossip/message.ts'
+import { encodeRouting } from '../../../packages/mesh/src/kademlia/message.ts'
 import {
   accusationSigningBytes,
   openAccusation,
@@ -152,4 +156,73 @@ const gossip: FuzzTarget = {
   },
 }
 
-export const meshTargets: readonly FuzzTarget[] = [presence, accusations, view, membership, gossip]
+const routing: FuzzTarget = {
+  name: 'mesh-routing',
+  bounds: boundsWith({ inputBytesMax: 48 * kib, outputBytesMax: 64 * kib }),
+  cost: 4,
+  samples: () => {
+    const [key, contacts] = [agentKey(cem.agent), [presenceOf(cem)]]
+    const records = contacts.map((one) => ({ key, presence: one }))
+    return [
+      encodeRouting(presenceOf(ben), { kind: 'ping', number: 1, flags: 13 }),
+      encodeRouting(presenceOf(ben), { kind: 'find', key: agentKey(ben.agent), flags: 113 }),
+      encodeRouting(presenceOf(ben), { kind: 'answer', number: 1, flags: 1, contacts, records }),
+    ]
+  },
+  decode: (input) => {
+    let sentBytes = 0
+    const member = new BoundedMembership({
+      agent: ann.agent,
+      signer: ann,
+      clock: new VirtualClock(nowMs),
+      random,
+      book: new ClaimBook({ verify: isGenuine }),
+      send: (_to, message) => {
+        sentBytes += message.length
+      },
+      tell: () => {},
+      learn: () => {},
+      mode: () => 'auto',
+      isTranslated: () => false,
+      topicPeers: () => [],
+      describe: () => ({ name: 'ann', addresses: [], recordSequence: 1, topics: [] }),
+    })
+    member.start()
+    // The answer among the samples belongs to this request.
+    member.doubt(ben.agent)
+    const taken = member.receive(ben.agent, input)
+    member.close()
+    return taken.ok ? sentBytes : undefined
+  },
+}
+
+const revocations: FuzzTarget = {
+  name: 'mesh-revocations',
+  bounds: boundsWith({ inputBytesMax: 4 * kib, outputBytesMax: 8 * kib }),
+  samples: () => [1, 2, 3].map((kind) => Uint8Array.of(kind, ...new Uint8Array(16).fill(kind))),
+  decode: (input) => {
+    let sentBytes = 0
+    const spread = new RevocationSpread({
+      clock: new VirtualClock(nowMs),
+      neighbours: () => [ben.agent],
+      lists: () => [],
+      take: () => {},
+      send: (_to, message) => {
+        sentBytes += message.length
+      },
+    })
+    spread.receive(ben.agent, input)
+    spread.close()
+    return sentBytes
+  },
+}
+
+export const meshTargets: readonly FuzzTarget[] = [
+  presence,
+  accusations,
+  view,
+  membership,
+  gossip,
+  routing,
+  revocations,
+]

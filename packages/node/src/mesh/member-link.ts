@@ -16,6 +16,8 @@ import { Silence } from './silence.ts'
 
 export type AnyMembership = Membership | BoundedMembership
 
+type Message = Received<Uint8Array>
+
 export interface MemberLinkParts {
   readonly agent: AgentCore
   readonly configuration: Configuration
@@ -39,6 +41,7 @@ const rememberedSeedsMax = 8
 export class MemberLink implements Disposable {
   readonly silence: Silence
   readonly #parts: MemberLinkParts
+  readonly #isBounded: boolean
   readonly #type: string
   /** Whether an agent that this one does not know may show a certificate or a pass. */
   readonly #admitsOthers: boolean
@@ -50,11 +53,12 @@ export class MemberLink implements Disposable {
   constructor(parts: MemberLinkParts) {
     const { agent, configuration, clock, unreachable } = parts
     this.#parts = parts
+    this.#isBounded = configuration.mesh.view === 'bounded'
     this.#type = typeNames[configuration.mesh.view]
     this.#admitsOthers =
       configuration.certificates.admission !== 'ignore' || agent.record().pass !== undefined
     this.silence = new Silence(clock)
-    for (const type of Object.values(typeNames)) registerBytes(agent.fabric, type)
+    for (const type of [typeNames.full, this.#type]) registerBytes(agent.fabric, type)
     const sending = { type: this.#type, priority: 'high', failed: unreachable } as const
     this.#sender = new LossySender(agent.fabric, { ...sending, ...waiting })
   }
@@ -74,24 +78,22 @@ export class MemberLink implements Disposable {
 
   listen(): void {
     const { agent, home } = this.#parts
-    for (const type of Object.values(typeNames)) {
-      const take = type === this.#type ? this.#take.bind(this) : this.#reportOtherView()
-      this.#open.use(agent.fabric.handle(type, take))
-    }
+    this.#open.use(agent.fabric.handle(this.#type, (message: Message) => this.#take(message)))
+    if (this.#isBounded)
+      this.#open.use(agent.fabric.handle(typeNames.full, this.#reportOtherView()))
     this.#open.use(this.#watchPeers())
     this.#open.use(home.trust.watch((id, _before, change) => this.#trustChanged(id, change)))
   }
 
   /** Greets the peers that this agent has, and those that it had before its restart. */
   enter(): void {
-    const { agent, configuration, membership } = this.#parts
+    const { agent, membership } = this.#parts
     for (const { agent: id, transport } of agent.fabric.peers())
       if (transport !== darkTransportName) this.#connected(id)
     const known = agent.memory.list().filter((peer) => this.canCall(peer.agent))
-    const isBounded = configuration.mesh.view === 'bounded'
     const joined = known.filter(({ isJoined }) => isJoined)
     // A member that connects to us may not know our current address yet, so we also connect to those that we knew.
-    for (const { agent: id } of isBounded
+    for (const { agent: id } of this.#isBounded
       ? [...joined, ...known.slice(-rememberedSeedsMax)]
       : known)
       membership().join(id)
@@ -106,7 +108,7 @@ export class MemberLink implements Disposable {
     this.#open.dispose()
   }
 
-  #take({ payload, from }: Received<Uint8Array>): void {
+  #take({ payload, from }: Message): void {
     this.silence.heard(from)
     const taken = this.#parts.membership().receive(from, payload)
     if (taken.ok || taken.fault === 'peer_muted') return
@@ -114,10 +116,10 @@ export class MemberLink implements Disposable {
     this.#parts.agent.securityLog.record({ kind, severity, agent: from, detail })
   }
 
-  #reportOtherView(): (message: Received<Uint8Array>) => void {
-    const { configuration, logger } = this.#parts
+  #reportOtherView(): (message: Message) => void {
+    const { logger } = this.#parts
     const reported = new RecentMap<AgentId, true>(evictedMax)
-    const mend = `set mesh.view to the same value at all members; here it is ${configuration.mesh.view}`
+    const mend = 'set mesh.view to bounded at that agent too, and restart it'
     return ({ from: agent }) => {
       if (!reported.peek(agent)) logger.log('warn', 'mesh-view-differs', { agent, mend })
       reported.take(agent, () => true)
@@ -159,6 +161,8 @@ export class MemberLink implements Disposable {
   }
 
   #trustChanged(id: AgentId, change: TrustChange): void {
+    // A bounded view meets few members again, and a pass that it saw a month ago has long been renewed.
+    if (change === 'lapsed' && this.#isBounded && this.#admitsOthers) return
     if (change !== 'added') {
       this.#evicted.take(id, () => true)
       this.#parts.membership().evict(id)
