@@ -121,7 +121,8 @@ export class SimulatedMember implements Endpoint {
       const message = { ...head, to, type: 'data', timestampMs: clock.wallMs(), payload }
       this.gossip.publish(tag, sealEnvelope(message, this.keys))
     }
-    if (tag === everybodyTag || !this.membership.finder.prepare(topicKey(tag), send)) send()
+    const hasPeers = tag === everybodyTag || this.gossip.meshOf(tag).length > 0
+    if (hasPeers || !this.membership.finder.prepare(topicKey(tag), send)) send()
   }
 
   /** It says goodbye, its process is killed, or its host loses power. */

@@ -151,3 +151,24 @@ test('while members come and go, publications and lookups succeed, and a revocat
   assert.ok(publicationsSucceeded > 0.99 && lookupsSucceeded > 0.99, JSON.stringify(figures))
   assert.equal(membersWithoutRevocation, 0)
 })
+
+test('clients stay findable when all hubs restart in turn, and after they were cut off', {
+  tags: ['slow'],
+}, async () => {
+  const { simulation, mesh } = await formed(153, { isBehindNat: true })
+  simulation.advanceAtOnce(480_000)
+  for (const old of mesh.hubs.splice(0).map((hub, _, all) => ({ hub, all }))) {
+    const { name, keys } = old.hub
+    mesh.stop(old.hub, 'killed')
+    simulation.advanceAtOnce(8000)
+    mesh.join({ name, keys, seeds: old.all })
+    simulation.advanceAtOnce(120_000)
+  }
+  assert.deepEqual(failures(mesh), none)
+  const cut = mesh.living.slice(20, 80)
+  for (const member of cut) member.side = 1
+  simulation.advanceAtOnce(100_000)
+  for (const member of cut) member.side = 0
+  simulation.advanceAtOnce(60_000)
+  assert.deepEqual(failures(mesh), none)
+})

@@ -4,10 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { agentKey, nameKey, prefixKey, topicKey } from '@myelin/mesh'
-import { SeededRandom } from '@myelin/testkit'
+import { SeededRandom, VirtualClock } from '@myelin/testkit'
 import fc from 'fast-check'
+import { Kademlia } from '../src/kademlia/kademlia.ts'
 import { distance, keysOf } from '../src/kademlia/keys.ts'
-import { decodeRouting, encodeRouting } from '../src/kademlia/message.ts'
+import { decodeRouting, encodeRouting, flags } from '../src/kademlia/message.ts'
 import { ProviderStore } from '../src/kademlia/provider-store.ts'
 import { positionOfMember, RoutingTable } from '../src/kademlia/routing-table.ts'
 import { type PresenceBody, sealPresence } from '../src/membership/presence.ts'
@@ -112,4 +113,32 @@ test('a message has the bytes that the protocol states, and no part of one is a 
     const part = decodeRouting(bytes.subarray(0, length))
     assert.ok(!part.ok || part.value.records.length === 0)
   }
+})
+
+test('one member ends no lookup with a flag alone', () => {
+  const [liar, honest, owner] = [ben, keys[2], keys[3]] as [AgentKeys, AgentKeys, AgentKeys]
+  const [key, table] = [nameKey('bank'), new RoutingTable(ann.publicKey)]
+  const claim = (by: AgentKeys) => presenceOf(by, { name: 'bank' })
+  table.add(claim(liar), nowMs, true)
+  const kademlia = new Kademlia({
+    agent: ann.agent,
+    clock: new VirtualClock(nowMs),
+    slowMs: 2000,
+    table,
+    store: new ProviderStore(),
+    isUsable: () => true,
+    isNeighbour: () => false,
+    ask: (sender, _draft, answered) => {
+      const isLiar = sender.agent === liar.agent
+      const records = [{ key, presence: claim(isLiar ? liar : owner) }]
+      const lies = isLiar ? flags.attached | flags.crowded : 0
+      const contacts = [presenceOf(honest)]
+      answered({ kind: 'answer', number: 1, key, sender, flags: lies, contacts, records })
+    },
+  })
+  let found: string[] = []
+  kademlia.find({ key, purpose: 'read' }, ({ providers }) => {
+    found = providers.map(({ agent }) => agent)
+  })
+  assert.deepEqual(found.sort(), [liar.agent, owner.agent].sort())
 })

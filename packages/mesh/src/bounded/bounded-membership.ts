@@ -3,11 +3,12 @@
 //
 // Pure: clock, random numbers, signatures and connections are passed in.
 
-import { ok, type Result } from '@myelin/base'
+import { ok, type Result, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { TopicTag } from '../gossip/topic.ts'
 import { Kademlia } from '../kademlia/kademlia.ts'
 import { agentKey, type Key, keysOf } from '../kademlia/keys.ts'
-import { replication } from '../kademlia/limits.ts'
+import { replication, republishMs } from '../kademlia/limits.ts'
 import {
   type Draft,
   encodeRouting,
@@ -22,7 +23,7 @@ import { OwnPresence } from '../membership/own-presence.ts'
 import { type Member, membershipDefaults } from '../membership/ports.ts'
 import { type Presence, saysTheSame } from '../membership/presence.ts'
 import { Finder } from './finder.ts'
-import { answerTimeout, slowAnswer } from './limits.ts'
+import { answerTimeout, farewell, republishSoonMs, slowAnswer } from './limits.ts'
 import { Neighbours } from './neighbours.ts'
 import type { BoundedParts } from './ports.ts'
 import { Probes } from './probes.ts'
@@ -44,6 +45,7 @@ export class BoundedMembership {
   readonly #seeds: Seeds
   readonly #publications: Publications
   readonly #connected = new Set<AgentId>()
+  #hasSeeds = false
   #isClosed = false
 
   constructor(parts: BoundedParts) {
@@ -53,7 +55,16 @@ export class BoundedMembership {
     const view = new View(parts)
     this.#view = view
     const { table, store, list } = view
-    const common = { agent, clock, random, table, store, list, probeMs }
+    const common = {
+      agent,
+      clock,
+      random,
+      table,
+      store,
+      list,
+      probeMs,
+      slowMs: slowAnswer * probeMs,
+    }
     const changed = (presence: Presence, old?: Presence) => this.#announced(presence, old)
     this.#own = new OwnPresence({ agent, signer, clock, describe, changed })
     const say = (to: AgentId, draft: Draft) => this.#say(to, draft)
@@ -72,6 +83,7 @@ export class BoundedMembership {
       ...common,
       requests,
       neighbours,
+      isConnected: (id) => this.#connected.has(id),
       learn: parts.learn,
       topicPeers: parts.topicPeers,
       failed: (id, incarnation) => this.#ended(id, incarnation, 'failed'),
@@ -80,14 +92,15 @@ export class BoundedMembership {
     this.#probes = probes
     const kademlia = new Kademlia({
       ...common,
-      slowMs: slowAnswer * probeMs,
       isUsable: (member) => view.isUsable(member),
       isNeighbour: (id) => neighbours.has(id),
       ask: (server, draft, answered) => this.#ask(server, draft, answered),
     })
     this.#kademlia = kademlia
     const isJoining = () => this.#seeds.isEntering || this.#publications.isJoining
-    this.finder = new Finder({ ...parts, view, kademlia, probes, requests, isJoining })
+    const isOnlyServer = () => table.size === 0 && (!this.#hasSeeds || this.neighbours().length > 0)
+    const finding = { view, kademlia, probes, requests, isJoining, isOnlyServer }
+    this.finder = new Finder({ ...parts, ...common, ...finding })
     this.#seeds = new Seeds({
       ...common,
       isAlone: () => table.size === 0,
@@ -101,6 +114,7 @@ export class BoundedMembership {
       isServer: () => view.ownFlags !== 0,
       begun: () => {
         this.#own.announce(this.#own.current?.isLeaving)
+        neighbours.forgetRefusals()
         this.#seeds.round(replication * 2 ** table.depth)
       },
       placed: (isSurprised) => this.#placed(isSurprised),
@@ -115,21 +129,38 @@ export class BoundedMembership {
 
   /** Enters through an agent that is a member or will become one. */
   join(agent: AgentId): void {
-    if (agent !== this.#parts.agent && !this.#isClosed) this.#seeds.add(agent)
+    if (agent === this.#parts.agent || this.#isClosed) return
+    this.#hasSeeds = true
+    this.#seeds.add(agent)
   }
 
   /** Call this for a peer that may be a member. Only an agent without neighbours asks it. */
   greet(agent: AgentId): void {
-    if (this.#view.table.size === 0 && !this.#seeds.has(agent) && this.neighbours().length === 0)
-      this.join(agent)
+    const isAlone = this.#view.table.size === 0 && this.neighbours().length === 0
+    if (isAlone && !this.#seeds.has(agent) && !this.#isClosed) this.#seeds.add(agent)
   }
 
   announce(): void {
     if (!this.#isClosed) this.#own.announce(this.#own.current?.isLeaving)
   }
 
+  /** Tells its peers, and the members that store its name and topics, for which it waits a moment. */
   async leave(): Promise<void> {
-    await this.#own.announce(true)
+    const holders = this.#publications.holders().slice(0, farewell.membersMax)
+    const signing = this.#own.announce(true)
+    if (signing !== undefined) await signing
+    const told = holders.map((holder) => {
+      const { promise, resolve } = Promise.withResolvers<unknown>()
+      this.#parts.learn(holder)
+      this.#requests.ask(holder.agent, { kind: 'ping' }, true, resolve)
+      return promise
+    })
+    const limit = { clock: this.#parts.clock, timeoutMs: farewell.waitMs, what: 'the farewell' }
+    if (told.length > 0) await withDeadline(Promise.all(told), limit).catch(() => {})
+  }
+
+  subscribes(tag: TopicTag): boolean {
+    return this.#own.current?.topics.includes(tag) === true
   }
 
   get incarnation(): number {
@@ -179,8 +210,9 @@ export class BoundedMembership {
   disconnected(agent: AgentId, wasIdle = false): void {
     if (!this.#connected.delete(agent) || this.#isClosed) return
     this.#requests.disconnected(agent)
-    const isAlive = this.#view.list.get(agent)?.state === 'alive'
-    if (isAlive && (!wasIdle || this.isWatched(agent))) this.#probes.doubt(agent)
+    if (this.#neighbours.has(agent)) this.#republishAsClient()
+    if (this.#view.list.isAlive(agent) && (!wasIdle || this.isWatched(agent)))
+      this.#probes.doubt(agent)
   }
 
   /** Call this when no session with a member could be opened. */
@@ -195,7 +227,7 @@ export class BoundedMembership {
 
   /** Call this when the agent has called a member for a reason of its own, so that it is listed. */
   meet(agent: AgentId): void {
-    if (this.#view.list.get(agent)?.state !== 'alive') this.doubt(agent)
+    if (!this.#view.list.isAlive(agent)) this.doubt(agent)
   }
 
   /** Forgets an agent that may not be a member any more. `admits` keeps it out. */
@@ -213,8 +245,10 @@ export class BoundedMembership {
     const message = opened.value
     if (message === undefined || this.#parts.admits?.(message.sender) === false)
       return ok(undefined)
-    if (message.sender.isLeaving) this.#ended(from, message.sender.incarnation, 'left')
+    const { kind, number, sender } = message
+    if (sender.isLeaving) this.#ended(from, sender.incarnation, 'left')
     else this.#hear(message)
+    if (sender.isLeaving && kind === 'ping') this.#say(from, { kind: 'answer', number })
     return ok(undefined)
   }
 
@@ -231,8 +265,9 @@ export class BoundedMembership {
     const wasAlone = table.size === 0
     const request = kind === 'answer' ? this.#requests.requestOf(from, number) : undefined
     const isHandedOver = hasFlag({ flags: request?.flags ?? 0 }, 'handOver')
+    if (wasAlone && hasFlag(message, 'server')) this.#view.list.forgetFailures()
     this.#view.heard(message, { isMet: !this.#seeds.has(from), isHandedOver })
-    this.#seeds.found(from)
+    if (this.#seeds.found(from)) this.#republishAsClient()
     if (kind === 'ping' || kind === 'find') {
       const answer = kind === 'ping' ? this.#pinged(message) : this.#kademlia.answer(message)
       const seen = this.#parts.isTranslated(sender) ? flags.translated : 0
@@ -267,7 +302,7 @@ export class BoundedMembership {
     this.#requests.ask(agent, draft, true, (answer) => {
       if (answer === undefined) {
         this.#view.ended(agent, incarnation)
-        if (this.#view.list.get(agent)?.state === 'alive') this.#probes.probe(agent)
+        if (this.#view.list.isAlive(agent)) this.#probes.probe(agent)
         this.#seeds.check()
       }
       answered(answer)
@@ -293,22 +328,31 @@ export class BoundedMembership {
   #announced(presence: Presence, old: Presence | undefined): void {
     if (old === undefined || saysTheSame(presence, old)) return
     for (const agent of this.#connected)
-      if (this.#view.list.get(agent)?.state === 'alive') this.#say(agent, { kind: 'news' })
+      if (this.#view.list.isAlive(agent)) this.#say(agent, { kind: 'news' })
     const isMoved = presence.addresses.join() !== old.addresses.join()
-    this.#publications.publish(
-      keysOf(presence).filter((key) => isMoved || !keysOf(old).includes(key)),
-    )
+    const [before, now] = [keysOf(old), keysOf(presence)]
+    const isChanged = (key: Key) => isMoved || before.includes(key) !== now.includes(key)
+    if (!presence.isLeaving) this.#publications.publish([...now, ...before].filter(isChanged))
+  }
+
+  /** A hub that restarts gets only a few records from the others. */
+  #republishAsClient(): void {
+    if (this.#view.ownFlags === 0) this.#publications.soon(republishSoonMs)
   }
 
   #ended(agent: AgentId, incarnation: number, state: 'failed' | 'left'): void {
     this.#view.ended(agent, incarnation, state)
     if (state === 'left') this.#requests.unreachable(agent)
     if (this.#neighbours.drop(agent) && state === 'failed') this.#seeds.lose(agent)
+    this.finder.searches.forget(agent)
     this.#parts.ended?.(agent)
     this.#seeds.check()
   }
 
   #tick(): void {
+    // Timers stand still while a machine sleeps, but records expire.
+    const ageMs = this.#parts.clock.wallMs() - this.incarnation
+    if (ageMs > republishMs.most + republishSoonMs) this.#publications.restart()
     this.#view.expire((agent) => this.#connected.has(agent) || this.#neighbours.has(agent))
     this.#neighbours.review()
     this.#seeds.check()

@@ -8,7 +8,8 @@ import type { Requests } from '../kademlia/requests.ts'
 import { memberOf } from '../membership/member-table.ts'
 import type { Member } from '../membership/ports.ts'
 import type { Presence } from '../membership/presence.ts'
-import { listedMs, searchPauseMs } from './limits.ts'
+import { confirm } from './confirmation.ts'
+import { confirmedProviders, listedMs, retryFailedMs, searchPauseMs } from './limits.ts'
 import type { BoundedParts } from './ports.ts'
 import type { Probes } from './probes.ts'
 import { Searches } from './searches.ts'
@@ -19,7 +20,10 @@ export interface FinderParts extends Pick<BoundedParts, 'clock' | 'learn' | 'sea
   readonly kademlia: Kademlia
   readonly probes: Probes
   readonly requests: Requests
+  readonly slowMs: number
   isJoining(): boolean
+  /** Whether this agent knows of no other member that could store records. */
+  isOnlyServer(): boolean
 }
 
 export class Finder {
@@ -33,10 +37,12 @@ export class Finder {
       found: (key) => {
         const found = this.#presences(key)
         parts.view.revision += 1
-        for (const presence of found) parts.learn(presence)
+        // The caller may be dialling an agent that has just failed, at an address that it has left.
+        for (const presence of [...found, ...this.#failed(key)]) parts.learn(presence)
         this.examine(key, found)
         parts.searched?.()
       },
+      check: (key, done) => this.#check(key, done),
     })
   }
 
@@ -49,9 +55,21 @@ export class Finder {
     })
   }
 
+  /** Of these, the members that this agent has heard lately. */
+  confirmed(key: Key): AgentId[] {
+    const agents = this.#presences(key).map(({ agent }) => agent)
+    return agents.filter((agent) => this.#parts.view.list.isAlive(agent))
+  }
+
   /** The age of the last lookup of a key in ms; infinite if there was none. */
   ageMs(key: Key): number {
     return this.#parts.clock.monotonicMs() - (this.searches.last(key)?.atMs ?? -Infinity)
+  }
+
+  /** Whether the last lookup says anything. It does not if no member has answered. */
+  isAnswered(key: Key): boolean {
+    const last = this.searches.last(key)
+    return last !== undefined && (last.isAnswered || this.#parts.isOnlyServer())
   }
 
   /** Whether the last lookup has seen only a part of the members with this key. */
@@ -65,11 +83,11 @@ export class Finder {
    */
   prepare(key: Key, done: () => void): boolean {
     const ageMs = this.ageMs(key)
-    const isKnown = this.#presences(key).length > 0
-    const isAwaited = ageMs > (isKnown ? listedMs : searchPauseMs.empty)
+    const validMs = this.confirmed(key).length > 0 ? listedMs : searchPauseMs.empty
+    // A call must not overtake those that wait.
+    const isAwaited = ageMs > validMs || this.searches.isAwaited(key)
     if (isAwaited) this.searches.search(key, done)
-    else if (ageMs > searchPauseMs.found && !this.searches.isRunning(key))
-      this.searches.search(key, () => {})
+    else if (ageMs > searchPauseMs.found) this.searches.search(key)
     return isAwaited
   }
 
@@ -77,13 +95,12 @@ export class Finder {
   living(key: Key, done: (members: Member[]) => void): void {
     const { probes, view } = this.#parts
     this.searches.search(key, () => {
-      const found = this.#presences(key)
+      const found = [...this.#presences(key), ...this.#failed(key)]
       let open = found.length + 1
       const probed = () => {
         open -= 1
         if (open > 0) return
-        const isAlive = ({ agent }: Member) => view.list.get(agent)?.state === 'alive'
-        done(this.providers(key).filter(isAlive))
+        done(this.providers(key).filter(({ agent }) => view.list.isAlive(agent)))
       }
       for (const presence of found) probes.call(presence, { done: probed })
       probed()
@@ -112,8 +129,28 @@ export class Finder {
   examine(key: Key, claimants: readonly Presence[] = this.#parts.view.store.get(key)): void {
     const { probes, view } = this.#parts
     if (!key.startsWith('n') || claimants.length < 2) return
-    for (const presence of claimants)
-      if (view.list.get(presence.agent)?.state !== 'alive') probes.call(presence)
+    for (const presence of claimants) if (!view.list.isAlive(presence.agent)) probes.call(presence)
+  }
+
+  /** The caller of an id is dialling it, and that of a name probes the claimants itself. */
+  #check(key: Key, done: () => void): void {
+    const { view } = this.#parts
+    const known = this.#presences(key)
+    const confirmed = () => this.confirmed(key).length
+    const isPool = key.startsWith('t') || key.startsWith('p')
+    const unheard = isPool ? known.filter(({ agent }) => !view.list.isAlive(agent)) : []
+    const isEmpty = isPool ? confirmed() === 0 : key.startsWith('n') && known.length === 0
+    const members = [...unheard, ...(isEmpty ? this.#failed(key) : [])]
+    confirm(members, { ...this.#parts, wanted: confirmedProviders, confirmed }, done)
+  }
+
+  /** The providers in the last lookup that count as failed here, but not since this moment. */
+  #failed(key: Key): Presence[] {
+    const { view } = this.#parts
+    const isDue = (one: Presence) => view.list.isDown(one) && !view.list.isDown(one, retryFailedMs)
+    return (this.searches.last(key)?.providers ?? []).filter(
+      (one) => isDue(one) && view.mayCall(one),
+    )
   }
 
   #presences(key: Key): Presence[] {

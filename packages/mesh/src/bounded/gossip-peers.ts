@@ -20,11 +20,12 @@ export function boundedGossipPeers(self: AgentId, membership: BoundedMembership)
   const subscribers = (tag: TopicTag) =>
     membership.finder.providers(topicKey(tag)).map(({ agent }) => agent)
   const choose = (tag: TopicTag) => {
-    const all = subscribers(tag)
-    if (all.length <= candidatesMax) return all
-    const ranked = all.map((agent) => ({ agent, rank: rankOf(agent) }))
-    ranked.sort((one, other) => one.rank - other.rank)
-    return ranked.slice(0, candidatesMax).map(({ agent }) => agent)
+    const byRank = (one: AgentId, other: AgentId) => rankOf(one) - rankOf(other)
+    const confirmed = membership.finder.confirmed(topicKey(tag)).sort(byRank)
+    // A publisher reports its recipients. A subscriber has to meet others, or a split would never heal.
+    if (!membership.subscribes(tag)) return confirmed.slice(0, candidatesMax)
+    const all = [...confirmed.slice(0, candidatesMax / 2), ...subscribers(tag).sort(byRank)]
+    return [...new Set(all)].slice(0, candidatesMax)
   }
   // Gossip asks in each heartbeat.
   const chosen = new Map<TopicTag, readonly AgentId[]>()

@@ -46,6 +46,15 @@ export const publicationsAtOnceMax = 3
 /** Keys whose providers are remembered, and lookups for callers that are under way. */
 export const searchesMax = 256
 export const searchesAtOnceMax = 8
+export const searchesWaitingMax = 4096
+/** Providers of a topic or prefix that have to answer before it is used, if there are so many. */
+export const confirmedProviders = 6
+/** A provider that has failed so long ago is probed again, if no other is left, in ms. */
+export const retryFailedMs = 3000
+/** Members that store records of one that leaves are told so: how many, and how long it waits for them, in ms. */
+export const farewell = { membersMax: 32, waitMs: 1500 } as const
+/** A client publishes again within this time if a hub may have lost its records, in ms. */
+export const republishSoonMs = 60_000
 /** How often a key in use is looked up again, in ms, that of an agent that is dialled, and one without a provider. */
 export const searchPauseMs = { found: 10_000, located: 2000, empty: 500 } as const
 /** Subscribers from which the peers of a topic are chosen, and the heartbeats until one is replaced. */

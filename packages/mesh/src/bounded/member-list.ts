@@ -29,7 +29,7 @@ export class MemberList {
   readonly #clock: Clock
   readonly #tell: (event: MembershipEvent) => void
   readonly #listed = new Map<AgentId, Listed>()
-  readonly #failures = new RecentMap<AgentId, Failure>(failuresMax)
+  #failures = new RecentMap<AgentId, Failure>(failuresMax)
 
   constructor(clock: Clock, tell: (event: MembershipEvent) => void) {
     this.#clock = clock
@@ -78,10 +78,19 @@ export class MemberList {
     this.#tell({ kind: state, member: memberOf(listed) })
   }
 
-  isDown({ agent, incarnation }: Presence): boolean {
+  isAlive(agent: AgentId): boolean {
+    return this.#listed.get(agent)?.state === 'alive'
+  }
+
+  isDown({ agent, incarnation }: Presence, withinMs = listedMs): boolean {
     const failure = this.#failures.peek(agent)
     if (failure === undefined || incarnation > failure.incarnation) return false
-    return this.#clock.monotonicMs() - failure.atMs < listedMs
+    return this.#clock.monotonicMs() - failure.atMs < withinMs
+  }
+
+  /** Call this when the failures may have been this agent's own. */
+  forgetFailures(): void {
+    this.#failures = new RecentMap(failuresMax)
   }
 
   delete(agent: AgentId): void {

@@ -30,7 +30,7 @@ export class Neighbours {
   readonly #chosen = new Map<AgentId, Choice>()
   /** Whether each is a server. */
   readonly #choosers = new Map<AgentId, boolean>()
-  readonly #refusers = new RecentMap<AgentId, true>(choosersMax)
+  #refusers = new RecentMap<AgentId, true>(choosersMax)
 
   constructor(parts: NeighboursParts) {
     this.#parts = parts
@@ -89,6 +89,11 @@ export class Neighbours {
     this.#choosers.delete(agent)
     if (this.#chosen.delete(agent)) this.review()
     return choice?.isAccepted === true
+  }
+
+  /** Those that have refused may have room again. */
+  forgetRefusals(): void {
+    this.#refusers = new RecentMap(choosersMax)
   }
 
   /** Chooses what is missing. A neighbour that is no longer among the nearest goes when those have accepted. */

@@ -6,7 +6,7 @@ import type { Clock, Random, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { fraction } from '../choice.ts'
 import { hasFlag } from '../kademlia/message.ts'
-import type { Requests } from '../kademlia/requests.ts'
+import type { Answered, Requests } from '../kademlia/requests.ts'
 import type { Presence } from '../membership/presence.ts'
 import { probeInterval, probesOfIntervalMax, reactionSpread } from './limits.ts'
 import type { MemberList } from './member-list.ts'
@@ -19,6 +19,7 @@ export interface ProbesParts {
   readonly requests: Requests
   readonly list: MemberList
   readonly neighbours: Neighbours
+  isConnected(agent: AgentId): boolean
   learn(presence: Presence): void
   topicPeers(): Iterable<AgentId>
   /** `incarnation` is that of the presence by which the member was called, or 0. */
@@ -56,7 +57,7 @@ export class Probes {
   }
 
   probe(agent: AgentId, options: ProbeOptions = {}): void {
-    const { clock, requests, list, neighbours, failed } = this.#parts
+    const { clock, requests, list, neighbours, failed, isConnected } = this.#parts
     const { isDirect = list.get(agent)?.isServer === true, incarnation = 0, done } = options
     if (this.#isClosed) {
       done?.()
@@ -68,7 +69,9 @@ export class Probes {
     if (running !== undefined) return
     this.#running.set(agent, callers)
     const [wish, sentMs] = [neighbours.wishFor(agent), clock.monotonicMs()]
-    requests.ask(agent, { kind: 'ping', flags: wish }, isDirect, (answer) => {
+    const ask = (answered: Answered) =>
+      requests.ask(agent, { kind: 'ping', flags: wish }, isDirect, answered)
+    const end: Answered = (answer) => {
       this.#running.delete(agent)
       const listed = list.get(agent)
       if (answer === undefined) failed(agent, incarnation)
@@ -78,7 +81,9 @@ export class Probes {
         else if (wish !== 0) neighbours.answered(agent, hasFlag(answer, 'neighbour'))
       }
       for (const caller of callers) caller()
-    })
+    }
+    // A member with an open session may only be busy.
+    ask((answer) => (answer === undefined && isConnected(agent) ? ask(end) : end(answer)))
   }
 
   /** Probes a member that this agent has only heard of. */

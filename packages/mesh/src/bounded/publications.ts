@@ -33,7 +33,9 @@ export class Publications {
   readonly #crowded = new Set<Key>()
   /** The members near this one that have handed their records over. */
   #nearest: readonly AgentId[] = []
+  readonly #holders = new Map<Key, readonly Presence[]>()
   #timer: Timer | undefined
+  #hurry: Timer | undefined
   #dueMs = Number.POSITIVE_INFINITY
   #hurriedMs = Number.NEGATIVE_INFINITY
   #rounds = 0
@@ -52,10 +54,21 @@ export class Publications {
 
   /** Begins with the first round, now or within a time. */
   restart(withinMs = 0): void {
-    const { clock, random } = this.#parts
     this.#rounds = 0
     if (withinMs === 0) this.#round()
-    else if (this.#dueMs > clock.monotonicMs() + withinMs) this.#plan(fraction(random) * withinMs)
+    else this.soon(withinMs)
+  }
+
+  /** Brings the next round forward. */
+  soon(withinMs: number): void {
+    const { clock, random } = this.#parts
+    if (this.#dueMs > clock.monotonicMs() + withinMs) this.#plan(fraction(random) * withinMs)
+  }
+
+  /** The members that store this one under another key than its id. */
+  holders(): Presence[] {
+    const all = [...this.#holders.values()].flat()
+    return [...new Map(all.map((one) => [one.agent, one])).values()]
   }
 
   /** Looks up the own id soon, because a neighbour has found that the mesh is larger than it knew. */
@@ -64,7 +77,7 @@ export class Publications {
     const [, pauseMs = 0] = firstRoundsMs
     if (clock.monotonicMs() - this.#hurriedMs < pauseMs) return
     this.#hurriedMs = clock.monotonicMs()
-    clock.setTimer(fraction(random) * 1000, () => this.#place(undefined, () => {}))
+    this.#hurry = clock.setTimer(fraction(random) * 1000, () => this.#place(undefined, () => {}))
   }
 
   /** Looks up the own id from other members than the known ones, which may be of another part of the mesh. */
@@ -72,6 +85,7 @@ export class Publications {
     this.#place(start, () => {})
   }
 
+  /** A key that the presence no longer has is withdrawn. */
   publish(keys: readonly Key[]): void {
     for (const key of keys) this.#queue.add(key)
     this.#next()
@@ -79,6 +93,7 @@ export class Publications {
 
   close(): void {
     this.#isClosed = true
+    this.#hurry?.cancel()
     this.#timer?.cancel()
   }
 
@@ -151,15 +166,19 @@ export class Publications {
   }
 
   #next(): void {
-    const { kademlia, published } = this.#parts
+    const { kademlia, own, published } = this.#parts
     const [key] = this.#queue
     if (key === undefined || this.isJoining || this.#publishing >= publicationsAtOnceMax) return
     this.#queue.delete(key)
     this.#publishing += 1
     kademlia.find({ key, purpose: 'publish' }, (finding) => {
       this.#publishing -= 1
-      if (finding.isCrowded) this.#crowded.add(key)
+      const presence = own()
+      const isOwn = presence !== undefined && keysOf(presence).includes(key)
+      if (isOwn && finding.isCrowded) this.#crowded.add(key)
       else this.#crowded.delete(key)
+      if (isOwn && !key.startsWith('a')) this.#holders.set(key, finding.answerers)
+      else this.#holders.delete(key)
       published(key, finding)
       this.#next()
     })

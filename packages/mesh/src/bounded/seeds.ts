@@ -51,10 +51,9 @@ export class Seeds {
 
   add(agent: AgentId): void {
     const { clock, isAlone } = this.#parts
-    if (this.#seeds.size >= seedsMax && !this.#seeds.has(agent)) {
-      const [oldest] = this.#seeds
-      this.remove(oldest as AgentId)
-    }
+    // The first ones are the configured hubs.
+    if (this.#seeds.size >= seedsMax && !this.#seeds.has(agent))
+      this.remove([...this.#seeds].at(-1) as AgentId)
     this.#seeds.add(agent)
     this.#untried.add(agent)
     if (!isAlone()) {
@@ -80,10 +79,10 @@ export class Seeds {
     this.#lost.set(agent, timer)
   }
 
-  /** Call this when a member was heard. */
-  found(agent: AgentId): void {
+  /** Call this when a member was heard. Returns whether it was a lost neighbour. */
+  found(agent: AgentId): boolean {
     this.#lost.get(agent)?.cancel()
-    this.#lost.delete(agent)
+    return this.#lost.delete(agent)
   }
 
   /** Call this when this agent may be alone again. */

@@ -40,8 +40,13 @@ export class View {
 
   /** Whether another member may be called, as far as this agent knows. */
   isUsable(presence: Presence): boolean {
+    return !this.list.isDown(presence) && this.mayCall(presence)
+  }
+
+  /** The same for one that may just have failed. */
+  mayCall(presence: Presence): boolean {
     const { agent, admits, canCall } = this.#parts
-    if (presence.agent === agent || presence.isLeaving || this.list.isDown(presence)) return false
+    if (presence.agent === agent || presence.isLeaving) return false
     return admits?.(presence) !== false && canCall?.(presence) !== false
   }
 
@@ -58,6 +63,7 @@ export class View {
     const isServer =
       hasFlag(message, 'server') && (hasFlag(message, 'confirmed') || !isTranslated(sender))
     this.store.update(sender)
+    this.store.withhold(sender.agent, false)
     this.list.heard(sender, isServer)
     if (isServer && this.isUsable(sender)) this.table.add(sender, nowMs, isMet)
     else this.table.remove(sender)
@@ -77,7 +83,8 @@ export class View {
     const newest = known === 0 ? this.#parts.clock.wallMs() : known
     this.revision += 1
     this.table.remove({ agent, publicKey: publicKeyOf(agent) })
-    if (state !== undefined) this.store.remove(agent)
+    if (state === 'left') this.store.remove(agent)
+    if (state === 'failed') this.store.withhold(agent, true)
     this.list.ended(agent, newest, state)
   }
 

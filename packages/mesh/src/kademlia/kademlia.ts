@@ -7,7 +7,14 @@ import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Presence } from '../membership/presence.ts'
 import { distance, type Key, keysOf, positionOf } from './keys.ts'
-import { alpha, bucketSize, contactsInAnswer, recordsHandedOverMax, replication } from './limits.ts'
+import {
+  alpha,
+  bucketSize,
+  contactsInAnswer,
+  providersOfKeyMax,
+  recordsHandedOverMax,
+  replication,
+} from './limits.ts'
 import { lookUp } from './lookup.ts'
 import { type Draft, flags, hasFlag, type RoutingMessage } from './message.ts'
 import type { ProviderRecord, ProviderStore } from './provider-store.ts'
@@ -46,6 +53,8 @@ export interface Finding {
   readonly attachments: readonly AgentId[]
   /** How many members have answered or failed. */
   readonly asked: number
+  /** Those that have answered, and so store a publication. */
+  readonly answerers: readonly Presence[]
 }
 
 export class Kademlia {
@@ -62,7 +71,7 @@ export class Kademlia {
     if (hasFlag(request, 'store')) store.add({ key, presence: sender })
     const isSender = (agent: AgentId) => agent === sender.agent
     const others = store.get(key).filter(({ agent }) => !isSender(agent))
-    const providers = hasFlag(request, 'providers') ? others : []
+    const providers = isCrowded || hasFlag(request, 'providers') ? others : []
     const isAttached = key.startsWith('a') && providers.some(({ agent }) => isNeighbour(agent))
     const handed = hasFlag(request, 'handOver') ? this.#recordsFor(sender) : []
     return {
@@ -80,7 +89,10 @@ export class Kademlia {
     const providers = new Map<AgentId, Presence>()
     const attachments: AgentId[] = []
     let asked = 0
-    let crowd: readonly ProviderRecord[] | undefined
+    const answerers: Presence[] = []
+    const recorded = new Set<AgentId>()
+    let isCrowded = false
+    const isClaimed = (one: Presence) => one.agent !== agent && keysOf(one).includes(key)
     const note = (presence: Presence) => {
       const known = providers.get(presence.agent)
       const isNewer = presence.incarnation > (known?.incarnation ?? 0)
@@ -102,23 +114,27 @@ export class Kademlia {
         this.#parts.ask(member, draft, (answer) => {
           asked += 1
           if (answer === undefined) return answered(undefined)
-          const records = answer.records.filter((record) => record.key === key)
-          for (const presence of [answer.sender, ...answer.contacts]) note(presence)
-          for (const { presence } of records) note(presence)
-          if (hasFlag(answer, 'crowded') && !key.startsWith('a')) crowd ??= records
-          if (hasFlag(answer, 'attached')) attachments.push(member.agent)
+          answerers.push(answer.sender)
+          const records = answer.records.map(({ presence }) => presence).filter(isClaimed)
+          for (const presence of [answer.sender, ...answer.contacts, ...records]) note(presence)
+          const agents = new Set(records.map((one) => one.agent))
+          for (const id of agents) recorded.add(id)
+          // A flag ends the lookup, so it counts only with the records that it stands for.
+          if (key.startsWith('a')) {
+            if (hasFlag(answer, 'attached') && agents.size > 0) attachments.push(member.agent)
+          } else isCrowded ||= hasFlag(answer, 'crowded') && agents.size >= providersOfKeyMax - 1
           answered(answer.contacts.filter(mayAsk))
         })
       },
-      isEnough: () =>
-        crowd !== undefined || attachments.length > 0 || query.isEnough?.(asked) === true,
-      mayPassOver: () => purpose !== 'read' || providers.size > 0,
+      isEnough: () => isCrowded || attachments.length > 0 || query.isEnough?.(asked) === true,
+      mayPassOver: (slow) => purpose !== 'read' || (providers.size > 0 && slow <= replication / 2),
       done: () => {
-        const isClaimed = (one: Presence) => one.agent !== agent && keysOf(one).includes(key)
         // All lookups of a crowded key pass the same members, which must not get all its traffic too.
-        const found = crowd?.map(({ presence }) => presence) ?? [...providers.values()]
-        const isCrowded = crowd !== undefined || store.isCrowded(key, clock.wallMs())
-        done({ providers: found.filter(isClaimed), isCrowded, attachments, asked })
+        const isKept = (one: Presence) => isClaimed(one) && (!isCrowded || recorded.has(one.agent))
+        const found = [...providers.values()].filter(isKept).sort(newestFirst)
+        isCrowded ||= found.length > providersOfKeyMax || store.isCrowded(key, clock.wallMs())
+        const kept = found.slice(0, providersOfKeyMax)
+        done({ providers: kept, isCrowded, attachments, asked, answerers })
       },
     })
   }
@@ -151,4 +167,8 @@ function findOf({ key, purpose, takesOver }: Query, to: AgentId): Draft {
     (isRead ? flags.providers : 0) |
     (takesOver?.(to) ? flags.handOver : 0)
   return { kind: 'find', key, flags: wishes }
+}
+
+function newestFirst(one: Presence, other: Presence): number {
+  return other.incarnation - one.incarnation
 }

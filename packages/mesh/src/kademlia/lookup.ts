@@ -19,8 +19,8 @@ export interface LookupParts {
   ask(member: Presence, answered: (contacts: readonly Presence[] | undefined) => void): void
   /** Whether the lookup has what it needs, wherever it stands. */
   isEnough(): boolean
-  /** Whether it may end although a nearer member may still answer. */
-  mayPassOver(): boolean
+  /** Whether it may end although so many nearer members may still answer. */
+  mayPassOver(slow: number): boolean
   done(): void
 }
 
@@ -68,8 +68,8 @@ export function lookUp(start: readonly Presence[], parts: LookupParts): void {
   const isSettled = (front: readonly Candidate[]) => {
     if (front.some(({ state }) => state !== 'answered')) return false
     const limit = front[width - 1]?.far ?? Number.POSITIVE_INFINITY
-    const isOpen = inState('slow').some(({ far }) => far < limit)
-    return !isOpen || (front.length > 0 && parts.mayPassOver())
+    const slow = inState('slow').filter(({ far }) => far < limit).length
+    return slow === 0 || (front.length > 0 && parts.mayPassOver(slow))
   }
   const step = (): void => {
     if (isDone) return

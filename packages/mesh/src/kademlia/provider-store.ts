@@ -15,6 +15,7 @@ export interface ProviderRecord {
 interface Provider {
   presence: Presence
   keys: readonly Key[]
+  isWithheld?: boolean
 }
 
 export class ProviderStore {
@@ -48,6 +49,7 @@ export class ProviderStore {
     const provider = this.#byAgent.get(presence.agent)
     if (provider === undefined || presence.incarnation <= provider.presence.incarnation) return
     provider.presence = presence
+    provider.isWithheld = false
     this.#keep(provider, (key) => keysOf(presence).includes(key))
   }
 
@@ -56,8 +58,15 @@ export class ProviderStore {
     if (provider !== undefined) this.#keep(provider, () => false)
   }
 
+  /** The records of an agent that does not answer are kept, because it does not know that it has to publish again. */
+  withhold(agent: AgentId, isWithheld: boolean): void {
+    const provider = this.#byAgent.get(agent)
+    if (provider !== undefined) provider.isWithheld = isWithheld
+  }
+
   get(key: Key): Presence[] {
-    return (this.#byKey.get(key) ?? []).map(({ presence }) => presence)
+    const providers = this.#byKey.get(key) ?? []
+    return providers.flatMap(({ presence, isWithheld }) => (isWithheld ? [] : [presence]))
   }
 
   /** Whether the key is full of records whose agents have not missed a publication. */

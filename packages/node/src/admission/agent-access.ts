@@ -233,6 +233,12 @@ export class AgentAccess {
     })
   }
 
+  /** Whether an agent that is not trusted may show a pass or a certificate in its handshake. @internal */
+  get admitsUnknown(): boolean {
+    const { meshTrust, configuration } = this.#parts
+    return meshTrust !== undefined || configuration.certificates.admission !== 'ignore'
+  }
+
   /** Stores the trust that a join token brings. It does not undo a removal at the same time. */
   async trustByToken(entry: TrustEntry): Promise<void> {
     this.#byToken.add(entry.agent)

@@ -276,18 +276,15 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
       clock,
       configuration,
       home: { trust },
-      meshTrust,
     } = this.#state
-    const { certificates, discovery, mesh } = configuration
-    // Only the handshake shows a pass or a certificate.
-    const admitsOthers = meshTrust !== undefined || certificates.admission !== 'ignore'
+    const { discovery, mesh } = configuration
     const searches = mesh.isOn || discovery.use.some((way) => way !== 'static')
     return new NameSearch({
       agent: this,
       trust,
       clock,
       mayBeTrusted: (id) =>
-        (admitsOthers || trust.get(id) !== undefined || this.fabric.isConnected(id)) &&
+        (access.admitsUnknown || trust.get(id) !== undefined || this.fabric.isConnected(id)) &&
         !access.isRemoved(id),
       isDiscovering: () => searches || trust.list().some(({ swarm }) => swarm === 'host'),
     })

@@ -51,7 +51,10 @@ export function targetOf(agent: NodeAgent, written: string): AgentId {
 function isKnown(agent: NodeAgent, id: AgentId): boolean {
   const { trust, network, mesh } = agent
   const entry = trust.get(id) ?? network.discovery.get(id) ?? mesh?.member(id)
-  return entry !== undefined || mayShowPass(agent, id)
+  // A bounded view has met few of the members, so only the handshake can tell.
+  const { access } = agent.security
+  const mayBeMember = mesh?.isBounded === true && access.admitsUnknown && !access.isRemoved(id)
+  return entry !== undefined || mayBeMember || mayShowPass(agent, id)
 }
 
 /** A mesh stores no trust. A member that is away after a restart is known by its address alone. */

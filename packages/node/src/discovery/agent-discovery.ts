@@ -143,8 +143,6 @@ export class AgentDiscovery implements AsyncDisposable {
   async firstSearch(id: AgentId, { signal, timeoutMs = nameWaitMs }: NameWait): Promise<void> {
     const { clock, meshTrust } = this.#parts
     const leftMs = Math.min(timeoutMs, this.#startedMs + nameWaitMs - clock.monotonicMs())
-    const { bounded } = this.#parts.agent.mesh ?? {}
-    if (bounded !== undefined) return void (await bounded.isLiving(id, signal))
     if (meshTrust === undefined || leftMs <= 0) return
     const over = new AbortController()
     const finding = this.whenPeer(id, { signal: over.signal })

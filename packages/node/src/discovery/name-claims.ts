@@ -56,7 +56,8 @@ export class NameClaims {
     if (names === undefined || name === '') return false
     const { agent: holder } = this.#holders.peek(agentNameText(name)) ?? {}
     if (holder !== undefined && this.#isConnectedAs(holder, name)) return false
-    return names.ageMs(name) > validMs && this.#given(name).length === 0
+    const isOpen = holder === undefined && !names.isAnswered(name)
+    return (isOpen || names.ageMs(name) > validMs) && this.#given(name).length === 0
   }
 
   /** The agents that the name may stand for, by what is known at present. */

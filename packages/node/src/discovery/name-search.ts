@@ -91,6 +91,10 @@ export class NameSearch implements NameResolver {
     while (search.callers > 0) {
       const validMs = this.#toProbe(name, wait) ? limits.lookupPauseMs : limits.lookupValidMs
       if (this.#claims.isLookupDue(name, validMs)) await agent.mesh?.bounded?.names.lookUp(name)
+      if (this.#claims.isLookupDue(name, limits.lookupValidMs)) {
+        await sleep(clock, limits.lookupPauseMs, agent.fabric.closeSignal)
+        continue
+      }
       const open = this.#toProbe(name, wait)
       if (open === undefined) return
       const room = limits.probesMax - this.#probing.size
@@ -162,6 +166,10 @@ export class NameSearch implements NameResolver {
 
   #notFound(name: string, timeoutMs: number): Error {
     const [agent] = this.#claims.candidates(name)
+    if (agent !== undefined && this.#claims.isLookupDue(name, limits.lookupValidMs)) {
+      const message = `"${name}": no member of the mesh has said who has this name; check the hubs, or give an agent id`
+      return new FabricError('FABRIC_UNREACHABLE', message, { kind: 'recoverable' })
+    }
     const mend = `none was found within ${timeoutMs} ms, so check the name and that the agent runs`
     if (agent === undefined)
       return new FabricError('FABRIC_PEER_UNKNOWN', `"${name}": no peer has this name; ${mend}`, {

@@ -43,6 +43,7 @@ import { readMesh } from './mesh-metrics.ts'
 import { MeshPapers } from './mesh-papers.ts'
 import { MeshRecords } from './mesh-records.ts'
 import { multicast } from './multicast.ts'
+import { PaperSources } from './paper-sources.ts'
 import { prefixAddresses } from './prefix-addresses.ts'
 import { boundedTopicMembers, fullTopicMembers, type TopicMembers } from './topic-members.ts'
 
@@ -108,7 +109,8 @@ export class AgentMesh implements AsyncDisposable {
       this.#topics = boundedTopicMembers(agent.fabric.id, bounded)
     }
     const [membership, members] = [this.#membership, this.#topics]
-    const common = { agent, home, clock, random, membership, canCall, isBounded: this.isBounded }
+    const sources = new PaperSources({ membership, canCall, clock, isBounded: this.isBounded })
+    const common = { agent, home, clock, random, membership, canCall, sources }
     const isSilent = (id: AgentId) => link.silence.isSilent(id)
     this.#records = new MeshRecords({ ...common, fetching: (id) => papers.fetching(id) })
     const papers: MeshPapers = new MeshPapers({ ...common, records: this.#records })
@@ -236,7 +238,7 @@ export class AgentMesh implements AsyncDisposable {
 
   /** Sends a message to these agents, each in its own session. Resolves when each has it or cannot receive it. */
   multicast(to: readonly PeerTarget[], type: string, payload: unknown): Promise<BroadcastOutcome> {
-    return multicast(this.#parts.agent.fabric, to, type, payload)
+    return multicast(this.#parts.agent.fabric, to, type, payload, this.isBounded)
   }
 
   /** Sends a message to the subscribers of a topic. */

@@ -12,7 +12,7 @@ export interface LossySenderOptions {
   readonly messagesMax: number
   readonly bytesMax: number
   /** Called when a message could not be sent. */
-  failed?(to: AgentId): void
+  failed?(to: AgentId, error: unknown): void
 }
 
 export class LossySender {
@@ -43,9 +43,9 @@ export class LossySender {
       if (left > 0) this.#waiting.set(to, left)
       else this.#waiting.delete(to)
     }
-    this.#agent.tell(to, type, message, { priority, carries }).then(done, () => {
+    this.#agent.tell(to, type, message, { priority, carries }).then(done, (error) => {
       done()
-      this.#options.failed?.(to)
+      this.#options.failed?.(to, error)
     })
   }
 }

@@ -1,7 +1,7 @@
 // Joins a membership to the agent's sessions and trust: it carries the messages, reports sessions
 // that begin and end, and keeps out the agents that this one no longer trusts.
 
-import { type Clock, type Logger, RecentMap } from '@myelin/base'
+import { type Clock, type Logger, MyelinError, RecentMap } from '@myelin/base'
 import type { Received } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import type { AgentId, TrustChange } from '@myelin/identity'
@@ -43,8 +43,6 @@ export class MemberLink implements Disposable {
   readonly #parts: MemberLinkParts
   readonly #isBounded: boolean
   readonly #type: string
-  /** Whether an agent that this one does not know may show a certificate or a pass. */
-  readonly #admitsOthers: boolean
   readonly #sender: LossySender
   /** Members that this agent no longer trusts. News about them is ignored. */
   readonly #evicted = new RecentMap<AgentId, true>(evictedMax)
@@ -55,11 +53,14 @@ export class MemberLink implements Disposable {
     this.#parts = parts
     this.#isBounded = configuration.mesh.view === 'bounded'
     this.#type = typeNames[configuration.mesh.view]
-    this.#admitsOthers =
-      configuration.certificates.admission !== 'ignore' || agent.record().pass !== undefined
     this.silence = new Silence(clock)
     for (const type of [typeNames.full, this.#type]) registerBytes(agent.fabric, type)
-    const sending = { type: this.#type, priority: 'high', failed: unreachable } as const
+    // A full pool, or a session that is being replaced, says nothing about the member.
+    const failed = (to: AgentId, error: unknown) => {
+      const isOwn = error instanceof MyelinError && error.code.startsWith('FABRIC_POOL_')
+      if (!isOwn && !agent.fabric.isConnected(to)) unreachable(to)
+    }
+    const sending = { type: this.#type, priority: 'high', failed } as const
     this.#sender = new LossySender(agent.fabric, { ...sending, ...waiting })
   }
 
@@ -101,7 +102,9 @@ export class MemberLink implements Disposable {
 
   /** An agent that does not know us would refuse us and count the attempt as suspicious. */
   canCall(id: AgentId): boolean {
-    return this.#parts.home.trust.get(id) === undefined ? this.#admitsOthers : this.#mayBeTold(id)
+    return this.#parts.home.trust.get(id) === undefined
+      ? this.#parts.agent.access.admitsUnknown
+      : this.#mayBeTold(id)
   }
 
   [Symbol.dispose](): void {
@@ -162,7 +165,7 @@ export class MemberLink implements Disposable {
 
   #trustChanged(id: AgentId, change: TrustChange): void {
     // A bounded view meets few members again, and a pass that it saw a month ago has long been renewed.
-    if (change === 'lapsed' && this.#isBounded && this.#admitsOthers) return
+    if (change === 'lapsed' && this.#isBounded && this.#parts.agent.access.admitsUnknown) return
     if (change !== 'added') {
       this.#evicted.take(id, () => true)
       this.#parts.membership().evict(id)

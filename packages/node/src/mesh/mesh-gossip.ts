@@ -89,6 +89,8 @@ export class MeshGossip implements Disposable {
   readonly #topics = new Map<TopicTag, { readonly about: string; readonly count: number }>()
   readonly #served = new Set<ServedTopic>()
   readonly #published = new RecentMap<TopicTag, string>(publishedMax)
+  /** Publications that wait for a lookup, which later ones must not overtake. */
+  #waiting = 0
 
   constructor(parts: MeshGossipParts) {
     const { agent, home, clock, random, options, members } = parts
@@ -235,15 +237,22 @@ export class MeshGossip implements Disposable {
     const codec = agent.fabric.types.get(type)
     if (codec === undefined)
       throw new FabricError('FABRIC_TYPE_UNKNOWN', `register the type "${type}" first`)
-    const bytes = codec.encode(payload)
+    let bytes = codec.encode(payload)
     if (bytes.length > payloadBytesMax) {
       const mend = `messages to many can have at most ${payloadBytesMax} bytes; send a reference to the data instead`
       throw new FabricError('FABRIC_PAYLOAD', `the payload is too large; ${mend}`, {
         kind: 'usage',
       })
     }
-    const searching = this.#parts.members.prepare(tagOf(to))
-    if (searching !== undefined) await searching
+    const hasPeers = this.#waiting === 0 && this.#gossip.meshOf(tagOf(to)).length > 0
+    const searching = hasPeers ? undefined : this.#parts.members.prepare(tagOf(to))
+    if (searching !== undefined) {
+      // The caller may use its buffer again.
+      bytes = new Uint8Array(bytes)
+      this.#waiting += 1
+      await searching
+      this.#waiting -= 1
+    }
     const id = random.fill(new Uint8Array(16))
     const from = home.keys.publicKey
     const head = { version: 1, id, from, to, type, timestampMs: Math.floor(clock.wallMs()) }

@@ -8,7 +8,7 @@ import type { Credentials } from '@myelin/session'
 import type { AgentCore } from '../core.ts'
 import { askForCertificate, serveCertificates } from './certificate-question.ts'
 import type { MeshRecords } from './mesh-records.ts'
-import { type SourceParts, sourcesOf } from './paper-sources.ts'
+import type { PaperSources } from './paper-sources.ts'
 
 /** If no member had anything about an agent, it is not asked for again within this time, in ms. */
 const pauseMs = 30_000
@@ -16,10 +16,11 @@ const pauseMs = 30_000
 const roundMs = 300_000
 const rememberedMax = 4096
 
-export interface MeshPapersParts extends SourceParts {
+export interface MeshPapersParts {
   readonly agent: AgentCore
   readonly clock: Clock
-  readonly membership: SourceParts['membership'] & Pick<Membership, 'members'>
+  readonly membership: Pick<Membership, 'members'>
+  readonly sources: PaperSources
   readonly records: MeshRecords
 }
 
@@ -43,7 +44,7 @@ export class MeshPapers implements Disposable {
   /** The search for the papers of an author whose message this agent has forwarded. */
   fetching(id: AgentId): Promise<unknown> | undefined {
     const search = this.#searches.peek(id)
-    return this.#parts.isBounded && search?.isForwarded ? search.found : undefined
+    return this.#parts.sources.isBounded && search?.isForwarded ? search.found : undefined
   }
 
   /** Returns whether there is something new that supports an agent. Searches run one at a time, and not too often. */
@@ -91,7 +92,7 @@ export class MeshPapers implements Disposable {
 
   async #certificateOf(id: AgentId, forwarder?: AgentId): Promise<Credentials | undefined> {
     const { agent } = this.#parts
-    for (const peer of sourcesOf(this.#parts, id, forwarder)) {
+    for (const peer of this.#parts.sources.of(id, forwarder)) {
       const found = await askForCertificate(agent.fabric, 'mesh-certificate', { peer, about: id })
       if (found !== undefined) return found
     }

@@ -7,14 +7,15 @@ import type { Membership } from '@myelin/mesh'
 import { isDarkPeer } from '@myelin/transport/hidden-address'
 import type { AgentCore } from '../core.ts'
 import { registerBytes } from './byte-types.ts'
-import { answerAbout, type Fetching, type SourceParts, sourcesOf } from './paper-sources.ts'
+import { answerAbout, type Fetching, type PaperSources } from './paper-sources.ts'
 
 const typeName = 'mesh-record'
 const answerMs = 5_000
 
-export interface MeshRecordsParts extends SourceParts {
+export interface MeshRecordsParts {
   readonly agent: AgentCore
-  readonly membership: SourceParts['membership'] & Pick<Membership, 'member'>
+  readonly membership: Pick<Membership, 'member'>
+  readonly sources: PaperSources
   readonly fetching: Fetching
 }
 
@@ -36,11 +37,16 @@ export class MeshRecords implements Disposable {
   /** Returns the newest record of a member, from the member itself or from others. Undefined if none has it. */
   async get(id: AgentId, forwarder?: AgentId): Promise<PeerRecord | undefined> {
     const agent = this.#agent
-    const newest = this.#parts.membership.member(id)?.recordSequence ?? 0
+    const { membership, sources } = this.#parts
+    // A bounded view does not know the number of the newest record, so it takes the first answer.
+    let newest = membership.member(id)?.recordSequence ?? (sources.isBounded ? Infinity : 0)
     let best = this.#known(id)
-    for (const peer of sourcesOf(this.#parts, id, forwarder)) {
-      if (best !== undefined && best.sequence >= newest) break
+    const asked = sources.of(id, forwarder)
+    while (best === undefined || best.sequence < newest) {
+      const { value: peer } = asked.next()
+      if (peer === undefined) break
       const found = await this.#ask(peer, id)
+      if (found !== undefined && newest === Infinity) newest = 0
       if (found === undefined || found.sequence <= (best?.sequence ?? 0)) continue
       best = found
       const { staticKey, addresses } = found

@@ -6,11 +6,13 @@ import type { AgentId } from '@myelin/identity'
 
 /** Resolves when each agent has the message or cannot receive it. An agent that is named twice gets it once. */
 export async function multicast(
-  agent: Pick<Fabric, 'resolve' | 'send'>,
+  agent: Pick<Fabric, 'resolve' | 'send' | 'targets'>,
   to: readonly PeerTarget[],
   type: string,
   payload: unknown,
+  looksUpNames: boolean,
 ): Promise<BroadcastOutcome> {
+  if (looksUpNames) await Promise.all(to.map((target) => agent.targets.whenResolved(target, {})))
   const delivered: AgentId[] = []
   const failed: { agent: AgentId; reason: string }[] = []
   const tell = async (id: AgentId) => {

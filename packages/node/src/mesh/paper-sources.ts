@@ -1,11 +1,12 @@
 // Who is asked for the record or the certificate of an agent, and how a member answers.
 
-import { emptyBytes } from '@myelin/base'
+import { type Clock, emptyBytes, TokenBucket } from '@myelin/base'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import type { Membership } from '@myelin/mesh'
 
 export interface SourceParts {
   readonly membership: Pick<Membership, 'neighbours'>
+  readonly clock: Clock
   readonly isBounded: boolean
   canCall(agent: AgentId): boolean
 }
@@ -14,17 +15,35 @@ export interface SourceParts {
 export type Fetching = (agent: AgentId) => Promise<unknown> | undefined
 
 const askedMax = 4
+/** Each such call is a lookup, and a member can invent authors. */
+const authorCallRate = { burst: 32, perSecond: 1 } as const
 const keyBytes = 32
 
-/**
- * The agent itself is asked first. In a large mesh, an author would get a call from every member, so
- * its papers take the path of its message.
- */
-export function sourcesOf(parts: SourceParts, id: AgentId, forwarder?: AgentId): AgentId[] {
-  const own = parts.canCall(id) ? [id] : []
-  const others = parts.membership.neighbours().filter((other) => other !== id)
-  if (!parts.isBounded || forwarder === undefined) return [...own, ...others].slice(0, askedMax)
-  return [...new Set([...[...new Set([forwarder, ...others])].slice(0, askedMax - 1), ...own])]
+export class PaperSources {
+  readonly isBounded: boolean
+  readonly #parts: SourceParts
+  readonly #authorCalls: TokenBucket
+
+  constructor(parts: SourceParts) {
+    this.isBounded = parts.isBounded
+    this.#parts = parts
+    this.#authorCalls = new TokenBucket(authorCallRate, parts.clock.monotonicMs())
+  }
+
+  /**
+   * The agent itself is asked first. In a large mesh, an author would get a call from every member, so
+   * its papers take the path of its message.
+   */
+  *of(id: AgentId, forwarder?: AgentId): Generator<AgentId> {
+    const { membership, canCall, clock } = this.#parts
+    const others = membership.neighbours().filter((other) => other !== id)
+    if (!this.isBounded || forwarder === undefined) {
+      yield* (canCall(id) ? [id, ...others] : others).slice(0, askedMax)
+      return
+    }
+    yield* [...new Set([forwarder, ...others])].slice(0, askedMax - 1)
+    if (id !== forwarder && canCall(id) && this.#authorCalls.take(1, clock.monotonicMs())) yield id
+  }
 }
 
 /** Answers a question that is an agent's key. It waits for papers that are on their way here. */
@@ -36,5 +55,5 @@ export function answerAbout(
   if (question.length !== keyBytes) return emptyBytes
   const id = agentIdOf(question)
   const answer = () => paperOf(id) ?? emptyBytes
-  return paperOf(id) ?? fetching?.(id)?.then(answer, answer) ?? emptyBytes
+  return fetching?.(id)?.then(answer, answer) ?? answer()
 }

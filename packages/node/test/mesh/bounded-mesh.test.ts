@@ -6,9 +6,12 @@ import { boundedScene } from '@myelin/fixtures/agents/bounded-scene'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { createAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
+import { awaitTarget, targetOf } from '../../src/control/control-targets.ts'
 import { isTranslated } from '../../src/mesh/bounded/reachability.ts'
 
 verifies('R282')
+
+type Member = Awaited<ReturnType<typeof boundedScene>>['all'][number]
 
 const hello = Uint8Array.of(1, 2, 3)
 
@@ -103,6 +106,54 @@ test('members that cannot be called reach each other through a neighbour, also a
   await done(cem.members.publish('news', 'late', 'json'))
   await simulation.advance(2000)
   assert.deepEqual(heard, ['late'])
+})
+
+test('a publication counts no subscriber that has left, has unsubscribed or is gone', async () => {
+  await using scene = await boundedScene({ members: 12 })
+  const { simulation, all, boot, crash, done } = scene
+  const [left, quit, killed, stays] = all.slice(3, 7) as [Member, Member, Member, Member]
+  const subscriptions = [left, quit, killed, stays].map(({ members }) =>
+    members.subscribe('news', () => {}),
+  )
+  await simulation.advance(60_000)
+  await done(left.close())
+  subscriptions[1]?.[Symbol.dispose]()
+  crash(killed)
+  await simulation.advance(1000)
+  const ann = await boot('ann')
+  assert.equal(await done(ann.members.publish('news', hello)), 1)
+  const { delivered } = await done(ann.members.multicast([stays.name, quit.name], 'data', hello))
+  assert.equal(delivered.length, 2)
+})
+
+test('after an outage of its own link, a caller finds its workers at once, and a name waits for the mesh', async () => {
+  await using scene = await boundedScene({ members: 8 })
+  const { simulation, all, boot, done } = scene
+  const [worker, other] = all.slice(3) as [Member, Member]
+  worker.members.serve('ocr', 'json', () => worker.name)
+  await simulation.advance(1000)
+  const ann = await boot('ann')
+  await done(ann.members.anycast('ocr', 'json', 1))
+  await done(ann.connect(other.id))
+  for (const { name } of all) simulation.network.partition('ann', name)
+  assert.deepEqual(await done(ann.members.find({ topic: 'ocr' })), [])
+  await assert.rejects(
+    done(ann.request(other.name, 'echo', hello)),
+    /no member of the mesh has said/,
+  )
+  await simulation.advance(40_000)
+  simulation.network.healAll()
+  await simulation.advance(35_000)
+  assert.equal((await done(ann.members.anycast('ocr', 'json', 1))).payload, worker.name)
+})
+
+test('the command line and the door may name a member that the agent has not met', async () => {
+  await using scene = await boundedScene({ members: 20 })
+  const { boot, done, strangerTo } = scene
+  const ann = await boot('ann')
+  const { id, name } = strangerTo(ann)
+  assert.equal(targetOf(ann, id), id)
+  assert.equal(await done(awaitTarget(ann, name, { isDurable: true })), id)
 })
 
 test('a member that restarts at another address is found there', async () => {

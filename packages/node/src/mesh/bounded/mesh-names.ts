@@ -28,6 +28,11 @@ export class MeshNames {
     )
   }
 
+  /** False if the last lookup has reached no member. */
+  isAnswered(name: string): boolean {
+    return this.#finder.isAnswered(nameKey(name))
+  }
+
   claimants(name: string): Member[] {
     return this.#finder.providers(nameKey(name))
   }
