@@ -23,6 +23,7 @@ const topics = { most: 0.5, some: 0.02, few: 10 } as const
 /** One publication in ten is a broadcast. */
 const turns = [undefined, 'few', 'some', 'few', 'some', 'most', 'few', 'some', 'few', 'some']
 const joinsPerSecond = 100
+const [formingMsMax, settlingMs] = [900_000, 60_000]
 /** How long the last publications and lookups get, in ms. */
 const drainMs = 20_000
 
@@ -32,6 +33,7 @@ export async function measureChurn(options: ChurnOptions): Promise<ChurnFigures>
   const authority = await openAuthority(simulation.wallMs)
   const mesh = new SimulatedMesh(simulation, authority.anchor)
   const everyone = [...form(mesh, options)]
+  const secondsToForm = Math.round((simulation.nowMs - settlingMs) / 1000)
   const bytesToJoin = sum(everyone.map(({ bytes }) => bytes)) / members
   let [due, sessionsMax, hub] = [0, 0, { sessionsMax: 0, restarted: mesh.hubs[0] }]
   const seconds = minutes * 60
@@ -59,6 +61,7 @@ export async function measureChurn(options: ChurnOptions): Promise<ChurnFigures>
   const held = ({ membership }: SimulatedMember) => sum(Object.values(membership.sizes))
   return {
     members: mesh.living.length,
+    secondsToForm,
     replaced: everyone.length - members - 1,
     ...publicationFigures(mesh.publications),
     ...lookupFigures(mesh),
@@ -79,7 +82,11 @@ function form(mesh: SimulatedMesh, options: ChurnOptions): readonly SimulatedMem
     join(mesh, options)
     mesh.simulation.advanceAtOnce(1000 / joinsPerSecond)
   }
-  mesh.simulation.advanceAtOnce(60_000)
+  // Hubs that are full turn newcomers away, which try again.
+  const isOutside = ({ membership }: SimulatedMember) => membership.neighbours().length === 0
+  while (mesh.living.some(isOutside) && mesh.simulation.nowMs < formingMsMax)
+    mesh.simulation.advanceAtOnce(1000)
+  mesh.simulation.advanceAtOnce(settlingMs)
   return mesh.living
 }
 

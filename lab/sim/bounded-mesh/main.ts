@@ -1,4 +1,4 @@
-// Simulates a mesh with bounded views: `npm run -s lab -- bounded-mesh [--members 10000] [--minutes 35]
+// Simulates a mesh with bounded views: `npm run -s lab -- bounded-mesh [--members 10000] [--minutes 10]
 // [--churn 0.01] [--behind-nat 0.5] [--seed N]`. It prints its figures as JSON.
 
 import { parseArgs } from 'node:util'
@@ -7,7 +7,7 @@ import { measureChurn } from './churn.ts'
 const { values } = parseArgs({
   options: {
     members: { type: 'string', default: '10000' },
-    minutes: { type: 'string', default: '35' },
+    minutes: { type: 'string', default: '10' },
     churn: { type: 'string', default: '0.01' },
     'behind-nat': { type: 'string', default: '0' },
     seed: { type: 'string', default: '1' },

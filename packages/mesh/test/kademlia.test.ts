@@ -62,6 +62,16 @@ test('invented contacts displace none that was met', () => {
   assert.ok(met.every((one) => table.all().includes(one)))
 })
 
+test('a seed stays only in a bucket that has few others', () => {
+  const seeds = keys.slice(1, 4).map(({ agent }) => agent)
+  const table = new RoutingTable(ann.publicKey, (agent) => seeds.includes(agent))
+  const seedsIn = () => table.all().filter(({ agent }) => seeds.includes(agent)).length
+  for (const one of keys.slice(1, 4)) table.add(presenceOf(one), nowMs, true)
+  assert.equal(seedsIn(), 3)
+  for (const one of [...keys.slice(4), ...keys.slice(1, 4)]) table.add(presenceOf(one), nowMs, true)
+  assert.equal(seedsIn(), 0)
+})
+
 test('a record counts only for the keys that its presence claims', () => {
   const store = new ProviderStore()
   const presence = presenceOf(ann, { name: 'acme/east/ann', topics: [tag] })

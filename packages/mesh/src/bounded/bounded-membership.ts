@@ -52,7 +52,8 @@ export class BoundedMembership {
     const { agent, clock, random, signer, describe, book, progress = () => 0 } = parts
     const probeMs = parts.options?.probeMs ?? membershipDefaults.probeMs
     this.#parts = parts
-    const view = new View(parts)
+    const isSeed = (id: AgentId) => this.#seeds.has(id)
+    const view = new View(parts, isSeed)
     this.#view = view
     const { table, store, list } = view
     const common = {
@@ -75,7 +76,7 @@ export class BoundedMembership {
     const neighbours = new Neighbours({
       ...common,
       probe: (member) => probes.call(member, { isDirect: true }),
-      isSeed: (id) => this.#seeds.has(id),
+      isSeed,
       added: (id) => parts.neighboured?.(id),
     })
     this.#neighbours = neighbours
@@ -266,7 +267,7 @@ export class BoundedMembership {
     const request = kind === 'answer' ? this.#requests.requestOf(from, number) : undefined
     const isHandedOver = hasFlag({ flags: request?.flags ?? 0 }, 'handOver')
     if (wasAlone && hasFlag(message, 'server')) this.#view.list.forgetFailures()
-    this.#view.heard(message, { isMet: !this.#seeds.has(from), isHandedOver })
+    this.#view.heard(message, isHandedOver)
     if (this.#seeds.found(from)) this.#republishAsClient()
     if (kind === 'ping' || kind === 'find') {
       const answer = kind === 'ping' ? this.#pinged(message) : this.#kademlia.answer(message)

@@ -22,13 +22,13 @@ export class View {
   /** When a member last said that this agent is behind a NAT, on the monotonic clock. */
   #translatedMs = Number.NEGATIVE_INFINITY
 
-  constructor(parts: BoundedParts) {
+  constructor(parts: BoundedParts, isSeed: (agent: AgentId) => boolean) {
     this.#parts = parts
     this.list = new MemberList(parts.clock, (event) => {
       this.revision += 1
       parts.tell(event)
     })
-    this.table = new RoutingTable(parts.signer.publicKey)
+    this.table = new RoutingTable(parts.signer.publicKey, isSeed)
   }
 
   /** The flags with which this agent says whether it answers lookups. */
@@ -50,11 +50,8 @@ export class View {
     return admits?.(presence) !== false && canCall?.(presence) !== false
   }
 
-  /** Learns from a message. `isMet` is false for a sender that must not stay in every table. */
-  heard(
-    message: RoutingMessage,
-    { isMet, isHandedOver }: Record<'isMet' | 'isHandedOver', boolean>,
-  ): void {
+  /** Learns from a message. `isHandedOver` says that this agent has asked for its records. */
+  heard(message: RoutingMessage, isHandedOver: boolean): void {
     const { clock, isTranslated } = this.#parts
     const { sender } = message
     const nowMs = clock.wallMs()
@@ -65,7 +62,7 @@ export class View {
     this.store.update(sender)
     this.store.withhold(sender.agent, false)
     this.list.heard(sender, isServer)
-    if (isServer && this.isUsable(sender)) this.table.add(sender, nowMs, isMet)
+    if (isServer && this.isUsable(sender)) this.table.add(sender, nowMs, true)
     else this.table.remove(sender)
     for (const contact of message.contacts) {
       // A member that has become a client stays in the tables of others for a while.

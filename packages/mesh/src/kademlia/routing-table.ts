@@ -12,6 +12,8 @@ import { bucketSize, recordLifetimeMs, replication, republishMs } from './limits
 interface Contact {
   presence: Presence
   readonly position: number
+  /** All members know the seeds, so one stays only in a bucket that has few others. */
+  readonly isSeed: boolean
   /** Its last sign of life, and when this agent last heard it itself, as Unix time in ms. */
   seenMs: number
   metMs: number
@@ -22,8 +24,10 @@ const positionBits = 32
 export class RoutingTable {
   readonly position: number
   readonly #buckets: Contact[][] = []
+  readonly #isSeed: (agent: AgentId) => boolean
 
-  constructor(publicKey: Uint8Array) {
+  constructor(publicKey: Uint8Array, isSeed: (agent: AgentId) => boolean = () => false) {
+    this.#isSeed = isSeed
     this.position = positionOfMember({ publicKey })
   }
 
@@ -52,8 +56,12 @@ export class RoutingTable {
       return
     }
     const position = positionOfMember(presence)
-    const contact = { presence, position, seenMs, metMs: isMet ? nowMs : 0 }
+    const isSeed = this.#isSeed(presence.agent)
+    const contact = { presence, position, isSeed, seenMs, metMs: isMet ? nowMs : 0 }
     const bucket = this.#bucketOf(position)
+    const isWide = bucket.filter(({ isSeed }) => !isSeed).length >= bucketSize / 2
+    if (isWide && contact.isSeed) return
+    for (const other of isWide ? [...bucket] : []) if (other.isSeed) this.remove(other.presence)
     if (bucket.length < bucketSize) {
       bucket.push(contact)
       return
