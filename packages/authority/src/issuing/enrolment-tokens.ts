@@ -91,6 +91,14 @@ interface StoredGrant extends Omit<EnrolmentGrant, 'altNames'> {
   readonly attested?: { readonly policy: string; readonly issuer: string }
 }
 
+type TokenFault = PolicyFault | 'issuer_unknown'
+
+interface DraftToken {
+  readonly token: MadeToken
+  /** Call this inside `register.write`. */
+  save(): void
+}
+
 interface FoundToken {
   readonly grant: EnrolmentGrant
   /** That of its certificate, if it has one. */
@@ -108,12 +116,39 @@ export class EnrolmentTokens {
    * Creates a token. Resolves when it is durable. Requests that the issuer would refuse are refused
    * here.
    */
-  async create({
+  async create(options: TokenOptions): Promise<Result<MadeToken, TokenFault>> {
+    const made = await this.createAll([options])
+    return made.ok ? ok(made.value[0] as MadeToken) : made
+  }
+
+  /** Creates many tokens in one transaction, in this order. If one is refused, none is valid. */
+  async createAll(all: readonly TokenOptions[]): Promise<Result<MadeToken[], TokenFault>> {
+    const { register, clock } = this.#parts
+    const drafts: DraftToken[] = []
+    for (const options of all) {
+      const draft = await this.#draft(options)
+      if (!draft.ok) return draft
+      drafts.push(draft.value)
+    }
+    await register.write(() => {
+      register.run('DELETE FROM tokens WHERE expires_ms <= ?', Math.floor(clock.wallMs()))
+      const sql = 'SELECT count(*) AS count FROM tokens WHERE serial IS NULL'
+      const count = Number(register.get(sql)?.count)
+      if (count + drafts.length > tokensOpenMax)
+        throw issuerError(
+          `${count} unused join tokens exist, and ${tokensOpenMax} is the maximum; create fewer, or wait until some are used or expire`,
+        )
+      for (const { save } of drafts) save()
+    })
+    return ok(drafts.map(({ token }) => token))
+  }
+
+  async #draft({
     grant,
     url,
     attested,
     lifetimeMs = tokenLifetimeMs,
-  }: TokenOptions): Promise<Result<MadeToken, PolicyFault | 'issuer_unknown'>> {
+  }: TokenOptions): Promise<Result<DraftToken, TokenFault>> {
     const { register, random, clock } = this.#parts
     const issuer = issuerFor(this.#parts, grant.issuer)
     const root = issuer?.chain.at(-1)
@@ -134,21 +169,15 @@ export class EnrolmentTokens {
     const stored: StoredGrant = { ...rest, issuer: issuer.family, names }
     const approved = { ...grant, issuer: issuer.family }
     await this.#parts.members?.approveToken({ hash: sha256(secret), expiresMs }, approved)
-    await register.write(() => {
-      register.run('DELETE FROM tokens WHERE expires_ms <= ?', nowMs)
-      const count = Number(register.get('SELECT count(*) AS count FROM tokens')?.count)
-      if (count >= tokensOpenMax)
-        throw issuerError(
-          `${tokensOpenMax} unused join tokens exist, which is the maximum; wait until some expire`,
-        )
+    const save = () => {
       policy?.save(register)
       register.run(
         'INSERT INTO tokens (hash, expires_ms, grants) VALUES (?, ?, ?)',
         ...[sha256(secret), expiresMs, JSON.stringify({ ...stored, ...demand })],
       )
-    })
+    }
     const text = encodeEnrolmentToken({ root: sha256(root), expiresMs, secret, url })
-    return ok({ text, expiresMs })
+    return ok({ token: { text, expiresMs }, save })
   }
 
   /** The tokens that can still get a certificate, without their secrets. */

@@ -1,8 +1,13 @@
 // myelin ca token: creates a token with which one new agent fetches a certificate.
 
-import { defineCommand, durationOption, usageError } from '@myelin/command'
+import type { TokenOptions } from '@myelin/authority'
+import { defineCommand, durationOption, printable, usageError } from '@myelin/command'
 import { attestationFrom, attestedOptions } from '../../authority/attested-options.ts'
-import { capabilitiesFrom, capabilityOption } from '../../authority/authority-arguments.ts'
+import {
+  capabilitiesFrom,
+  capabilityOption,
+  readTextFile,
+} from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority, refused } from '../../authority/authority-home.ts'
 import {
   altNamesFor,
@@ -31,6 +36,11 @@ export const caToken = defineCommand({
       value: 'TIME',
       describes: 'How long the token is valid (default 1h).',
     },
+    names: {
+      kind: 'text',
+      value: 'FILE',
+      describes: 'Create a token for each line of this file, or of the standard input with -.',
+    },
     ...leafOptions,
     ...capabilityOption,
     ...attestedOptions,
@@ -42,12 +52,14 @@ export const caToken = defineCommand({
   },
   examples: [
     'myelin ca token lab-7 --at https://127.0.0.1:8443 --can forward-propagation',
+    'myelin ca token --names names.txt --at https://127.0.0.1:8443 --good-for 1d',
     'myelin ca token --list',
   ],
   run: async ({ options, operands, environment, output, signal }) => {
     const { name } = operands
     if (options.list || options.withdraw !== undefined) {
-      if (name !== undefined) throw usageError('--list and --withdraw take no NAME')
+      if ((name ?? options.names) !== undefined)
+        throw usageError('--list and --withdraw take no NAME')
       await using opened = await openAuthority({ options, environment, output, signal })
       const { tokens } = opened.authority
       const book = {
@@ -58,7 +70,7 @@ export const caToken = defineCommand({
       }
       return await listOrWithdraw(options, book, output)
     }
-    if (name === undefined) throw usageError('NAME is missing; name the agent, such as lab-7')
+    const names = await namesFrom(name, options.names)
     const { at } = options
     if (at === undefined || !/^https:\/\/[^\s/?#@]+$/.test(at))
       throw usageError('the address of the authority is missing; add --at https://HOST:PORT')
@@ -66,7 +78,7 @@ export const caToken = defineCommand({
     const attested = await attestationFrom(options)
     await using opened = await openAuthority({ options, environment, output, signal })
     const { authority } = opened
-    const token = await authority.tokens.create({
+    const wishFor = async (name: string): Promise<TokenOptions> => ({
       grant: {
         issuer: options.issuer,
         profile,
@@ -79,12 +91,18 @@ export const caToken = defineCommand({
       attested,
       lifetimeMs: durationOption('good-for', options['good-for'], goodForMsMax),
     })
-    if (!token.ok) throw await refused(token.fault)
-    const { text, expiresMs } = token.value
-    const expires = new Date(expiresMs).toISOString()
-    output.result({ token: text, name, expires }, () => [text])
+    const made = await authority.tokens.createAll(await Promise.all(names.map(wishFor)))
+    if (!made.ok) throw await refused(made.fault)
+    const tokens = made.value.map(({ text, expiresMs }, i) => ({
+      token: text,
+      name: names[i] as string,
+      expires: new Date(expiresMs).toISOString(),
+    }))
+    const first = tokens[0] as (typeof tokens)[number]
+    if (name !== undefined) output.result(first, () => [first.token])
+    else output.result({ tokens }, () => tokens.map((one) => `${printable(one.name)} ${one.token}`))
     if (!output.isJson) {
-      output.note(`valid for one certificate, for ${name}, until ${expires}`)
+      output.note(`valid for one certificate, for ${name ?? 'each name'}, until ${first.expires}`)
       output.note(
         'On the other machine, run "myelin enrol -" for an agent, or "myelin ca enrol -" to get files.',
       )
@@ -92,3 +110,18 @@ export const caToken = defineCommand({
     return 0
   },
 })
+
+/** Returns at least one name. */
+async function namesFrom(name: string | undefined, file: string | undefined): Promise<string[]> {
+  if (file === undefined) {
+    if (name === undefined) throw usageError('NAME is missing; name the agent, such as lab-7')
+    return [name]
+  }
+  if (name !== undefined) throw usageError('give either NAME or --names')
+  const lines = (await readTextFile(file)).split('\n').map((line) => line.trim())
+  const names = lines.filter((line) => line !== '')
+  if (names.length === 0) throw usageError('--names has no names; write one on each line')
+  if (new Set(names).size < names.length)
+    throw usageError('--names has a name twice; give each agent its own')
+  return names
+}
