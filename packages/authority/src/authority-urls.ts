@@ -15,6 +15,8 @@ export const listPath = (label: string): string => `/crl/${label}.crl`
 export const issuerPath = (label: string): string => `/issuers/${label}.cer`
 export const ocspPath = '/ocsp'
 export const bundlePath = '/trust-bundle.json'
+/** The HTTP field that tells clients over how many ms to spread their return after an outage. */
+export const spreadField = 'myelin-spread-ms'
 
 /**
  * Returns the addresses in a certificate for information about its issuer. Empty if the authority

@@ -93,6 +93,14 @@ export const waitersMax = 5000
 export const waitersPerAddressMax = 64
 /** The longest wait for a change. */
 export const waitMsMax = minuteMs
+/** A client that may not wait asks again after up to this part of that time less. */
+export const pollJitter = 1 / 4
+/**
+ * After an outage, clients spread their return over this time for each request that was waiting.
+ * Each then asks twice, which makes 500 requests a second.
+ */
+export const spreadMsPerWaiter = 4
+export const spreadMsMax = waitersMax * spreadMsPerWaiter
 /** How often the store is checked for changes by another process. */
 export const watchMs = 200
 /** Addresses whose request rate is remembered. */
@@ -100,6 +108,9 @@ export const ratesMax = 10_000
 /** The request rate of one address: per second on average, and at once. */
 export const publicRate = { perSecond: 100, burst: 1000 } as const
 export const enrolmentRate = { perSecond: 2, burst: 60 } as const
+/** A new agent whose address has sent too many requests tries again, for at most this time. */
+export const turnBackoff = { firstMs: 2000, maxMs: 30_000, jitter: 0.5 }
+export const turnWaitMsMax = 5 * minuteMs
 /** How long a client may take for its whole request. */
 export const requestMsMax = 10_000
 
@@ -133,6 +144,7 @@ export const feedsMax = 64
 /** The longest answer of an authority that a client reads. */
 export const answerBytesMax = 64 * 1_048_576
 
+assert(spreadMsMax <= waitMsMax / 2, 'a client is back within a minute of a short outage')
 assert(activatePart < preparePart, 'an issuer is created before it signs')
 assert(
   tokenLifetimeMs <= tokenLifetimeMsMax,

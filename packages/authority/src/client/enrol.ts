@@ -32,6 +32,7 @@ import { decodeEnrolmentToken } from '../issuing/enrolment-token.ts'
 import { pemOf } from '../issuing/issuer-table.ts'
 import { bodyBytesMax, issuersMax } from '../limits.ts'
 import { renewalStatement } from '../renewal-proof.ts'
+import { inTurn } from './in-turn.ts'
 
 const recover = 'run "myelin ca recover" at the authority, or enrol with a new token'
 const lapseFaults = {
@@ -92,7 +93,8 @@ export async function enrol(options: EnrolOptions): Promise<Enrolled> {
   const request = await requestFor(key, agent)
   const fields = { token: base64urlEncode(secret), request }
   const expected = { key, clock, url, roots: [root], distrusted }
-  return accept(await ask('/enrol', { ...options, fields }, expected), expected)
+  const answer = await inTurn(() => ask('/enrol', { ...options, fields }, expected), signal)
+  return accept(answer, expected)
 }
 
 /** Options of `renewEnrolled`. */
@@ -151,7 +153,8 @@ async function fetchRoot(
   signal: AbortSignal | undefined,
 ): Promise<Uint8Array> {
   const path = `${url}/roots/${hexEncode(fingerprint)}`
-  const { status, body } = await askHttp(path, { tls: { rejectUnauthorized: false }, signal })
+  const fetch = () => askHttp(path, { tls: { rejectUnauthorized: false }, signal })
+  const { status, body } = await inTurn(fetch, signal)
   if (status === 200 && equalBytes(sha256(body), fingerprint)) return body
   const mend = 'the connection may be intercepted, or the token belongs to another authority'
   throw remote(`${new URL(url).host} does not know the root of the token; ${mend}`)

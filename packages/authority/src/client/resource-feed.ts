@@ -1,11 +1,14 @@
 // Follows documents of authorities: revocation lists and trust bundles. The authority answers as
 // soon as there is a change (public-routes.ts). Servers that do not support this are asked once a
-// minute.
+// minute. Pauses are random, so that the agents of a large network do not ask at the same moment.
 
 import { backoffMs, type Clock, describeError, type Logger, type Random, sleep } from '@myelin/base'
+import { spreadField } from '../authority-urls.ts'
 import { AuthorityError } from '../errors.ts'
 import { askHttp } from '../http-client.ts'
-import { feedsMax, requestMsMax, waitMsMax } from '../limits.ts'
+import { feedsMax, pollJitter, requestMsMax, spreadMsMax, waitMsMax } from '../limits.ts'
+
+const retryBackoff = { firstMs: 2000, maxMs: waitMsMax, jitter: 0.5 }
 
 /** Options of a feed. */
 export interface ResourceFeedOptions {
@@ -25,6 +28,8 @@ interface FeedAnswer {
   readonly isNew: boolean
   /** Whether the server waits for changes before it answers. */
   readonly isHeld: boolean
+  /** The time over which the server wants its clients to return after an outage. */
+  readonly spreadMs: number
 }
 
 /** Follows documents at several addresses. */
@@ -64,6 +69,7 @@ export class ResourceFeed implements AsyncDisposable {
     const { signal } = this.#closing
     let etag: string | undefined
     let failures = 0
+    let spreadMs = 0
     while (!signal.aborted) {
       try {
         // After a failure, a quick answer shows that the server is back. A wait that the next outage
@@ -71,21 +77,26 @@ export class ResourceFeed implements AsyncDisposable {
         const waits = failures === 0 || etag === undefined
         const next = await this.#ask(url, etag, { waits })
         etag = next.etag
+        spreadMs = next.spreadMs
         failures = 0
         // A server that does not wait for changes is asked at intervals.
-        if (waits && !next.isNew && !next.isHeld) await sleep(clock, waitMsMax, signal)
+        if (waits && !next.isNew && !next.isHeld)
+          await sleep(clock, this.#upTo(waitMsMax, pollJitter), signal)
       } catch (error) {
         if (signal.aborted) return
         failures += 1
-        const delayMs = backoffMs(failures, this.#options.random, {
-          firstMs: 2000,
-          maxMs: waitMsMax,
-          jitter: 0.5,
-        })
+        // Clients that have spread out once stay apart.
+        const apartMs = failures === 1 ? this.#upTo(spreadMs, 1) : 0
+        const delayMs = apartMs + backoffMs(failures, this.#options.random, retryBackoff)
         log.log('warn', 'feed-failed', { url, error: describeError(error), retryMs: delayMs })
         await sleep(clock, delayMs, signal).catch(() => {})
       }
     }
+  }
+
+  /** A random time that is at most the part `jitter` shorter than `maxMs`. */
+  #upTo(maxMs: number, jitter: number): number {
+    return backoffMs(1, this.#options.random, { firstMs: maxMs, maxMs, jitter })
   }
 
   async #ask(
@@ -100,8 +111,9 @@ export class ResourceFeed implements AsyncDisposable {
         : { 'if-none-match': etag, ...(waits && { prefer: `wait=${seconds}` }) }
     const timeoutMs = waitMsMax + requestMsMax
     const answer = await askHttp(url, { headers, timeoutMs, signal: this.#closing.signal })
-    if (answer.status === 304)
-      return { etag, isNew: false, isHeld: answer.headers['preference-applied'] !== undefined }
+    const spreadMs = Math.min(Math.max(Number(answer.headers[spreadField]) || 0, 0), spreadMsMax)
+    const isHeld = answer.headers['preference-applied'] !== undefined
+    if (answer.status === 304) return { etag, isNew: false, isHeld, spreadMs }
     if (answer.status !== 200) {
       const message = `${url} answered with status ${answer.status}; check the address`
       throw new AuthorityError('AUTHORITY_REMOTE', message, { kind: 'recoverable' })
@@ -109,7 +121,7 @@ export class ResourceFeed implements AsyncDisposable {
     await this.#options.onChange(url, answer.body)
     const next = answer.headers.etag
     // Without an ETag it is not possible to ask for changes.
-    if (typeof next !== 'string') return { etag: undefined, isNew: false, isHeld: false }
-    return { etag: next, isNew: true, isHeld: false }
+    if (typeof next !== 'string') return { etag: undefined, isNew: false, isHeld: false, spreadMs }
+    return { etag: next, isNew: true, isHeld: false, spreadMs }
   }
 }

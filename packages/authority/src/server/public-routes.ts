@@ -3,14 +3,15 @@
 // one yet can read them.
 //
 // A client that already has an answer sends its ETag and gets 304 if nothing has changed. With
-// `Prefer: wait=30` (RFC 7240 §4.3), such a request waits until something changes.
+// `Prefer: wait=30` (RFC 7240 §4.3), such a request waits until something changes. An outage ends
+// all waits at once, so each answer says how widely clients should spread their return.
 
 import { hash } from 'node:crypto'
 import { base64urlDecode, utf8Encode } from '@myelin/base'
-import { bundlePath, ocspPath } from '../authority-urls.ts'
+import { bundlePath, ocspPath, spreadField } from '../authority-urls.ts'
 import type { CertificateAuthority } from '../certificate-authority.ts'
 import { pemOf } from '../issuing/issuer-table.ts'
-import { waitMsMax } from '../limits.ts'
+import { spreadMsPerWaiter, waitMsMax } from '../limits.ts'
 import type { ChangeWatch } from '../register/change-watch.ts'
 import type { RouteAnswer, RouteRequest, Routes } from './routes.ts'
 
@@ -38,6 +39,14 @@ export function publicRoutes(authority: CertificateAuthority, watch: ChangeWatch
     return found
   }
   return async (request) => {
+    // A change wakes all requests, so they are also counted before this one waits.
+    const before = watch.waiting
+    const { headers, ...rest } = await answer(request)
+    const spreadMs = Math.max(before, watch.waiting) * spreadMsPerWaiter
+    return { ...rest, headers: { ...headers, [spreadField]: String(spreadMs) } }
+  }
+
+  async function answer(request: RouteRequest): Promise<RouteAnswer> {
     const { method, path } = request
     if (path === ocspPath || path.startsWith(`${ocspPath}/`)) return answerOcsp(authority, request)
     if (method !== 'GET' && method !== 'HEAD') return notAllowed('GET, HEAD')
