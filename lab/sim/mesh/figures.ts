@@ -31,7 +31,6 @@ export interface MembershipFigures {
   readonly suspicions: number
   readonly falseFailures: number
   readonly idleMessagesPerSecond: number
-  readonly idleBytesPerSecond: number
   readonly healedMs: number
 }
 
@@ -42,7 +41,7 @@ export interface MeshRun {
   readonly isLight: boolean
 }
 
-const link = { delayMs: 10, jitterMs: 20 } as const
+export const link = { delayMs: 10, jitterMs: 20 } as const
 const messages = 20
 /** Whoever is there for less has not entered yet. */
 const settledMs = 15_000
@@ -132,14 +131,9 @@ async function measureMembership(
   if (members === undefined) return undefined
   const enteredMs = await waitFor(simulation, () => members.isAgreed())
   await simulation.advance(60_000)
-  const total = (key: 'bytesSent' | 'messagesSent') =>
-    members.living.reduce((sum, member) => sum + member[key], 0)
+  const sent = () => members.living.reduce((sum, { messagesSent }) => sum + messagesSent, 0)
   const suspicions = () => members.living.reduce((sum, { told }) => sum + told.suspected, 0)
-  const before = {
-    bytes: total('bytesSent'),
-    messages: total('messagesSent'),
-    suspicions: suspicions(),
-  }
+  const before = { messages: sent(), suspicions: suspicions() }
   members.falseFailures = 0
   const minutes = Math.max(1, Math.round(hostMinutesWatched / members.living.length))
   await simulation.advance(minutes * 60_000)
@@ -148,8 +142,7 @@ async function measureMembership(
     hostMinutes: members.living.length * minutes,
     suspicions: Math.round((suspicions() - before.suspicions) / (members.living.length - 1)),
     falseFailures: members.falseFailures,
-    idleMessagesPerSecond: round((total('messagesSent') - before.messages) / hostSeconds),
-    idleBytesPerSecond: round((total('bytesSent') - before.bytes) / hostSeconds),
+    idleMessagesPerSecond: round((sent() - before.messages) / hostSeconds),
   }
   let [first, all] = [0, 0]
   for (let i = 0; i < crashes; i += 1) {

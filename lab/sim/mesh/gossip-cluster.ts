@@ -27,6 +27,8 @@ export class GossipCluster {
   readonly spreads: Spread[] = []
   /** How often somebody handled what it had handled before. */
   repeated = 0
+  /** Told of each message, also of one that gets lost. */
+  onSend: (from: AgentId, to: AgentId, bytes: number) => void = () => {}
   readonly #simulation: Simulation
   readonly #options: GossipOptions
   /** By signature. */
@@ -108,6 +110,7 @@ export class GossipCluster {
     const host = this.hosts.get(to)
     const { network } = this.#simulation
     if (!from.isUp || host === undefined || network.isCut(from.name, host.name)) return
+    this.onSend(from.keys.agent, to, message.length)
     const { delayMs, jitterMs, loss } = network.link(from.name, host.name)
     if (network.random.chance(loss)) return
     this.#simulation.schedule(delayMs + network.random.exponential(jitterMs), () => {

@@ -9,6 +9,7 @@ import {
   Membership,
   type MembershipEventKind,
   type MembershipOptions,
+  type TopicTag,
 } from '@myelin/mesh'
 import type { Simulation } from '@myelin/testkit'
 
@@ -31,6 +32,13 @@ export class MemberCluster {
   readonly members: ClusterMember[] = []
   /** What somebody keeps to himself. */
   withholds: (from: ClusterMember, to: ClusterMember, message: Uint8Array) => boolean = () => false
+  /** Told of each message, also of one that gets lost. */
+  onSend: (from: AgentId, to: AgentId, bytes: number) => void = () => {}
+  /** The addresses and topics that a member announces. */
+  describe = (name: string, _agent: AgentId): { addresses: string[]; topics: TopicTag[] } => ({
+    addresses: [`/memory/${name}.1`],
+    topics: [],
+  })
   /** How often somebody thought that a member had failed that had not. */
   falseFailures = 0
   readonly #simulation: Simulation
@@ -67,7 +75,7 @@ export class MemberCluster {
         if (kind === 'failed' || kind === 'left') member.lost?.(agent)
         if (kind === 'failed' && this.#byAgent.get(agent)?.isUp) this.falseFailures += 1
       },
-      describe: () => ({ name, addresses: [`/memory/${name}.1`], recordSequence: 1, topics: [] }),
+      describe: () => ({ name, recordSequence: 1, ...this.describe(name, own.agent) }),
     })
     const [backlog, bytesSent, messagesSent] = [undefined, 0, 0]
     const counts = { isUp: true, backlog, bytesSent, messagesSent }
@@ -122,6 +130,7 @@ export class MemberCluster {
     from.messagesSent += 1
     from.bytesSent += message.length
     if (to === undefined || !from.isUp || this.withholds(from, to, message)) return
+    this.onSend(from.keys.agent, to.keys.agent, message.length)
     const { network } = this.#simulation
     const { delayMs, jitterMs, loss, duplication } = network.link(from.name, to.name)
     const copies = network.random.chance(duplication) ? 2 : 1

@@ -25,7 +25,7 @@ export const sessionCosts: SessionCosts = {
   fullHandshakeBytes: 8100,
   resumedHandshakeBytes: 2500,
   closeBytes: 290,
-  messageBytes: 148,
+  messageBytes: 146,
   restingBytesPerSecond: 26,
 }
 

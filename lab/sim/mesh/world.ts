@@ -43,7 +43,11 @@ export function lightWorld(simulation: Simulation): World {
   }
 }
 
-export function fullWorld(simulation: Simulation): World {
+/** Newcomers enter through a random member, unless `hasDoors` is false. */
+export function fullWorld(
+  simulation: Simulation,
+  { hasDoors = true }: { readonly hasDoors?: boolean } = {},
+): World & { readonly members: MemberCluster } {
   const gossip = new GossipCluster(simulation)
   const members = new MemberCluster(simulation)
   const random = simulation.random('doors')
@@ -53,7 +57,7 @@ export function fullWorld(simulation: Simulation): World {
     gossip,
     members,
     enter: () => {
-      const doors = members.members.length === 0 ? [] : [random.pick(members.living)]
+      const doors = hasDoors && members.members.length > 0 ? [random.pick(members.living)] : []
       const member = members.add(`h${made}`, doors)
       made += 1
       byAgent.set(member.keys.agent, member)
