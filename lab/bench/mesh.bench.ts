@@ -1,11 +1,14 @@
 // The mesh (docs/concepts/mesh.md, docs/guides/libp2p.md): connections, circuits, gossip and the DHT, beside libp2p.
+// And what a mesh of whole agents costs each member.
 
-import { type Arena, type Bench, type Contest, defineBench } from './harness.ts'
+import { trafficTimes } from '../sim/mesh/traffic.ts'
+import { type Arena, type Bench, type BenchOptions, type Contest, defineBench } from './harness.ts'
 import { checkingArena } from './mesh/checking.ts'
 import { circuitArena } from './mesh/circuits.ts'
 import { connectionArena } from './mesh/connections.ts'
 import { gossipArena } from './mesh/gossip.ts'
 import { lookupArena } from './mesh/lookups.ts'
+import { wholeAgentsArena } from './mesh/whole-agents.ts'
 
 const full = {
   connections: { kilobyte: 20_000, bulk: 200, roundTrips: 3_000, handshakes: 20, idle: 1_000 },
@@ -14,6 +17,16 @@ const full = {
   crowd: { members: 10_000, messages: 1 },
   checking: { messages: 10_000 },
   lookups: { nodes: 100, lookups: 5, quietMs: 1_000 },
+  whole: {
+    ...trafficTimes,
+    sizes: [10, 30, 100, 300],
+    baseSize: 30,
+    formMsMax: 360_000,
+    // A member with the bounded view refreshes its records after 105 s, and the sessions of that end 45 s later.
+    settleMs: { full: trafficTimes.settleMs, bounded: 170_000 },
+    requests: 30,
+    sessions: { peers: 8, messages: 10, restMs: 125_000 },
+  },
 } as const
 const quick = {
   connections: { kilobyte: 1_000, bulk: 4, roundTrips: 50, handshakes: 2, idle: 5 },
@@ -22,13 +35,23 @@ const quick = {
   crowd: { members: 100, messages: 1 },
   checking: { messages: 640 },
   lookups: { nodes: 8, lookups: 2, quietMs: 0 },
+  whole: {
+    sizes: [4, 8],
+    baseSize: 4,
+    startMs: 100,
+    formMsMax: 120_000,
+    settleMs: { full: 3_000, bounded: 1_000 },
+    idleMs: 4_000,
+    requests: 3,
+    sessions: { peers: 2, messages: 1, restMs: 1 },
+  },
 } as const
 
 export const bench: Bench = defineBench({
   name: 'mesh',
   summary: 'Connections, circuits, gossip to 10,000 members and a DHT of 100 nodes, beside libp2p.',
-  open: async ({ isQuick = false, only = '' }) => ({
-    contests: contestsOf(isQuick ? quick : full, only),
+  open: async ({ isQuick = false, only = '', note }) => ({
+    contests: contestsOf(isQuick ? quick : full, only, note),
     [Symbol.asyncDispose]: async () => {},
   }),
 })
@@ -37,6 +60,7 @@ export const bench: Bench = defineBench({
 async function* contestsOf(
   amounts: typeof full | typeof quick,
   only: string,
+  note: BenchOptions['note'],
 ): AsyncGenerator<Contest> {
   // With how the titles of a part begin, where they begin alike.
   const parts: readonly (readonly [title: string, open: () => Promise<Arena>])[] = [
@@ -46,6 +70,7 @@ async function* contestsOf(
     ['gossip delay', async () => gossipArena(amounts.gossip)],
     ['gossip delay', async () => gossipArena(amounts.crowd)],
     ['lookup', async () => lookupArena(amounts.lookups)],
+    ['whole agents', async () => wholeAgentsArena(amounts.whole, note)],
   ]
   const isAskedFor = ([title]: readonly [title: string, open: unknown]) =>
     title !== '' && only !== '' && (title.startsWith(only) || only.startsWith(title))
