@@ -25,7 +25,7 @@ const full = {
     // A member with the bounded view refreshes its records after 105 s, and the sessions of that end 45 s later.
     settleMs: { full: trafficTimes.settleMs, bounded: 170_000 },
     requests: 30,
-    sessions: { peers: 8, messages: 10, restMs: 125_000 },
+    sessions: { peers: 8, messages: 10, restMs: 120_000 },
   },
 } as const
 const quick = {
@@ -43,7 +43,7 @@ const quick = {
     settleMs: { full: 3_000, bounded: 1_000 },
     idleMs: 4_000,
     requests: 3,
-    sessions: { peers: 2, messages: 1, restMs: 1 },
+    sessions: { peers: 2, messages: 1, restMs: 0 },
   },
 } as const
 

@@ -53,7 +53,7 @@ const sessionRows: Readonly<Record<keyof SessionCosts, readonly [name: string, u
   restingBytesPerSecond: ['at rest', 'B/s'],
 }
 /** The most by which the bounded view may grow, and by which the simulator may be off. */
-const factorMax = { growth: 2, simulator: 2, sessionCosts: 1.1 } as const
+const factorMax = { growth: 2, simulator: 2, sessionCosts: 1.1, resting: 1.5 } as const
 const loopback = { delayMs: 1, jitterMs: 1, loss: 0 } as const
 /** One round takes minutes, and has processes of its own. */
 const once = { roundsMax: 1, isCold: true } as const
@@ -73,13 +73,15 @@ function sessionContest(plan: SessionPlan): Contest {
   const keys = Object.keys(sessionRows) as (keyof SessionCosts)[]
   const sample = async () => {
     const costs = await runInOwnNetwork<SessionCosts>('session-process.ts', plan)
-    // A rest that is shorter than a heartbeat measures nothing.
-    const factors = keys.map((key) => (costs[key] > 0 ? factor(costs[key], sessionCosts[key]) : 1))
-    return [...keys.map((key) => costs[key] || Number.NaN), Math.max(...factors)]
+    const factorOf = (key: keyof SessionCosts) => factor(costs[key], sessionCosts[key])
+    const exact = keys.filter((key) => key !== 'restingBytesPerSecond').map(factorOf)
+    const resting = plan.restMs > 0 ? factorOf('restingBytesPerSecond') : Number.NaN
+    return [...keys.map((key) => costs[key] ?? Number.NaN), Math.max(...exact), resting]
   }
   const metrics = [
     ...Object.values(sessionRows).map(([name, unit]) => ({ metric: `${title}: ${name}`, unit })),
     factorMetric(`${title}: largest factor to the simulator`, factorMax.sessionCosts),
+    factorMetric(`${title}: factor to the simulator at rest`, factorMax.resting),
   ]
   return { title, metrics, contenders: [{ name: 'agents', sample }], ...once }
 }

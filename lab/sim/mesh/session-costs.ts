@@ -1,9 +1,9 @@
 // What sessions add to the payloads that simulations count. Each figure is for both directions of one
 // session together, with the headers of IPv4 and TCP, in packets of at most 1,500 bytes.
 //
-// `npm run -s bench -- mesh --only "whole agents, sessions"` measures them, and has the goal that they
-// stay within a tenth of these. One agent calls eight others over TCP, all with mesh passes and the
-// default settings. The bytes are those of the interface in a network namespace of their own.
+// `npm run -s bench -- mesh --only "whole agents, sessions"` measures them, and compares them with
+// these. One agent calls eight others over TCP, all with mesh passes and the default settings.
+// The bytes are those of the interface in a network namespace of their own.
 
 export interface SessionCosts {
   /** The first session of two agents: TCP's handshake, ours, and what agents exchange on connecting. */
@@ -17,7 +17,10 @@ export interface SessionCosts {
    * carries that acknowledgement, which saves 52 of these bytes.
    */
   readonly messageBytes: number
-  /** The heartbeats of a session without messages. */
+  /**
+   * The heartbeats of a session without messages. One end pings every 30 s, or both if their timers
+   * fire together, so runs give between 15 and 26.
+   */
   readonly restingBytesPerSecond: number
 }
 
@@ -26,7 +29,7 @@ export const sessionCosts: SessionCosts = {
   resumedHandshakeBytes: 2500,
   closeBytes: 290,
   messageBytes: 146,
-  restingBytesPerSecond: 26,
+  restingBytesPerSecond: 20,
 }
 
 /** A packet has room for so many bytes, and each further one has these headers. */

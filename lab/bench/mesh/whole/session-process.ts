@@ -15,6 +15,7 @@ import { wireBytes } from './own-network.ts'
 export interface SessionPlan {
   readonly peers: number
   readonly messages: number
+  /** A multiple of the time between heartbeats, or 0 to leave that figure out. */
   readonly restMs: number
 }
 
