@@ -54,6 +54,10 @@ export async function measureTraffic(run: TrafficRun): Promise<Traffic> {
   }
   while (!members.isAgreed()) {
     if (simulation.nowMs > hosts * startMs + patienceMs) throw new Error('the mesh does not form')
+    // A link with loss may have dropped a greeting, which a session would not.
+    const [hub, ...others] = members.living
+    for (const { membership } of others)
+      if (hub && membership.living === 0) membership.greet(hub.keys.agent)
     await simulation.advance(startMs)
   }
   await simulation.advance(settleMs)
