@@ -18,12 +18,14 @@ const full = {
   checking: { messages: 10_000 },
   lookups: { nodes: 100, lookups: 5, quietMs: 1_000 },
   whole: {
-    ...trafficTimes,
+    startMs: trafficTimes.startMs,
     sizes: [10, 30, 100, 300],
     baseSize: 30,
     formMsMax: 360_000,
-    // A member with the bounded view refreshes its records after 105 s, and the sessions of that end 45 s later.
-    settleMs: { full: trafficTimes.settleMs, bounded: 170_000 },
+    // A member with the bounded view has its last early refresh after 425 s, whose sessions end 45 s
+    // later. The next one follows within 15 minutes, and is part of its idle traffic.
+    settleMs: { full: trafficTimes.settleMs, bounded: 480_000 },
+    idleMs: { full: trafficTimes.idleMs, bounded: 900_000 },
     requests: 30,
     sessions: { peers: 8, messages: 10, restMs: 120_000 },
   },
@@ -41,7 +43,7 @@ const quick = {
     startMs: 100,
     formMsMax: 120_000,
     settleMs: { full: 3_000, bounded: 1_000 },
-    idleMs: 4_000,
+    idleMs: { full: 4_000, bounded: 1_000 },
     requests: 3,
     sessions: { peers: 2, messages: 1, restMs: 0 },
   },

@@ -10,12 +10,13 @@ import { runInOwnNetwork } from './whole/own-network.ts'
 import type { SessionPlan } from './whole/session-process.ts'
 import type { MeshView } from './whole/swarm.ts'
 
-export interface WholeAmounts extends Omit<MeshPlan, 'view' | 'members' | 'settleMs'> {
+export interface WholeAmounts extends Omit<MeshPlan, 'view' | 'members' | 'settleMs' | 'idleMs'> {
   /** In rising order. */
   readonly sizes: readonly number[]
   /** The size with which the largest is compared. */
   readonly baseSize: number
   readonly settleMs: Readonly<Record<MeshView, number>>
+  readonly idleMs: Readonly<Record<MeshView, number>>
   readonly sessions: SessionPlan
 }
 
@@ -124,7 +125,7 @@ async function formAndSimulate(amounts: WholeAmounts, note: BenchOptions['note']
   const simulated = new Map<number, Traffic>()
   const factors: number[] = []
   for (const [hosts, { startMs, joinBytes, idleBytesPerSecond }] of formed) {
-    const times = { startMs, settleMs: amounts.settleMs.full, idleMs: amounts.idleMs }
+    const times = { startMs, settleMs: amounts.settleMs.full, idleMs: amounts.idleMs.full }
     const traffic = await measureTraffic({ hosts, seed: 1, link: loopback, ...times })
     simulated.set(hosts, traffic)
     factors.push(factor(joinBytes, traffic.joinBytes))
@@ -158,7 +159,7 @@ function boundedContest(amounts: WholeAmounts, note: BenchOptions['note']): Cont
   return { title, metrics, contenders: [{ name: 'agents', sample }], ...once }
 }
 
-/** The smaller meshes mostly wait, so they run together. The largest gets the machine to itself. */
+/** Meshes mostly wait, so they run together. Only the largest with the full view needs the machine. */
 async function formMeshes(
   view: MeshView,
   { sizes, startMs, formMsMax, settleMs, idleMs, requests }: WholeAmounts,
@@ -166,7 +167,7 @@ async function formMeshes(
 ): Promise<BySize<FormedMesh>> {
   const formed = new Map<number, FormedMesh>()
   const form = async (members: number) => {
-    const times = { startMs, formMsMax, settleMs: settleMs[view], idleMs }
+    const times = { startMs, formMsMax, settleMs: settleMs[view], idleMs: idleMs[view] }
     const plan: MeshPlan = { view, members, requests, ...times }
     const outcome = await runInOwnNetwork<MeshOutcome>('mesh-process.ts', plan)
     const mesh = `the ${view} view of ${members} members`
@@ -174,10 +175,10 @@ async function formMeshes(
     else note?.(`${mesh} has not formed in ${formMsMax / 1000} s; ${outcome.started} had started`)
   }
   // All have to end, and remove their namespaces, before a failure is thrown.
-  const smaller = sizes.slice(0, -1).map(form)
-  await Promise.allSettled(smaller)
-  await Promise.all(smaller)
-  await form(Math.max(...sizes))
+  const together = (view === 'full' ? sizes.slice(0, -1) : sizes).map(form)
+  await Promise.allSettled(together)
+  await Promise.all(together)
+  if (view === 'full') await form(Math.max(...sizes))
   return formed
 }
 

@@ -70,11 +70,10 @@ async function measure(loneBytes: number): Promise<MeshOutcome> {
   const { sessions, falseAlarms } = swarm
   if (!swarm.areListsReady()) return { isFormed: false, started: members }
   const heap = ((await heapBytes()) - emptyBytes) / members
-  await swarm.prove(plan.requests)
   const idleBytesPerMs = (last.bytes - settled.bytes) / (last.atMs - settled.atMs) / members
   const runMs = startsMs.reduce((sum, atMs) => sum + settled.atMs - atMs, 0) / members
   const sentBytes = (settled.bytes - first.bytes) / members
-  return {
+  const figures: FormedMesh = {
     isFormed: true,
     startMs: ((startsMs.at(-1) ?? 0) - first.atMs) / (members - 1),
     sentBytes,
@@ -86,6 +85,10 @@ async function measure(loneBytes: number): Promise<MeshOutcome> {
     falseAlarms,
     stallMs: stalls.max / 1e6,
   }
+  // A run takes long, so its figures help even if this fails.
+  console.error(JSON.stringify({ members, ...figures }))
+  await swarm.prove(plan.requests)
+  return figures
 }
 
 /** Returns when each member has started, or undefined if the lists are not ready in time. */

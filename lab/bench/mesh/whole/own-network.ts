@@ -8,7 +8,7 @@ import { Machine } from '@myelin/fixtures/networks/namespaces'
 
 const nodeOptions = ['--conditions=@myelin/source', '--expose-gc', '--no-flush-bytecode']
 /** A process that hangs is ended after this time. */
-const runMsMax = 20 * 60_000
+const runMsMax = 40 * 60_000
 
 let networksMade = 0
 

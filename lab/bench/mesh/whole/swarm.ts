@@ -41,7 +41,7 @@ export class Swarm implements AsyncDisposable {
         isOn: true,
         admission: 'accept',
         key: this.#key,
-        ...(!isFull && { view: this.#view }),
+        view: this.#view,
       },
       discovery: {
         use: isFull ? ['bootstrap', 'gossip'] : ['bootstrap'],
