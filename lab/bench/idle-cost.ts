@@ -7,12 +7,15 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Networks, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import type { Contest } from './harness.ts'
 import { FarProcess } from './peers/far-process.ts'
 import { openKind } from './peers/kinds.ts'
 
 /** Until the beginning is over: compiled code, first pings, sessions that go to rest. */
 const settleMs = 10_000
+/** V8 shrinks the heap of a new process twice in its first minute, which wakes its threads 80 times. */
+const daemonSettleMs = 60_000
 /** As long as the interval of the heartbeat. */
 const idleMs = 30_000
 const idleSessions = 100
@@ -23,24 +26,26 @@ const ticksPerSecond = 100
 export function idleCost(main: string, isQuick: boolean): Contest[] {
   if (process.platform !== 'linux') return []
   const [waitMs, measureMs, sessions] = isQuick ? [10, 100, 2] : [settleMs, idleMs, idleSessions]
+  const waking = (title: string, isMember: boolean): Contest => ({
+    title,
+    metrics: [{ metric: `wake-ups of an ${title}`, unit: '/s', goals: [{ atMost: 2 }] }],
+    contenders: [
+      {
+        name: 'myelin',
+        sample: () =>
+          withDaemon(main, isMember, async (pid) => {
+            await sleep(isQuick ? waitMs : daemonSettleMs)
+            const before = wakeUps(pid)
+            await sleep(measureMs)
+            return [((wakeUps(pid) - before) / measureMs) * 1000]
+          }),
+      },
+    ],
+    roundsMax: 1,
+  })
   return [
-    {
-      title: 'idle daemon',
-      metrics: [{ metric: 'wake-ups of an idle daemon', unit: '/s', goals: [{ atMost: 2 }] }],
-      contenders: [
-        {
-          name: 'myelin',
-          sample: () =>
-            withDaemon(main, async (pid) => {
-              await sleep(waitMs)
-              const before = wakeUps(pid)
-              await sleep(measureMs)
-              return [((wakeUps(pid) - before) / measureMs) * 1000]
-            }),
-        },
-      ],
-      roundsMax: 1,
-    },
+    waking('idle daemon', false),
+    ...(skipWithoutNamespaces ? [] : [waking('idle daemon with --mesh, alone', true)]),
     {
       title: 'idle sessions',
       metrics: [
@@ -69,18 +74,27 @@ export function idleCost(main: string, isQuick: boolean): Contest[] {
   ]
 }
 
-/** `myelin up` on the loopback interface, in a home of its own that goes with it. */
-async function withDaemon<T>(main: string, use: (pid: number) => Promise<T>): Promise<T> {
+/**
+ * `myelin up` on the loopback interface, in a home of its own that goes with it. A member of a mesh
+ * also gets a network of its own, because it announces itself by multicast DNS.
+ */
+async function withDaemon<T>(
+  main: string,
+  isMember: boolean,
+  use: (pid: number) => Promise<T>,
+): Promise<T> {
+  await using networks = isMember ? new Networks('lan') : undefined
+  const machine = networks?.machine('idle', { lan: '10.0.1.2' })
   const folder = mkdtempSync(join(tmpdir(), 'myelin-idle-'))
   const home = ['--home', join(folder, 'home')]
   try {
     const init = ['init', 'idle', ...home, '--config', join(folder, 'myelin.toml')]
     execFileSync(process.execPath, [main, ...init], { stdio: 'ignore' })
     const up = ['up', ...home, '--listen', '/ip4/127.0.0.1/tcp/0', '--json']
-    const child = spawn(process.execPath, [main, ...up], {
-      cwd: folder,
-      stdio: ['ignore', 'pipe', 'inherit'],
-    })
+    const child =
+      machine?.start(process.execPath, [main, ...up, '--mesh'], { cwd: folder }) ??
+      spawn(process.execPath, [main, ...up], { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] })
+    child.stderr.pipe(process.stderr)
     const ended = once(child, 'exit')
     try {
       await once(child.stdout, 'data')
