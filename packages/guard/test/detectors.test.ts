@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { attacks, daySeconds, habits, replay } from '@myelin/fixtures/guard/traces'
 import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
-import { CumulativeSum } from '../src/detectors/cumulative-sum.ts'
+import { addToSum } from '../src/detectors/cumulative-sum.ts'
 import { DistinctCount } from '../src/detectors/distinct-count.ts'
 import { LeakyBucket } from '../src/detectors/leaky-bucket.ts'
 import { MovingAverage } from '../src/detectors/moving-average.ts'
@@ -69,7 +69,8 @@ test('nobody teaches the average a flood in one stroke', () => {
 
 test('a shift of one deviation is found by the sum of many samples', () => {
   // ARL tables of CUSUM: k = 0.5, h = 5 finds a shift of 1 σ in about 10 samples (Montgomery, table 9.3).
-  const sum = new CumulativeSum({ slack: 0.5, threshold: 5 })
+  const numbers = [0]
+  const sum = { add: (score: number) => addToSum({ slack: 0.5, threshold: 5 }, numbers, 0, score) }
   let samples = 1
   while (!sum.add(1)) samples += 1
   assert.equal(samples, 11)

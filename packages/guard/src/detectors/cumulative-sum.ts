@@ -3,21 +3,23 @@
 // samples there is a false alarm every (e^(2kb) − 2kb − 1) / 2k² samples on average, b = h + 1.166
 // (Siegmund 1985): 2·10⁷ for k = 0.5 and h = 15. Pure.
 
-export class CumulativeSum {
-  readonly #slack: number
-  readonly #threshold: number
-  #sum = 0
+export interface CumulativeSumOptions {
+  readonly slack: number
+  readonly threshold: number
+}
 
-  constructor({ slack, threshold }: { readonly slack: number; readonly threshold: number }) {
-    this.#slack = slack
-    this.#threshold = threshold
-  }
-
-  /** `score` is in deviations. Returns true for an alarm, and then starts again. */
-  add(score: number): boolean {
-    this.#sum = Math.max(0, this.#sum + score - this.#slack)
-    if (this.#sum <= this.#threshold) return false
-    this.#sum = 0
-    return true
-  }
+/**
+ * Adds a score in deviations to the sum at `at`, which begins at 0. Returns true for an alarm, and
+ * then starts again.
+ */
+export function addToSum(
+  { slack, threshold }: CumulativeSumOptions,
+  numbers: number[],
+  at: number,
+  score: number,
+): boolean {
+  const sum = Math.max(0, (numbers[at] as number) + score - slack)
+  const isAlarm = sum > threshold
+  numbers[at] = isAlarm ? 0 : sum
+  return isAlarm
 }

@@ -13,18 +13,19 @@ export interface MovingAverageOptions {
   readonly learntMax: number
 }
 
+/** An average is so many numbers, which begin at 0: mean, variance and the number of samples. */
+export const averageNumbers = 3
+
 export class MovingAverage {
   readonly #options: MovingAverageOptions
-  #mean = 0
-  #variance = 0
-  #samples = 0
+  readonly #numbers: number[] = new Array(averageNumbers).fill(0)
 
   constructor(options: MovingAverageOptions) {
     this.#options = options
   }
 
   get mean(): number {
-    return this.#mean
+    return this.#numbers[0] as number
   }
 
   /**
@@ -32,22 +33,28 @@ export class MovingAverage {
    * Then learns the sample.
    */
   add(sample: number): number | undefined {
-    const { warmUp, deviationMin, learntMax } = this.#options
-    const deviation = Math.max(deviationMin, Math.sqrt(this.#variance))
-    const score = (sample - this.#mean) / deviation
-    const isWarm = this.#samples >= warmUp
-    const far = learntMax * deviation
-    const learnt = isWarm ? this.#mean + Math.min(far, Math.max(-far, sample - this.#mean)) : sample
-    this.#learn(learnt)
-    return isWarm ? score : undefined
+    return addToAverage(this.#options, this.#numbers, 0, sample)
   }
+}
 
-  #learn(sample: number): void {
-    this.#samples += 1
-    // The first samples have equal weight. Otherwise the very first would dominate for long.
-    const alpha = Math.max(this.#options.alpha, 1 / this.#samples)
-    const difference = sample - this.#mean
-    this.#mean += alpha * difference
-    this.#variance = (1 - alpha) * (this.#variance + alpha * difference * difference)
-  }
+/** Does the same for an average that begins at `at` in an array, which takes less memory. */
+export function addToAverage(
+  options: MovingAverageOptions,
+  numbers: number[],
+  at: number,
+  sample: number,
+): number | undefined {
+  const mean = numbers[at] as number
+  const variance = numbers[at + 1] as number
+  const samples = numbers[at + 2] as number
+  const deviation = Math.max(options.deviationMin, Math.sqrt(variance))
+  const isWarm = samples >= options.warmUp
+  const far = options.learntMax * deviation
+  const difference = isWarm ? Math.min(far, Math.max(-far, sample - mean)) : sample - mean
+  // The first samples have equal weight. Otherwise the very first would dominate for long.
+  const alpha = Math.max(options.alpha, 1 / (samples + 1))
+  numbers[at] = mean + alpha * difference
+  numbers[at + 1] = (1 - alpha) * (variance + alpha * difference * difference)
+  numbers[at + 2] = samples + 1
+  return isWarm ? (sample - mean) / deviation : undefined
 }

@@ -2,8 +2,8 @@
 // logarithms, because traffic grows by factors. A burst has to last some seconds. A slow rise is
 // added up over minutes and compared with the long-term level.
 
-import { CumulativeSum } from './cumulative-sum.ts'
-import { MovingAverage } from './moving-average.ts'
+import { addToSum } from './cumulative-sum.ts'
+import { addToAverage, averageNumbers } from './moving-average.ts'
 
 /** What a peer has sent since the last sample. */
 export interface TrafficSample {
@@ -23,51 +23,49 @@ const bytesMin = 65_536
 /** How the usual level is learned. All peers share these objects. */
 const ofSeconds = { alpha: 0.0005, warmUp: 120, deviationMin: 0.5, learntMax: 3 } as const
 const ofSteps = { alpha: 0.02, warmUp: 20, deviationMin: 0.25, learntMax: 3 } as const
+const ofRise = { slack: 1, threshold: 20 } as const
+
+/** Where the numbers of one measure are, from its beginning. */
+const [secondsHighAt, secondsAt, sumAt, riseAt, usualAt] = [0, 1, 2, 3, 4] as const
+const stepsAt = usualAt + averageNumbers
+const measureNumbers = stepsAt + averageNumbers
 
 export type TrafficAnomaly = 'burst' | 'rise'
 
 export class TrafficWatch {
-  readonly #measures = [new Measure(messagesMin), new Measure(bytesMin)] as const
+  /** The measure of messages, then that of bytes. As objects they would take 800 bytes for each peer. */
+  readonly #numbers: number[] = new Array(2 * measureNumbers).fill(0)
 
   add({ messages, bytes }: TrafficSample): TrafficAnomaly | undefined {
-    const [ofMessages, ofBytes] = this.#measures
-    const one = ofMessages.add(messages)
-    return ofBytes.add(bytes) ?? one
-  }
-}
-
-class Measure {
-  readonly #min: number
-  readonly #usual = new MovingAverage(ofSeconds)
-  readonly #steps = new MovingAverage(ofSteps)
-  readonly #rise = new CumulativeSum({ slack: 1, threshold: 20 })
-  #secondsHigh = 0
-  #seconds = 0
-  #sum = 0
-
-  constructor(min: number) {
-    this.#min = min
+    const one = this.#measure(0, messages, messagesMin)
+    return this.#measure(measureNumbers, bytes, bytesMin) ?? one
   }
 
-  add(amount: number): TrafficAnomaly | undefined {
-    const score = this.#usual.add(Math.log1p(amount)) ?? 0
-    this.#secondsHigh = score > burstScoreMin && amount >= this.#min ? this.#secondsHigh + 1 : 0
-    const isRising = this.#addToStep(amount)
+  #measure(at: number, amount: number, min: number): TrafficAnomaly | undefined {
+    const numbers = this.#numbers
+    const score = addToAverage(ofSeconds, numbers, at + usualAt, Math.log1p(amount)) ?? 0
+    const isHigh = score > burstScoreMin && amount >= min
+    const secondsHigh = isHigh ? (numbers[at + secondsHighAt] as number) + 1 : 0
+    numbers[at + secondsHighAt] = secondsHigh
+    const isRising = this.#addToStep(at, amount, min)
     // Each burst is reported once. It ends with a normal second.
-    if (this.#secondsHigh === burstSecondsMin) return 'burst'
+    if (secondsHigh === burstSecondsMin) return 'burst'
     return isRising ? 'rise' : undefined
   }
 
-  #addToStep(amount: number): boolean {
-    this.#sum += amount
-    this.#seconds += 1
-    if (this.#seconds < stepSeconds) return false
-    const mean = this.#sum / stepSeconds
-    this.#seconds = 0
-    this.#sum = 0
-    const score = this.#steps.add(Math.log1p(mean))
+  #addToStep(at: number, amount: number, min: number): boolean {
+    const numbers = this.#numbers
+    const sum = (numbers[at + sumAt] as number) + amount
+    const seconds = (numbers[at + secondsAt] as number) + 1
+    const isOver = seconds >= stepSeconds
+    numbers[at + sumAt] = isOver ? 0 : sum
+    numbers[at + secondsAt] = isOver ? 0 : seconds
+    if (!isOver) return false
+    const mean = sum / stepSeconds
+    const score = addToAverage(ofSteps, numbers, at + stepsAt, Math.log1p(mean))
     // A single large step is a burst. A rise has to last.
-    const isRising = score !== undefined && this.#rise.add(Math.min(stepScoreMax, score))
-    return isRising && mean >= this.#min / 10
+    const isRising =
+      score !== undefined && addToSum(ofRise, numbers, at + riseAt, Math.min(stepScoreMax, score))
+    return isRising && mean >= min / 10
   }
 }
