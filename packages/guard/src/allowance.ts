@@ -2,8 +2,8 @@
 // second, and a counter limits the bytes of a day until midnight UTC. If the rates change, the
 // usage is kept.
 
-import type { Clock } from '@myelin/base'
-import { TokenBucket } from './token-bucket.ts'
+import { type Clock, RecentMap } from '@myelin/base'
+import { type Rate, TokenBucket } from './token-bucket.ts'
 
 /** Rate limits. What is left out is not limited. */
 export interface Rates {
@@ -21,6 +21,8 @@ export interface Rates {
 export type Excess = 'rate-limited' | 'quota-exhausted'
 
 const dayMs = 86_400_000
+/** Rules name few different rates, so the buckets of all peers share them. */
+const sharedRates = new RecentMap<string, Rate>(64)
 
 /** Counts usage against rate limits. */
 export class Allowance {
@@ -79,7 +81,7 @@ export class Allowance {
     const nowMs = this.#clock.monotonicMs()
     const change = (bucket: TokenBucket | undefined, perSecond?: number, burst = 0) => {
       if (perSecond === undefined) return undefined
-      const rate = { perSecond, burst }
+      const rate = sharedRates.take(`${perSecond} ${burst}`, () => ({ perSecond, burst }))
       bucket?.adopt(rate, nowMs)
       return bucket ?? new TokenBucket(rate, nowMs)
     }

@@ -30,14 +30,19 @@ export interface Meters {
   ofType(type: string): Allowance | undefined
 }
 
-export interface GateParts {
+/** The peer behind a gate. */
+export interface GatePeer {
   readonly agent: AgentId
   readonly grant: Grant
+}
+
+/** What all gates of a guard share. */
+export interface GateParts<Peer extends GatePeer = GatePeer> {
   readonly book: Rulebook
   readonly clock: Clock
   readonly log: SecurityLog
   /** Returns the present limits. Called again when the rules have changed. */
-  meters(): Meters
+  meters(peer: Peer): Meters
   /** Called when the peer sends an allowed type for the first time under these rules. */
   used?(type: string, agent: AgentId): void
 }
@@ -51,12 +56,14 @@ interface Ruling {
 /** Decides about the messages of one session. `Guard.gate` makes it. */
 export class Gate {
   readonly #parts: GateParts
-  // An empty map takes 180 bytes, so each is made with its first entry.
+  readonly #peer: GatePeer
+  // An empty map takes 180 bytes, so each is made with its first entry. The last ruling needs none.
   #rulings: Partial<Record<Direction, Map<string, Ruling>>> | undefined
   /** Decisions about resources, by type and resource. */
   #abouts: Partial<Record<Direction, Map<string, Map<string, TypeVerdict>>>> | undefined
   /** Messages often have the same type as the one before. */
-  readonly #last: Record<Direction, Ruling | undefined> = { sends: undefined, receives: undefined }
+  #lastSent: Ruling | undefined
+  #lastReceived: Ruling | undefined
   /** Decisions about messages that are not addressed to the peer, by type and resource. */
   #tellings: Map<string, Map<string | undefined, boolean>> | undefined
   #aboutsCount = 0
@@ -66,8 +73,9 @@ export class Gate {
   #audienceRights: readonly Right[] = []
   #meters!: Meters
 
-  constructor(parts: GateParts) {
+  constructor(parts: GateParts, peer: GatePeer) {
     this.#parts = parts
+    this.#peer = peer
     this.#refresh()
   }
 
@@ -222,57 +230,62 @@ export class Gate {
   }
 
   #isExpired(): boolean {
-    const { grant, clock } = this.#parts
-    return grant.expiresMs !== undefined && clock.wallMs() >= grant.expiresMs
+    const { expiresMs } = this.#peer.grant
+    return expiresMs !== undefined && this.#parts.clock.wallMs() >= expiresMs
   }
 
   #take(what: string, bytes: number, ofType: Allowance | undefined): boolean {
-    const { agent, clock, log } = this.#parts
+    const { clock, log } = this.#parts
     const nowMs = clock.monotonicMs()
     const { own, further } = this.#meters
     let excess = own.take(bytes, nowMs) ?? ofType?.take(bytes, nowMs)
     for (let i = 0; i < further.length && excess === undefined; i += 1)
       excess = (further[i] as Allowance).take(bytes, nowMs)
     if (excess === undefined) return true
-    log.record({ kind: excess, severity: 'warning', agent, detail: what })
+    log.record({ kind: excess, severity: 'warning', agent: this.#peer.agent, detail: what })
     return false
   }
 
   #ruling(direction: Direction, type: string): Ruling {
     this.#refresh()
-    const last = this.#last[direction]
+    const last = direction === 'sends' ? this.#lastSent : this.#lastReceived
     if (last?.type === type) return last
     const ruling = this.#rulings?.[direction]?.get(type) ?? this.#rule(direction, type)
-    this.#last[direction] = ruling
+    if (last !== undefined) this.#keep(direction, last)
+    if (direction === 'sends') this.#lastSent = ruling
+    else this.#lastReceived = ruling
     return ruling
   }
 
   #rule(direction: Direction, type: string): Ruling {
     const whole = wholeTypeOf(type)
     const verdict = this.#parts.book.judge(this.#rights, direction, whole)
-    if (direction === 'sends' && verdict === 'allowed') this.#parts.used?.(whole, this.#parts.agent)
-    const ruling = { type, verdict, allowance: this.#meters.ofType(whole) }
+    if (direction === 'sends' && verdict === 'allowed') this.#parts.used?.(whole, this.#peer.agent)
+    return { type, verdict, allowance: this.#meters.ofType(whole) }
+  }
+
+  #keep(direction: Direction, ruling: Ruling): void {
     this.#rulings ??= {}
     this.#rulings[direction] ??= new Map()
     const cache = this.#rulings[direction]
+    if (cache.has(ruling.type)) return
     // The peer chooses the names of custom types, so the number of remembered ones is limited.
     if (cache.size >= verdictsCachedMax) cache.clear()
-    cache.set(type, ruling)
-    return ruling
+    cache.set(ruling.type, ruling)
   }
 
   #refresh(): void {
-    const { book, agent, grant, meters } = this.#parts
+    const { book } = this.#parts
     const { revision } = book
     if (revision === this.#revision) return
     this.#revision = revision
-    this.#rights = book.rightsOf(agent, grant)
+    this.#rights = book.rightsOf(this.#peer.agent, this.#peer.grant)
     const wide = this.#rights.filter((right) => right.isAddressedOnly !== true)
     this.#audienceRights = wide.length === this.#rights.length ? this.#rights : wide
-    this.#meters = meters()
+    this.#meters = this.#parts.meters(this.#peer)
     this.#rulings = undefined
-    this.#last.sends = undefined
-    this.#last.receives = undefined
+    this.#lastSent = undefined
+    this.#lastReceived = undefined
     this.#forgetAbouts()
   }
 
@@ -282,13 +295,13 @@ export class Gate {
     type: string,
     resource?: string,
   ): Verdict {
-    const { agent, log, book } = this.#parts
+    const { log, book } = this.#parts
     const kind = refusals[verdict][direction]
     const about = resource === undefined ? type : `${type} about ${resource}`
     const needs = () =>
       `needs ${capabilityText(book.required(type))}, has ${capabilityText(this.capabilities)}`
     const detail = verdict === 'incapable' ? `${about} ${needs()}` : about
-    log.record({ kind, severity: 'warning', agent, detail })
+    log.record({ kind, severity: 'warning', agent: this.#peer.agent, detail })
     return verdict
   }
 }

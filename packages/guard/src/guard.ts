@@ -5,7 +5,7 @@ import { type Clock, describeError, RecentMap, type Result } from '@myelin/base'
 import type { AgentId, CapabilityMask } from '@myelin/identity'
 import { Allowance, type Rates } from './allowance.ts'
 import { type Explanation, explainPolicy } from './explanation.ts'
-import { Gate, type Meters } from './gate.ts'
+import { Gate, type GateParts, type GatePeer, type Meters } from './gate.ts'
 import { accessShownPerSecond, networksMeteredMax, peersMax } from './limits.ts'
 import { networkOf } from './policy/network-list.ts'
 import type { AccessRequest, PolicyEngine } from './policy/policy-engine.ts'
@@ -20,6 +20,7 @@ import type { LoanFault } from './tokens/loans.ts'
 
 const tokenRate = { perSecond: accessShownPerSecond, burst: accessShownPerSecond } as const
 const noAllowance = () => undefined
+const noAllowances: readonly Allowance[] = []
 
 /** Some of the rules. The others keep their defaults. */
 export type RuleChanges = { readonly [Name in keyof Rules]?: Rules[Name] | undefined }
@@ -76,8 +77,7 @@ export class Guard {
   readonly #standings = new RecentMap<AgentId, Standing>(peersMax)
   readonly #networks = new RecentMap<string, Allowance>(networksMeteredMax)
   readonly #watchers = new Set<GuardWatcher>()
-  /** All gates share it. */
-  readonly #used: (type: string, agent: AgentId) => void
+  readonly #gateParts: GateParts<MeteredPeer>
   readonly #engine: PolicyEngine | undefined
   readonly #self: AgentId | undefined
 
@@ -94,7 +94,6 @@ export class Guard {
       ...others
     } = options
     const { grantOf = () => undefined, isShut = () => false, ...rules } = others
-    this.#used = (type, agent) => used?.(agent, type)
     this.#engine = engine
     this.#self = self
     this.#clock = clock
@@ -109,6 +108,13 @@ export class Guard {
       isAddressedOnly,
       admissionChanged: () => this.#tell(),
     })
+    this.#gateParts = {
+      book: this.#book,
+      clock,
+      log,
+      meters: (peer) => this.#meters(peer),
+      used: (type, agent) => used?.(agent, type),
+    }
   }
 
   /** The present rules. */
@@ -144,17 +150,8 @@ export class Guard {
    */
   gate(agent: AgentId, grant: Grant, remoteAddress = ''): Gate {
     const standing = this.#standingOf(agent, grant)
-    const network = networkOf(remoteAddress)
-    const meters = () => this.#meters({ agent, grant, standing, network })
-    return new Gate({
-      agent,
-      grant,
-      book: this.#book,
-      clock: this.#clock,
-      log: this.#log,
-      meters,
-      used: this.#used,
-    })
+    const peer: MeteredPeer = { agent, grant, standing, network: networkOf(remoteAddress) }
+    return new Gate(this.#gateParts, peer)
   }
 
   /**
@@ -279,7 +276,7 @@ export class Guard {
     }))
   }
 
-  #meters({ agent, grant, standing, network }: MeterParts): Meters {
+  #meters({ agent, grant, standing, network }: MeteredPeer): Meters {
     const { networkRates, typeRates } = this.rules
     standing.own.adopt(ratesOf(this.rules, grant.roles))
     const further: Allowance[] = []
@@ -295,7 +292,11 @@ export class Guard {
       return rates === undefined ? undefined : this.#typeAllowance(standing, type, rates)
     }
     const hasTypeRates = Object.keys(typeRates).length > 0
-    return { own: standing.own, further, ofType: hasTypeRates ? ofType : noAllowance }
+    return {
+      own: standing.own,
+      further: further.length === 0 ? noAllowances : further,
+      ofType: hasTypeRates ? ofType : noAllowance,
+    }
   }
 
   #limited(agent: AgentId, standing: Standing): Allowance | undefined {
@@ -318,9 +319,7 @@ export class Guard {
   }
 }
 
-interface MeterParts {
-  readonly agent: AgentId
-  readonly grant: Grant
+interface MeteredPeer extends GatePeer {
   readonly standing: Standing
   readonly network: string | undefined
 }

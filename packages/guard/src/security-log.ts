@@ -38,6 +38,7 @@ const levels: Readonly<Record<Severity, LogLevel>> = {
 }
 /** This agent chooses the kinds, so an attacker cannot reach this limit. */
 const kindsMax = 256
+const loggedRate = { perSecond: refusalsLoggedPerSecond, burst: refusalsLoggedPerSecond } as const
 
 /** Records security events. */
 export class SecurityLog {
@@ -106,14 +107,18 @@ export class SecurityLog {
     const nowMs = this.#clock.monotonicMs()
     let bucket = this.#buckets.get(key)
     if (bucket === undefined) {
-      if (this.#buckets.size >= peersMax)
-        this.#buckets.delete(this.#buckets.keys().next().value as string)
-      bucket = new TokenBucket(
-        { perSecond: refusalsLoggedPerSecond, burst: refusalsLoggedPerSecond },
-        nowMs,
-      )
+      this.#makeRoom(nowMs)
+      bucket = new TokenBucket(loggedRate, nowMs)
       this.#buckets.set(key, bucket)
     }
     return bucket.take(1, nowMs)
+  }
+
+  /** A full bucket is as good as none, so peers that have caused no event lately take no memory. */
+  #makeRoom(nowMs: number): void {
+    for (const [key, bucket] of this.#buckets) {
+      if (this.#buckets.size < peersMax && bucket.waitMs(loggedRate.burst, nowMs) > 0) return
+      this.#buckets.delete(key)
+    }
   }
 }
