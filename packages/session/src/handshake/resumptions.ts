@@ -3,7 +3,7 @@
 // the original full handshake. A ticket proves an agent's identity. Whether that agent is admitted
 // is decided each time.
 
-import { type Clock, equalBytes, hexEncode } from '@myelin/base'
+import { type Clock, equalBytes, latin1Decode, latin1Encode } from '@myelin/base'
 import { concealFields, wipe } from '@myelin/crypto'
 import type { AgentId, PeerRecord } from '@myelin/identity'
 import { SessionError } from '../errors.ts'
@@ -34,6 +34,12 @@ export interface Ticket extends Resumption {
   readonly expiresMs: number
 }
 
+/** A ticket while it waits. Its id has one byte per character, which takes a fifth of an array. */
+interface Kept extends Omit<Ticket, 'id' | 'takesEarlyData'> {
+  readonly id: string
+  readonly takesEarlyData: boolean
+}
+
 /** Keeps the tickets of an agent. */
 export class Resumptions {
   readonly #clock: Clock
@@ -43,9 +49,9 @@ export class Resumptions {
    * Tickets of sessions that this agent opened and of those that peers opened. A secret serves in
    * one direction only.
    */
-  readonly #dialled = new Map<AgentId, Ticket>()
-  readonly #accepted = new Map<AgentId, Ticket>()
-  readonly #acceptedById = new Map<string, Ticket>()
+  readonly #dialled = new Map<AgentId, Kept>()
+  readonly #accepted = new Map<AgentId, Kept>()
+  readonly #acceptedById = new Map<string, Kept>()
 
   constructor(options: ResumptionsOptions) {
     this.#clock = options.clock
@@ -74,10 +80,19 @@ export class Resumptions {
   ): void {
     const nowMs = this.#clock.monotonicMs()
     const expiresMs = resumption.expiresMs ?? nowMs + this.#lifetimeMs
-    const ticket = concealFields(
-      { ...resumption, peer, credentials, postQuantumKey, expiresMs },
-      'secret',
-    )
+    const { secret, isHybrid, takesEarlyData = false, shown } = resumption
+    const id = latin1Decode(resumption.id)
+    const ticket: Kept = {
+      id,
+      secret,
+      isHybrid,
+      takesEarlyData,
+      shown,
+      peer,
+      credentials,
+      postQuantumKey,
+      expiresMs,
+    }
     const tickets = isInitiator ? this.#dialled : this.#accepted
     this.#drop(tickets, tickets.get(peer.agent))
     for (const kept of tickets.values()) {
@@ -86,7 +101,7 @@ export class Resumptions {
       this.#drop(tickets, kept)
     }
     tickets.set(peer.agent, ticket)
-    if (!isInitiator) this.#acceptedById.set(hexEncode(ticket.id), ticket)
+    if (!isInitiator) this.#acceptedById.set(id, ticket)
   }
 
   /**
@@ -98,7 +113,7 @@ export class Resumptions {
     const ticket = this.#dialled.get(agent)
     if (ticket === undefined) return undefined
     this.#dialled.delete(agent)
-    if (this.#isGood(ticket, shown)) return ticket
+    if (this.#isGood(ticket, shown)) return ticketOf(ticket)
     wipe(ticket.secret)
     return undefined
   }
@@ -107,15 +122,16 @@ export class Resumptions {
    * Finds the ticket that a caller names. It stays until it is used, because anyone can name one.
    */
   find(id: Uint8Array, shown: Uint8Array): Ticket | undefined {
-    const ticket = this.#acceptedById.get(hexEncode(id))
-    if (ticket === undefined || this.#isGood(ticket, shown)) return ticket
-    this.spend(ticket)
+    const ticket = this.#acceptedById.get(latin1Decode(id))
+    if (ticket !== undefined && this.#isGood(ticket, shown)) return ticketOf(ticket)
+    this.#drop(this.#accepted, ticket)
     return undefined
   }
 
   /** Forgets a used ticket and wipes its secret. */
   spend(ticket: Ticket): void {
-    this.#drop(this.#accepted, ticket)
+    this.#drop(this.#accepted, this.#acceptedById.get(latin1Decode(ticket.id)))
+    wipe(ticket.secret)
   }
 
   /** Forgets the tickets of an agent. Call this when it is not trusted any more. */
@@ -129,14 +145,19 @@ export class Resumptions {
       for (const ticket of tickets.values()) this.#drop(tickets, ticket)
   }
 
-  #isGood(ticket: Ticket, shown: Uint8Array): boolean {
+  #isGood(ticket: Kept, shown: Uint8Array): boolean {
     return ticket.expiresMs > this.#clock.monotonicMs() && equalBytes(ticket.shown, shown)
   }
 
-  #drop(tickets: Map<AgentId, Ticket>, ticket: Ticket | undefined): void {
+  #drop(tickets: Map<AgentId, Kept>, ticket: Kept | undefined): void {
     if (ticket === undefined) return
     if (tickets.get(ticket.peer.agent) === ticket) tickets.delete(ticket.peer.agent)
-    this.#acceptedById.delete(hexEncode(ticket.id))
+    this.#acceptedById.delete(ticket.id)
     wipe(ticket.secret)
   }
+}
+
+/** The secret is the same array, not a copy. */
+function ticketOf(kept: Kept): Ticket {
+  return concealFields({ ...kept, id: latin1Encode(kept.id) }, 'secret')
 }
