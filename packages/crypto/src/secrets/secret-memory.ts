@@ -22,7 +22,8 @@ export interface SecretMemory {
 let bytes = 0
 let lockedBytes = 0
 let reason: string | undefined
-let slab: Uint8Array = new Uint8Array(0)
+const slabs: Uint8Array[] = []
+/** Of the last slab. */
 let used = 0
 
 /** Returns the state of this thread's secret memory. */
@@ -35,24 +36,17 @@ export function secretMemory(): SecretMemory {
  * callers that divide it themselves.
  */
 export function takeSecretMemory(length: number): Uint8Array {
-  const aligned = (length + 7) & ~7
-  if (aligned > secretSlabBytes)
-    throw new RangeError(`${length} bytes of secrets do not fit a slab`)
-  if (used + aligned > slab.length) {
-    slab = newSlab()
-    used = 0
-  }
-  const start = used
-  used += aligned
-  return slab.subarray(start, start + length)
+  return viewOf(takePlace(length), length)
 }
 
-/** Free places by their length, whose arrays were garbage-collected. */
-const free = new Map<number, Uint8Array[]>()
-const collected = new FinalizationRegistry((slot: Uint8Array) => {
-  slot.fill(0)
-  free.get(slot.length)?.push(slot)
-})
+/** The places of one length. A place is a position in all slabs, because a view takes 100 bytes. */
+interface Places {
+  /** Those whose arrays were garbage-collected. */
+  readonly free: number[]
+  readonly collected: FinalizationRegistry<number>
+}
+
+const placesByLength = new Map<number, Places>()
 
 /**
  * Works like `new Uint8Array(length)` in secret memory. The owner has to wipe it. The memory is
@@ -60,11 +54,10 @@ const collected = new FinalizationRegistry((slot: Uint8Array) => {
  */
 export function secretArray(length: number): Uint8Array {
   if (length > secretArrayBytesMax) return new Uint8Array(length)
-  const slots = free.get(length) ?? []
-  free.set(length, slots)
-  const slot = slots.pop() ?? takeSecretMemory(length)
-  const array = slot.subarray()
-  collected.register(array, slot)
+  const { free, collected } = placesOf(length)
+  const place = free.pop() ?? takePlace(length)
+  const array = viewOf(place, length)
+  collected.register(array, place)
   return array
 }
 
@@ -74,6 +67,36 @@ export function keepSecret(secret: Uint8Array): Uint8Array {
   kept.set(secret)
   secret.fill(0)
   return kept
+}
+
+function placesOf(length: number): Places {
+  const known = placesByLength.get(length)
+  if (known !== undefined) return known
+  const free: number[] = []
+  const collected = new FinalizationRegistry((place: number) => {
+    viewOf(place, length).fill(0)
+    free.push(place)
+  })
+  placesByLength.set(length, { free, collected })
+  return { free, collected }
+}
+
+function takePlace(length: number): number {
+  // An empty secret takes room too, so that every place is inside a slab.
+  const aligned = Math.max(8, (length + 7) & ~7)
+  if (aligned > secretSlabBytes)
+    throw new RangeError(`${length} bytes of secrets do not fit a slab`)
+  if (slabs.length === 0 || used + aligned > secretSlabBytes) {
+    slabs.push(newSlab())
+    used = 0
+  }
+  used += aligned
+  return (slabs.length - 1) * secretSlabBytes + used - aligned
+}
+
+function viewOf(place: number, length: number): Uint8Array {
+  const start = place % secretSlabBytes
+  return (slabs[(place - start) / secretSlabBytes] as Uint8Array).subarray(start, start + length)
 }
 
 /** From linux/mman.h. The value is the same on all processors. */
