@@ -136,6 +136,7 @@ export {
   isAcceptableEd25519,
   verifyEd25519,
   verifyEd25519Apart,
+  verifyEd25519Once,
 } from './public-keys/ed25519.ts'
 export { type HpkeContext, hpkeOverheadBytes, openHpke, sealHpke } from './public-keys/hpke.ts'
 export {

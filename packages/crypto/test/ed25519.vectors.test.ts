@@ -7,8 +7,9 @@ import {
   Ed25519KeyPair,
   isAcceptableEd25519,
   sha512,
-  verifyEd25519,
   verifyEd25519Apart,
+  verifyEd25519 as verifyEd25519Cached,
+  verifyEd25519Once,
 } from '@myelin/crypto'
 import { verifies } from '@myelin/testkit'
 import { hex } from './hex.ts'
@@ -38,6 +39,13 @@ const vectors = [
                 18ff9b538d16f290ae67f760984dc6594a7c15e9716ed28dc027beceea1ec40a`,
   },
 ]
+
+/** Every case is checked with and without the cache of keys. */
+const verifyEd25519: typeof verifyEd25519Cached = (...signed) => {
+  const isGenuine = verifyEd25519Cached(...signed)
+  assert.equal(verifyEd25519Once(...signed), isGenuine)
+  return isGenuine
+}
 
 for (const [index, vector] of vectors.entries()) {
   test(`RFC 8032 test ${index + 1}: the seed gives the public key and the signature`, () => {

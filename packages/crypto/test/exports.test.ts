@@ -22,7 +22,7 @@ test('the package exports these names and no others', () => {
      sealHpke
      isFipsMode refuseInFipsMode isP256Static P256StaticKey p256PointOf pbkdf2 pbkdf2IterationsMax pbkdf2IterationsMin pbkdf2SaltBytesMin
      xWingCiphertextBytes xWingPublicBytes xWingSeedBytes parsePattern parseProtocolName patternNames redacted sha3 sha256 sha512
-     verifyEcdsaP256 verifyEd25519 verifyEd25519Apart verifyMlDsa44 verifyMlDsa65 verifyMlDsa87 wipe x25519Bytes xchacha20Poly1305`
+     verifyEcdsaP256 verifyEd25519 verifyEd25519Apart verifyEd25519Once verifyMlDsa44 verifyMlDsa65 verifyMlDsa87 wipe x25519Bytes xchacha20Poly1305`
       .split(/\s+/)
       .sort(),
   )

@@ -24,7 +24,7 @@ import {
   publicKeyCacheEntriesMax,
 } from '../limits.ts'
 import { redacted, wipe } from '../secrets/secret.ts'
-import { PublicKeyCache } from './public-key-cache.ts'
+import { importKey, PublicKeyCache } from './public-key-cache.ts'
 
 /**
  * The y-coordinates of the eight low-order points without the sign bit. Points with either sign are
@@ -115,6 +115,16 @@ export function verifyEd25519(
   return key !== undefined && verify(null, message, key, signature)
 }
 
+/** Does the same without keeping the imported key, for one that may never be needed again. */
+export function verifyEd25519Once(
+  publicKey: Uint8Array,
+  message: Uint8Array,
+  signature: Uint8Array,
+): boolean {
+  const key = isWellFormed(publicKey, signature) ? importKey('ed25519', publicKey) : undefined
+  return key !== undefined && verify(null, message, key, signature)
+}
+
 /**
  * Does the same in another thread. This one is free after a twentieth of the time, but the answer
  * comes later. Do not change the arguments until then.
@@ -133,10 +143,12 @@ export function verifyEd25519Apart(
 
 /** Returns undefined if no signature of this form by this key can be valid. */
 function keyFor(publicKey: Uint8Array, signature: Uint8Array): KeyObject | undefined {
-  if (!isAcceptableEd25519(publicKey) || signature.length !== ed25519SignatureBytes)
-    return undefined
-  if (!isAcceptableEd25519(signature.subarray(0, ed25519PublicBytes))) return undefined
-  return cache.get(publicKey)
+  return isWellFormed(publicKey, signature) ? cache.get(publicKey) : undefined
+}
+
+function isWellFormed(publicKey: Uint8Array, signature: Uint8Array): boolean {
+  if (!isAcceptableEd25519(publicKey) || signature.length !== ed25519SignatureBytes) return false
+  return isAcceptableEd25519(signature.subarray(0, ed25519PublicBytes))
 }
 
 /**

@@ -42,7 +42,8 @@ export class PublicKeyCache {
   }
 }
 
-function importKey(type: CachedKeyType, key: Uint8Array): KeyObject | undefined {
+/** Returns undefined if OpenSSL refuses the bytes. */
+export function importKey(type: CachedKeyType, key: Uint8Array): KeyObject | undefined {
   try {
     return createPublicKey({ key, format: 'raw-public', asymmetricKeyType: type })
   } catch {
