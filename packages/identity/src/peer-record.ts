@@ -22,7 +22,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { verifyEd25519, verifyMlDsa65 } from '@myelin/crypto'
+import { verifyEd25519, verifyEd25519Once, verifyMlDsa65 } from '@myelin/crypto'
 import { type AgentId, agentIdOf, publicKeyOf } from './agent-id.ts'
 import type { AgentKeys, AgentSigner, ProvidedAgentKeys } from './agent-key.ts'
 import { IdentityError } from './errors.ts'
@@ -38,26 +38,25 @@ import {
   recordLifetimeMs,
   verifiedRecordsMax,
 } from './limits.ts'
+import {
+  bodyBytesOf,
+  hybridKeyBytes,
+  hybridSignatureBytes,
+  hybridVersion,
+  type RecordKey,
+  readKeys,
+  readPass,
+  recordKeyAlgorithms,
+  signatureBytes,
+  viewedFields,
+} from './record-tail.ts'
 import { VerifiedRecords } from './verified-records.ts'
 
+export { type RecordKey, type RecordKeyAlgorithm, recordKeyAlgorithms } from './record-tail.ts'
+
 const recordVersion = 1
-const hybridVersion = 2
-const signatureBytes = 64
-/** FIPS 204, table 2. */
-const [hybridKeyBytes, hybridSignatureBytes] = [1_952, 3_309] as const
 const domain = utf8Encode('myelin peer record 1')
 const verified = new VerifiedRecords(verifiedRecordsMax)
-
-/** The algorithms of further keys in a record. */
-export const recordKeyAlgorithms = { 'ml-dsa-87': 1, 'ml-kem-768': 2, 'x-wing': 3 } as const
-/** One of `recordKeyAlgorithms`. */
-export type RecordKeyAlgorithm = keyof typeof recordKeyAlgorithms
-
-/** A further key in a peer record. */
-export interface RecordKey {
-  readonly algorithm: RecordKeyAlgorithm
-  readonly publicKey: Uint8Array
-}
 
 /** A decoded and verified peer record. */
 export interface PeerRecord {
@@ -172,11 +171,9 @@ function recordOf(agent: AgentId, fields: PeerRecordFields): RecordBody {
 export function decodePeerRecord(bytes: Uint8Array): Result<PeerRecord, PeerRecordFault> {
   if (bytes.length > recordBytesMax) return err('record_bounds')
   const isHybrid = bytes[0] === hybridVersion
-  const keyAt =
-    bytes.length - signatureBytes - (isHybrid ? hybridKeyBytes + hybridSignatureBytes : 0)
+  const keyAt = bodyBytesOf(bytes)
   if (keyAt < 1) return err('record_truncated')
   const body = bytes.subarray(0, bytes.length - signatureBytes)
-  // Further keys are most of a record, so they stay views of this one copy.
   const encoded = new Uint8Array(bytes)
   const hybridKey = isHybrid ? encoded.slice(keyAt, keyAt + hybridKeyBytes) : undefined
   const fields = decodeBody(new ByteReader(encoded.subarray(0, keyAt)))
@@ -186,13 +183,16 @@ export function decodePeerRecord(bytes: Uint8Array): Result<PeerRecord, PeerReco
     const signed = concatBytes(domain, body)
     const at = -hybridSignatureBytes
     return (
-      verifyEd25519(publicKeyOf(fields.value.agent), signed, signature) &&
+      verifyEd25519Once(publicKeyOf(fields.value.agent), signed, signature) &&
       (hybridKey === undefined ||
         verifyMlDsa65(hybridKey, signed.subarray(0, at), signed.subarray(at)))
     )
   })
   if (!isGenuine) return err('record_signature')
-  return ok({ ...fields.value, ...(hybridKey && { hybridKey }), encoded })
+  const { agent, sequence, issuedMs, expiresMs, staticKey, name, addresses } = fields.value
+  const record = { agent, sequence, issuedMs, expiresMs, staticKey, name, addresses, encoded }
+  if (hybridKey !== undefined) Object.assign(record, { hybridKey })
+  return ok(Object.defineProperties(record, viewedFields) as PeerRecord)
 }
 
 /**
@@ -267,7 +267,7 @@ function decodeBody(reader: ByteReader): Result<RecordBody, PeerRecordFault> {
   const keys = readKeys(reader)
   if (name === undefined || addresses === undefined || keys === undefined)
     return err('record_bounds')
-  const pass = reader.remaining > 0 ? reader.take(reader.u8()) : undefined
+  const pass = readPass(reader)
   if (!reader.isComplete || pass?.length === 0) return err('record_truncated')
   return ok({
     agent: agentIdOf(publicKey),
@@ -278,7 +278,7 @@ function decodeBody(reader: ByteReader): Result<RecordBody, PeerRecordFault> {
     name,
     // An array that has grown has room for 17 items, and a record is kept for long.
     addresses: addresses.slice(),
-    keys: keys.slice(),
+    keys,
     pass,
   })
 }
@@ -294,24 +294,6 @@ function readAddresses(reader: ByteReader): string[] | undefined {
   }
   return addresses
 }
-
-function readKeys(reader: ByteReader): RecordKey[] | undefined {
-  const count = reader.u8()
-  if (count > recordKeysMax) return undefined
-  const keys: RecordKey[] = []
-  for (let i = 0; i < count; i += 1) {
-    const number = reader.u8()
-    const publicKey = reader.bytes16(recordKeyBytesMax)
-    const algorithm = algorithmNames.get(number)
-    if (algorithm === undefined) return undefined
-    keys.push({ algorithm, publicKey })
-  }
-  return keys
-}
-
-const algorithmNames: ReadonlyMap<number, RecordKeyAlgorithm> = new Map(
-  Object.entries(recordKeyAlgorithms).map(([name, number]) => [number, name as RecordKeyAlgorithm]),
-)
 
 function isWhole(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0

@@ -84,7 +84,8 @@ export function checkMeshPass(
   const isGenuine = verified.check(concatBytes(publicKey, signed, signature), () =>
     verifyEd25519(publicKey, signed, signature),
   )
-  return isGenuine ? ok({ roles, expiresMs }) : err('pass_signature')
+  // An array that has grown has room for 17 items, and the roles are kept as long as the pass lasts.
+  return isGenuine ? ok({ roles: roles.slice(), expiresMs }) : err('pass_signature')
 }
 
 function signedBytes(agent: AgentId, body: Uint8Array): Uint8Array {
