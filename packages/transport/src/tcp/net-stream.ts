@@ -1,6 +1,6 @@
 // A socket of node:net (TCP, Unix socket, named pipe) or node:tls as a ByteStream. Chunks are
 // passed on as Node.js has read them. Each has its own memory, unless the receiver borrows them.
-// Closures are created once for each stream.
+// Only the listener for data is made for each stream; all streams share the others.
 //
 // The streams are half-open on purpose. So Node.js reports a peer that has disconnected in the same
 // way as one that has only ended its side. `destroy` therefore resets a TCP connection (RFC 9293
@@ -31,7 +31,15 @@ export interface NetStreamNames {
   readonly peerCertificates?: readonly Uint8Array[]
 }
 
+const streams = new WeakMap<Socket, NetStream>()
+
 export class NetStream implements ByteStream {
+  static readonly #listeners = Object.entries({
+    error: listenerOf((stream, cause) => stream.#onError(cause)),
+    drain: listenerOf((stream) => stream.#onDrain()),
+    end: listenerOf((stream) => stream.#onEnd()),
+    close: listenerOf((stream) => stream.#onClose()),
+  })
   readonly kind = 'stream' as const
   readonly transport: string
   readonly localAddress: string
@@ -66,10 +74,8 @@ export class NetStream implements ByteStream {
     this.#socket = socket
     this.#beneath = names.beneath ?? socket
     this.#canReset = names.canReset
-    socket.on('error', this.#onError)
-    socket.on('drain', this.#onDrain)
-    socket.on('end', this.#onEnd)
-    socket.on('close', this.#onClose)
+    streams.set(socket, this)
+    for (const [event, listener] of NetStream.#listeners) socket.on(event, listener)
   }
 
   get bufferedBytes(): number {
@@ -84,7 +90,7 @@ export class NetStream implements ByteStream {
   attach(handlers: ByteStreamHandlers): void {
     if (this.#handlers !== undefined) throw attachedTwiceError()
     this.#handlers = handlers
-    if (this.#missedDrain || this.#isClosed) queueMicrotask(this.#catchUp)
+    if (this.#missedDrain || this.#isClosed) queueMicrotask(() => this.#catchUp())
     this.#socket.on('data', this.#onData)
     if (!this.#isPaused) this.#socket.resume()
   }
@@ -145,7 +151,7 @@ export class NetStream implements ByteStream {
     if (this.#turnMs < streamTurnMsMax || this.#isTurnOver) return
     this.#isTurnOver = true
     this.#socket.pause()
-    setImmediate(this.#takeTurn)
+    setImmediate(() => this.#takeTurn())
   }
 
   #countBorrowed(bytes: number): void {
@@ -166,36 +172,36 @@ export class NetStream implements ByteStream {
     return true
   }
 
-  readonly #takeTurn = (): void => {
+  #takeTurn(): void {
     this.#turnMs = 0
     this.#isTurnOver = false
     if (!this.#isPaused && !this.#isDestroyed) this.#socket.resume()
   }
 
-  readonly #onDrain = (): void => {
+  #onDrain(): void {
     if (this.#isDestroyed) return
     if (this.#handlers === undefined) this.#missedDrain = true
     else this.#handlers.drain()
   }
 
-  readonly #onEnd = (): void => {
+  #onEnd(): void {
     if (this.#isDestroyed) return
     if (!this.#canReset && this.#socket.writable) this.#socket.write(emptyBytes)
     this.#handlers?.end()
   }
 
-  readonly #onError = (cause: Error): void => {
+  #onError(cause: Error): void {
     if (this.#isDestroyed) return
     this.#error ??= transportErrorOf(cause, `the stream to ${this.remoteAddress} broke`)
   }
 
-  readonly #onClose = (): void => {
+  #onClose(): void {
     this.#isClosed = true
     this.#tellClosed()
   }
 
   /** Delivers what happened before `attach`, in a turn of its own. */
-  readonly #catchUp = (): void => {
+  #catchUp(): void {
     if (this.#isClosed) this.#tellClosed()
     else if (this.#missedDrain && !this.#isDestroyed) this.#handlers?.drain()
   }
@@ -204,5 +210,11 @@ export class NetStream implements ByteStream {
     if (this.#handlers === undefined || this.#isClosedTold) return
     this.#isClosedTold = true
     this.#handlers.closed(this.#error)
+  }
+}
+
+function listenerOf(handle: (stream: NetStream, cause: Error) => void): (cause: Error) => void {
+  return function (this: Socket, cause) {
+    handle(streams.get(this) as NetStream, cause)
   }
 }

@@ -110,14 +110,19 @@ export function reachableAddresses(
   return addresses.length > 0 ? [...new Set(addresses)] : [tcpAddress(loopback, port)]
 }
 
+/** The connections of a listener have the same local address, so they share one string. */
+let lastLocalAddress = ''
+
 /**
  * Returns both ends of a connection. Behind a balancer, the remote one is that of the client, and
  * through a proxy it is the `target`.
  */
 export function endsOf(socket: Socket, suffix = '', target?: string) {
   const { host = socket.remoteAddress, port = socket.remotePort } = callerOf(socket) ?? {}
+  const localAddress = nameOf(socket.localAddress, socket.localPort, suffix)
+  if (localAddress !== lastLocalAddress) lastLocalAddress = localAddress
   return {
-    localAddress: nameOf(socket.localAddress, socket.localPort, suffix),
+    localAddress: lastLocalAddress,
     remoteAddress: target === undefined ? nameOf(host, port, suffix) : target + suffix,
   }
 }
