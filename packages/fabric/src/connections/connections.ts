@@ -45,6 +45,8 @@ const decisions: ReadonlySet<SessionErrorCode> = new Set([
   'SESSION_POST_QUANTUM_KEY',
 ])
 
+const ignore = (): void => {}
+
 export interface ConnectionParts {
   readonly environment: SessionEnvironment
   readonly guard: Guard
@@ -225,6 +227,8 @@ export class Connections {
     const { environment, guard, handlers } = this.#parts
     const { promise, resolve } = Promise.withResolvers<Link>()
     const opened = (session: Session) => {
+      // The session keeps its handlers, and with this one all that it refers to.
+      adopt.opened = ignore
       const { agent } = session.peer
       if (!session.isInitiator && this.links.count(agent) >= limits.sessionsOfPeerMax) {
         void session.close('SESSION_GOING_AWAY', 'too many sessions')
@@ -256,8 +260,8 @@ export class Connections {
       resolve(link)
       this.#parts.changed(agent)
     }
-    const closed = (error: SessionError, session: Session) => this.#ended(session, error)
-    return { promise, adopt: { ...handlers, opened, closed, silent: this.#silent } }
+    const adopt = { ...handlers, opened, closed: this.#closed, silent: this.#silent }
+    return { promise, adopt }
   }
 
   /**
@@ -326,6 +330,8 @@ export class Connections {
       return error
     }
   }
+
+  readonly #closed = (error: SessionError, session: Session): void => this.#ended(session, error)
 
   readonly #silent = (session: Session, sinceMs: number): void => {
     const { agent } = session.peer
