@@ -39,7 +39,7 @@ export async function closeLinks(links: readonly Link[], terms: Terms): Promise<
   const losses = links
     .filter((link) => link.session.undeliveredBytes > 0)
     // Features repeat what was lost.
-    .filter((link) => [...(link.postedTypes ?? [])].some((one) => !isFeatureType(terms.types, one)))
+    .filter((link) => link.postedTypes.some((one) => !isFeatureType(terms.types, one)))
     .map(({ session }) => `${session.undeliveredBytes} bytes for ${session.peer.agent}`)
   if (losses.length === 0) return
   const message = `the agent has closed, and up to ${losses.join(', ')} may not have arrived; use mail for messages that must arrive`

@@ -25,6 +25,7 @@ export interface HealthOptions {
 
 /** The weight of the newest round trip in the average. */
 const newestWeight = 1 / 4
+const unchecked = { bytesSent: 0, queuedBytes: 0, bytesReceived: 0, deliveredBytes: 0 }
 
 export class Health {
   /** Checks in a row at which a ping had no answer. */
@@ -35,7 +36,7 @@ export class Health {
   roundTripMs: number | undefined
   #samples = 0
   #isWaiting = false
-  #last = { bytesSent: 0, queuedBytes: 0, bytesReceived: 0, deliveredBytes: 0 }
+  #last = unchecked
 
   /** Checks the session once, and sends the ping for the next check. */
   check(session: Session, options: HealthOptions = {}): HealthFault | undefined {

@@ -33,13 +33,13 @@ export class Link {
   isStuck = false
   /** The bytes that had arrived when its path was last found silent. */
   silentAtBytes = -1
-  /** The types of the messages that were sent in it and wait for no answer. */
-  postedTypes: Set<string> | undefined
   /** Channels and groups of datagrams, which would end with the session. */
   datagramUses = 0
   /** Settles when the replaced session has delivered everything to the peer. */
   after: Promise<void> | undefined
   #postedType: string | undefined
+  /** Made with the second type, because a set takes 150 bytes. */
+  #earlierTypes: Set<string> | undefined
   #drain: PromiseWithResolvers<void> | undefined
 
   constructor(session: Session, gate: Gate, times: { handshakeMs: number; openedMs: number }) {
@@ -58,9 +58,16 @@ export class Link {
 
   notePosted(type: string): void {
     if (type === this.#postedType) return
+    if (this.#postedType !== undefined) {
+      this.#earlierTypes ??= new Set()
+      this.#earlierTypes.add(this.#postedType)
+    }
     this.#postedType = type
-    this.postedTypes ??= new Set()
-    this.postedTypes.add(type)
+  }
+
+  /** The types of the messages that were sent in it and wait for no answer. */
+  get postedTypes(): string[] {
+    return this.#postedType === undefined ? [] : [...(this.#earlierTypes ?? []), this.#postedType]
   }
 
   release(): void {
