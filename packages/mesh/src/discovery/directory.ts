@@ -33,6 +33,10 @@ interface Entry {
   untilMs: readonly number[]
 }
 
+/** Most agents are known from their session alone, so their entries share these lists. */
+const onlySession: readonly FoundBy[] = Object.freeze(['session'])
+const forever: readonly number[] = [Number.POSITIVE_INFINITY]
+
 /** The list of found agents. */
 export class Directory implements Disposable {
   readonly #clock: Clock
@@ -74,11 +78,12 @@ export class Directory implements Disposable {
         0,
         foundAddressesMax,
       ),
-      ways: old?.ways.includes(way) === true ? old.ways : (old?.ways ?? []).concat(way),
+      ways: waysWith(old?.ways ?? [], way),
       record: isNewer ? record : old?.record,
       sinceMs: old?.sinceMs ?? this.#clock.wallMs(),
     }
-    if (entry === undefined) this.#entries.set(agent, { found, untilMs: [untilMs] })
+    if (entry === undefined)
+      this.#entries.set(agent, { found, untilMs: untilMs === forever[0] ? forever : [untilMs] })
     else {
       entry.found = found
       entry.untilMs = entry.untilMs.toSpliced(found.ways.indexOf(way), 1, untilMs)
@@ -134,6 +139,11 @@ export class Directory implements Disposable {
   #tell(event: DiscoveryEvent): void {
     for (const watcher of this.#watchers) watcher(event)
   }
+}
+
+function waysWith(ways: readonly FoundBy[], way: FoundBy): readonly FoundBy[] {
+  if (ways.includes(way)) return ways
+  return ways.length === 0 && way === 'session' ? onlySession : ways.concat(way)
 }
 
 function isSameSet(one: readonly string[], other: readonly string[]): boolean {
