@@ -68,6 +68,8 @@ export class Contacts {
 
   #note(event: PeerEvent): void {
     const agent = event.kind === 'connected' ? event.peer.agent : event.agent
+    // A peer that has called for the first time has no failure to clear.
+    if (event.kind === 'connected' && !this.#contacts.has(agent)) return
     const change = this.#changeBy(event, this.of(agent))
     if (change !== undefined) this.#change(agent, change)
   }
