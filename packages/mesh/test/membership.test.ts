@@ -267,7 +267,7 @@ test('a member that is alone neither probes nor repeats its news, and does both 
   await clock.advance(200)
   const kinds = () =>
     sent.map(({ message }) => decodeMessage(message)).map((it) => it.ok && it.value)
-  assert.ok(kinds().some((message) => message && message.claims.length > 0))
+  assert.ok(kinds().some((message) => message && message.kind === 'news'))
   await clock.advance(800)
   assert.ok(kinds().some((message) => message && message.kind === 'ping'))
   membership.close()
