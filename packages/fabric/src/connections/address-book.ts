@@ -56,6 +56,7 @@ export class AddressBook {
   /** Peers that are reached only at these addresses, whatever else is known. */
   readonly #pinned = new Map<AgentId, readonly string[]>()
   #hasNeighbours = false
+  #isNeeded: (agent: AgentId) => boolean = () => false
 
   /**
    * Shares the newest records with the sessions, so that each side knows what the other has
@@ -63,6 +64,11 @@ export class AddressBook {
    */
   share(newest: NewestRecords): void {
     this.#newest = newest
+  }
+
+  /** When the book is full, other peers make room before those for which `isNeeded` is true. */
+  spare(isNeeded: (agent: AgentId) => boolean): void {
+    this.#isNeeded = isNeeded
   }
 
   /** Returns what is known about a peer; undefined if nothing is. */
@@ -99,8 +105,10 @@ export class AddressBook {
     const [newer, old] = isOlder ? [known, peer] : [peer, known]
     const addresses = [...new Set([...peer.addresses, ...(known?.addresses ?? [])])].slice(0, 16)
     this.#peers.delete(peer.agent)
-    if (this.#peers.size >= knownPeersMax)
-      this.#peers.delete(this.#peers.keys().next().value as AgentId)
+    if (this.#peers.size >= knownPeersMax) {
+      const unneeded = this.#peers.keys().find((agent) => !this.#isNeeded(agent))
+      this.#peers.delete(unneeded ?? (this.#peers.keys().next().value as AgentId))
+    }
     this.#peers.set(peer.agent, {
       agent: peer.agent,
       addresses,

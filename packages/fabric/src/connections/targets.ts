@@ -48,6 +48,11 @@ export class Targets {
     this.#closing = closing
   }
 
+  /** When the address book is full, other peers make room before those for which `isNeeded` is true. */
+  spare(isNeeded: (agent: AgentId) => boolean): void {
+    this.#connections.book.spare(isNeeded)
+  }
+
   resolve(to: string): AgentId {
     const { book } = this.#connections
     for (const find of this.finders) {

@@ -50,7 +50,13 @@ export async function addTrust(
 
 /** A session proves its peer, so the peer's record says where it can be found again. */
 export function rememberPeers(agent: AgentCore, logger: Logger): void {
-  agent.fabric.watchPeers((event) => {
+  const { fabric, memory, trust } = agent
+  // Thousands of members may pass by, and must not displace the peers that the operator has chosen.
+  const isNeeded = (id: AgentId) =>
+    (trust.get(id)?.source ?? 'mesh') !== 'mesh' || fabric.isKept(id)
+  memory.spare(isNeeded)
+  fabric.targets.spare((id) => isNeeded(id) || fabric.isConnected(id))
+  fabric.watchPeers((event) => {
     if (event.kind !== 'connected') return
     const { agent: id, name } = event.peer
     followNaming(agent, id, name)

@@ -27,6 +27,7 @@ const form: DocumentForm<AgentId, RememberedPeer> = {
 export class PeerMemory {
   readonly #document: SharedDocument<AgentId, RememberedPeer>
   readonly #writing = new Set<Promise<unknown>>()
+  #isNeeded: (agent: AgentId) => boolean = () => false
 
   private constructor(document: SharedDocument<AgentId, RememberedPeer>) {
     this.#document = document
@@ -43,6 +44,11 @@ export class PeerMemory {
    */
   refresh(): RememberedPeer[] {
     return [...this.#document.refresh().keys()].flatMap((id) => this.get(id) ?? [])
+  }
+
+  /** When the memory is full, other peers make room before those for which `isNeeded` is true. */
+  spare(isNeeded: (agent: AgentId) => boolean): void {
+    this.#isNeeded = isNeeded
   }
 
   get(agent: AgentId): RememberedPeer | undefined {
@@ -95,7 +101,9 @@ export class PeerMemory {
   }
 
   #dropOne(): Promise<void> {
-    const others = this.list().filter((peer) => !peer.isJoined)
+    const unjoined = this.list().filter((peer) => !peer.isJoined)
+    const unneeded = unjoined.filter((peer) => !this.#isNeeded(peer.agent))
+    const others = unneeded.length > 0 ? unneeded : unjoined
     const oldest = others.find((peer) => peer.addresses.length === 0) ?? others[0] ?? this.list()[0]
     return oldest === undefined ? Promise.resolve() : this.#document.remove(oldest.agent).durable
   }
