@@ -44,6 +44,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/bench/idle-heap.ts',
       summary: 'list what an idle session keeps on the heap',
     },
+    'passing-peers': {
+      file: 'lab/bench/passing-peers.ts',
+      summary: 'measure what thousands of peers leave behind that have come and gone',
+      nodeFlags: ['--expose-gc'],
+    },
     'quic-packages': {
       file: 'lab/bench/quic-packages.ts',
       summary: 'compare the QUIC packages of npm',
