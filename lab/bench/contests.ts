@@ -300,6 +300,8 @@ export function handshakes(
 
 export interface MemoryTask extends Task {
   readonly goalsHeap: readonly Goal[]
+  /** Adds a row for the heap without buffers. */
+  readonly goalsHeapAlone?: readonly Goal[]
 }
 
 /** Of the accepting process, a fresh one for each turn. */
@@ -307,7 +309,7 @@ export function idle(
   parties: readonly Party[],
   count: number,
   certificate: Certificate | undefined,
-  { title, goals, goalsHeap }: MemoryTask,
+  { title, goals, goalsHeap, goalsHeapAlone }: MemoryTask,
 ): Contest {
   const sample = async ({ kindName, kind }: Party) => {
     const shown = isCertified(kindName) ? certificate : undefined
@@ -323,13 +325,15 @@ export function idle(
     const before = await open(Math.min(idleBefore, count))
     const after = await open(count)
     for (const link of links) link.destroy()
-    return [(after.rss - before.rss) / count / 1024, (after.heap - before.heap) / count / 1024]
+    const each = (part: keyof typeof after) => (after[part] - before[part]) / count / 1024
+    return [each('rss'), each('heap'), ...(goalsHeapAlone ? [each('heap') - each('buffers')] : [])]
   }
   return {
     title,
     metrics: [
       { metric: `${title}, RSS`, unit: 'KiB', goals },
       { metric: `${title}, heap and buffers`, unit: 'KiB', goals: goalsHeap },
+      ...(goalsHeapAlone ? [{ metric: `${title}, heap`, unit: 'KiB', goals: goalsHeapAlone }] : []),
     ],
     contenders: withSample(parties, sample),
     roundsMax: 3,

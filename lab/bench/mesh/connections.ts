@@ -23,6 +23,8 @@ export type ConnectionAmounts = Pick<
 /** What is asked of every connection (R281). */
 const most = { connectMs: 100, roundTripUs: 50_000, peerKiB: 1024 } as const
 const messagesPerSecond = 10_000
+/** 10 MB for 1,000 peers, rounded down. */
+const peerHeapKiB = 9.75
 
 export async function connectionArena(amounts: ConnectionAmounts): Promise<Arena> {
   const names = ['agents', 'libp2p', 'libp2p-hybrid'] as const
@@ -53,6 +55,7 @@ export async function connectionArena(amounts: ConnectionAmounts): Promise<Arena
           title: `memory per peer of ${amounts.idle.toLocaleString('en-US')}`,
           goals: [{ atMost: most.peerKiB }],
           goalsHeap: [],
+          goalsHeapAlone: [{ atMost: peerHeapKiB }],
         }),
         // Each turn starts a thousand peers, and memory hardly varies.
         roundsMax: 1,

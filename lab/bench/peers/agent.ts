@@ -45,7 +45,7 @@ class AgentLink implements Link {
   receive: (payload: Uint8Array) => void = ignore
   readonly #agent: NodeAgent
   readonly #peer: AgentId
-  #taken: Promise<void> = Promise.resolve()
+  #taken: Promise<void> | undefined
 
   constructor(agent: NodeAgent, peer: AgentId) {
     this.#agent = agent
@@ -59,7 +59,7 @@ class AgentLink implements Link {
   }
 
   drained(): Promise<void> {
-    return this.#taken
+    return this.#taken ?? Promise.resolve()
   }
 
   destroy(): void {

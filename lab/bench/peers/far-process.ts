@@ -38,6 +38,8 @@ export interface Memory {
   readonly rss: number
   /** Heap and buffers in use, after a collection. */
   readonly heap: number
+  /** The part of that which is outside V8's heap. */
+  readonly buffers: number
 }
 
 export interface FarReport {

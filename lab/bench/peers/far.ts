@@ -81,7 +81,7 @@ function measureMemory(): void {
   setImmediate(() => {
     globalThis.gc?.()
     const { rss, heapUsed, external } = process.memoryUsage()
-    report({ memory: { rss, heap: heapUsed + external } })
+    report({ memory: { rss, heap: heapUsed + external, buffers: external } })
   })
 }
 

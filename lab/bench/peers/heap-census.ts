@@ -11,6 +11,8 @@ export interface Census {
   readonly kinds: Counts
   /** Arrays, buffers, closures and the like are counted to the instance of a class that holds them. */
   readonly owners: Counts
+  /** By V8's type of node: `code` is compiled code with its metadata, and `native` is outside the heap. */
+  readonly types: Counts
 }
 
 /** Classes of the language: what they hold belongs to whoever holds them. */
@@ -66,7 +68,7 @@ function count({ snapshot: { meta }, nodes, edges, strings }: Snapshot): Census 
   const holders = new Map<number, string>([[0, '(root)']])
   const owners = new Map<number, string>([[0, '(root)']])
   const queue = [0]
-  const census: Census = { kinds: {}, owners: {} }
+  const census: Census = { kinds: {}, owners: {}, types: {} }
   const typeOf = (node: number) => nodeTypes[at(node + (typeAt as number))] as string
   const nameOf = (node: number) => strings[at(node + (nameAt as number))] as string
   // Breadth first: the shortest way from the roots says who holds an object.
@@ -79,6 +81,7 @@ function count({ snapshot: { meta }, nodes, edges, strings }: Snapshot): Census 
     const bytes = at(node + (sizeAt as number))
     add(census.kinds, isNamed ? name : `${holders.get(node)}: ${type} ${name.slice(0, 60)}`, bytes)
     add(census.owners, owner, bytes)
+    add(census.types, type, bytes)
     const holder = type === 'object' || type === 'closure' ? name || '(closure)' : `(${type})`
     const first = firstEdge.get(node) as number
     const end = first + at(node + (edgesAt as number)) * edgeStep
