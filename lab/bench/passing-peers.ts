@@ -8,9 +8,9 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { systemRandom } from '@myelin/base/system'
+import { memoryStore, systemRandom } from '@myelin/base/system'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
-import { MeshKey } from '@myelin/identity'
+import { AgentKeys, MeshKey, saveAgentKeys } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
 
 const atOnce = 4
@@ -64,7 +64,13 @@ async function sendVisitors(): Promise<void> {
   let made = 0
   const start = async (): Promise<NodeAgent> => {
     const name = `visitor-${made++}`
-    return swarm ? (await swarm.agent(name, { listen })).agent : createAgent({ name, listen, mesh })
+    if (swarm === undefined) return await createAgent({ name, listen, mesh })
+    // The swarm would keep each agent that it starts, and gigabytes of them stall this process.
+    const [keys, store] = [AgentKeys.generate(systemRandom), memoryStore()]
+    await saveAgentKeys(keys, { store, random: systemRandom })
+    const { chain } = await swarm.issue(name, keys)
+    const certificates = { admission: 'accept', anchors: swarm.anchors, chain } as const
+    return await createAgent({ name, listen, store, certificates })
   }
   process.on('message', async ({ address, id }: { address: string; id: NodeAgent['id'] }) => {
     const visit = async () => {
