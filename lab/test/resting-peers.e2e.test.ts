@@ -1,26 +1,27 @@
 // What a thousand resting peers add to the memory of a whole agent. The agent has a process of its own. Each peer is a
 // whole agent too, which is admitted by its mesh pass, and sends and receives one message over TCP before it rests.
+// Heartbeats are an hour apart, because each wakes its session for some seconds, and a snapshot makes them bunch up.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { verifies } from '@myelin/testkit'
-import { agents } from '../bench/peers/agent.ts'
 import { FarProcess } from '../bench/peers/far-process.ts'
+import { openKind } from '../bench/peers/kinds.ts'
 import type { Link } from '../bench/peers/link.ts'
 
 const peers = 1000
 /** These make the process load and compile what any session needs. */
 const firstPeers = 50
-/** After some quiet seconds a session puts its working parts away. */
-const restMs = 5000
+/** A session puts its working parts away within 4 s, and a health check in that time starts them anew. */
+const restMs = 10_000
 const bytesMax = 10e6
 
 test('a thousand resting peers add less than 10 MB to an agent', { tags: ['slow'] }, async (t) => {
   verifies('R066')
-  await using far = await FarProcess.start('agents')
+  await using far = await FarProcess.start('agents-resting')
   using open = new DisposableStack()
-  const kind = agents()
+  const kind = await openKind('agents-resting', undefined)
   const grow = async (count: number) => {
     await far.begin({ do: 'echo' })
     for (let i = 0; i < count; i += 1) {
@@ -51,7 +52,7 @@ test('a thousand resting peers add less than 10 MB to an agent', { tags: ['slow'
 /** A snapshot leaves out the garbage of the start, whose collection would hide a megabyte of growth. */
 async function partsOf(far: FarProcess): Promise<Record<'data' | 'code' | 'buffers', number>> {
   const { buffers } = await far.memory()
-  const { code = [0, 0], native: _, ...others } = (await far.census()).types
+  const { code, native: _, ...others } = (await far.census()).types
   const data = Object.values(others).reduce((sum, [, bytes]) => sum + bytes, 0)
-  return { data, code: code[1], buffers }
+  return { data, code: code?.[1] ?? 0, buffers }
 }

@@ -3,12 +3,12 @@
 
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, MeshKey } from '@myelin/identity'
-import { createAgent, type NodeAgent } from '@myelin/node'
+import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { ignore, type Kind, type Link } from './link.ts'
 
 const sessionsMax = 100_000
 
-export function agents(): Kind {
+export function agents(session: CreateAgentOptions['session'] = {}): Kind {
   return {
     name: 'myelin',
     listen: async (onLink) => {
@@ -18,6 +18,7 @@ export function agents(): Kind {
         name: 'far',
         listen: ['/ip4/127.0.0.1/tcp/0'],
         limits: { sessionsMax },
+        session,
         mesh: { key, admission: 'accept' },
       })
       agent.sessions.watch((event) => {
@@ -32,7 +33,7 @@ export function agents(): Kind {
     },
     dial: async ({ address, key }) => {
       const mesh = { key: String(key), admission: 'accept' } as const
-      const agent = await createAgent({ name: 'near', mesh })
+      const agent = await createAgent({ name: 'near', mesh, session })
       const peer = await agent.connect(String(address))
       const link = new AgentLink(agent, peer.agent)
       agent.handle('data', ({ payload }) => link.receive(payload))
