@@ -513,7 +513,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 1 KB per connection [own state, excluding kernel socket]',
     status: 'planned',
     lacks:
-      'Met by a resting bare session only. An agent in a mesh takes about 14 KiB of heap for each peer.',
+      'Met by a resting bare session only. A whole agent takes about 7 kB of heap and 2 kB of buffers for each peer.',
   },
   R064: {
     document: '000',
@@ -535,9 +535,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'perf memory',
     feature: 'Footprint',
     criterion: '< 10 MB for 1000 connections [delta over baseline heap]',
-    status: 'planned',
-    lacks:
-      'Met by a resting bare session only. An agent in a mesh takes about 14 KiB of heap for each peer.',
+    status: 'done',
   },
   R067: {
     document: '000',
