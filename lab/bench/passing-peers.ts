@@ -1,5 +1,5 @@
 // What peers leave behind that have come and gone: `npm run lab -- passing-peers [pass|certificate] [PEERS]`.
-// An agent with a home meets whole agents over TCP, four at a time. Each sends one request and ends. They run in
+// A member with a home and a bounded view meets whole agents over TCP, four at a time. Each sends one request and ends. They run in
 // processes of their own, so the heap and the processor time are those of the one agent.
 
 import { fork } from 'node:child_process'
@@ -28,7 +28,9 @@ async function host(): Promise<void> {
   const answer = async () => (await once(visitors, 'message', { signal: failed.signal }))[0]
   try {
     const home = join(folder, 'home')
-    await using agent = await createAgent({ name: 'host', home, listen, ...(await answer()) })
+    const admits = await answer()
+    const mesh = { ...admits.mesh, isOn: true, view: 'bounded' } as const
+    await using agent = await createAgent({ name: 'host', home, listen, ...admits, mesh })
     agent.handle('data', ({ payload }) => payload)
     console.log('peers  heap MB  buffers MB  RSS MB  home MB  trusted  processor ms for each')
     let cpu = process.cpuUsage()

@@ -13,7 +13,7 @@ import { TransportError } from '@myelin/transport'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import { addressGroup } from '../address-group.ts'
 
-const usableKeys = new WeakMap<Uint8Array, boolean>()
+const usableKeys = new WeakMap<PeerRecord, boolean>()
 
 export interface RelayAgent {
   readonly agent: AgentId
@@ -102,14 +102,14 @@ export async function relayOf(host: RelayHost, agent: AgentId): Promise<RelayAge
   const source = host.needsRoute?.(agent) === true ? undefined : mesh
   const record = fabric.known(agent)?.record ?? (await source?.record(agent))
   const sealKey = record && mailKeyOf(record)
-  if (sealKey === undefined || !isUsable(sealKey)) return undefined
+  if (record === undefined || sealKey === undefined || !isUsable(record, sealKey)) return undefined
   return { agent, sealKey, group: groupOf(host, agent), run: offerBy(host, agent)?.run }
 }
 
 /** A record can name any bytes as its key. One such agent would spoil every path that it is drawn for. */
-function isUsable(sealKey: Uint8Array): boolean {
-  const verdict = usableKeys.get(sealKey) ?? encapsulateXWing(sealKey, systemRandom) !== undefined
-  usableKeys.set(sealKey, verdict)
+function isUsable(record: PeerRecord, sealKey: Uint8Array): boolean {
+  const verdict = usableKeys.get(record) ?? encapsulateXWing(sealKey, systemRandom) !== undefined
+  usableKeys.set(record, verdict)
   return verdict
 }
 

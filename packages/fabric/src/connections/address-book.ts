@@ -8,6 +8,7 @@ import { FabricError } from '../errors.ts'
 import { knownPeersMax } from '../limits.ts'
 import { isMessageLimit } from './message-limit.ts'
 import { isNearAddress } from './near-address.ts'
+import { anyPeer, type PeerRoom, peerToDrop } from './peer-room.ts'
 import { parseRelayAddress } from './relay-address.ts'
 
 /**
@@ -56,7 +57,7 @@ export class AddressBook {
   /** Peers that are reached only at these addresses, whatever else is known. */
   readonly #pinned = new Map<AgentId, readonly string[]>()
   #hasNeighbours = false
-  #isNeeded: (agent: AgentId) => boolean = () => false
+  #room = anyPeer
 
   /**
    * Shares the newest records with the sessions, so that each side knows what the other has
@@ -66,9 +67,9 @@ export class AddressBook {
     this.#newest = newest
   }
 
-  /** When the book is full, other peers make room before those for which `isNeeded` is true. */
-  spare(isNeeded: (agent: AgentId) => boolean): void {
-    this.#isNeeded = isNeeded
+  /** Sets which peers make room when the book is full. */
+  spare(room: PeerRoom): void {
+    this.#room = room
   }
 
   /** Returns what is known about a peer; undefined if nothing is. */
@@ -105,10 +106,8 @@ export class AddressBook {
     const [newer, old] = isOlder ? [known, peer] : [peer, known]
     const addresses = [...new Set([...peer.addresses, ...(known?.addresses ?? [])])].slice(0, 16)
     this.#peers.delete(peer.agent)
-    if (this.#peers.size >= knownPeersMax) {
-      const unneeded = this.#peers.keys().find((agent) => !this.#isNeeded(agent))
-      this.#peers.delete(unneeded ?? (this.#peers.keys().next().value as AgentId))
-    }
+    const dropped = known ? undefined : peerToDrop(this.#peers, knownPeersMax, this.#room)
+    if (dropped !== undefined) this.#peers.delete(dropped)
     this.#peers.set(peer.agent, {
       agent: peer.agent,
       addresses,

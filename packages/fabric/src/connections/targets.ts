@@ -5,6 +5,7 @@ import { FabricError } from '../errors.ts'
 import type { Connections } from './connections.ts'
 import type { LinkOptions } from './dialer.ts'
 import type { Link } from './links.ts'
+import type { PeerRoom } from './peer-room.ts'
 
 type Finder = (target: string) => AgentId | undefined
 
@@ -48,9 +49,9 @@ export class Targets {
     this.#closing = closing
   }
 
-  /** When the address book is full, other peers make room before those for which `isNeeded` is true. */
-  spare(isNeeded: (agent: AgentId) => boolean): void {
-    this.#connections.book.spare(isNeeded)
+  /** Sets which peers make room when the address book is full. */
+  spare(room: PeerRoom): void {
+    this.#connections.book.spare(room)
   }
 
   resolve(to: string): AgentId {

@@ -9,6 +9,7 @@ import {
   decodePeerRecord,
   type PeerRecord,
 } from '@myelin/identity'
+import { anyPeer, type PeerRoom, peerToDrop } from '../connections/peer-room.ts'
 import type { MailStore } from '../mailbox/ports.ts'
 import { recordsKeptMax } from './limits.ts'
 
@@ -22,6 +23,7 @@ export class RecordBook {
   readonly #clock: Clock
   readonly #accepts: (record: PeerRecord) => boolean
   readonly #records = new Map<AgentId, PeerRecord>()
+  #room = anyPeer
 
   /** `accepts` can refuse records whose signature is not enough. */
   constructor(
@@ -40,6 +42,11 @@ export class RecordBook {
     }
   }
 
+  /** Sets which records make room when the book is full. @internal */
+  spare(room: PeerRoom): void {
+    this.#room = room
+  }
+
   /** Returns undefined if no valid record is known. */
   get(agent: AgentId): PeerRecord | undefined {
     const record = this.#records.get(agent)
@@ -54,8 +61,8 @@ export class RecordBook {
     const isTimely = checkPeerRecordTime(record, this.#clock.wallMs(), earlyMsMax) === undefined
     if (isOlder || !isTimely || !this.#accepts(record)) return false
     this.#records.delete(agent)
-    const [oldest] = this.#records.keys()
-    if (this.#records.size >= recordsKeptMax && oldest !== undefined) {
+    const oldest = known ? undefined : peerToDrop(this.#records, recordsKeptMax, this.#room)
+    if (oldest !== undefined) {
       this.#records.delete(oldest)
       this.#note(`${prefix}${oldest}`, undefined)
     }

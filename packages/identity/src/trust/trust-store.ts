@@ -136,6 +136,12 @@ export class TrustStore {
     this.#tell(entry.agent, before, 'added')
   }
 
+  /** Ends the trust that `lend` has given. Nothing is written. @internal */
+  unlend(agent: AgentId): void {
+    const before = this.#lent.get(agent)
+    if (this.#lent.delete(agent)) this.#tell(agent, before, 'lapsed')
+  }
+
   /**
    * Removes an agent that must stay out, even if there is another reason to trust it. Resolves with
    * false if it was not trusted.

@@ -8,6 +8,7 @@ import type { AgentId, MeshKey, PeerRecord, TrustStore } from '@myelin/identity'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import { openMeshKey, parseMeshKey } from '../home/mesh-key-file.ts'
+import type { peerRoomOf } from './peer-room.ts'
 
 export interface MeshTrustParts {
   readonly key: MeshKey
@@ -16,7 +17,10 @@ export interface MeshTrustParts {
   readonly trust: TrustStore
   readonly clock: Clock
   readonly log: SecurityLog
+  room?(): Room
 }
+
+type Room = ReturnType<typeof peerRoomOf>
 
 /** Returns undefined for an agent that ignores passes. Throws `NODE_MESH`. */
 export async function openMeshTrust(parts: {
@@ -27,24 +31,31 @@ export async function openMeshTrust(parts: {
   readonly clock: Clock
   readonly random: Random
   readonly log: SecurityLog
+  room(): Room
 }): Promise<MeshTrust | undefined> {
-  const { configuration, text, home, clock, random, log } = parts
+  const { configuration, text, home, clock, random, log, room } = parts
   const { admission, keyFile, roles } = configuration.mesh
   if (admission === 'ignore' && text === undefined) return undefined
   const key =
     text === undefined ? await openMeshKey(keyFile, random) : parseMeshKey(text, 'mesh.key')
   const { keys, trust } = home
-  return new MeshTrust({ key, self: keys.agent, roles, trust, clock, log })
+  return new MeshTrust({ key, self: keys.agent, roles, trust, clock, log, room })
 }
 
 /** A timer can wait no longer than this, in ms. */
 const lookMsMax = 24 * 3_600_000
+
+/** More than the members of a full view, and less than the trust store holds. */
+const passingMaxOfFullView = 50_000
+/** Trust ends for so many at once, because all sessions are then judged again. */
+const lookEvery = 256
 
 export class MeshTrust implements Disposable {
   readonly key: MeshKey
   readonly #parts: MeshTrustParts
   #timer: Timer | undefined
   #dueMs = Number.POSITIVE_INFINITY
+  #lookAtSize = lookEvery
 
   constructor(parts: MeshTrustParts) {
     this.key = parts.key
@@ -72,6 +83,7 @@ export class MeshTrust implements Disposable {
     const before = trust.get(agent)
     // Two sessions of one agent may show different passes. Each change makes all sessions be judged again.
     if ((before?.expiresMs ?? 0) >= expiresMs) return
+    if (before === undefined) this.#makeRoom()
     trust.lend({ agent, roles, source: 'mesh', addedMs: before?.addedMs ?? nowMs, expiresMs })
     if (before === undefined)
       log.record({ kind: 'agent-joined', severity: 'info', agent, detail: 'by its mesh pass' })
@@ -81,6 +93,16 @@ export class MeshTrust implements Disposable {
   [Symbol.dispose](): void {
     this.#timer?.cancel()
     this.key[Symbol.dispose]()
+  }
+
+  /** Those that were admitted first show their pass again when they come back. */
+  #makeRoom(): void {
+    const { trust, room } = this.#parts
+    if (room === undefined || trust.size < this.#lookAtSize) return
+    const { isNeeded, passingMax = passingMaxOfFullView } = room()
+    const passing = trust.list().filter(({ agent }) => !isNeeded(agent))
+    for (const { agent } of passing.slice(0, -passingMax)) trust.unlend(agent)
+    this.#lookAtSize = trust.size + lookEvery
   }
 
   #plan(expiresMs: number): void {

@@ -8,6 +8,7 @@ import { blockOf } from '@myelin/guard'
 import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { withoutOnions } from '@myelin/transport/hidden-address'
+import { isChosen, peerRoomOf } from '../admission/peer-room.ts'
 import { type PostQuantumPins, readFingerprint } from '../admission/post-quantum-pins.ts'
 import type { AgentCore } from '../core.ts'
 import type { TrustedPeer } from './create-options.ts'
@@ -50,12 +51,9 @@ export async function addTrust(
 
 /** A session proves its peer, so the peer's record says where it can be found again. */
 export function rememberPeers(agent: AgentCore, logger: Logger): void {
-  const { fabric, memory, trust } = agent
-  // Thousands of members may pass by, and must not displace the peers that the operator has chosen.
-  const isNeeded = (id: AgentId) =>
-    (trust.get(id)?.source ?? 'mesh') !== 'mesh' || fabric.isKept(id)
-  memory.spare(isNeeded)
-  fabric.targets.spare((id) => isNeeded(id) || fabric.isConnected(id))
+  const { fabric, memory } = agent
+  memory.spare((id) => isChosen(agent, id))
+  fabric.targets.spare(peerRoomOf(agent))
   fabric.watchPeers((event) => {
     if (event.kind !== 'connected') return
     const { agent: id, name } = event.peer

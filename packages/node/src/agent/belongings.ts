@@ -15,6 +15,7 @@ import { withUrlPath } from '@myelin/transport/url-path'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import { type AgentAccess, openAgentAccess } from '../admission/agent-access.ts'
 import { type MeshTrust, openMeshTrust } from '../admission/mesh-trust.ts'
+import { peerRoomOf } from '../admission/peer-room.ts'
 import { openAgentAudit } from '../audit/agent-audit.ts'
 import type { Auditing } from '../audit/late-audit.ts'
 import { AgentCertificates } from '../certificates/agent-certificates.ts'
@@ -79,7 +80,16 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   )
   const memory = await PeerMemory.open(home.store)
   opened.defer(() => memory.settled())
-  const meshTrust = await openMeshTrust({ configuration, text: meshKey, home, clock, random, log })
+  const room = () => peerRoomOf(creation.agent())
+  const meshTrust = await openMeshTrust({
+    configuration,
+    text: meshKey,
+    home,
+    clock,
+    random,
+    log,
+    room,
+  })
   if (meshTrust !== undefined) opened.use(meshTrust)
   const types = builtInMessageTypes()
   const { keys, store } = home

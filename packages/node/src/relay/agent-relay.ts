@@ -29,6 +29,7 @@ import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
 import { LastingMailStore } from '@myelin/mailbox'
 import { splitPeer } from '@myelin/transport'
 import { darkTarget, isDarkPeer } from '@myelin/transport/hidden-address'
+import { peerRoomOf } from '../admission/peer-room.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import { serveCertificates } from '../mesh/certificate-question.ts'
@@ -104,6 +105,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   // The book reads its notes only at the start, so a store that ends with the agent needs none.
   const store = parts.isStoreLasting ? parts.mailStore : { note: () => {}, notes: () => new Map() }
   const records = new RecordBook(store, clock, (record) => agent.access.judge.accepts(record))
+  records.spare(peerRoomOf({ fabric: agent.fabric, trust: home.trust, configuration }))
   await using opened = new AsyncDisposableStack()
   const intake = opened.use(await openIntake(parts))
   registerRelayTypes(agent.fabric)

@@ -5,9 +5,15 @@ import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { SecurityLog } from '@myelin/guard'
-import { AgentKeys, createPeerRecord, MeshKey, TrustStore } from '@myelin/identity'
+import { type AgentId, AgentKeys, createPeerRecord, MeshKey, TrustStore } from '@myelin/identity'
 import type { DiscoveryEvent } from '@myelin/mesh'
-import { type CreateAgentOptions, createAgent, localControl, type NodeAgent } from '@myelin/node'
+import {
+  type CreateAgentOptions,
+  createAgent,
+  localControl,
+  type NodeAgent,
+  parseMeshKey,
+} from '@myelin/node'
 import { VirtualClock, verifies } from '@myelin/testkit'
 import { MeshTrust } from '../../src/admission/mesh-trust.ts'
 
@@ -163,4 +169,33 @@ test('two passes of one member change its trust once, however often they are jud
     return trust.get(keys.agent)!.expiresMs! - nowMs
   })
   assert.deepEqual(lives, [1000, 2000, 2000, 2000])
+})
+
+test('a bounded view forgets members that have passed by, but none that is connected or chosen', {
+  tags: ['slow'],
+}, async () => {
+  await using hub = await member('bounded-hub', [], { mesh: { view: 'bounded' } })
+  await using stays = await member('stays', [hub], { mesh: { view: 'bounded' } })
+  await stays.network.discovery.whenPeer(hub.id)
+  using meshKey = parseMeshKey(key, 'the key')
+  const nowMs = Date.now()
+  const passing = Array.from({ length: 1600 }, () => {
+    using keys = AgentKeys.generate(systemRandom)
+    const pass = meshKey.issue(keys.agent, { roles: ['member'], expiresMs: nowMs + 60_000 })
+    const fields = { sequence: 1, nowMs, staticKey: keys.staticKey.publicKey.slice(), pass }
+    return createPeerRecord(keys, fields)
+  })
+  const [chosen, first] = passing.map(({ agent }) => agent) as [AgentId, AgentId]
+  await hub.trust.add({ agent: chosen, roles: ['member'], source: 'manual', addedMs: 0 })
+  for (const record of passing) {
+    hub.sessions.learn({ agent: record.agent, addresses: [], record })
+    hub.network.relay?.records.learn(record)
+    assert.ok(hub.security.access.judge.of(record.agent).isAdmitted)
+  }
+  const kept = (id: AgentId) =>
+    [hub.trust.get(id), hub.sessions.known(id), hub.network.relay?.records.get(id)].map(Boolean)
+  assert.deepEqual(kept(first), [false, false, false])
+  for (const id of [chosen, stays.id, passing.at(-1)?.agent as AgentId])
+    assert.deepEqual(kept(id), [true, true, true])
+  assert.ok(hub.trust.size <= 1024 + 256 + 2)
 })
