@@ -46,6 +46,11 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: 'what the tests in memory and the whole suite cover of all sources',
     command: lab('suite-coverage'),
   },
+  mesh: {
+    summary: '10,000 simulated members with bounded views, of which 1 % come and go each minute',
+    command: lab('bounded-mesh'),
+    environment: { NODE_OPTIONS: '--max-old-space-size=8000 --max-semi-space-size=128' },
+  },
   jobs: {
     summary: '1,000 simulated queues with broken workers, crashes, deploys and an absent keeper',
     command: lab('sim', '--scenario', 'jobs', '--seeds', '1000'),

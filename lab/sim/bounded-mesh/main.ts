@@ -1,5 +1,6 @@
 // Simulates a mesh with bounded views: `npm run -s lab -- bounded-mesh [--members 10000] [--minutes 10]
-// [--churn 0.01] [--behind-nat 0.5] [--seed N]`. It prints its figures as JSON.
+// [--churn 0.01] [--behind-nat 0.5] [--seed N]`. It prints its figures as JSON, and fails unless over 99 % of the
+// publications and lookups succeed and every member has the revocation.
 
 import { parseArgs } from 'node:util'
 import { measureChurn } from './churn.ts'
@@ -25,7 +26,8 @@ if (
   console.error('bounded-mesh: give at least 10 members and 1 minute, and shares from 0 to 1')
   process.exit(2)
 }
-console.log(
-  JSON.stringify(await measureChurn({ members, minutes, seed, churn, behindNat }), null, 2),
-)
-process.exit(0)
+const figures = await measureChurn({ members, minutes, seed, churn, behindNat })
+console.log(JSON.stringify(figures, null, 2))
+const { publicationsSucceeded = 0, lookupsSucceeded = 0, membersWithoutRevocation } = figures
+const isMet = Math.min(publicationsSucceeded, lookupsSucceeded) > 0.99
+process.exit(isMet && membersWithoutRevocation === 0 ? 0 : 1)
