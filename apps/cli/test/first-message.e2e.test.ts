@@ -140,10 +140,11 @@ test('one word behind the name is what is said', async () => {
 test('who waits for a receipt is told so, may stop, and finds the mail in the outbox', async () => {
   await using sending = bob.start(['send', 'alice', 'data', 'for later', '--receipt', 'stored'])
   await sending.line(
-    /^waiting for the receipt of alice; you can stop with Ctrl-C: the mail is stored/,
+    /^waiting for the receipt of alice; you can stop with Ctrl-C: once alice is found, the mail is stored/,
   )
   sending.kill('SIGINT')
   assert.equal(await sending.exit, 1)
+  await sending.line(/^the mail is stored/)
   await sending.line(/^stopped by SIGINT$/)
   assert.ok(!sending.lines.some((line) => line.includes('error')), sending.lines.join('\n'))
   assert.match(

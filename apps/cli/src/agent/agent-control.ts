@@ -33,7 +33,10 @@ export async function openCallerControl(
   settings: AgentSettings,
   inMesh?: (agent: NodeAgent) => Promise<unknown>,
 ): Promise<AgentControl> {
-  if (settings.meshStart === undefined) return await openAgentControl(settings)
+  const { isOn, view } = settings.configuration.mesh
+  // A bounded view remembers few members, and finds the others only through its hubs.
+  const needsHubs = isOn && view === 'bounded'
+  if (settings.meshStart === undefined && !needsHubs) return await openAgentControl(settings)
   return (await runningControl(settings)) ?? (await openHome(await withOwnMesh(settings), inMesh))
 }
 

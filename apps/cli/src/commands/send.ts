@@ -16,6 +16,8 @@ import {
   timeoutOption,
   usageError,
 } from '@myelin/command'
+import { parseAgentId } from '@myelin/identity'
+import type { AgentControl } from '../agent/agent-control.ts'
 import { loadSenderSettings, openSenderControl } from '../messages/sender-control.ts'
 
 const kept = 'the mail is stored and leaves when the peer can be reached (see "myelin outbox")'
@@ -99,17 +101,26 @@ export const send = defineCommand({
     const way = options.path === 'circuit' ? ({ path: 'circuit' } as const) : {}
     const sending = control.call('send', { ...params, ...way, ...mail }, signal)
     const who = printable(to)
+    // Mail for a name is stored only when an agent with that name has been found.
+    const isName = !to.includes('/p2p/') && !parseAgentId(to).ok
+    const promise = isName ? `once ${who} is found, ${kept}` : kept
     const sent = await output
       .waiting(
         sending,
         mail === undefined
           ? `waiting for ${who}; press Ctrl-C to cancel the message`
-          : `waiting for the receipt of ${who}; you can stop with Ctrl-C: ${kept}`,
+          : `waiting for the receipt of ${who}; you can stop with Ctrl-C: ${promise}`,
       )
-      .catch((error: unknown) => {
+      .catch(async (error: unknown) => {
         const isEndless = error instanceof MyelinError && error.code === 'NODE_DAEMON_ABSENT'
         const isKept = error instanceof StopRequest || (isEndless && !control.isDaemon)
-        if (mail !== undefined && isKept) output.note(kept)
+        if (mail === undefined || !isKept) throw error
+        const isStored = !isName || isEndless || (await hasMailFor(control, to))
+        output.note(
+          isStored
+            ? kept
+            : `"myelin outbox" lists no mail for ${who}, which may not have been found yet`,
+        )
         throw error
       })
     const { agent, name, bytes, receipt, isInInbox = false } = sent
@@ -124,6 +135,11 @@ export const send = defineCommand({
     return 0
   },
 })
+
+async function hasMailFor(control: AgentControl, name: string): Promise<boolean> {
+  const outbox = await control.call('outbox', {}, AbortSignal.timeout(2000)).catch(() => undefined)
+  return outbox?.recipients.some((one) => one.name === name) === true
+}
 
 /** A single word that is not a message type is the text to send. */
 function contentOf(

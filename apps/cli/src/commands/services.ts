@@ -41,6 +41,8 @@ export const services = defineCommand({
       if (rows.length === 0) return ['no agent serves anything that this one may call']
       return output.table([['KIND', 'NAME', 'COUNT', 'AGENTS'], ...rows])
     })
+    if (found.isPartial && !output.isJson)
+      output.note('this agent has a bounded view, so the mesh may have further agents that serve')
     if (!output.isJson)
       for (const one of found.unanswered)
         output.note(`${nameOf(one)} did not answer: ${one.reason}`)

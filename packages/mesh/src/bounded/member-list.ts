@@ -1,4 +1,4 @@
-// The members that this agent has heard itself, for as long as it has to do with them, and those
+// The members that this agent has heard itself, while it has a session with them and a little longer, and those
 // that have just failed. A member that is dropped from the list causes no event, because nothing has
 // happened to it.
 

@@ -43,6 +43,8 @@ export interface Services {
   readonly agents: readonly (Named & Served)[]
   /** Agents that may serve something too, each with the code of the error. */
   readonly unanswered: readonly (Named & { readonly reason: string })[]
+  /** Set if the agent has a bounded view of its mesh, and may not have found all. */
+  readonly isPartial?: true
 }
 
 interface ServingAgent extends Pick<AgentCore, 'fabric' | 'access' | 'trust'> {
@@ -125,7 +127,12 @@ export async function listServices(
   }
   await Promise.all(Array.from({ length: askingMax }, work))
   const byName = (a: Named, b: Named) => (`${a.name} ${a.agent}` < `${b.name} ${b.agent}` ? -1 : 1)
-  return { agents: agents.sort(byName), unanswered: unanswered.sort(byName) }
+  const isPartial = mesh?.bounded?.isPartial(topic) === true
+  return {
+    agents: agents.sort(byName),
+    unanswered: unanswered.sort(byName),
+    ...(isPartial && { isPartial }),
+  }
 }
 
 function ownTypes({ fabric }: ServingAgent): string[] {

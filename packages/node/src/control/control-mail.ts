@@ -11,7 +11,7 @@ import type {
 import type { AgentId } from '@myelin/identity'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { targetOf } from './control-targets.ts'
+import { awaitTarget, targetOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 import { controlMailsMax } from './limits.ts'
 import { holeTo, type PeerHole, type PeerWay, waysTo } from './peer-ways.ts'
@@ -137,8 +137,13 @@ export const mailCalls: MailCalls = {
     const mailbox = agent.mail.box
     return { isFound: await (isRevived ? mailbox.revive(number) : mailbox.forget(number)) }
   },
-  explain: async ({ to }, { agent }) => {
-    const id = targetOf(agent, to)
+  explain: async ({ to }, { agent, signal }) => {
+    const looksUp = agent.mesh?.isBounded === true
+    const id = looksUp
+      ? await awaitTarget(agent, to, { signal, isDurable: true })
+      : targetOf(agent, to)
+    if (looksUp && !agent.peers().some((peer) => peer.agent === id))
+      await agent.mesh?.find({ agent: id, signal })
     return { ...agent.mail.explain(id), ways: waysTo(agent, id), ...(await holeTo(agent, id)) }
   },
 }

@@ -19,6 +19,8 @@ export interface NameSearchParts extends Omit<NameClaimParts, 'isUnreachable'> {
 interface Search {
   callers: number
   done?: Promise<void>
+  /** With a bounded view: the first lookup of the name. */
+  lookup?: Promise<void> | undefined
 }
 
 interface Probe {
@@ -73,6 +75,9 @@ export class NameSearch implements NameResolver {
     search.callers += 1
     search.done ??= this.#search(name, wait, search)
     try {
+      // On a slow link, joining and the lookup take longer than the default, and have limits of their own.
+      if (wait.timeoutMs === undefined && search.lookup !== undefined)
+        await withDeadline(search.lookup, { clock, signal, what: name })
       const limit = timeoutMs === Infinity ? {} : { timeoutMs }
       await withDeadline(search.done, { ...limit, clock, signal, what: name })
       return clock.monotonicMs() - startMs
@@ -90,7 +95,11 @@ export class NameSearch implements NameResolver {
     const { agent, clock } = this.#parts
     while (search.callers > 0) {
       const validMs = this.#toProbe(name, wait) ? limits.lookupPauseMs : limits.lookupValidMs
-      if (this.#claims.isLookupDue(name, validMs)) await agent.mesh?.bounded?.names.lookUp(name)
+      if (this.#claims.isLookupDue(name, validMs)) {
+        const lookup = agent.mesh?.bounded?.names.lookUp(name)
+        search.lookup ??= lookup
+        await lookup
+      }
       if (this.#claims.isLookupDue(name, limits.lookupValidMs)) {
         await sleep(clock, limits.lookupPauseMs, agent.fabric.closeSignal)
         continue

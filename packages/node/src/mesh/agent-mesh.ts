@@ -141,7 +141,7 @@ export class AgentMesh implements AsyncDisposable {
 
   /**
    * All known members except this agent. Members that have failed or left are listed for a day. A
-   * bounded view lists only those with which this agent has to do.
+   * bounded view lists only those that this agent has heard lately.
    */
   members(): Member[] {
     return this.#membership.members()

@@ -156,6 +156,24 @@ test('the command line and the door may name a member that the agent has not met
   assert.equal(await done(awaitTarget(ann, name, { isDurable: true })), id)
 })
 
+test('on a slow link, the first call of an agent that has just started finds its name', {
+  tags: ['slow'],
+}, async () => {
+  await using scene = await boundedScene({ members: 16 })
+  const { simulation, all, boot, done } = scene
+  for (const { name } of all)
+    for (const [from, to] of [
+      ['ann', name],
+      [name, 'ann'],
+    ] as const)
+      simulation.network.setLink(from, to, { delayMs: 300, bandwidth: 16 })
+  const ann = await boot('ann')
+  const startMs = simulation.nowMs
+  assert.equal((await done(ann.request('m9', 'echo', hello))).from, all[10]?.id)
+  assert.ok(simulation.nowMs - startMs > 10_000, 'it takes longer than a name may otherwise')
+  assert.equal((await done(ann.network.services())).isPartial, true)
+})
+
 test('a member that restarts at another address is found there', async () => {
   await using scene = await boundedScene({ members: 12 })
   const { simulation, boot, crash, done } = scene

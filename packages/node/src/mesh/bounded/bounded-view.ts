@@ -12,6 +12,9 @@ import {
   type Key,
   type Member,
   type MembershipParts,
+  tagOf,
+  topicId,
+  topicKey,
 } from '@myelin/mesh'
 import { tunnelTarget } from '@myelin/transport'
 import type { Configuration } from '../../configuration/config-settings.ts'
@@ -29,7 +32,7 @@ export interface BoundedViewParts extends Pick<BoundedParts, 'ended' | 'searched
   readonly membership: MembershipParts
 }
 
-/** A member that has just started is not reported for being alone, in ms. */
+/** A member without hubs that has just started is not reported for being alone, in ms. */
 const settlingMs = 15_000
 
 export class BoundedView implements Disposable {
@@ -85,15 +88,23 @@ export class BoundedView implements Disposable {
     return (await this.living(agentKey(id), signal)).some(({ agent }) => agent === id)
   }
 
+  /** Whether the mesh may have more members, or more subscribers of a topic, than this agent has found. */
+  isPartial(topic: string | undefined): boolean {
+    return topic === undefined || this.membership.finder.isCrowded(topicKey(tagOf(topicId(topic))))
+  }
+
   health(): HealthLine[] {
     const neighbours = this.membership.neighbours().length
     const line = { check: 'neighbours', figures: { neighbours, ...this.membership.sizes } }
-    const isStarting = this.#parts.clock.monotonicMs() - this.#startedMs < settlingMs
+    const { clock, configuration } = this.#parts
+    const hasHubs = configuration.discovery.bootstrap.length > 0
+    const isStarting = !hasHubs && clock.monotonicMs() - this.#startedMs < settlingMs
     if (neighbours > 0 || isStarting)
       return [{ ...line, state: 'ok', says: `neighbours in the mesh: ${neighbours}` }]
     const says =
       'this agent has no neighbour in its mesh, so it finds no member and hears no broadcast'
-    const mend = 'name running members in discovery.bootstrap, and set mesh.view to bounded at all'
+    const mend =
+      'check that a member in discovery.bootstrap runs, with the same mesh key or authority and the same mesh.view'
     return [{ ...line, state: 'warning', says, mend }]
   }
 
