@@ -12,6 +12,7 @@ import {
   everybodyTag,
   Gossip,
   Membership,
+  type MembershipParts,
   openView,
   RevocationSpread,
   signView,
@@ -83,6 +84,29 @@ const view: FuzzTarget = {
   decode: (input) => (openView(input).ok ? input.length : undefined),
 }
 
+/** The bytes that a member sends for a message, or undefined if it refuses the message. */
+function sentFor(
+  input: Uint8Array,
+  start: (parts: MembershipParts) => Pick<Membership, 'close' | 'receive'>,
+): number | undefined {
+  let sentBytes = 0
+  const member = start({
+    agent: ann.agent,
+    signer: ann,
+    clock: new VirtualClock(nowMs),
+    random,
+    book: new ClaimBook({ verify: isGenuine }),
+    send: (_to, message) => {
+      sentBytes += message.length
+    },
+    tell: () => {},
+    describe: () => ({ name: 'ann', addresses: [], recordSequence: 1, topics: [] }),
+  })
+  const taken = member.receive(ben.agent, input)
+  member.close()
+  return taken.ok ? sentBytes : undefined
+}
+
 const membership: FuzzTarget = {
   name: 'mesh-membership',
   bounds: boundsWith({ inputBytesMax: 48 * kib, outputBytesMax: 64 * kib }),
@@ -93,25 +117,12 @@ const membership: FuzzTarget = {
     encodeMessage('summary', { body: new Uint8Array(2048) }),
     encodeMessage('state', { body: new Uint8Array(32).fill(255), claims: [presenceOf(cem)] }),
   ],
-  decode: (input) => {
-    let sentBytes = 0
-    const member = new Membership({
-      agent: ann.agent,
-      signer: ann,
-      clock: new VirtualClock(nowMs),
-      random,
-      book: new ClaimBook({ verify: isGenuine }),
-      send: (_to, message) => {
-        sentBytes += message.length
-      },
-      tell: () => {},
-      describe: () => ({ name: 'ann', addresses: [], recordSequence: 1, topics: [] }),
-    })
-    member.start()
-    const taken = member.receive(ben.agent, input)
-    member.close()
-    return taken.ok ? sentBytes : undefined
-  },
+  decode: (input) =>
+    sentFor(input, (parts) => {
+      const member = new Membership(parts)
+      member.start()
+      return member
+    }),
 }
 
 const envelope = sealEnvelope(
@@ -169,31 +180,20 @@ const routing: FuzzTarget = {
       encodeRouting(presenceOf(ben), { kind: 'answer', number: 1, flags: 1, contacts, records }),
     ]
   },
-  decode: (input) => {
-    let sentBytes = 0
-    const member = new BoundedMembership({
-      agent: ann.agent,
-      signer: ann,
-      clock: new VirtualClock(nowMs),
-      random,
-      book: new ClaimBook({ verify: isGenuine }),
-      send: (_to, message) => {
-        sentBytes += message.length
-      },
-      tell: () => {},
-      learn: () => {},
-      mode: () => 'auto',
-      isTranslated: () => false,
-      topicPeers: () => [],
-      describe: () => ({ name: 'ann', addresses: [], recordSequence: 1, topics: [] }),
-    })
-    member.start()
-    // The answer among the samples belongs to this request.
-    member.doubt(ben.agent)
-    const taken = member.receive(ben.agent, input)
-    member.close()
-    return taken.ok ? sentBytes : undefined
-  },
+  decode: (input) =>
+    sentFor(input, (parts) => {
+      const member = new BoundedMembership({
+        ...parts,
+        learn: () => {},
+        mode: () => 'auto',
+        isTranslated: () => false,
+        topicPeers: () => [],
+      })
+      member.start()
+      // The answer among the samples belongs to this request.
+      member.doubt(ben.agent)
+      return member
+    }),
 }
 
 const revocations: FuzzTarget = {

@@ -3,6 +3,7 @@
 
 import { tagOf, topicId } from '@myelin/mesh'
 import { Simulation } from '@myelin/testkit'
+import { percentile } from '../../bench/harness.ts'
 import { openAuthority } from './authority.ts'
 import type { SimulatedMember } from './member.ts'
 import { type Publication, SimulatedMesh } from './mesh.ts'
@@ -167,5 +168,5 @@ function sum(values: readonly number[]): number {
 }
 
 function quantile(values: readonly number[], share: number): number {
-  return Math.round(values.toSorted((a, b) => a - b)[Math.floor(share * (values.length - 1))] ?? 0)
+  return Math.round(percentile(values, share))
 }
