@@ -111,14 +111,22 @@ test('members that cannot be called reach each other through a neighbour, also a
 test('a publication counts no subscriber that has left, has unsubscribed or is gone', async () => {
   await using scene = await boundedScene({ members: 12 })
   const { simulation, all, boot, crash, done } = scene
-  const [left, quit, killed, stays] = all.slice(3, 7) as [Member, Member, Member, Member]
-  const subscriptions = [left, quit, killed, stays].map(({ members }) =>
+  const [left, quit, killed, silent, stays] = all.slice(3, 8) as [
+    Member,
+    Member,
+    Member,
+    Member,
+    Member,
+  ]
+  const subscriptions = [left, quit, killed, silent, stays].map(({ members }) =>
     members.subscribe('news', () => {}),
   )
   await simulation.advance(60_000)
   await done(left.close())
   subscriptions[1]?.[Symbol.dispose]()
   crash(killed)
+  for (const name of ['ann', ...all.map((one) => one.name)])
+    simulation.network.partition(silent.name, name)
   await simulation.advance(1000)
   const ann = await boot('ann')
   assert.equal(await done(ann.members.publish('news', hello)), 1)
