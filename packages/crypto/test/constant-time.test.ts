@@ -168,6 +168,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/groups/src/membership/epochs.ts': 'ranks and hashes of commits',
   'features/learning/src/secure-aggregation/neighbourhood.ts': 'hashes that every member computes',
   'features/learning/src/secure-aggregation/roster.ts': 'public keys',
+  'packages/mesh/src/membership/presence.ts': 'two announcements, which every member may read',
   'packages/mesh/src/membership/signed-view.ts': 'public keys',
   'features/onion/src/hop-choice.ts': 'salted hashes of public keys, with each other',
   'features/threshold/src/signed-form.ts': 'two encodings of what is to be signed',
