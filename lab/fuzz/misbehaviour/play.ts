@@ -12,6 +12,7 @@ import { type Liar, Scene, type SceneParts } from './scene.ts'
 import { type Generator, inTheEnd, type OpenSubject, type Subject, some } from './subject.ts'
 import { openAssistants } from './subjects/assistants.ts'
 import { openAttested } from './subjects/attested.ts'
+import { openBoundedMesh } from './subjects/bounded-mesh.ts'
 import { openCluster } from './subjects/cluster.ts'
 import { openDoor } from './subjects/door.ts'
 import { openFabric } from './subjects/fabric.ts'
@@ -43,6 +44,7 @@ const openers: readonly OpenSubject[] = [
   openInference,
   ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested, openShares],
   openWeights,
+  openBoundedMesh,
 ]
 
 const inputsOfTurn = 32
