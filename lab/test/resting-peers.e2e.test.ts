@@ -19,6 +19,8 @@ const bytesMax = 10e6
 
 test('a thousand resting peers add less than 10 MB to an agent', { tags: ['slow'] }, async (t) => {
   verifies('R066')
+  // Counters of coverage would add to the heap of the agent.
+  delete process.env.NODE_V8_COVERAGE
   await using far = await FarProcess.start('agents-resting')
   using open = new DisposableStack()
   const kind = await openKind('agents-resting', undefined)

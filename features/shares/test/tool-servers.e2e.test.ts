@@ -55,6 +55,8 @@ test('the server gets the checked message, and the client only messages', slow, 
   })
   const { lines, environment, folder } = await client.tool('seen')
   assert.equal(lines[0], head + tail)
+  // Node.js passes this variable on to every process while it measures coverage.
+  delete environment.NODE_V8_COVERAGE
   assert.deepEqual([Object.keys(environment), folder], [['ONE', '_MYELIN_COMMAND'], scene.root])
   assert.deepEqual(
     client.unread.map(({ id, error }) => error?.code ?? id),
