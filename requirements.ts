@@ -535,7 +535,9 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'perf memory',
     feature: 'Footprint',
     criterion: '< 10 MB for 1000 connections [delta over baseline heap]',
-    status: 'done',
+    status: 'planned',
+    lacks:
+      'From no peer on, they add 10.7 MB, or up to 11.7 MB with default heartbeats. Of that, 3.8 MB is code that is compiled once.',
   },
   R067: {
     document: '000',
