@@ -95,3 +95,4 @@ export {
   utf8Length,
 } from './text.ts'
 export { type Rate, TokenBucket } from './token-bucket.ts'
+export { TransientMap } from './transient-map.ts'

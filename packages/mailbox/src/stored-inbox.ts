@@ -1,6 +1,7 @@
 // The inbox of the mail database. It numbers accepted mails, shows them once they are durable, keeps
 // the newest in memory, and deletes the oldest of those that were read.
 
+import { TransientMap } from '@myelin/base'
 import {
   type InboxMail,
   type InboxUse,
@@ -33,7 +34,7 @@ export class StoredInbox {
   /** By shelf. */
   readonly #recent = new Map<number, RecentMails<InboxMail>>()
   /** Mails that were read from the inbox but are not finished, by cursor. */
-  readonly #given = new Map<number, Finished & { readonly shelf: number }>()
+  readonly #given = new TransientMap<number, Finished & { readonly shelf: number }>()
   /** Finished mails, which the next transaction writes to disk. */
   readonly #finished = new Map<number, Finished[]>()
   #cursor: number

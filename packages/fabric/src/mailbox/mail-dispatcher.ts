@@ -320,7 +320,7 @@ export class MailDispatcher {
       const nowMs = clock.monotonicMs()
       let isAny = false
       for (const shelf of this.#shelves.values())
-        for (const { mail, untilMs } of [...shelf.given.values()])
+        for (const [, { mail, untilMs }] of [...shelf.given])
           if (untilMs <= nowMs) this.#attempt(() => this.#end(shelf, mail, 'handler-timeout'))
           else isAny = true
       if (isAny) this.#watchTime()

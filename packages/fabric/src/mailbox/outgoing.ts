@@ -354,7 +354,7 @@ export class OutgoingMail {
 
   #settleAll({ lanes }: Recipient, reason: unknown): void {
     for (const lane of lanes)
-      for (const sequence of [...lane.waiters.keys()]) this.#intake.settle(lane, sequence, reason)
+      for (const [sequence] of [...lane.waiters]) this.#intake.settle(lane, sequence, reason)
   }
 }
 

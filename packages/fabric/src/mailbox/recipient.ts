@@ -1,7 +1,7 @@
 // What an outbox remembers about one recipient while the agent runs: which mail has left, and which
 // callers wait for which mail.
 
-import { equalBytes, type Timer } from '@myelin/base'
+import { equalBytes, type Timer, TransientMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Flight } from './flights.ts'
 import { mailIdBytes } from './mail-codec.ts'
@@ -49,9 +49,9 @@ export interface Lane extends LaneName {
   left: number
   /** The latest answer of the recipient was that it has no room. */
   isCrowded?: boolean
-  readonly waiters: Map<number, Waiter[]>
+  readonly waiters: TransientMap<number, Waiter[]>
   /** Mails that have left and for which further receipts are expected. */
-  readonly marks: Map<number, Mark>
+  readonly marks: TransientMap<number, Mark>
   /** Requested paths of mails that should not take the best one. */
   readonly wishes: Wishes
   /** The remaining attempts of mails that have a limit. */
@@ -94,8 +94,8 @@ export function recipientOf(agent: AgentId, store: MailStore): Recipient {
       next: floor,
       cursor: floor,
       left: floor - 1,
-      waiters: new Map(),
-      marks: new Map(),
+      waiters: new TransientMap<number, Waiter[]>(),
+      marks: new TransientMap<number, Mark>(),
       wishes: new Wishes(name, store),
       retries: new Map(),
     }

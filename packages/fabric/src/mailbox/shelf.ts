@@ -1,7 +1,7 @@
 // The unread mail of one type, and how far its delivery has come. Handlers and readers may want mail of
 // some senders only; the mail of others keeps its place and its order.
 
-import type { Timer } from '@myelin/base'
+import { type Timer, TransientMap } from '@myelin/base'
 import { Backlog, type SenderFilter } from './backlog.ts'
 import { mailBatchBytesMax, mailPassedAtOnceMax, mailReturnsMax } from './limits.ts'
 import { type InboxMail, type Mail, type MailStore, mailPriorities } from './ports.ts'
@@ -22,7 +22,7 @@ export interface ShelfParts {
 export class Shelf {
   readonly type: string
   /** By cursor. */
-  readonly given = new Map<number, Given>()
+  readonly given = new TransientMap<number, Given>()
   /** Delays of mails that are delivered again. */
   readonly pauses = new Map<number, Timer>()
   readonly #parts: ShelfParts
