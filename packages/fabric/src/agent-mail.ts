@@ -5,7 +5,7 @@ import { type Clock, type Logger, ok, type Random } from '@myelin/base'
 import type { Gate, Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
-import type { MessageTypes } from '@myelin/wire'
+import { type MessageTypes, mailReceiptsTypeName } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { Connections } from './connections/connections.ts'
 import type { Link } from './connections/links.ts'
@@ -95,7 +95,11 @@ export async function takeMail(
         failureNumbers.FABRIC_FORBIDDEN,
         'a batch must come from the agent that sent its mail',
       )
-    else message.reply(await mailbox.take(batch.value, judgeOf(link.gate), again))
+    else
+      message.reply(
+        await mailbox.take(batch.value, judgeOf(link.gate), again),
+        mailReceiptsTypeName,
+      )
   } catch {
     // The store accepts nothing, or the session has ended: the sender repeats the mail.
     message.fail(

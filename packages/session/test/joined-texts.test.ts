@@ -27,7 +27,13 @@ test('a lone message is compressed, one that joins texts never is', async () => 
 
 test('types that join what several have said are never compressed', async () => {
   const ofMeshes = ['discovery', 'mesh-members', 'mesh-routing', 'mesh-links']
-  for (const type of ['delivery-ack', 'subscriptions', 'cluster-frame', ...ofMeshes])
+  for (const type of [
+    'delivery-ack',
+    'mail-receipts',
+    'subscriptions',
+    'cluster-frame',
+    ...ofMeshes,
+  ])
     assert.ok((await lengthOf(type, false)) > 3200, type)
 })
 

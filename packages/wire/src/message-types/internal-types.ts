@@ -16,7 +16,7 @@ export const datagramControlTypeName = 'datagram-control'
 export const accessTypeName = 'access'
 /** A request with durable mail. The answer is signed receipts (docs/guides/mail.md). */
 export const mailTypeName = 'mail'
-/** The type of mails that return signed receipts. */
+/** Signed receipts: the answer to a batch of mail, or a mail that returns them later. */
 export const mailReceiptsTypeName = 'mail-receipts'
 /** A message to all subscribers of a topic (docs/reference/session-protocol.md §15). */
 export const publicationTypeName = 'publication'
@@ -35,6 +35,7 @@ export const introductionsTypeName = 'introductions'
  */
 export const joinedTypeNames: ReadonlySet<string> = new Set([
   deliveryAckTypeName,
+  mailReceiptsTypeName,
   subscriptionsTypeName,
   introductionsTypeName,
   'discovery',
