@@ -8,8 +8,11 @@ import type { Database } from '@myelin/storage'
 import { lanesCached } from './lane-rows.ts'
 import type { Unpack } from './mail-tables.ts'
 
-/** No mail has this number. */
-const none = 0
+/** An empty lane has no `first`. */
+interface Span {
+  first: number | undefined
+  last: number
+}
 
 export class OutboxRows {
   readonly #database: Database
@@ -17,10 +20,10 @@ export class OutboxRows {
   /** The last mails of one lane, which have not been written yet. */
   readonly #pack = new MailPack()
   /**
-   * For lanes that are known to have at most one mail: its number, or `none`. Each batch asks for
-   * the floors of all priorities.
+   * For lanes that are known to have all mails from one number to another, and no others. Each batch
+   * asks for the floors of all priorities, and its receipt usually empties the lane.
    */
-  readonly #sole = new Map<number, number>()
+  readonly #spans = new Map<number, Span>()
   #lane = 0
   #first = 0
   #bytes = 0
@@ -32,8 +35,11 @@ export class OutboxRows {
 
   /** Adds a mail after all others of its lane. */
   add(lane: number, mail: Mail): void {
-    if (this.#sole.get(lane) === none) this.#sole.set(lane, mail.sequence)
-    else this.#sole.delete(lane)
+    const span = this.#spans.get(lane)
+    if (span !== undefined && (span.first === undefined || span.last + 1 === mail.sequence)) {
+      span.first ??= mail.sequence
+      span.last = mail.sequence
+    } else this.#spans.delete(lane)
     const isNext = lane === this.#lane && mail.sequence === this.#first + this.#pack.messages
     if (!isNext || !this.#pack.add(mail)) {
       this.write()
@@ -64,11 +70,14 @@ export class OutboxRows {
 
   remove(lane: number, from: number, to: number): void {
     if (lane === this.#lane && to >= this.#first) this.write()
-    const sole = this.#sole.get(lane)
-    if (sole === undefined) {
+    const span = this.#spans.get(lane)
+    if (span !== undefined && (span.first === undefined || (from <= span.first && span.last <= to)))
+      span.first = undefined
+    else {
+      this.#spans.delete(lane)
       this.#split(lane, from, { from, to })
       if (to > from) this.#split(lane, to, { from, to })
-    } else if (from <= sole && sole <= to) this.#sole.set(lane, none)
+    }
     const range = [lane, from, to]
     this.#database.run('DELETE FROM outbox WHERE lane = ? AND sequence BETWEEN ? AND ?', range)
     // This notes a lane that has become empty.
@@ -77,16 +86,16 @@ export class OutboxRows {
 
   /** Returns the lowest number, or undefined if no mail is waiting. */
   floor(lane: number): number | undefined {
-    const sole = this.#sole.get(lane)
-    if (sole !== undefined) return sole === none ? undefined : sole
+    const span = this.#spans.get(lane)
+    if (span !== undefined) return span.first
     const [row] = this.#database.rows(
       'SELECT sequence - messages + 1 FROM outbox WHERE lane = ? ORDER BY sequence LIMIT 1',
       [lane],
     )
     if (row !== undefined) return Number(row[0])
     if (lane === this.#lane && this.#pack.messages > 0) return this.#first
-    if (this.#sole.size >= lanesCached) this.#sole.clear()
-    this.#sole.set(lane, none)
+    if (this.#spans.size >= lanesCached) this.#spans.clear()
+    this.#spans.set(lane, { first: undefined, last: 0 })
     return undefined
   }
 

@@ -62,7 +62,7 @@ export class StoredInbox {
       this.#cursor += 1
       const cursor = this.#cursor
       this.#rows.add({ mail, shelf, peer: this.#peers.number(from), cursor })
-      recent.add(cursor, { ...mail, from, cursor })
+      recent.add(cursor, inboxMail(mail, from, cursor))
       return cursor
     })
   }
@@ -180,6 +180,24 @@ export class StoredInbox {
   }
 
   #inboxMail({ mail, peer, cursor }: ShelvedMail): InboxMail {
-    return { ...mail, from: this.#peers.name(peer) as AgentId, cursor }
+    return inboxMail(mail, this.#peers.name(peer) as AgentId, cursor)
+  }
+}
+
+/** Spreading `mail` would take several times as long. */
+function inboxMail(mail: Mail, from: AgentId, cursor: number): InboxMail {
+  const { id, type, priority, sequence, createdMs, expiresMs, receipt, isKeyed, payload } = mail
+  return {
+    id,
+    type,
+    priority,
+    sequence,
+    createdMs,
+    expiresMs,
+    receipt,
+    isKeyed,
+    payload,
+    from,
+    cursor,
   }
 }

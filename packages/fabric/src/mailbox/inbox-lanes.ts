@@ -19,6 +19,9 @@ export interface InboxLane {
   readonly from: AgentId
   /** Used in the keys of notes: sender, its store, priority. */
   readonly name: string
+  /** The keys of the two notes that each mail changes. */
+  readonly nextKey: string
+  readonly newestKey: string
   /** The number of the next mail to enter the inbox. */
   next: number
   readonly held: Map<number, Mail>
@@ -83,13 +86,13 @@ export class InboxLanes {
   /** Call it when the mails before `next` are in the store. */
   advance(lane: InboxLane, next: number): void {
     lane.next = next
-    this.#store.note(`lane/${lane.name}`, String(next))
+    this.#store.note(lane.nextKey, String(next))
   }
 
   /** Called when a mail has arrived whose number will be remembered. */
   heard(lane: InboxLane, { createdMs }: Mail): void {
     if (createdMs <= lane.newestMs) return
-    this.#store.note(`newest/${lane.name}`, String(createdMs))
+    this.#store.note(lane.newestKey, String(createdMs))
     lane.newestMs = createdMs
   }
 
@@ -139,12 +142,12 @@ export class InboxLanes {
     const refusals = new Map<number, ReceiptReason>()
     for (const [key, reason] of this.#store.notes(`refused/${name}/`))
       refusals.set(Number(key.slice(key.lastIndexOf('/') + 1)), reason as ReceiptReason)
-    const next = Number(this.#store.notes(`lane/${name}`).get(`lane/${name}`) ?? 1)
-    const newest = `newest/${name}`
+    const [nextKey, newestKey] = [`lane/${name}`, `newest/${name}`]
+    const next = Number(this.#store.notes(nextKey).get(nextKey) ?? 1)
     const heardMs = next === 1 && held.size === 0 ? 0 : this.#clock.wallMs()
     // Earlier versions did not store this time: everything that has arrived was created before now.
-    const newestMs = Number(this.#store.notes(newest).get(newest) ?? heardMs)
-    return { from, name, next, held, refusals, newestMs, sinceMs }
+    const newestMs = Number(this.#store.notes(newestKey).get(newestKey) ?? heardMs)
+    return { from, name, nextKey, newestKey, next, held, refusals, newestMs, sinceMs }
   }
 
   /** Forgets the sender whose first mail is the oldest. */
@@ -172,8 +175,8 @@ export class InboxLanes {
     this.#store.note(`since/${from}/${store.epoch}`, undefined)
     for (const lane of store.lanes) {
       this.#ending(lane)
-      this.#store.note(`lane/${lane.name}`, undefined)
-      this.#store.note(`newest/${lane.name}`, undefined)
+      this.#store.note(lane.nextKey, undefined)
+      this.#store.note(lane.newestKey, undefined)
     }
   }
 
