@@ -720,8 +720,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     what: 'acknowledged mail is lost after a power failure',
     edits: edit(
       `${mailbox}/incoming.ts`,
-      '    await store.settled()\n    return await signReceipts',
-      '    return await signReceipts',
+      'Promise.all([store.settled(), ',
+      'Promise.all([void store.settled().catch(() => {}), ',
     ),
     by: simulated('mailbox'),
   },

@@ -153,6 +153,10 @@ export class LastingMailStore implements MailStore {
     return this.#store.settled()
   }
 
+  syncBegun(): Promise<void> | undefined {
+    return this.#store.syncBegun?.()
+  }
+
   note(key: string, value: string | undefined): void {
     this.#store.note(key, value)
   }

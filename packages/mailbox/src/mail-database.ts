@@ -123,6 +123,10 @@ export class MailDatabase implements MailStore {
     return this.#commits.settled()
   }
 
+  syncBegun(): Promise<void> | undefined {
+    return this.#commits.syncBegun()
+  }
+
   watchFailure(failed: (error: Error) => void): void {
     this.#watchers.push(failed)
   }

@@ -34,6 +34,8 @@ export interface GroupCommitParts {
 interface Group extends PromiseWithResolvers<void> {
   /** What `committed` has returned for each of them. */
   readonly durables: (() => void)[]
+  /** Resolves when its sync has begun. Only a caller of `syncBegun` creates it. */
+  begun: PromiseWithResolvers<void> | undefined
   changes: number
   isAwaited: boolean
   /** True if it may not wait for further transactions. */
@@ -97,10 +99,21 @@ export class GroupCommit {
     return this.#group.promise
   }
 
+  /**
+   * Resolves when the sync of the changes made so far has begun, or will never begin. Work that is
+   * done then takes no time from a caller that waits for the disk. Call `settled` first.
+   */
+  syncBegun(): Promise<void> | undefined {
+    if (this.#group === undefined || this.#failure !== undefined) return undefined
+    this.#group.begun ??= Promise.withResolvers()
+    return this.#group.begun.promise
+  }
+
   fail(cause: unknown): Error {
     this.#failure ??= this.#parts.failed(cause)
     clearTimeout(this.#group?.patience)
     this.#group?.reject(this.#failure)
+    this.#group?.begun?.resolve()
     return this.#failure
   }
 
@@ -144,6 +157,7 @@ export class GroupCommit {
       clearTimeout(group.patience)
       this.#group = undefined
       this.#syncing = group
+      group.begun?.resolve()
       if (this.#parts.syncing?.(group.changes) === true) await nextTurn()
       await this.#log.sync(group.changes, group.isAwaited)
       for (const durable of group.durables) durable()
@@ -180,6 +194,7 @@ function newGroup(): Group {
     resolve,
     reject,
     durables: [],
+    begun: undefined,
     changes: 0,
     isAwaited: false,
     isDue: false,

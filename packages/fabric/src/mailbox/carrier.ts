@@ -19,8 +19,8 @@ import {
   type MailStore,
 } from './ports.ts'
 import type { ReceiptIntake } from './receipt-intake.ts'
-import { entryOf, mailDigest, type ReceiptSigner, signReceipts } from './receipts.ts'
-import { forgetMail, type Lane, type Recipient } from './recipient.ts'
+import { entryOf, type ReceiptSigner, signReceipts } from './receipts.ts'
+import { forgetMail, type Lane, Mark, type Recipient } from './recipient.ts'
 import { hides } from './wishes.ts'
 
 /** Returns why a recipient may not get mail of a type at present; undefined if it may. */
@@ -253,16 +253,21 @@ export class MailCarrier {
     const { agent: to, lanes } = recipient
     const { signer, store } = this.#parts
     const first = mails[0] as Mail
-    for (const mail of mails) {
-      const { id, payload, isKeyed } = mail
-      const { length: bytes } = payload
-      const mark = { id, digest: mailDigest(mail), bytes, isKeyed, isConfirmed: false }
+    const marks = mails.map((mail) => {
+      const mark = new Mark(mail)
       lane.marks.set(mail.sequence, mark)
-    }
+      return mark
+    })
     const floors = lanes.map((other) => store.outboxFloor(other))
     const batch = { from: signer.agent, to, epoch: store.epoch, floors, mails }
     try {
-      const receipts = await path.carry(batch, this.#parts.closing)
+      const carrying = path.carry(batch, this.#parts.closing)
+      // The mails are hashed when they have left, while the recipient works.
+      const { clock } = this.#parts
+      ;(clock.deferLast ?? clock.defer)(() => {
+        for (const mark of marks) mark.digest()
+      })
+      const receipts = await carrying
       if (recipient.syncing !== undefined) await recipient.syncing
       await this.#left(lane, batch)
       if (receipts === undefined || this.#takeAnswer(receipts)) recipient.failures = 0

@@ -19,13 +19,7 @@ import {
   type MailStore,
   mailPriorities,
 } from './ports.ts'
-import {
-  entryOf,
-  type ReceiptEntry,
-  type ReceiptReason,
-  type ReceiptSigner,
-  signReceipts,
-} from './receipts.ts'
+import { entryOf, type ReceiptReason, type ReceiptSigner, signReceipts } from './receipts.ts'
 import { SeenKeys } from './seen-keys.ts'
 
 export interface IncomingParts {
@@ -71,38 +65,50 @@ export class IncomingMail {
     judge: MailJudge,
     repeated: (bytes: number) => boolean = () => true,
   ): Promise<Uint8Array> {
-    const { store, signer, clock } = this.#parts
-    const { from, to, floors, mails } = batch
+    const { store } = this.#parts
+    const { from, floors, mails } = batch
     const lanes = this.#lanes.of(from, hexEncode(batch.epoch), mails)
     for (const [i, lane] of lanes?.entries() ?? []) this.#raise(lane, floors[i] ?? 1)
-    const entries = mails.map((mail) => {
+    const reasons = mails.map((mail) => {
       const lane = lanes?.[mailPriorities.indexOf(mail.priority)]
       if (lane !== undefined) return this.#take(lane, mail, judge, repeated)
       this.#parts.counts.refused += 1
-      return entryOf(mail, 'failed', 'expired')
+      return 'expired'
     })
-    await store.settled()
+    const [, receipts] = await Promise.all([store.settled(), this.#sign(batch, reasons)])
+    return receipts
+  }
+
+  /** Hashes and signs while the disk syncs. The receipts are not true before that has succeeded. */
+  async #sign(
+    { from, to, mails }: MailBatch,
+    reasons: readonly ReceiptReason[],
+  ): Promise<Uint8Array> {
+    const { store, signer, clock } = this.#parts
+    await store.syncBegun?.()
+    const entries = mails.map((mail, i) =>
+      entryOf(mail, reasons[i] === 'none' ? 'stored' : 'failed', reasons[i]),
+    )
     return await signReceipts(signer, { from, to, atMs: clock.wallMs() }, entries)
   }
 
+  /** Returns why the mail is not stored, or `none`. */
   #take(
     lane: InboxLane,
     mail: Mail,
     judge: MailJudge,
     repeated: (bytes: number) => boolean,
-  ): ReceiptEntry {
+  ): ReceiptReason {
     const { sequence } = mail
     if (sequence < lane.next || lane.held.has(sequence)) {
       this.#parts.counts.duplicates += 1
-      if (!repeated(mail.payload.length)) return entryOf(mail, 'failed', 'full')
-      const refusal = lane.refusals.get(sequence)
-      return refusal === undefined ? entryOf(mail, 'stored') : entryOf(mail, 'failed', refusal)
+      return repeated(mail.payload.length) ? (lane.refusals.get(sequence) ?? 'none') : 'full'
     }
     const reason = lane.refusals.get(sequence) ?? this.#objection(lane, mail, judge)
     // Without its refusal, a repeated mail would count as stored. So if there is no room for another
     // one, the mail waits until its sender knows the earlier ones.
     const isCrowded = reason !== 'none' && lane.refusals.size >= mailRefusalsMax + mailHeldMax
-    if (reason === 'full' || isCrowded) return entryOf(mail, 'failed', 'full')
+    if (reason === 'full' || isCrowded) return 'full'
     this.#lanes.heard(lane, mail)
     if (reason !== 'none') {
       this.#parts.counts.refused += 1
@@ -116,7 +122,7 @@ export class IncomingMail {
       this.#enter(lane, mail)
       this.#enterHeld(lane)
     }
-    return reason === 'none' ? entryOf(mail, 'stored') : entryOf(mail, 'failed', reason)
+    return reason
   }
 
   #objection(lane: InboxLane, mail: Mail, judge: MailJudge): ReceiptReason {

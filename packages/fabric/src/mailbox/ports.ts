@@ -216,6 +216,11 @@ export interface MailStore {
   readonly epoch: Uint8Array
   /** Resolves when all changes made so far would survive a crash. */
   settled(): Promise<void>
+  /**
+   * Resolves when the disk has begun what `settled` waits for, so that other work can run meanwhile.
+   * It never rejects.
+   */
+  syncBegun?(): Promise<void> | undefined
   /** Calls `failed` once when the store stops accepting changes. */
   watchFailure?(failed: (error: Error) => void): void
   /**

@@ -15,6 +15,7 @@ import {
   type WantedReceipt,
 } from './ports.ts'
 import type { Receipt } from './receipt.ts'
+import { mailDigest } from './receipts.ts'
 import { Wishes } from './wishes.ts'
 
 /** A caller that waits until a mail has reached a level. */
@@ -29,15 +30,28 @@ export interface Waiter {
 }
 
 /** What a receipt for the mail has to match. */
-export interface Mark {
+export class Mark {
   readonly id: Uint8Array
-  readonly digest: Uint8Array
   readonly bytes: number
   readonly isKeyed: boolean
   /** The recipient has the mail, and a higher level was requested. */
-  isConfirmed: boolean
+  isConfirmed = false
   /** If an intermediary has the mail, the monotonic time at which the receipt is overdue. */
-  dueMs?: number
+  dueMs: number | undefined
+  #content: Mail | Uint8Array
+
+  constructor(mail: Mail) {
+    this.id = mail.id
+    this.bytes = mail.payload.length
+    this.isKeyed = mail.isKeyed
+    this.#content = mail
+  }
+
+  /** The first call hashes the mail, and releases its payload. */
+  digest(): Uint8Array {
+    if (!(this.#content instanceof Uint8Array)) this.#content = mailDigest(this.#content)
+    return this.#content
+  }
 }
 
 export interface Lane extends LaneName {
