@@ -88,6 +88,7 @@ export {
   type MailFault,
   mailEpochBytes,
   mailIdBytes,
+  mailOverheadBytes,
 } from './mailbox/mail-codec.ts'
 export type { MailEntry, MailJournal, MailKey } from './mailbox/mail-journal.ts'
 export type { MailOptions } from './mailbox/mail-options.ts'

@@ -1,10 +1,9 @@
 // The next number of each lane of the outbox. It stays on the disk for good, because a recipient
 // takes a number only once. Only lanes that were used lately are in memory.
 //
-// A lane whose mails go one at a time reserves a number: its row counts the next one as used, and a
-// note says so. The mail that gets this number may leave while it is being synced, because no other
-// mail gets the number after a power failure. Only one is reserved, so a mail never arrives after
-// the loss of an earlier one.
+// A lane whose sender awaits its mails before it sends the next ones reserves numbers for those: its
+// row counts them as used, and a note says how many they are. The mails that get these numbers may
+// leave while they are being synced, because no other mails get the numbers after a power failure.
 
 import type { Mail } from '@myelin/fabric'
 import type { Database } from '@myelin/storage'
@@ -13,6 +12,8 @@ import { RecentMails } from './recent-mails.ts'
 export interface Lane {
   readonly number: number
   next: number
+  /** Mail below this number is in a transaction that has ended. */
+  committed: number
   /** Mail below this number survives a crash. */
   durable: number
   /** No crash gives a number below this one to another mail. */
@@ -26,7 +27,9 @@ export interface Lane {
 
 /** How many more lanes are held in memory before those are forgotten that the disk has. */
 export const lanesCached = 2048
-/** Lanes that have reserved a number stay in memory. */
+/** The most numbers that one lane reserves. */
+export const numbersReservedMax = 256
+/** Lanes that have reserved numbers stay in memory. */
 const lanesReservingMax = 256
 /** The key of the note of such a lane, before its number. */
 export const reservedPrefix = 'reserved/'
@@ -35,8 +38,8 @@ export class LaneRows {
   readonly #database: Database
   readonly #lanes = new Map<number, Lane>()
   readonly #changed = new Set<Lane>()
-  readonly #reserving = new Set<Lane>()
-  /** The lanes whose mail got a reserved number in the last commit. */
+  readonly #reserving = new Map<Lane, number>()
+  /** The lanes whose mail got reserved numbers in the last commit. */
   #early: readonly Lane[] = []
   #sweepSize = lanesCached
 
@@ -53,6 +56,7 @@ export class LaneRows {
     const lane: Lane = {
       number,
       next,
+      committed: next,
       durable: next,
       spent: next,
       sendable: next,
@@ -78,7 +82,7 @@ export class LaneRows {
 
   write(mayReserve: boolean): void {
     for (const lane of this.#changed) {
-      this.#reserve(lane, mayReserve && lane.confirmed === lane.next - 2)
+      this.#reserve(lane, mayReserve ? numbersToReserve(lane) : 0)
       const values = [lane.number, this.#writtenNext(lane)]
       this.#database.run('INSERT OR REPLACE INTO lane VALUES (?, ?)', values)
     }
@@ -90,22 +94,26 @@ export class LaneRows {
    */
   release(): boolean {
     for (const lane of this.#lanes.values()) lane.confirmed = undefined
-    for (const lane of this.#reserving) this.#changed.add(lane)
+    for (const lane of this.#reserving.keys()) this.#changed.add(lane)
     return this.#reserving.size > 0
   }
 
   /** Call this before a sync. Returns the lanes whose new mail may leave now. */
   sendEarly(): readonly Lane[] {
-    for (const lane of this.#early) lane.sendable = lane.spent
+    for (const lane of this.#early) lane.sendable = lane.committed
     return this.#early
   }
 
   /** Call this at a commit, and the result when that is durable. */
   committed(): () => void {
+    this.#early = [...this.#changed].filter(({ next, spent }) => next <= spent)
     const lanes = [...this.#changed].map((lane) => {
-      return { lane, next: lane.next, spent: this.#writtenNext(lane) }
+      const spent = this.#writtenNext(lane)
+      lane.committed = lane.next
+      // Numbers that are given back may be free on the disk before the sync.
+      lane.spent = Math.min(lane.spent, spent)
+      return { lane, next: lane.next, spent }
     })
-    this.#early = [...this.#changed].filter(({ next, spent }) => next === spent)
     this.#changed.clear()
     return () => {
       for (const { lane, next, spent } of lanes) {
@@ -117,18 +125,19 @@ export class LaneRows {
   }
 
   #writtenNext(lane: Lane): number {
-    return this.#reserving.has(lane) ? lane.next + 1 : lane.next
+    return lane.next + (this.#reserving.get(lane) ?? 0)
   }
 
-  #reserve(lane: Lane, isWanted: boolean): void {
-    if (isWanted === this.#reserving.has(lane)) return
-    const key = [`${reservedPrefix}${lane.number}`]
-    if (!isWanted) {
-      this.#database.run('DELETE FROM note WHERE key = ?', key)
+  #reserve(lane: Lane, count: number): void {
+    const before = this.#reserving.get(lane) ?? 0
+    if (count === before) return
+    const key = `${reservedPrefix}${lane.number}`
+    if (count === 0) {
+      this.#database.run('DELETE FROM note WHERE key = ?', [key])
       this.#reserving.delete(lane)
-    } else if (this.#reserving.size < lanesReservingMax) {
-      this.#database.run("INSERT OR REPLACE INTO note VALUES (?, '')", key)
-      this.#reserving.add(lane)
+    } else if (before > 0 || this.#reserving.size < lanesReservingMax) {
+      this.#database.run('INSERT OR REPLACE INTO note VALUES (?, ?)', [key, String(count)])
+      this.#reserving.set(lane, count)
     }
   }
 
@@ -137,4 +146,12 @@ export class LaneRows {
       if (durable === next && spent === next) this.#lanes.delete(number)
     this.#sweepSize = 2 * this.#lanes.size + lanesCached
   }
+}
+
+/** Expects as many mails as the open transaction has, if all earlier ones are confirmed. */
+function numbersToReserve({ next, committed, confirmed }: Lane): number {
+  const added = next - committed
+  if (confirmed !== committed - 1 || added > numbersReservedMax) return 0
+  // A power of two leaves room for a few more, and seldom changes the note.
+  return 2 ** Math.ceil(Math.log2(added))
 }

@@ -1,6 +1,7 @@
 // Counts the mail in a file without opening it as a mailbox, which would lock and repair it.
 
 import { DatabaseSync } from 'node:sqlite'
+import { isStandIn } from './outbox-rows.ts'
 
 /** Throws if the file is no mailbox. */
 export function countMail(path: string): { readonly outbox: number; readonly deadLetters: number } {
@@ -10,7 +11,9 @@ export function countMail(path: string): { readonly outbox: number; readonly dea
   const hasRuns =
     count("SELECT count(*) AS count FROM pragma_table_info('outbox') WHERE name = 'messages'") > 0
   return {
-    outbox: count(`SELECT ${hasRuns ? 'sum(messages)' : 'count(*)'} AS count FROM outbox`),
+    outbox: count(
+      `SELECT ${hasRuns ? 'sum(messages)' : 'count(*)'} AS count FROM outbox WHERE NOT ${isStandIn}`,
+    ),
     deadLetters: count('SELECT count(*) AS count FROM dead'),
   }
 }

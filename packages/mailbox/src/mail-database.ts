@@ -166,10 +166,12 @@ export class MailDatabase implements MailStore {
       this.#lanes.write(!this.#hasNotes)
     })
     const uses = this.#outbox.uses()
+    const standIns = this.#outbox.standIns()
     return this.#lanes.all().map(([number, next]) => {
       const [messages, bytes] = uses.get(number) ?? [0, 0]
       const to = this.#peers.name(Math.floor(number / 4)) as AgentId
-      return { to, priority: priorityOf(number), next, messages, bytes }
+      const lane = { to, priority: priorityOf(number), next, messages, bytes }
+      return standIns.has(number) ? { ...lane, standIns: standIns.get(number) } : lane
     })
   }
 
@@ -190,7 +192,9 @@ export class MailDatabase implements MailStore {
 
   outgoing(name: LaneName, from: number, limits: ReadLimits): readonly Mail[] {
     const lane = this.#find(name)
-    if (lane === undefined) return []
+    // Mail that is being synced leaves together with all such mail before it, so that none arrives
+    // after the loss of an earlier one.
+    if (lane === undefined || from > lane.durable) return []
     const last = lane.sendable - 1
     return (
       lane.recent.take(from - 1, last, limits) ??

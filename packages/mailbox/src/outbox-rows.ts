@@ -3,10 +3,13 @@
 // before the others, the others are written again.
 
 import { crc32 } from 'node:zlib'
-import { type Mail, MailPack, mailPriorities } from '@myelin/fabric'
+import { type Mail, MailPack, mailOverheadBytes, mailPriorities } from '@myelin/fabric'
 import type { Database } from '@myelin/storage'
 import { lanesCached } from './lane-rows.ts'
 import type { Unpack } from './mail-tables.ts'
+
+/** The condition for a row whose only mail has neither a type nor a payload. */
+export const isStandIn = `length(mail) = ${mailOverheadBytes}`
 
 /** An empty lane has no `first`. */
 interface Span {
@@ -118,6 +121,15 @@ export class OutboxRows {
       'SELECT lane, sum(messages), sum(bytes) FROM outbox GROUP BY lane',
     )
     return new Map(uses.map((use) => [Number(use[0]), [Number(use[1]), Number(use[2])]]))
+  }
+
+  /** Returns the numbers of empty mails by lane. */
+  standIns(): ReadonlyMap<number, readonly number[]> {
+    const rows = this.#database.rows(
+      `SELECT lane, sequence FROM outbox WHERE ${isStandIn} ORDER BY lane, sequence`,
+    )
+    const lanes = Map.groupBy(rows, ([lane]) => Number(lane))
+    return new Map([...lanes].map(([lane, found]) => [lane, found.map(([, at]) => Number(at))]))
   }
 
   /** Splits the row with a number if it extends beyond a range. The mails outside of the range get other rows. */

@@ -12,7 +12,7 @@ import {
   standInMail,
 } from '@myelin/fabric'
 import type { Database, Row } from '@myelin/storage'
-import { reservedPrefix } from './lane-rows.ts'
+import { numbersReservedMax, reservedPrefix } from './lane-rows.ts'
 
 interface BadRow {
   readonly table: keyof typeof keys
@@ -54,20 +54,23 @@ export function setBadRowsAside(database: Database, random: Random): readonly st
 }
 
 /**
- * After a crash, a reserved number (lane-rows.ts) has no mail. If earlier mail waits, it gets a
- * stand-in, or the recipient would hold back the mail after it.
+ * After a crash, reserved numbers (lane-rows.ts) have no mail. If earlier mail waits, they get
+ * stand-ins, or the recipient would hold back the mail after them.
  */
 export function fillReservedNumbers(database: Database, random: Random): void {
+  // The note of earlier versions is empty, and stands for one number.
   const lanes = database.rows(
-    'SELECT lane + 0.0, next - 1.0 FROM lane WHERE EXISTS (SELECT 1 FROM note WHERE key = ? || lane)',
-    [reservedPrefix],
-  ) as readonly (readonly [lane: number, sequence: number])[]
+    `SELECT lane + 0.0, next + 0.0, min(max(value + 0.0, 1.0), ?) FROM lane
+    JOIN note ON key = ? || lane`,
+    [numbersReservedMax, reservedPrefix],
+  ) as readonly (readonly [lane: number, next: number, reserved: number])[]
   if (lanes.length === 0) return
   database.transaction(() => {
-    for (const [lane, sequence] of lanes) {
+    for (const [lane, next, reserved] of lanes) {
       const [row] = database.rows('SELECT max(sequence) + 0.0 FROM outbox WHERE lane = ?', [lane])
-      if (typeof row?.[0] === 'number' && row[0] < sequence)
-        addStandIn(database, [lane, sequence], random)
+      const last = typeof row?.[0] === 'number' ? row[0] : next
+      for (let at = Math.max(last + 1, next - Math.ceil(reserved)); at < next; at += 1)
+        addStandIn(database, [lane, at], random)
       database.run('DELETE FROM note WHERE key = ?', [`${reservedPrefix}${lane}`])
     }
   })

@@ -69,11 +69,19 @@ export class IncomingMail {
     const { from, floors, mails } = batch
     const lanes = this.#lanes.of(from, hexEncode(batch.epoch), mails)
     for (const [i, lane] of lanes?.entries() ?? []) this.#raise(lane, floors[i] ?? 1)
+    let crowded: InboxLane | undefined
     const reasons = mails.map((mail) => {
       const lane = lanes?.[mailPriorities.indexOf(mail.priority)]
-      if (lane !== undefined) return this.#take(lane, mail, judge, repeated)
-      this.#parts.counts.refused += 1
-      return 'expired'
+      if (lane === undefined) {
+        this.#parts.counts.refused += 1
+        return 'expired'
+      }
+      if (mail.sequence < lane.next || lane.held.has(mail.sequence))
+        return this.#takeAgain(lane, mail, repeated)
+      // No mail overtakes one of its batch: a power failure of the sender may still take that one.
+      const reason = lane === crowded ? 'full' : this.#take(lane, mail, judge)
+      if (reason === 'full') crowded = lane
+      return reason
     })
     const [, receipts] = await Promise.all([store.settled(), this.#sign(batch, reasons)])
     return receipts
@@ -92,18 +100,14 @@ export class IncomingMail {
     return await signReceipts(signer, { from, to, atMs: clock.wallMs() }, entries)
   }
 
-  /** Returns why the mail is not stored, or `none`. */
-  #take(
-    lane: InboxLane,
-    mail: Mail,
-    judge: MailJudge,
-    repeated: (bytes: number) => boolean,
-  ): ReceiptReason {
+  #takeAgain(lane: InboxLane, mail: Mail, repeated: (bytes: number) => boolean): ReceiptReason {
+    this.#parts.counts.duplicates += 1
+    return repeated(mail.payload.length) ? (lane.refusals.get(mail.sequence) ?? 'none') : 'full'
+  }
+
+  /** Returns why a new mail is not stored, or `none`. */
+  #take(lane: InboxLane, mail: Mail, judge: MailJudge): ReceiptReason {
     const { sequence } = mail
-    if (sequence < lane.next || lane.held.has(sequence)) {
-      this.#parts.counts.duplicates += 1
-      return repeated(mail.payload.length) ? (lane.refusals.get(sequence) ?? 'none') : 'full'
-    }
     const reason = lane.refusals.get(sequence) ?? this.#objection(lane, mail, judge)
     // Without its refusal, a repeated mail would count as stored. So if there is no room for another
     // one, the mail waits until its sender knows the earlier ones.

@@ -24,7 +24,7 @@ import type {
 import { MailReader, type ReaderOptions } from './reader.ts'
 import type { Receipt } from './receipt.ts'
 import type { ReceiptFault } from './receipts.ts'
-import type { Recipient } from './recipient.ts'
+import { type Recipient, waitingMails } from './recipient.ts'
 import { keepAnswerPath, keptAnswerPaths } from './wishes.ts'
 
 export type { MailboxOptions, MailboxParts } from './contents.ts'
@@ -85,8 +85,8 @@ export class Mailbox {
       unread: this.#contents.quota.depth,
       senders: this.#contents.quota.uses,
       outbox: this.#contents.outgoing.recipients
-        .filter(({ messages }) => messages > 0)
-        .map(({ agent: to, messages, bytes }) => ({ to, messages, bytes })),
+        .map((one) => ({ to: one.agent, messages: waitingMails(one), bytes: one.bytes }))
+        .filter(({ messages }) => messages > 0),
       deadLetters: this.#contents.dead.count,
     }
   }

@@ -80,7 +80,9 @@ export class MemoryMailStore implements MailStore {
   outboxLanes(): readonly OutboxLane[] {
     return [...this.#outbox.values()].map(({ to, priority, next, mails }) => {
       const bytes = [...mails.values()].reduce((sum, { payload }) => sum + payload.length, 0)
-      return { to, priority, next, messages: mails.size, bytes }
+      const lane = { to, priority, next, messages: mails.size, bytes }
+      const standIns = [...mails.values()].flatMap((one) => (one.type === '' ? [one.sequence] : []))
+      return standIns.length === 0 ? lane : { ...lane, standIns }
     })
   }
 

@@ -322,6 +322,8 @@ export class OutgoingMail {
       return
     }
     store.post(peer, { ...mail, type: '', payload: new Uint8Array(0), receipt: 'none' })
+    lane.standIns ??= new Set()
+    lane.standIns.add(sequence)
     lane.cursor = Math.min(lane.cursor, sequence)
   }
 
@@ -331,6 +333,7 @@ export class OutgoingMail {
     let next: Mail | undefined
     for (let at = sequence; next === undefined || next.type === ''; at += 1) {
       store.confirm(lane, [at])
+      forgetMail(lane, at)
       recipient.messages -= 1
       next = this.#kept(lane, at + 1)
       if (next === undefined) return

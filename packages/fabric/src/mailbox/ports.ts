@@ -157,6 +157,8 @@ export interface OutboxLane extends LaneName {
   /** The number of unconfirmed mails. */
   readonly messages: number
   readonly bytes: number
+  /** Those of them that are empty, and only keep the recipient from waiting for their number. */
+  readonly standIns?: readonly number[] | undefined
 }
 
 /** A mail in the inbox. */
@@ -229,8 +231,8 @@ export interface MailStore {
    */
   watchRecovery?(recovered: () => void): void
   /**
-   * Lets `outgoing` return a mail while it is being synced, if no crash can give its number to
-   * another mail. The store calls `sendable` then. A later function replaces an earlier one.
+   * Lets `outgoing` return mails while they are being synced, if no crash can give their numbers to
+   * other mails. The store calls `sendable` then. A later function replaces an earlier one.
    */
   watchSendable?(sendable: (to: AgentId) => void): void
   /** Why a further mail of this size does not fit at present. A store without this method has no limit of its own. */

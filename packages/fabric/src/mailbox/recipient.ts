@@ -70,6 +70,8 @@ export interface Lane extends LaneName {
   readonly wishes: Wishes
   /** The remaining attempts of mails that have a limit. */
   readonly retries: Map<number, number>
+  /** The numbers of empty mails, which were given up or lost in a crash. */
+  standIns?: Set<number>
 }
 
 export interface Recipient {
@@ -136,8 +138,14 @@ export function adoptLane(recipient: Recipient, lane: OutboxLane): void {
   const mine = laneOf(recipient, lane.priority)
   mine.next = lane.next
   mine.left = lane.next - 1
+  if (lane.standIns !== undefined) mine.standIns = new Set(lane.standIns)
   recipient.messages += lane.messages
   recipient.bytes += lane.bytes
+}
+
+/** The mails that wait for a recipient, without stand-ins. */
+export function waitingMails({ messages, lanes }: Pick<Recipient, 'messages' | 'lanes'>): number {
+  return lanes.reduce((count, { standIns }) => count - (standIns?.size ?? 0), messages)
 }
 
 /** Ends the timers and connections that are kept for a recipient. */
@@ -161,4 +169,5 @@ export function forgetMail(lane: Lane, sequence: number): void {
   lane.marks.delete(sequence)
   lane.wishes.delete(sequence)
   lane.retries.delete(sequence)
+  lane.standIns?.delete(sequence)
 }
