@@ -1,6 +1,6 @@
 // Cells in a stream of a session: each is written after its delay, in order.
 
-import { type Clock, type Random, sleep } from '@myelin/base'
+import { type Clock, concatBytes, type Random, sleep } from '@myelin/base'
 import type { TunnelBase } from '@myelin/fabric'
 import { DelayLine } from '../delay-line.ts'
 import { padCell } from '../layer.ts'
@@ -15,12 +15,18 @@ export interface CellWriterParts {
 
 /** Cells that may wait before the other side is held up. */
 const waitingMax = 64
+/** So many fill about one record. */
+const gatheredMax = 31
 
 export class CellWriter {
   readonly #parts: CellWriterParts
   readonly #delays: DelayLine
   #last: Promise<void> = Promise.resolve()
   #waiting = 0
+  /** The cells of this turn. One by one, each would get a record and packets of its own. */
+  readonly #gathered: Uint8Array[] = []
+  #hasRoom = true
+  #failure: { readonly error: unknown } | undefined
 
   constructor(parts: CellWriterParts) {
     this.#parts = parts
@@ -31,10 +37,7 @@ export class CellWriter {
   async write(cell: Uint8Array): Promise<void> {
     const { stream, clock, random, delayMs } = this.#parts
     const padded = padCell(cell, random)
-    if (delayMs === 0) {
-      if (!stream.write(padded)) await stream.drained()
-      return
-    }
+    if (delayMs === 0) return await this.#gather(padded)
     const waitMs = this.#delays.next(clock.monotonicMs())
     const leaving = sleep(clock, waitMs)
     this.#waiting += 1
@@ -50,6 +53,28 @@ export class CellWriter {
 
   /** Ends the stream behind the cells that are still held back. */
   finish(): void {
+    this.#flush()
     this.#last.then(() => this.#parts.stream.finish()).catch(() => {})
+  }
+
+  async #gather(cell: Uint8Array): Promise<void> {
+    const { stream, clock } = this.#parts
+    const count = this.#gathered.push(cell)
+    if (count >= gatheredMax) this.#flush()
+    else if (count === 1 && clock.deferLast !== undefined) clock.deferLast(() => this.#flush())
+    else if (count === 1) clock.defer(() => this.#flush())
+    if (this.#failure !== undefined) throw this.#failure.error
+    if (this.#hasRoom) return
+    await stream.drained()
+    this.#hasRoom = true
+  }
+
+  #flush(): void {
+    if (this.#gathered.length === 0) return
+    try {
+      this.#hasRoom = this.#parts.stream.write(concatBytes(...this.#gathered.splice(0)))
+    } catch (error) {
+      this.#failure = { error }
+    }
   }
 }

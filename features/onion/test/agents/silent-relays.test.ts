@@ -8,12 +8,42 @@ import { cellBytes } from '@myelin/privacy'
 import { Simulation, verifies } from '@myelin/testkit'
 import { CellWriter } from '../../src/feature/onion-cells.ts'
 
-function writerTo(stream: Pick<TunnelBase, 'write' | 'drained' | 'finish'>) {
+function writerTo(stream: Pick<TunnelBase, 'write' | 'drained' | 'finish'>, delayMs = 10) {
   const simulation = new Simulation({ seed: 1 })
-  const { clock, random } = simulation.host('ann').ports
-  const writer = new CellWriter({ stream: stream as TunnelBase, clock, random, delayMs: 10 })
+  const { clock: base, random } = simulation.host('ann').ports
+  const deferLast = (callback: () => void) => void base.setTimer(0, callback)
+  const clock = Object.create(base, { deferLast: { value: deferLast } })
+  const writer = new CellWriter({ stream: stream as TunnelBase, clock, random, delayMs })
   return { simulation, writer }
 }
+
+test('without a delay, the cells of one turn leave together, before the end', async () => {
+  const events: unknown[] = []
+  const write = ({ length }: Uint8Array) => events.push(length / cellBytes) > 0
+  const finish = () => void events.push('end')
+  const { simulation, writer } = writerTo({ write, drained: async () => {}, finish }, 0)
+  for (let i = 0; i < 40; i += 1) await writer.write(new Uint8Array(cellBytes))
+  await simulation.advance(1)
+  await writer.write(new Uint8Array(cellBytes))
+  writer.finish()
+  await simulation.advance(1)
+  assert.deepEqual(events, [31, 9, 1, 'end'])
+})
+
+test('gathered cells wait for a stream without room, and report its end', async () => {
+  const room = Promise.withResolvers<void>()
+  let isEnded = false
+  const write = () => (isEnded ? assert.fail('the stream has ended') : false)
+  const { simulation, writer } = writerTo({ write, drained: () => room.promise, finish() {} }, 0)
+  await writer.write(new Uint8Array(cellBytes))
+  await simulation.advance(1)
+  isEnded = true
+  const waiting = writer.write(new Uint8Array(cellBytes)).then(() => 'written')
+  await simulation.advance(1)
+  assert.equal(await Promise.race([waiting, 'waits']), 'waits')
+  room.resolve()
+  await assert.rejects(writer.write(new Uint8Array(cellBytes)), /has ended/)
+})
 
 test('a route ends behind the cells that are held back', async () => {
   const events: string[] = []
