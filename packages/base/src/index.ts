@@ -31,6 +31,7 @@ export { withDeadline as withCheckedDeadline } from './checked-deadline.ts'
 export { choreClock } from './chore-clock.ts'
 export { type Containment, containedClock, containmentOf } from './contained-clock.ts'
 export { type DeadlineOptions, sleep, stoppable, withDeadline } from './deadline.ts'
+export { atEndOfTurn } from './end-of-turn.ts'
 export {
   assert,
   BaseError,

@@ -1,6 +1,6 @@
 // Cells in a stream of a session: each is written after its delay, in order.
 
-import { type Clock, concatBytes, type Random, sleep } from '@myelin/base'
+import { atEndOfTurn, type Clock, concatBytes, type Random, sleep } from '@myelin/base'
 import type { TunnelBase } from '@myelin/fabric'
 import { DelayLine } from '../delay-line.ts'
 import { padCell } from '../layer.ts'
@@ -61,8 +61,7 @@ export class CellWriter {
     const { stream, clock } = this.#parts
     const count = this.#gathered.push(cell)
     if (count >= gatheredMax) this.#flush()
-    else if (count === 1 && clock.deferLast !== undefined) clock.deferLast(() => this.#flush())
-    else if (count === 1) clock.defer(() => this.#flush())
+    else if (count === 1) atEndOfTurn(clock, () => this.#flush())
     if (this.#failure !== undefined) throw this.#failure.error
     if (this.#hasRoom) return
     await stream.drained()

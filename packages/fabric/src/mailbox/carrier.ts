@@ -2,7 +2,14 @@
 // arrive is sent again after a while, and mail whose arrival is uncertain is sent again over a
 // better path.
 
-import { backoffMs, type Clock, describeError, type Logger, type Random } from '@myelin/base'
+import {
+  atEndOfTurn,
+  backoffMs,
+  type Clock,
+  describeError,
+  type Logger,
+  type Random,
+} from '@myelin/base'
 import { type AgentId, sealedMailBytesMax } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { FabricError } from '../errors.ts'
@@ -263,8 +270,7 @@ export class MailCarrier {
     try {
       const carrying = path.carry(batch, this.#parts.closing)
       // The mails are hashed when they have left, while the recipient works.
-      const { clock } = this.#parts
-      ;(clock.deferLast ?? clock.defer)(() => {
+      atEndOfTurn(this.#parts.clock, () => {
         for (const mark of marks) mark.digest()
       })
       const receipts = await carrying

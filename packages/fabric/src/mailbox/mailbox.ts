@@ -1,7 +1,7 @@
 // The mailbox of an agent: its outbox, its inbox and the paths between agents. Further paths are
 // added with `addPath` and pass the mail that they receive to `take`.
 
-import { equalBytes, RecentMap } from '@myelin/base'
+import { atEndOfTurn, equalBytes, RecentMap } from '@myelin/base'
 import { guarantee, is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
@@ -282,10 +282,7 @@ export class Mailbox {
   ): Promise<Uint8Array> {
     const receipts = await this.#contents.incoming.take(batch, judge, repeated)
     // What was taken is durable, so its handlers may start as soon as the receipts have left.
-    const { clock } = this.#parts
-    const pump = (): void => this.#contents.mailDispatcher.pump()
-    if (clock.deferLast === undefined) clock.defer(pump)
-    else clock.deferLast(pump)
+    atEndOfTurn(this.#parts.clock, () => this.#contents.mailDispatcher.pump())
     return receipts
   }
 
