@@ -7,7 +7,8 @@ import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { checkOptions, FabricError } from '../errors.ts'
-import { MailCarrier, type MailRefusal } from './carrier.ts'
+import type { MailRefusal } from './batch-choice.ts'
+import { MailCarrier } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
@@ -18,9 +19,10 @@ import type { Receipt } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
 import { ReceiptWaits } from './receipt-waits.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
-import { forgetMail, type Lane, laneOf, type Recipient, releaseRecipient } from './recipient.ts'
+import { type Lane, laneOf, type Recipient, releaseRecipient } from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
 import { SentKeys } from './sent-keys.ts'
+import { Withdrawal } from './withdrawal.ts'
 
 export interface OutgoingParts {
   readonly signer: ReceiptSigner
@@ -50,6 +52,7 @@ export class OutgoingMail {
   readonly #keys: SentKeys
   readonly #intake: ReceiptIntake
   readonly #carrier: MailCarrier
+  readonly #withdrawal: Withdrawal
   readonly #waits: ReceiptWaits
   readonly #closing = new AbortController()
   /** Random bytes for ids, generated for many mails at once. */
@@ -75,14 +78,22 @@ export class OutgoingMail {
       // The receipt for a mail with a key may come long after the mail was confirmed.
       recipient: (agent) => (this.hasWrittenTo(agent) ? this.#recipients.take(agent) : undefined),
     })
-    const giveUp = this.#giveUp.bind(this)
+    this.#recipients = new RecipientTable(store)
+    this.#withdrawal = new Withdrawal({
+      store,
+      clock,
+      dead,
+      keys: this.#keys,
+      intake: this.#intake,
+      recipients: this.#recipients,
+    })
+    const giveUp = this.#withdrawal.giveUp.bind(this.#withdrawal)
     this.#carrier = new MailCarrier({
       ...parts,
       intake: this.#intake,
       closing: this.#closing.signal,
       giveUp,
     })
-    this.#recipients = new RecipientTable(store)
     this.#waits = new ReceiptWaits({
       clock,
       carrier: this.#carrier,
@@ -165,7 +176,7 @@ export class OutgoingMail {
         this.#carrier.pump(recipient)
       },
       // If the store fails, no more receipts arrive for the mail that it had.
-      (error) => this.#settleAll(recipient, error),
+      (error) => this.#intake.settleAll(recipient, error),
     )
     return durable
   }
@@ -250,11 +261,6 @@ export class OutgoingMail {
     throw new FabricError('FABRIC_OUTBOX_FULL', message, { kind: 'recoverable' })
   }
 
-  #kept(lane: Lane, sequence: number): Mail | undefined {
-    const [mail] = this.#parts.store.outgoing(lane, sequence, { messagesMax: 1, bytesMax: 0 })
-    return mail?.sequence === sequence ? mail : undefined
-  }
-
   /**
    * Called when a path to the agent has opened or closed: mail that waited for a path is tried
    * again.
@@ -264,80 +270,10 @@ export class OutgoingMail {
     if (recipient !== undefined) this.#carrier.pathsChanged(recipient, hasLost)
   }
 
-  /**
-   * Ends all mail for an agent, and returns how many dead letters that makes. No number has to stay:
-   * the floors of the next batch tell the recipient not to wait for them.
-   */
+  /** Ends all mail for an agent, and returns how many dead letters that makes. */
   giveUpAll(agent: AgentId, error: Error): number {
     const recipient = this.#recipients.get(agent)
-    if (recipient === undefined) return 0
-    const { store } = this.#parts
-    const page = { messagesMax: limits.mailBatchMessagesMax, bytesMax: limits.mailBatchBytesMax }
-    let buried = 0
-    for (const lane of recipient.lanes) {
-      for (let from = store.outboxFloor(lane); from < lane.next; ) {
-        const mails = store.outgoing(lane, from, page)
-        if (mails.length === 0) break
-        for (const mail of mails) {
-          forgetMail(lane, mail.sequence)
-          recipient.messages -= 1
-          recipient.bytes -= mail.payload.length
-          from = mail.sequence + 1
-          if (mail.type === '' || mail.type === mailReceiptsTypeName) continue
-          this.#bury(agent, mail, error)
-          buried += 1
-        }
-        store.confirm(
-          lane,
-          mails.map(({ sequence }) => sequence),
-        )
-      }
-    }
-    this.#settleAll(recipient, error)
-    recipient.needs?.[Symbol.dispose]()
-    recipient.needs = undefined
-    return buried
-  }
-
-  #bury(peer: AgentId, mail: Mail, { message: reason }: Error): void {
-    // If the caller sends the mail again under its key, it is a new mail.
-    if (mail.isKeyed) this.#keys.forget(peer, mail.id)
-    this.#parts.dead.bury({ side: 'out', peer, reason, atMs: this.#parts.clock.wallMs(), mail })
-  }
-
-  /** The number stays, without content, as long as the recipient may wait for it. */
-  #giveUp(lane: Lane, sequence: number, error: Error): void {
-    const { store } = this.#parts
-    const mail = this.#kept(lane, sequence)
-    this.#intake.settle(lane, sequence, error)
-    forgetMail(lane, sequence)
-    if (mail === undefined || mail.type === '') return
-    const { to: peer } = lane
-    this.#bury(peer, mail, error)
-    const recipient = this.#recipients.take(peer)
-    recipient.bytes -= mail.payload.length
-    // If nothing after it has left, the recipient is not waiting for it.
-    if (lane.left <= sequence && store.outboxFloor(lane) === sequence) {
-      this.#dropEmpty(recipient, lane, sequence)
-      return
-    }
-    store.post(peer, { ...mail, type: '', payload: new Uint8Array(0), receipt: 'none' })
-    lane.standIns ??= new Set()
-    lane.standIns.add(sequence)
-    lane.cursor = Math.min(lane.cursor, sequence)
-  }
-
-  /** Removes a given-up mail with the lowest number, and given-up mails that follow it. */
-  #dropEmpty(recipient: Recipient, lane: Lane, sequence: number): void {
-    const { store } = this.#parts
-    let next: Mail | undefined
-    for (let at = sequence; next === undefined || next.type === ''; at += 1) {
-      store.confirm(lane, [at])
-      forgetMail(lane, at)
-      recipient.messages -= 1
-      next = this.#kept(lane, at + 1)
-      if (next === undefined) return
-    }
+    return recipient === undefined ? 0 : this.#withdrawal.giveUpAll(recipient, error)
   }
 
   /** Takes signed receipts that arrived as mail. */
@@ -351,13 +287,8 @@ export class OutgoingMail {
     this.#waits.close()
     for (const recipient of this.#recipients.values()) {
       releaseRecipient(recipient)
-      this.#settleAll(recipient, reason)
+      this.#intake.settleAll(recipient, reason)
     }
-  }
-
-  #settleAll({ lanes }: Recipient, reason: unknown): void {
-    for (const lane of lanes)
-      for (const [sequence] of [...lane.waiters]) this.#intake.settle(lane, sequence, reason)
   }
 }
 

@@ -91,6 +91,11 @@ export class ReceiptIntake {
     }
   }
 
+  settleAll({ lanes }: Recipient, reason: unknown): void {
+    for (const lane of lanes)
+      for (const [sequence] of [...lane.waiters]) this.settle(lane, sequence, reason)
+  }
+
   #tell(lane: Lane, batch: ReceiptBatch, index: number): void {
     const { sequence, level, reason } = batch.entries[index] as ReceiptEntry
     const waiters = lane.waiters.get(sequence)

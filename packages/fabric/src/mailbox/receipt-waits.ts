@@ -2,7 +2,8 @@
 // time to live ends. `ReceiptIntake` settles their promises.
 
 import type { Clock, Timer } from '@myelin/base'
-import { expired, type MailCarrier } from './carrier.ts'
+import { expired } from './batch-choice.ts'
+import type { MailCarrier } from './carrier.ts'
 import type { MailOptions } from './mail-options.ts'
 import type { WantedReceipt } from './ports.ts'
 import type { Receipt } from './receipt.ts'
