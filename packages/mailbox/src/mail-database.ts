@@ -192,9 +192,7 @@ export class MailDatabase implements MailStore {
 
   outgoing(name: LaneName, from: number, limits: ReadLimits): readonly Mail[] {
     const lane = this.#find(name)
-    // Mail that is being synced leaves together with all such mail before it, so that none arrives
-    // after the loss of an earlier one.
-    if (lane === undefined || from > lane.durable) return []
+    if (lane === undefined) return []
     const last = lane.sendable - 1
     return (
       lane.recent.take(from - 1, last, limits) ??

@@ -151,3 +151,57 @@ test('receipts that were signed during a failing sync never leave', async (t) =>
   await turns()
   assert.deepEqual([isTold, world.bob.mailbox.stats.outbox[0]?.messages], [false, 1])
 })
+
+const outcomeOf = (sending: Promise<unknown>) =>
+  sending.then(
+    () => 'stored',
+    (error) => error.code ?? error.name,
+  )
+
+test('mails of a batch that cannot leave are given up during its sync', async (t) => {
+  const { world, send, inbox, alice } = await batchScene(t)
+  alice().way.batchBytesMax = 1000
+  const large = () => alice().mailbox.send(world.bob.keys.agent, 'data', new Uint8Array(2000), {})
+  const sending = [large(), large(), send(9, { ttlMs: 1 }), send(10, { ttlMs: 1 }), send(11)]
+  const nowMs = world.clock.wallMs()
+  t.mock.method(world.clock, 'wallMs', () => nowMs + 2)
+  const [failed, expired] = ['FABRIC_MAIL_FAILED', 'FABRIC_DELIVERY_TIMEOUT']
+  assert.deepEqual(await Promise.all(sending.map(outcomeOf)), [
+    failed,
+    failed,
+    expired,
+    expired,
+    'stored',
+  ])
+  await turns()
+  const { outbox, deadLetters } = alice().mailbox.stats
+  assert.deepEqual([inbox().slice(8), outbox, deadLetters], [[11], [], 4])
+})
+
+for (const aborted of [9, 10, 12])
+  test(`mail ${aborted} of a batch leaves the outbox if it is aborted during the sync`, async (t) => {
+    const { disk, send, alice } = await batchScene(t)
+    const [held, stop] = [Promise.withResolvers<void>(), new AbortController()]
+    disk.held = held.promise
+    const sending = numbers(9, 4).map((byte) =>
+      outcomeOf(send(byte, { signal: byte === aborted ? stop.signal : undefined })),
+    )
+    await turns()
+    stop.abort()
+    held.resolve()
+    assert.equal((await Promise.all(sending)).filter((one) => one === 'stored').length, 3)
+    await turns()
+    const { outbox, deadLetters } = alice().mailbox.stats
+    assert.deepEqual([outbox, deadLetters], [[], 1])
+  })
+
+test('empty mails are not counted in the outbox, however often their mail is given up', async (t) => {
+  const { world, send, files, restart, alice } = await batchScene(t)
+  await restart(files())
+  alice().way.isOpen = false
+  const twice = [1, 2].map(() => outcomeOf(send(9, { idempotencyKey: 'one', ttlMs: 1000 })))
+  await turns()
+  await world.clock.advance(1500)
+  await Promise.all(twice)
+  assert.equal(alice().mailbox.stats.outbox[0]?.messages, 6)
+})

@@ -6,7 +6,7 @@ import { mailReceiptsTypeName } from '@myelin/wire'
 import { FabricError } from '../errors.ts'
 import * as limits from './limits.ts'
 import { batchHeadBytes, mailBytesOf } from './mail-codec.ts'
-import type { PathChoice } from './path-choice.ts'
+import type { PathChoice, PathWish } from './path-choice.ts'
 import { isUrgentPriority, type Mail, type MailPath, type MailStore } from './ports.ts'
 import type { Lane, Recipient } from './recipient.ts'
 import { hides } from './wishes.ts'
@@ -58,9 +58,10 @@ export class BatchChoice {
       if (isUrgent && !isUrgentPriority(lane.priority)) break
       const mails = this.#liveMails(lane)
       if (mails.length === 0) continue
-      isAny = true
       // Mail that waits for one path does not hold up other priorities.
-      const wish = lane.wishes.get(mails[0]?.sequence ?? 0)
+      const wish = wishOf(lane, mails)
+      // Empty mails alone are not worth a pause, which would delay new mail on other paths.
+      isAny ||= !hides(wish) || mails.some(({ type }) => type !== '')
       // A call to the recipient or its relays would show what the path hides.
       if (!hides(wish)) recipient.needs ??= paths.need(agent)
       const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
@@ -137,19 +138,29 @@ export class BatchChoice {
 
   #withoutExpired(lane: Lane, mails: readonly Mail[]): readonly Mail[] {
     const nowMs = this.#parts.clock.wallMs()
-    const wish = lane.wishes.get(mails[0]?.sequence ?? 0)
+    const wish = wishOf(lane, mails)
     let length = 0
     for (const mail of mails) {
-      if (mail.type !== '' && mail.expiresMs <= nowMs) {
-        this.#parts.giveUp(lane, mail.sequence, expired(lane))
-        // Any remaining mail is read again.
-        return mails.slice(0, length)
+      const withdrawn = lane.withdrawn?.get(mail.sequence)
+      if (mail.type !== '' && (withdrawn !== undefined || mail.expiresMs <= nowMs)) {
+        this.#parts.giveUp(lane, mail.sequence, withdrawn ?? expired(lane))
+        // Any remaining mail is read again. So are empty mails before it, whose path it has decided.
+        const before = mails.slice(0, length)
+        return before.some(({ type }) => type !== '') ? before : []
       }
-      if (lane.wishes.size > 0 && lane.wishes.get(mail.sequence) !== wish) break
+      if (lane.wishes.size > 0 && mail.type !== '' && lane.wishes.get(mail.sequence) !== wish) break
       length += 1
     }
     return length === mails.length ? mails : mails.slice(0, length)
   }
+}
+
+/** Empty mails take the path of the mail after them. Alone, they keep a path that hides their sender. */
+function wishOf({ wishes }: Lane, mails: readonly Mail[]): PathWish | undefined {
+  if (wishes.size === 0) return undefined
+  const first =
+    mails.find(({ type }) => type !== '') ?? mails.find(({ sequence }) => wishes.get(sequence))
+  return first && wishes.get(first.sequence)
 }
 
 /** Whether a path leads to the recipient itself, which answers each batch. */

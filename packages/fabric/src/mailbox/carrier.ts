@@ -62,6 +62,9 @@ export class MailCarrier {
     const { agent } = recipient
     for (let room = roomOf(recipient); room !== 'none'; room = roomOf(recipient)) {
       if (this.#parts.closing.aborted || recipient.pause !== undefined) break
+      // Only one batch leaves during a sync, so that no mail arrives after the loss of an earlier one.
+      const { syncing } = recipient
+      if (syncing !== undefined && recipient.flights.some((one) => one.syncing === syncing)) break
       const next = this.#choice.next(recipient, room === 'urgent')
       if (next === undefined) break
       if (next === 'no path') {
@@ -77,7 +80,7 @@ export class MailCarrier {
       if (mails.length === 0) continue
       lane.left = Math.max(lane.left, lane.cursor - 1)
       const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
-      const flight = { path, mails, bytes, isPipelined: room === 'pipelined' }
+      const flight = { path, mails, bytes, syncing, isPipelined: room === 'pipelined' }
       recipient.flights.push(flight)
       this.#carry(recipient, lane, flight).catch((error) => {
         // The store has failed and has reported it to all callers.

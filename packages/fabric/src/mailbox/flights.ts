@@ -11,7 +11,9 @@ export interface Flight {
   readonly bytes: number
   /** Whether it has left beyond the usual number of batches, to fill a far link. */
   readonly isPipelined: boolean
-  /** Its path has lost mail since it left. */
+  /** The sync that was running when it left. */
+  readonly syncing?: Promise<void> | undefined
+  /** Its path has lost mail since it left, or one of its mails was given up. */
   mayBeLost?: boolean
 }
 

@@ -85,8 +85,8 @@ export class Mailbox {
       unread: this.#contents.quota.depth,
       senders: this.#contents.quota.uses,
       outbox: this.#contents.outgoing.recipients
-        .map((one) => ({ to: one.agent, messages: waitingMails(one), bytes: one.bytes }))
-        .filter(({ messages }) => messages > 0),
+        .filter(({ messages }) => messages > 0)
+        .map((one) => ({ to: one.agent, messages: waitingMails(one), bytes: one.bytes })),
       deadLetters: this.#contents.dead.count,
     }
   }

@@ -19,7 +19,7 @@ import type { Receipt } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
 import { ReceiptWaits } from './receipt-waits.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
-import { type Lane, laneOf, type Recipient, releaseRecipient } from './recipient.ts'
+import { type Lane, laneOf, type Recipient, releaseRecipient, waitingMails } from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
 import { SentKeys } from './sent-keys.ts'
 import { Withdrawal } from './withdrawal.ts'
@@ -254,7 +254,8 @@ export class OutgoingMail {
   requireRoom(to: AgentId, payload: Uint8Array, type?: string): void {
     const shortage = type !== mailReceiptsTypeName && this.#parts.store.shortageOf?.(payload.length)
     if (shortage) throw shortage
-    const { messages, bytes } = this.#recipients.take(to)
+    const recipient = this.#recipients.take(to)
+    const [messages, { bytes }] = [waitingMails(recipient), recipient]
     const { outboxMessagesMax, outboxBytesMax } = this.#options
     if (messages < outboxMessagesMax && bytes + payload.length <= outboxBytesMax) return
     const message = `${messages} mails with ${bytes} bytes wait for the peer; await earlier ones, or raise mailbox.outboxMessagesMax or mailbox.outboxBytesMax`

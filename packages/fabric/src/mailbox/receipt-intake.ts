@@ -62,7 +62,7 @@ export class ReceiptIntake {
       const isKeyed = mark?.isKeyed ?? this.#parts.keys.isOf(batch.to, entry)
       if (mark === undefined ? !isKeyed : !isMarked(mark, entry.id)) continue
       const isReadable = isRecipient || !isVouched
-      if (mark !== undefined && isReadable && !equalBytes(mark.digest(), entry.digest))
+      if (mark?.isStandIn === false && isReadable && !equalBytes(mark.digest(), entry.digest))
         return 'receipt_other_mail'
       known += 1
       if (isRecipient) lane.isCrowded = !isRoom || entry.reason === 'full'

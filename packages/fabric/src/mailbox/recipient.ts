@@ -34,6 +34,8 @@ export class Mark {
   readonly id: Uint8Array
   readonly bytes: number
   readonly isKeyed: boolean
+  /** An empty mail is also confirmed by the receipt for the mail that it replaces. */
+  readonly isStandIn: boolean
   /** The recipient has the mail, and a higher level was requested. */
   isConfirmed = false
   /** If an intermediary has the mail, the monotonic time at which the receipt is overdue. */
@@ -44,6 +46,7 @@ export class Mark {
     this.id = mail.id
     this.bytes = mail.payload.length
     this.isKeyed = mail.isKeyed
+    this.isStandIn = mail.type === ''
     this.#content = mail
   }
 
@@ -72,6 +75,8 @@ export interface Lane extends LaneName {
   readonly retries: Map<number, number>
   /** The numbers of empty mails, which were given up or lost in a crash. */
   standIns?: Set<number>
+  /** Mails that were given up before the store could show them, with the reason. */
+  withdrawn?: Map<number, Error>
 }
 
 export interface Recipient {
@@ -170,4 +175,5 @@ export function forgetMail(lane: Lane, sequence: number): void {
   lane.wishes.delete(sequence)
   lane.retries.delete(sequence)
   lane.standIns?.delete(sequence)
+  lane.withdrawn?.delete(sequence)
 }

@@ -10,6 +10,7 @@ import type { ReceiptIntake } from './receipt-intake.ts'
 import { forgetMail, type Lane, type Recipient } from './recipient.ts'
 import type { RecipientTable } from './recipient-table.ts'
 import type { SentKeys } from './sent-keys.ts'
+import { hides } from './wishes.ts'
 
 interface WithdrawalParts {
   readonly clock: Clock
@@ -71,8 +72,14 @@ export class Withdrawal {
     const { store } = this.#parts
     const mail = this.#kept(lane, sequence)
     this.#parts.intake.settle(lane, sequence, error)
+    if (mail?.type === '') return
+    if (mail === undefined && sequence > lane.left) {
+      this.#giveUpWhenDurable(lane, sequence, error)
+      return
+    }
+    const wish = lane.wishes.get(sequence)
     forgetMail(lane, sequence)
-    if (mail === undefined || mail.type === '') return
+    if (mail === undefined) return
     const { to: peer } = lane
     this.#bury(peer, mail, error)
     const recipient = this.#parts.recipients.take(peer)
@@ -83,9 +90,31 @@ export class Withdrawal {
       return
     }
     store.post(peer, { ...mail, type: '', payload: new Uint8Array(0), receipt: 'none' })
+    // Any other path would show who writes to whom.
+    if (hides(wish)) lane.wishes.set(sequence, wish)
     lane.standIns ??= new Set()
     lane.standIns.add(sequence)
     lane.cursor = Math.min(lane.cursor, sequence)
+    // The receipt of a batch that is in flight no longer confirms this number.
+    for (const flight of recipient.flights)
+      if (flight.mails.some((one) => one.sequence === sequence && one.priority === mail.priority))
+        flight.mayBeLost = true
+  }
+
+  /** The store shows a mail only when it may leave. Then the carrier or this method finds it first. */
+  #giveUpWhenDurable(lane: Lane, sequence: number, error: Error): void {
+    lane.withdrawn ??= new Map()
+    lane.withdrawn.set(sequence, error)
+    const giveUp = (): void => {
+      if (lane.withdrawn?.has(sequence) !== true) return
+      if (this.#kept(lane, sequence) === undefined) forgetMail(lane, sequence)
+      else this.giveUp(lane, sequence, error)
+    }
+    // A store that fails reports it to all callers.
+    this.#parts.store
+      .settled()
+      .then(giveUp)
+      .catch(() => {})
   }
 
   /** Removes a given-up mail with the lowest number, and given-up mails that follow it. */
