@@ -17,6 +17,8 @@ import { growth, growthTitle, sleeping, stepping, stepsTitle } from './jobs/work
 
 const rivals = { bullmq: 'BullMQ', jetStream: 'JetStream' } as const
 const peers = Object.values(rivals)
+/** It stands beside the rate of a queue in NATS. */
+const floor = 'bare nats.js, same writes'
 /** A queue in a broker competes with the rival on the same server. */
 const brokerGoals: Partial<Record<Place, { readonly peer: string; readonly atLeast: number }>> = {
   Redis: { peer: rivals.bullmq, atLeast: 1 },
@@ -88,6 +90,8 @@ async function* running(
       queue === 'submitter' ? '' : `, queue in ${queue === 'third' ? 'a third agent' : queue}`
     const crews = [['myelin', crew] as const, ...beside]
     const turnMs = isQuick ? 50 : 3000
+    await using bare = queue === 'NATS' ? await Crew.rival('bareRecords') : undefined
+    const floors = bare === undefined ? [] : [[floor, bare] as const]
     const many = `100 under way${where}`
     yield {
       title: many,
@@ -99,7 +103,7 @@ async function* running(
         },
         costOf(many),
       ],
-      contenders: crews.map(([name, one]) => ({
+      contenders: [...crews, ...floors].map(([name, one]) => ({
         name,
         sample: () => one.jobs(100, turnMs).then(({ perSecond, costUs }) => [perSecond, costUs]),
       })),

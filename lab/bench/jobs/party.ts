@@ -9,6 +9,7 @@ import { serve } from '../../child.ts'
 import { median } from '../harness.ts'
 import { dbos, type Step, type Workflow } from '../rivals/dbos.ts'
 import { bullmq, jetStream, type RunJob } from '../rivals/job-queues.ts'
+import { bareRecords } from './bare-records.ts'
 
 export interface Start {
   readonly home: string
@@ -21,7 +22,7 @@ export interface Start {
 
 export type Rival = keyof typeof rivals
 
-const rivals = { bullmq, jetStream }
+const rivals = { bullmq, jetStream, bareRecords }
 const concurrency = 100
 const stepsCount = 50
 const inputs = Array.from({ length: 256 }, () => randomBytes(128).toString('hex'))
