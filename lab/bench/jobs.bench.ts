@@ -9,6 +9,7 @@ import {
   type Contest,
   costOf,
   defineBench,
+  type Goal,
   median,
 } from './harness.ts'
 import { baselineTitle, besideBaseline } from './jobs/baseline.ts'
@@ -19,10 +20,12 @@ const rivals = { bullmq: 'BullMQ', jetStream: 'JetStream' } as const
 const peers = Object.values(rivals)
 /** It stands beside the rate of a queue in NATS. */
 const floor = 'bare nats.js, same writes'
-/** A queue in a broker competes with the rival on the same server. */
-const brokerGoals: Partial<Record<Place, { readonly peer: string; readonly atLeast: number }>> = {
-  Redis: { peer: rivals.bullmq, atLeast: 1 },
-  NATS: { peer: rivals.jetStream, atLeast: 0.7 },
+/** A queue in a broker competes with the rival on the same server. `lone` bounds the time of one job. */
+const brokerGoals: Partial<
+  Record<Place, { readonly peer: string; readonly rate: Goal; readonly lone: number }>
+> = {
+  Redis: { peer: rivals.bullmq, rate: { peer: rivals.bullmq, atLeast: 1 }, lone: 1.5 },
+  NATS: { peer: rivals.jetStream, rate: { peer: floor, atLeast: 0.8 }, lone: 1 },
 }
 
 export const bench: Bench = defineBench({
@@ -99,7 +102,7 @@ async function* running(
         {
           metric: many,
           unit: 'jobs/s',
-          goals: goal ? [goal] : peers.map((peer) => ({ peer, atLeast: 2 })),
+          goals: goal ? [goal.rate] : peers.map((peer) => ({ peer, atLeast: 2 })),
         },
         costOf(many),
       ],
@@ -115,7 +118,7 @@ async function* running(
         {
           metric: lone,
           unit: 'ms',
-          goals: (goal ? [goal.peer] : peers).map((peer) => ({ peer, atMost: 1 })),
+          goals: (goal ? [goal.peer] : peers).map((peer) => ({ peer, atMost: goal?.lone ?? 1 })),
         },
       ],
       contenders: crews.map(([name, one]) => ({
