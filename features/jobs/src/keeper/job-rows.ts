@@ -190,8 +190,9 @@ export class JobRows {
   }
 
   #readTurns(queue: string, lane: number, limit: number): readonly Turn[] {
+    // SQLite compiles a statement anew at each call if its limit is a bare parameter.
     const sql = `SELECT seq, priority FROM job INDEXED BY job_turn
-      WHERE state = 0 AND queue = ? AND waiting_lane = ? ORDER BY priority DESC, seq LIMIT ?`
+      WHERE state = 0 AND queue = ? AND waiting_lane = ? ORDER BY priority DESC, seq LIMIT ? + 0`
     const rows = this.#database.rows(sql, [queue, lane, limit])
     return rows.map(([seq, priority]) => ({ seq, priority }) as Turn)
   }
