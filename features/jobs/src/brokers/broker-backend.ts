@@ -29,7 +29,7 @@ import type {
   SentAnswer,
   SentMessage,
 } from '../journal.ts'
-import { hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
+import { hasNews, hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { viewOf } from '../keeper/journal-state.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
@@ -166,7 +166,7 @@ export class BrokerBackend implements QueueBackend {
     const records = this.#records
     using news = await this.#news.follow(records.nameOf(id))
     let found = news.submitted ?? (await this.#find(id))
-    while (!records.draft(found).states.hasNews(found.record.entry, from)) {
+    while (!hasNews(found.record.entry, from)) {
       const stored = await news.next(signal)
       if (stored !== undefined && stored.revision <= found.revision) continue
       found = (stored && records.open(stored)) ?? (await this.#find(id))

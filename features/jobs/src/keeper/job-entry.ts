@@ -4,7 +4,7 @@ import type { AgentId } from '@myelin/identity'
 import { type AttemptHistory, firstHistory, historyOf, waitingLane } from '../attempt-rules.ts'
 import type { JobOrder, JobState, JobStatus, Position } from '../backend.ts'
 import { isEnd } from '../backend.ts'
-import { orderingId } from '../job-rules.ts'
+import { orderingId, resume } from '../job-rules.ts'
 import { journalLane } from '../limits.ts'
 import { emptyJournal, type JournalState } from './journal-state.ts'
 import { nextTimeMs, withHashedTimes } from './schedule-times.ts'
@@ -175,4 +175,11 @@ export function statusOf(
     expiresMs: isEnd(state) ? dueMs : undefined,
     trace,
   }
+}
+
+/** Whether a reader has something to learn. */
+export function hasNews(entry: JobEntry, from: Position | undefined): boolean {
+  if (isEnd(entry.state) || from === undefined) return isEnd(entry.state)
+  const { index } = resume(entry.marks, entry.parts, from)
+  return index < from.index || index < entry.parts
 }

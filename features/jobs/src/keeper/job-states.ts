@@ -316,13 +316,6 @@ export class JobStates<Rows extends StateRows = JobRows> {
     this.rows.delete(entry)
   }
 
-  /** Whether a reader has something to learn. */
-  hasNews(entry: JobEntry, from: Position | undefined): boolean {
-    if (isEnd(entry.state) || from === undefined) return isEnd(entry.state)
-    const { index } = resume(entry.marks, entry.parts, from)
-    return index < from.index || index < entry.parts
-  }
-
   page(entry: JobEntry, given: Position | undefined): Page {
     const { seq, state, marks, parts: count } = entry
     const from = given === undefined ? { fence: 0, index: count } : resume(marks, count, given)

@@ -25,7 +25,7 @@ import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/records.ts'
 import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
-import { type JobEntry, statusOf } from './job-entry.ts'
+import { hasNews, type JobEntry, statusOf } from './job-entry.ts'
 import { cancelFamily, followUp, startChildren, startScheduled } from './job-family.ts'
 import type { JobStates } from './job-states.ts'
 import { JournalCalls } from './journal-calls.ts'
@@ -106,14 +106,13 @@ export class Keeper {
 
   /** Calls `then` once, when `page` may have news. The result ends the wait. */
   whenNews(caller: Caller, { id, from }: PageQuery, then: () => void): (() => void) | undefined {
-    const states = this.#store.use((open) => open)
-    if (this.#store.use(() => states.hasNews(findFor(states, caller, id), from))) return void then()
+    if (this.#store.use((states) => hasNews(findFor(states, caller, id), from))) return void then()
     const readers = this.#readers.get(id) ?? new Set()
     const leave = () => {
       if (readers.delete(reader) && readers.size === 0) this.#readers.delete(id)
     }
     const reader = (entry: JobEntry | undefined) => {
-      if (entry !== undefined && !states.hasNews(entry, from)) return
+      if (entry !== undefined && !hasNews(entry, from)) return
       leave()
       then()
     }
