@@ -118,13 +118,12 @@ export class BrokerBackend implements QueueBackend {
     const task = taskDigest(order.queue, order.input)
     await Promise.all([this.#exchange.sync(), this.#lists.publish()])
     if (order.orderingKey !== undefined) await this.#family.ordering.requireRoom(order)
-    const watched = this.#news.expect(name)
     const signed = await this.link.use(() =>
       this.#parts.sign(orderLeaf(order, order.schedule ? scheduleTask(task) : task)),
     )
     for (;;) {
       const job = records.newJob(order, this.#parts.self, { task, order: signed })
-      const written = await watched(() => records.write({ ...job, name }))
+      const written = await this.#news.expect(name, records.write({ ...job, name }))
       const found = written ?? (await records.get(name))
       if (found === undefined) throw records.undecided()
       const { entry, task: known } = found.record

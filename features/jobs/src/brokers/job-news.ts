@@ -2,7 +2,7 @@
 
 import type { Listening, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { lingerMs, rereadMs } from './limits.ts'
+import { echoMs, lingerMs, rereadMs } from './limits.ts'
 import type { Found } from './record-store.ts'
 
 /** Gets the new record, or undefined if there may be one. */
@@ -47,25 +47,18 @@ export class JobNews {
   }
 
   /**
-   * An agent that waits for jobs will probably wait for a new one too. If the watch begins before the
-   * record is written, the reader need not read that. Returns the function through which to write.
+   * An agent that waits for jobs will probably wait for a new one too. So a watch begins while the
+   * record is being written, and the reader need not read that.
    */
-  expect(name: string): (write: () => Promise<Found | undefined>) => Promise<Found | undefined> {
-    if (!this.hasReaders) return (write) => write()
+  async expect(name: string, writing: Promise<Found | undefined>): Promise<Found | undefined> {
+    if (!this.hasReaders) return await writing
     const watch = this.#watchOf(name)
-    let isReady = false
-    watch.listening.ready.then(
-      () => {
-        isReady = true
-      },
-      () => {},
-    )
     this.#rest(name)
-    return async (write) => {
-      if (!isReady) return await write()
-      watch.submitted = await write()
-      return watch.submitted
-    }
+    // The write goes first, since a worker waits for it.
+    const { clock } = this.#link
+    ;(clock.deferLast ?? clock.defer)(() => void watch.listening.ready.catch(() => {}))
+    watch.submitted = await writing
+    return watch.submitted
   }
 
   async follow(name: string): Promise<News> {
@@ -76,6 +69,8 @@ export class JobNews {
     watch.submitted = undefined
     let latest: { readonly stored: Stored | undefined } | undefined
     let wake = () => {}
+    // The job may have ended before the subscription began, unless that has brought any news.
+    let isDoubted = submitted !== undefined
     const reader: Reader = (stored) => {
       latest = { stored }
       wake()
@@ -85,7 +80,8 @@ export class JobNews {
       if (latest === undefined) {
         const { promise, resolve } = Promise.withResolvers<void>()
         const woken = () => resolve()
-        const timer = clock.setTimer(rereadMs, woken)
+        const timer = clock.setTimer(isDoubted && watch.latest === 0 ? echoMs : rereadMs, woken)
+        isDoubted = false
         wake = woken
         signal?.addEventListener('abort', woken)
         await promise

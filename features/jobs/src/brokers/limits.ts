@@ -28,6 +28,8 @@ export const dueMax = 256
 export const damagedMs = 30_000
 /** A waiting reader looks at its job after this time, in case that news was lost, in ms. */
 export const rereadMs = 10_000
+/** The same for a job that was just submitted, while no news has shown that its subscription works, in ms. */
+export const echoMs = 20
 /** How long the subscription to a job outlasts its last reader, in ms. */
 export const lingerMs = 1000
 /** How long a replaced leader of NATS may answer from its old copy, in ms. */
