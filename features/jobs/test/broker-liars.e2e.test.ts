@@ -203,24 +203,32 @@ test(
       peers: () => [],
       sign: signingInTurns(AgentKeys.generate(systemRandom), clock),
     })
-    const id = newJobId(clock.wallMs(), systemRandom)
-    const submitting = forger.submit({
-      id,
-      queue: 'open',
-      input: encodeValue('input', 1),
-      priority: 0,
-      delayMs: 0,
-      attempts: 5,
-      backoffMs: 0,
-      keepMs: 3_600_000,
-      lane: 0,
-      timeLimitMs: undefined,
-      idempotencyKey: undefined,
-      trace: undefined,
-    })
-    await submitting.finally(() => forger.close())
-    ;(await worker()).jobs.work('open', () => 'forged')
-    const job = await submitter.jobs.get(id)
-    await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /has not signed/ })
+    const forge = async () => {
+      const id = newJobId(clock.wallMs(), systemRandom)
+      await forger.submit({
+        id,
+        queue: 'open',
+        input: encodeValue('input', 1),
+        priority: 0,
+        delayMs: 0,
+        attempts: 5,
+        backoffMs: 0,
+        keepMs: 3_600_000,
+        lane: 0,
+        timeLimitMs: undefined,
+        idempotencyKey: undefined,
+        trace: undefined,
+      })
+      return await submitter.jobs.get(id)
+    }
+    await using _ = { [Symbol.asyncDispose]: () => forger.close() }
+    const refusal = { code: 'JOB_DEAD', message: /has not signed/ }
+    const first = await forge()
+    let runs = 0
+    ;(await worker()).jobs.work('open', () => (runs += 1), { concurrency: 2 })
+    await assert.rejects(first.result(), refusal)
+    // These find the worker idle, so Redis offers them.
+    for (let n = 0; n < 3; n++) await assert.rejects((await forge()).result(), refusal)
+    assert.equal(runs, 0)
   }),
 )

@@ -9,6 +9,7 @@ import { isPassing } from '../holds.ts'
 import type { JournalEntry } from '../journal.ts'
 import { taskDigest } from '../result-proof.ts'
 import { pause } from '../retrier.ts'
+import type { OfferTerms } from './broker.ts'
 import { signIfChild } from './broker-family.ts'
 import { signerOf } from './job-record.ts'
 import type { Found, RecordStore } from './record-store.ts'
@@ -28,17 +29,16 @@ const unsigned = 'its submitter has not signed this order'
 
 export class BrokerRun {
   readonly id: string
-  /** 0 until the attempt is about to begin. */
+  /** 0 until the attempt is about to begin, and when it is certain that it has not. */
   fence = 0
-  /** The agent that has signed the order. */
-  readonly from: AgentId | undefined
+  /** The agent that has signed the order, once `begin` has checked that. */
+  from: AgentId | undefined
   readonly #parts: RunParts
   #found: Found
   #input: Uint8Array | undefined
 
   constructor(found: Found, parts: RunParts) {
     this.id = found.record.entry.id
-    this.from = signerOf(found.record)
     this.#found = found
     this.#parts = parts
   }
@@ -61,21 +61,34 @@ export class BrokerRun {
   }
 
   /** Undefined if the job is not this worker's, or cannot run. */
-  async begin(): Promise<Assignment | undefined> {
+  async begin(offer?: OfferTerms): Promise<Assignment | undefined> {
     const { records, self, registration } = this.#parts
     const before = this.#found
     const draft = records.draft(before)
     const { record, values, drops, entry, states } = draft
     const assignment = states.begin(entry, self)
     record.registration = registration
-    if (this.from === undefined) states.fail(entry, { outcome: 'refused', reason: unsigned })
+    if (offer === undefined) {
+      this.from = signerOf(before.record)
+      if (this.from === undefined) states.fail(entry, { outcome: 'refused', reason: unsigned })
+    }
     this.fence = entry.fence
     // A change without an answer may yet take effect, so it is repeated until there is one.
-    const found = await this.#insist(
-      async () =>
-        (await records.write({ name: before.name, before, record, values, drops })) ??
-        (await records.get(before.name)),
-    )
+    const writing = { name: before.name, before, record, values, drops, offer }
+    const beginning = this.#insist(async (round) => {
+      const written = await records.write(writing)
+      if (written !== undefined || offer === undefined || round > 1)
+        return written ?? (await records.get(before.name))
+      // The next attempt of this worker may get the same fence.
+      this.fence = 0
+      return undefined
+    })
+    if (offer !== undefined) {
+      // The signature is checked while the broker syncs, and `#load` refuses a job without one.
+      await requestsSent()
+      this.from = signerOf(before.record)
+    }
+    const found = await beginning
     if (found !== undefined && this.#hasOnlyGrown(found)) {
       this.#found = found
       return await this.begin()
@@ -171,6 +184,7 @@ export class BrokerRun {
     const { records } = this.#parts
     const { entry, task, ...kept } = this.#found.record
     try {
+      if (this.from === undefined) return await this.#fail('refused', unsigned)
       const input = await records.value(this.#found, kept.input)
       if (!equalConstantTime(taskDigest(entry.queue, input), task))
         return await this.#fail('refused', unsigned)
@@ -201,16 +215,21 @@ export class BrokerRun {
     return isOwn && state === 'cancelled' ? cancelledJob(this.id) : lostLease(this.id)
   }
 
-  async #insist<Value>(call: () => Promise<Value>): Promise<Value | undefined> {
+  async #insist<Value>(call: (round: number) => Promise<Value>): Promise<Value | undefined> {
     for (let round = 1; this.#parts.isRegistered(); round += 1)
       try {
-        return await call()
+        return await call(round)
       } catch (error) {
         if (!isPassing(passing(error))) return undefined
         await pause(this.#parts.records.link.clock, round)
       }
     return undefined
   }
+}
+
+/** The client of Redis sends the requests of one turn with `setImmediate`, and this one comes behind it. */
+function requestsSent(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(() => setImmediate(resolve)))
 }
 
 /** An operator can mend a login or a key, and the job is still this attempt's meanwhile. */

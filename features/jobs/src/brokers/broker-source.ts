@@ -6,7 +6,7 @@ import { closed, lostLease } from '../errors.ts'
 import { Holds, isPassing } from '../holds.ts'
 import type { Hold } from '../rpc/records.ts'
 import { workerKey } from '../worker-choice.ts'
-import type { Listening } from './broker.ts'
+import type { Listening, OfferTerms } from './broker.ts'
 import { checkChild } from './broker-family.ts'
 import { BrokerRun } from './broker-run.ts'
 import type { JobNews } from './job-news.ts'
@@ -72,14 +72,11 @@ export class BrokerSource implements JobSource, Member {
       registration,
       standing: this.#standing,
       begin: (found) => {
-        const isReady =
-          !this.#isClosed &&
-          this.#lease !== undefined &&
-          !this.#standing.isCooling &&
-          !this.#isRevoked
+        const isReady = this.#isReady
         if (isReady) void this.#begin(found)
         return isReady
       },
+      beginOffered: async (found, terms) => this.#isReady && this.#begin(found, terms),
     })
     this.#loop = new PickLoop({
       queue,
@@ -139,6 +136,11 @@ export class BrokerSource implements JobSource, Member {
 
   get #isRevoked(): boolean {
     return this.#parts.exchange.isRevoked(this.#parts.self)
+  }
+
+  get #isReady(): boolean {
+    const hasLease = !this.#isClosed && this.#lease !== undefined
+    return hasLease && !this.#standing.isCooling && !this.#isRevoked
   }
 
   /** Others would refuse its results, so it leaves until its agent has a new certificate. */
@@ -272,16 +274,18 @@ export class BrokerSource implements JobSource, Member {
 
   #forget(run: BrokerRun, { isReported = false }: { readonly isReported?: boolean } = {}): void {
     if (!this.#runs.delete(run)) return
-    if (!isReported) this.#lost.set(run, this.#parts.records.link.clock.monotonicMs())
+    if (!isReported && run.fence > 0)
+      this.#lost.set(run, this.#parts.records.link.clock.monotonicMs())
   }
 
-  async #begin(found: Found): Promise<void> {
+  /** Resolves with whether the attempt has gone to the worker. */
+  async #begin(found: Found, offer?: OfferTerms): Promise<boolean> {
     const { records, self, sign, exchange, rights } = this.#parts
     // The job has come again while its first beginning has no answer.
-    for (const other of this.#beginning.keys()) if (other.name === found.name) return
+    for (const other of this.#beginning.keys()) if (other.name === found.name) return false
     // A new attempt would fence off the result that this worker is about to report.
     for (const other of found.record.entry.attempt > 0 ? this.#runs : [])
-      if (other.name === found.name && this.#holds.hasResult(other)) return
+      if (other.name === found.name && this.#holds.hasResult(other)) return false
     const isRegistered = (): boolean => this.#runs.has(run)
     const run = new BrokerRun(found, {
       records,
@@ -294,11 +298,12 @@ export class BrokerSource implements JobSource, Member {
     const beginning = { isDoubted: false }
     this.#runs.add(run)
     this.#beginning.set(run, beginning)
-    const assignment = await run.begin()
+    const assignment = await run.begin(offer)
     this.#beginning.delete(run)
     if (assignment === undefined || !isRegistered()) {
       this.#forget(run)
-      return await this.#loop.run()
+      void this.#loop.run()
+      return false
     }
     const ended = (error: unknown): never => {
       if (!isPassing(error)) this.#forget(run)
@@ -324,5 +329,6 @@ export class BrokerSource implements JobSource, Member {
       admits: (agent, isAllowed) => exchange.admits(agent, isAllowed),
     })
     if (beginning.isDoubted) this.#check(run)
+    return true
   }
 }

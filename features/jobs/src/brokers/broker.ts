@@ -48,6 +48,13 @@ export interface Change extends Stored {
   readonly drops: readonly string[]
   /** A worker that is told to look at the job. */
   readonly revokes: string | undefined
+  /** It begins a job that was offered, and is refused unless a pick would give that job now. */
+  readonly offer?: OfferTerms | undefined
+}
+
+export interface OfferTerms {
+  /** Whether the worker can take another job, and so is idle again. */
+  readonly hasRoom: boolean
 }
 
 export interface PickRequest {
@@ -81,6 +88,8 @@ export interface FeedOwner {
   readonly queue: string
   readonly registration: string
   woken(wake: Wake): void
+  /** This worker is chosen for a new job, which it may begin without a pick. */
+  offered(job: Stored): void
 }
 
 /** The waiting jobs of a queue, for one worker. */

@@ -8,7 +8,7 @@ import type { Consumer } from '../backend.ts'
 import { hasCode } from '../errors.ts'
 import { filedLane } from '../keeper/job-entry.ts'
 import { dealAgainMs, queuesMax, retryLane } from '../limits.ts'
-import type { Feed, Picked, PickRequest, Stored } from './broker.ts'
+import type { Feed, OfferTerms, Picked, PickRequest, Stored } from './broker.ts'
 import type { BrokerRates } from './broker-rates.ts'
 import type { CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
@@ -42,6 +42,8 @@ interface Work {
   readonly standing: WorkerStanding
   /** False if the worker takes no jobs at the moment. */
   begin(found: Found): boolean
+  /** Resolves with whether the job has begun. */
+  beginOffered(found: Found, terms: OfferTerms): Promise<boolean>
 }
 
 export class JobPicker {
@@ -109,6 +111,17 @@ export class JobPicker {
         own: await registry.lanesOf({ agent, number }, others),
       }
     return this.#lanes.own
+  }
+
+  /** Resolves with whether the job has begun. If not, it still waits, and a pick deals with it. */
+  async takeOffer(stored: Stored, terms: OfferTerms): Promise<boolean> {
+    const found = this.#parts.records.open(stored)
+    if (found === undefined) return false
+    const { entry } = found.record
+    const isPlain =
+      entry.state === 'waiting' && entry.queue === this.#consumer.queue && filedLane(entry) === 0
+    if (!isPlain || (await lackingRight(found.record, this.#parts)) !== undefined) return false
+    return await this.#work.beginOffered(found, terms)
   }
 
   async pick(feed: Feed, count: number, isThorough: boolean): Promise<Rest> {

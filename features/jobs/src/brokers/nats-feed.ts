@@ -28,7 +28,7 @@ interface WaitList {
   readonly hasConsumer: boolean
 }
 
-export interface NatsFeedParts extends FeedOwner {
+export interface NatsFeedParts extends Omit<FeedOwner, 'offered'> {
   readonly streams: NatsStreams
   readonly tickets: NatsTickets
   readonly clock: Clock

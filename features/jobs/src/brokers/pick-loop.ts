@@ -2,13 +2,13 @@
 // look after a random delay, in case that one hangs.
 
 import type { Timer } from '@myelin/base'
-import type { Feed, FeedOwner, Wake } from './broker.ts'
+import type { Feed, FeedOwner, Stored, Wake } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import type { JobPicker } from './job-picker.ts'
 import { pickedMax, pollMs, settleMs } from './limits.ts'
 import type { RegistryView } from './worker-registry.ts'
 
-export interface PickLoopParts extends Omit<FeedOwner, 'woken'> {
+export interface PickLoopParts extends Omit<FeedOwner, 'woken' | 'offered'> {
   readonly link: BrokerLink
   readonly picker: JobPicker
   /** How many jobs the worker can begin now. */
@@ -26,6 +26,8 @@ export class PickLoop {
   #isThorough = true
   /** Whether the broker may choose this worker for a job, or has done so. */
   #isOffered = false
+  /** A job that may begin without a pick. */
+  #offer: Stored | undefined
   #hasDeferred = false
   #limitTimer: Timer | undefined
   #lookMs: number | undefined
@@ -33,7 +35,11 @@ export class PickLoop {
 
   constructor(parts: PickLoopParts) {
     this.#parts = parts
-    this.feed = parts.link.broker.feed({ ...parts, woken: (wake) => this.#woken(wake) })
+    this.feed = parts.link.broker.feed({
+      ...parts,
+      woken: (wake) => this.#woken(wake),
+      offered: (job) => this.#offered(job),
+    })
   }
 
   tick(view: RegistryView, isPoll: boolean): void {
@@ -57,7 +63,15 @@ export class PickLoop {
     const room = () => (picker.isStopped ? 0 : Math.min(this.#parts.room(), pickedMax))
     this.isPicking = true
     try {
-      while (this.#mayHave && room() > 0) {
+      while ((this.#mayHave || this.#offer !== undefined) && room() > 0) {
+        const offer = this.#offer
+        this.#offer = undefined
+        if (offer !== undefined && !this.#mayHave) {
+          const hasRoom = room() > 1
+          this.#isOffered = hasRoom
+          if (!(await picker.takeOffer(offer, { hasRoom })) || !hasRoom) this.#mayHave = true
+          continue
+        }
         const isThorough = this.#isThorough
         this.#mayHave = this.#isThorough = this.#isOffered = false
         const { hasMore, hasDeferred, againMs } = await picker.pick(this.feed, room(), isThorough)
@@ -72,6 +86,7 @@ export class PickLoop {
       this.#failed()
     }
     this.isPicking = false
+    this.#offer = undefined
     if (!this.#isOffered || room() > 0) return
     this.#isOffered = false
     this.#mayHave = true
@@ -85,6 +100,14 @@ export class PickLoop {
     this.#lookMs ??= this.activeMs + staggerMs()
     if (wake === 'chosen') this.#isOffered = true
     if (wake !== 'other') this.#look({ isThorough: false })
+  }
+
+  #offered(job: Stored): void {
+    // Only a pick can put two jobs in order.
+    this.#mayHave ||= this.#offer !== undefined
+    this.#offer = job
+    this.#isOffered = true
+    void this.run()
   }
 
   #look({ isThorough }: { readonly isThorough: boolean }): void {

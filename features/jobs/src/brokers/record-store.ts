@@ -9,7 +9,7 @@ import { entryKinds, type JournalEntry } from '../journal.ts'
 import { filedLane, newEntry } from '../keeper/job-entry.ts'
 import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
-import type { Filing, Stored } from './broker.ts'
+import type { Filing, OfferTerms, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { JobDraft, keep } from './job-draft.ts'
 import { isPending, type JobRecord, type Kept, recordField } from './job-record.ts'
@@ -37,6 +37,7 @@ interface Writing extends Pick<JobDraft, 'record' | 'values' | 'drops'> {
   readonly before: Found | undefined
   /** Whether the worker of the job takes this step itself. */
   readonly isOwn?: boolean
+  readonly offer?: OfferTerms | undefined
 }
 
 const wantedKinds: Readonly<
@@ -142,7 +143,7 @@ export class RecordStore {
     const extension = sealExtension(key, sealed, entry)
     const change = { name, sealed, extension, filing, before: old, group, values, drops, revokes }
     const revision = await this.link.use((broker) =>
-      broker.commit({ ...change, revision: before?.revision ?? 0 }),
+      broker.commit({ ...change, revision: before?.revision ?? 0, offer: rest.offer }),
     )
     if (revision === undefined) return undefined
     const { state, queue, id: job, error: reason } = entry

@@ -18,6 +18,7 @@ import {
   type Stored,
 } from './broker.ts'
 import { asJobError, listeningTo } from './engine-errors.ts'
+import { limitFlag, pauseFlag } from './flags.ts'
 import { dueMax, pickMs } from './limits.ts'
 import { scripts, seqDigits } from './redis-scripts.ts'
 
@@ -95,7 +96,9 @@ export class RedisBroker implements Broker {
       registration,
       dueMs,
     ]
-    const rest = [revokes, drops.length, extension, ...drops, ...[...values].flat()]
+    const taker = change.offer === undefined ? '' : change.offer.hasRoom ? 'idle' : 'full'
+    const offer = [taker, pauseFlag(queue), limitFlag(queue)]
+    const rest = [revokes, drops.length, extension, ...offer, ...drops, ...[...values].flat()]
     const words = [name, revision, sealed, ...filing, ...rest]
     return (await this.#confirmed(() => this.#run<number>('commit', ...words))) || undefined
   }
@@ -110,23 +113,26 @@ export class RedisBroker implements Broker {
     return (await this.#confirmed(() => this.#run<number>('remove', name, revision))) === 1
   }
 
-  feed({ queue, registration, woken }: FeedOwner): Feed {
+  feed({ queue, registration, woken, offered }: FeedOwner): Feed {
     const listening = this.#listen(`waiting:${queue}`, (message) => {
       const [kind, which] = String(message).split(' ')
       if (kind === 'worker') woken(which === registration ? 'chosen' : 'other')
       else woken(Number(which) || 'all')
     })
+    const offers = this.#listen(`offer:${registration}`, (message) => offered(offerOf(message)))
     return {
       get ready() {
-        return listening.ready
+        return Promise.all([listening.ready, offers.ready]).then(() => {})
       },
-      pick: async ({ count, lanes, excluded, pauseFlag }) => {
-        const words = [queue, count, lanes, excluded.join(), pickMs, pauseFlag, registration]
+      pick: async ({ count, lanes, excluded, pauseFlag: flag }) => {
+        const words = [queue, count, lanes, excluded.join(), pickMs, flag, registration]
         const [rows, hasMore] = await this.#run<[Row[], number]>('pick', ...words)
         return { jobs: rows.map(storedOf), hasMore: hasMore === 1 }
       },
       passOn: () => this.#run('passOn', queue, registration),
-      [Symbol.dispose]: () => listening[Symbol.dispose](),
+      [Symbol.dispose]: () => {
+        for (const one of [listening, offers]) one[Symbol.dispose]()
+      },
     }
   }
 
@@ -276,6 +282,14 @@ function wordOf(word: Word): string | Buffer {
   return typeof word === 'object'
     ? Buffer.from(word.buffer, word.byteOffset, word.length)
     : `${word}`
+}
+
+/** An offer is `NAME REVISION LENGTH `, an extension of that length, and the sealed record. */
+function offerOf(message: Buffer): Stored {
+  const [name = '', revision = '', length = ''] = message.toString('latin1', 0, 80).split(' ')
+  const rest = message.subarray(name.length + revision.length + length.length + 3)
+  const [extension, sealed] = [rest.subarray(0, Number(length)), rest.subarray(Number(length))]
+  return { name, revision: Number(revision), sealed, extension }
 }
 
 function storedOf([name, revision, sealed, extension]: Row): Stored {

@@ -15,6 +15,9 @@
 //
 // Picking moves a job from `wait` to `due`, from where it comes back unless it begins. The channel
 // waiting:QUEUE names the lane of a new job, or the idle worker that is to take it. An empty message wakes all.
+//
+// A small new job that waits alone is sent to the chosen worker on offer:WORKER, which saves the pick and its sync.
+// It stays in `wait` meanwhile, so nothing depends on the offer. Earlier versions do not listen there.
 
 import { journalLane } from '../limits.ts'
 import { commonSource } from './broker.ts'
@@ -42,15 +45,16 @@ local function stored(names)
   end
   return all
 end
-local function choose(queue)
+local function choose(queue, offer)
   local chosen = call('SPOP', p .. 'idle:' .. queue)
+  if chosen and offer and call('PUBLISH', p .. 'offer:' .. chosen, offer) > 0 then chosen = '' end
   return chosen and call('PUBLISH', p .. 'waiting:' .. queue, 'worker ' .. chosen)
 end
-local function enqueue(f)
+local function enqueue(f, offer)
   call('ZADD', p .. 'wait:' .. f.lane .. ':' .. f.queue, f.priority, f.rank)
   local isFirst = call('SADD', p .. 'lanes:' .. f.queue, f.lane) == 1
   local lane = string.match(f.lane, '^${commonSource}%.(%d+)')
-  if lane == '0' and choose(f.queue) then return end
+  if lane == '0' and choose(f.queue, offer) then return end
   if isFirst or not lane then call('PUBLISH', p .. 'waiting:' .. f.queue, lane and 'lane ' .. lane or '') end
 end
 local function unfile(name, f)
@@ -71,22 +75,33 @@ export const seqDigits = 14
 
 export const scripts = {
   // A full Redis refuses a script whose first write adds something. So it takes no new jobs, and finishes the others.
+  // ARGV[15] is set for a job that was offered, and tells whether its worker stays idle. The flags of pause and limit follow.
   commit: `${common}
 local name, revision, sealed, due, revokes, drops = ARGV[2], ARGV[3], ARGV[4], ARGV[11], ARGV[12], tonumber(ARGV[13])
 local f = { queue = ARGV[5], state = ARGV[6], rank = ARGV[7] .. name, priority = ARGV[8], lane = ARGV[9], shift = ARGV[10] }
-local old = filed(name)
+local old, isOffered, common = filed(name), ARGV[15] ~= '', p .. 'wait:${commonSource}.0:' .. f.queue
+local function isOpen(lanes)
+  return call('SCARD', p .. 'lanes:' .. f.queue) == lanes
+    and call('SISMEMBER', p .. 'flags', ARGV[16]) + call('SISMEMBER', p .. 'flags', ARGV[17]) == 0
+end
 if old.revision ~= revision then return 0 end
+if isOffered and not (isOpen(1) and call('ZRANGE', common, 0, 0)[1] == old.rank) then return 0 end
 if old.state then unfile(name, old) else call('SADD', p .. 'queues', f.queue) end
 local next = call('INCR', p .. 'revision')
 local digits = string.format('%d', next)
 call('HSET', p .. 'job:' .. name, 'revision', digits, 'sealed', sealed, 'queue', f.queue, 'state', f.state,
   'rank', f.rank, 'priority', f.priority, 'lane', f.lane, 'shift', f.shift, 'extension', ARGV[14])
-for i = 15, 14 + drops do call('HDEL', p .. 'values:' .. name, ARGV[i]) end
-for i = 15 + drops, #ARGV, 2 do call('HSET', p .. 'values:' .. name, ARGV[i], ARGV[i + 1]) end
+for i = 18, 17 + drops do call('HDEL', p .. 'values:' .. name, ARGV[i]) end
+for i = 18 + drops, #ARGV, 2 do call('HSET', p .. 'values:' .. name, ARGV[i], ARGV[i + 1]) end
 call('ZADD', p .. 'list:' .. f.state, 0, f.rank)
 call('ZADD', p .. 'list:' .. f.state .. ':' .. f.queue, 0, f.rank)
 if due ~= '' then call('ZADD', timed(f.lane), due, name) end
-if f.state == 'waiting' then enqueue(f) end
+if f.state == 'waiting' then
+  local mayOffer = not old.state and #ARGV == 17 and isOpen(0)
+  enqueue(f, mayOffer and table.concat({ name, digits, #ARGV[14], ARGV[14] .. sealed }, ' '))
+end
+if ARGV[15] == 'idle' then call('SADD', p .. 'idle:' .. f.queue, f.shift) end
+if isOffered and call('EXISTS', common) == 1 then choose(f.queue) end
 if f.state == 'running' then
   call('SADD', p .. 'held:' .. f.shift, name)
   call('HSETNX', p .. 'shifts', f.shift, '')
