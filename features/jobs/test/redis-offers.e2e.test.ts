@@ -1,7 +1,9 @@
 // The steps that a lone job costs in Redis, and what becomes of a job that is offered to a worker.
 
 import assert from 'node:assert/strict'
+import crypto from 'node:crypto'
 import { once } from 'node:events'
+import { syncBuiltinESMExports } from 'node:module'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { brokerScene, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
@@ -90,6 +92,24 @@ test('a lone job costs three commits, and neither a pick nor a read', { skip }, 
     assert.equal(way.count('commits'), 9)
     return way.count('picks') === 0 && way.count('reads') === 0
   })
+})
+
+test('a worker checks the order of a job, and not the result that it has just signed', {
+  skip,
+}, async (t) => {
+  const { jobs } = (await brokerScene(t, server.url)).submitter
+  jobs.work('q', () => 'result')
+  const { mock } = t.mock.method(crypto, 'verify')
+  syncBuiltinESMExports()
+  t.after(() => {
+    mock.restore()
+    syncBuiltinESMExports()
+  })
+  const job = await jobs.submit('q')
+  await reaches(job, 'done')
+  assert.equal(mock.callCount(), 1)
+  await job.result()
+  assert.equal(mock.callCount(), 2)
 })
 
 test('an offered job does not begin after its queue was paused', { skip }, async (t) => {

@@ -2,7 +2,6 @@
 
 import { emptyBytes, withDeadline } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
-import type { AttemptPolicy } from '../attempt-rules.ts'
 import {
   type Consumer,
   type InputQuery,
@@ -43,7 +42,7 @@ import { BrokerSource, type SourceParts } from './broker-source.ts'
 import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
 import { InTurn } from './in-turn.ts'
-import type { JobDraft } from './job-draft.ts'
+import type { DraftParts, JobDraft } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
 import { orderLeaf, scheduleTask } from './job-record.ts'
 import { courtesyMs } from './limits.ts'
@@ -55,7 +54,7 @@ import { type DeedRules, SignerRights } from './signer-rights.ts'
 import { canReplay, WorkerRegistry } from './worker-registry.ts'
 
 export interface BrokerBackendParts
-  extends AttemptPolicy,
+  extends Omit<DraftParts, 'clock'>,
     Omit<
       SourceParts,
       'records' | 'registry' | 'maintenance' | 'exchange' | 'rates' | 'rights' | 'news'

@@ -3,13 +3,13 @@
 import { type Clock, emptyBytes, type Random } from '@myelin/base'
 import type { AttemptPolicy } from '../attempt-rules.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
-import { JobStates, type StateRows } from '../keeper/job-states.ts'
+import { JobStates, type StateRows, type StatesParts } from '../keeper/job-states.ts'
 import type { JobRecord, Kept } from './job-record.ts'
 import { inlineBytesMax } from './limits.ts'
 import { appendTo } from './stored-journal.ts'
 import { batchKey, encodeBatch } from './stored-parts.ts'
 
-export interface DraftParts extends AttemptPolicy {
+export interface DraftParts extends AttemptPolicy, Pick<StatesParts, 'signsResults'> {
   /** Its wall clock is that of the broker. */
   readonly clock: Clock
   readonly random: Random

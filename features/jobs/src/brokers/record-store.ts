@@ -1,6 +1,6 @@
 // Reads and changes the sealed records of jobs. A step is taken again if another agent was faster.
 
-import { hexEncode, type Logger, type Random } from '@myelin/base'
+import { hexEncode, type Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type AttemptPolicy, waitingLane } from '../attempt-rules.ts'
 import { isEnd, type JobInState, type JobOrder, type JobState } from '../backend.ts'
@@ -11,7 +11,7 @@ import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
 import type { Filing, OfferTerms, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { JobDraft, keep } from './job-draft.ts'
+import { type DraftParts, JobDraft, keep } from './job-draft.ts'
 import { isPending, type JobRecord, type Kept, recordField } from './job-record.ts'
 import { damagedMs, followUpMs } from './limits.ts'
 import { formatOf, formatVersion, openHistory, sealExtension } from './record-extension.ts'
@@ -22,9 +22,8 @@ export interface Found extends Stored {
   readonly record: JobRecord
 }
 
-export interface RecordStoreParts extends AttemptPolicy {
+export interface RecordStoreParts extends Omit<DraftParts, 'clock'> {
   readonly link: BrokerLink
-  readonly random: Random
   readonly logger: Logger
   /** Called when this agent has given a job a time, at which its delay ends or it expires. */
   scheduled(dueMs: number, state: JobState): void
@@ -108,8 +107,8 @@ export class RecordStore {
   }
 
   draft({ record }: Found): JobDraft {
-    const { random, countsEveryStart } = this.#parts
-    return new JobDraft(record, { clock: this.link.clock, random, countsEveryStart })
+    const { random, countsEveryStart, signsResults } = this.#parts
+    return new JobDraft(record, { clock: this.link.clock, random, countsEveryStart, signsResults })
   }
 
   /** Resolves with the job after the step, or with undefined if it is gone. */

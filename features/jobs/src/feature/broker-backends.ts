@@ -2,6 +2,7 @@
 
 import { describeError, withDeadline } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
+import { AgentKeys } from '@myelin/identity'
 import type { BrokerBackend } from '../brokers/broker-backend.ts'
 import type { Overview } from '../overview.ts'
 import { signingInTurns } from '../result-signing.ts'
@@ -98,6 +99,7 @@ export class BrokerBackends {
       logger,
       credentials: this.#host.core.credentials,
       sign: signingInTurns(home.keys, clock),
+      signsResults: home.keys instanceof AgentKeys,
       mayGive: (agent, queue) => allows(this.#host, { agent, right: 'give', queue }),
       rules: deedRules(this.#host),
       peers: trustedPeers(this.#host),

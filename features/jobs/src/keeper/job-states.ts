@@ -62,6 +62,8 @@ export interface StatesParts<Rows = JobRows> extends AttemptPolicy {
   readonly rows: Rows
   readonly clock: Clock
   readonly random: Random
+  /** Whether each result is one that this process has just signed, with a key in its memory. */
+  readonly signsResults?: boolean | undefined
   /** Called after each step. */
   changed(entry: JobEntry, before: JobState | undefined): void
 }
@@ -192,9 +194,10 @@ export class JobStates<Rows extends StateRows = JobRows> {
   report(entry: JobEntry, report: Report, blame: Blame = {}): void {
     const { outcome, parts, checkpoint, result = emptyBytes, proof = emptyBytes } = report
     const bytes = parts.reduce((sum, part) => sum + part.length + 4, 0)
-    const task = (): Uint8Array =>
+    const digest = (): Uint8Array =>
       this.#running.get(entry.id)?.task ??
       taskDigest(entry.queue, this.rows.values.input(entry.seq))
+    const task = this.#parts.signsResults ? undefined : digest
     const objection =
       journalObjection(entry, report) ?? reportObjection(entry, report, { bytes, task })
     if (objection !== undefined) {

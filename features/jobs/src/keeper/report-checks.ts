@@ -7,11 +7,11 @@ import { checkResult } from '../result-proof.ts'
 import type { JobEntry } from './job-entry.ts'
 import type { Objection } from './journal-state.ts'
 
-/** `bytes` are those of its parts, and `task` gives the `taskDigest` of the job. */
+/** `bytes` are those of its parts, and `task` gives the `taskDigest` of the job unless its proof needs no check. */
 export function reportObjection(
   entry: JobEntry,
   { outcome, index, parts, checkpoint, serial, result = emptyBytes, proof = emptyBytes }: Report,
-  { bytes, task }: { readonly bytes: number; task(): Uint8Array },
+  { bytes, task }: { readonly bytes: number; readonly task: (() => Uint8Array) | undefined },
 ): Objection | undefined {
   // An attempt replaces neither its own parts nor those before the checkpoint.
   const floor = entry.marks.at(-1)?.fence === entry.fence ? entry.parts : (entry.checkpointAt ?? 0)
@@ -28,7 +28,7 @@ export function reportObjection(
     return { outcome: 'refused', reason: `it has more than ${partsMax} parts; write larger ones` }
   if (entry.partBytes + bytes > partsBytesMax)
     return { outcome: 'refused', reason: `its parts exceed the limit of ${partsBytesMax} bytes` }
-  if (outcome !== 'done') return undefined
+  if (outcome !== 'done' || task === undefined) return undefined
   const proven = checkResult(proof, { id: entry.id, task: task(), result })
   if (proven.ok && proven.value.worker === entry.worker && proven.value.fence === entry.fence)
     return undefined
