@@ -94,6 +94,28 @@ test('a lone job costs three commits, and neither a pick nor a read', { skip }, 
   })
 })
 
+test('the first job of a burst is picked with the others', { skip }, async (t) => {
+  const { submitter, worker, settings } = await brokerScene(t, server.url)
+  const way = await tap(t, settings.at)
+  ;(await worker(['worker'], { at: way.at })).jobs.work('q', () => 1, { concurrency: 8 })
+  await (await submitter.jobs.submit('q')).result()
+  // Redis may read a burst in pieces, and a pick may be due anyway, so it takes several in a row.
+  let streak = 0
+  await eventually(
+    async () => {
+      way.forget()
+      way.hold()
+      const jobs = await Promise.all([1, 2, 3].map(() => submitter.jobs.submit('q')))
+      await eventually(() => way.count('commits') + way.count('picks') > 0)
+      streak = way.count('commits') === 0 ? streak + 1 : 0
+      way.release()
+      await Promise.all(jobs.map((job) => job.result()))
+      return streak === 8
+    },
+    { everyMs: 1 },
+  )
+})
+
 test('a worker checks the order of a job, and not the result that it has just signed', {
   skip,
 }, async (t) => {

@@ -107,7 +107,8 @@ export class PickLoop {
     this.#mayHave ||= this.#offer !== undefined
     this.#offer = job
     this.#isOffered = true
-    void this.run()
+    // If the job is the first of a burst, news of the second has come with it.
+    this.#parts.link.clock.defer(() => void this.run())
   }
 
   #look({ isThorough }: { readonly isThorough: boolean }): void {

@@ -18,6 +18,7 @@
 //
 // A small new job that waits alone is sent to the chosen worker on offer:WORKER, which saves the pick and its sync.
 // It stays in `wait` meanwhile, so nothing depends on the offer. Earlier versions do not listen there.
+// A second job is announced too, so that the worker picks a burst together.
 
 import { journalLane } from '../limits.ts'
 import { commonSource } from './broker.ts'
@@ -55,7 +56,8 @@ local function enqueue(f, offer)
   local isFirst = call('SADD', p .. 'lanes:' .. f.queue, f.lane) == 1
   local lane = string.match(f.lane, '^${commonSource}%.(%d+)')
   if lane == '0' and choose(f.queue, offer) then return end
-  if isFirst or not lane then call('PUBLISH', p .. 'waiting:' .. f.queue, lane and 'lane ' .. lane or '') end
+  local isSecond = lane == '0' and call('ZCARD', p .. 'wait:' .. f.lane .. ':' .. f.queue) == 2
+  if isFirst or isSecond or not lane then call('PUBLISH', p .. 'waiting:' .. f.queue, lane and 'lane ' .. lane or '') end
 end
 local function unfile(name, f)
   call('ZREM', timed(f.lane), name)
