@@ -1,6 +1,7 @@
 // Collects the results of one turn, so that they share a signature.
 
 import type { Clock } from '@myelin/base'
+import { atEndOfTurn } from '@myelin/base'
 import { signedResultsMax } from './limits.ts'
 import { type ResultSigner, signResults } from './result-proof.ts'
 
@@ -18,7 +19,7 @@ export function signingInTurns(
   const begin = (): Batch => {
     const leaves: Uint8Array[] = []
     const proofs = new Promise<readonly Uint8Array[]>((resolve) =>
-      (clock.deferLast ?? clock.defer)(() => {
+      atEndOfTurn(clock, () => {
         if (open?.leaves === leaves) open = undefined
         resolve(signResults(leaves, signer))
       }),

@@ -1,5 +1,6 @@
 // Lets readers wait for the changes of jobs at a broker.
 
+import { atEndOfTurn } from '@myelin/base'
 import type { Listening, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { echoMs, lingerMs, rereadMs } from './limits.ts'
@@ -55,8 +56,7 @@ export class JobNews {
     const watch = this.#watchOf(name)
     this.#rest(name)
     // The write goes first, since a worker waits for it.
-    const { clock } = this.#link
-    ;(clock.deferLast ?? clock.defer)(() => void watch.listening.ready.catch(() => {}))
+    atEndOfTurn(this.#link.clock, () => void watch.listening.ready.catch(() => {}))
     watch.submitted = await writing
     return watch.submitted
   }

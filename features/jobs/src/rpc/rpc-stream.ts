@@ -4,7 +4,7 @@
 //
 // The kind is the number of a call, or one of `kinds`. A peer that breaks the form loses the stream.
 
-import { type ByteReader, ByteWriter, type Clock, describeError } from '@myelin/base'
+import { atEndOfTurn, type ByteReader, ByteWriter, type Clock, describeError } from '@myelin/base'
 import { JobError, jobError } from '../errors.ts'
 import {
   pipelineQueueBytesMax,
@@ -244,7 +244,7 @@ export class RpcStream {
     if (this.#failure !== undefined) return
     if (this.#output === undefined) {
       this.#output = new ByteWriter(2048)
-      ;(this.#clock.deferLast ?? this.#clock.defer)(() => this.#flush())
+      atEndOfTurn(this.#clock, () => this.#flush())
     }
     const writer = this.#output
     const start = writer.length
