@@ -1,9 +1,9 @@
 // Round trips of a bare session with the processor time of both ends, and the same without polling.
 
+import { pollingVeto } from '@myelin/transport'
 import { type Party, type RoundTripTask, roundTrips } from './contests.ts'
 import { type Contest, costOf } from './harness.ts'
 import { processorUsOf } from './peers/processor-time.ts'
-import { stopPolling } from './peers/sleeping.ts'
 
 /** The parties must have no third process. If `isSleeping`, this process does not poll. */
 export function costedTrips(
@@ -18,7 +18,7 @@ export function costedTrips(
       return user + system + processorUsOf((parties[i] as Party).far.pid)
     }
     const costed = async () => {
-      using _sleeping = task.isSleeping ? stopPolling() : undefined
+      using _sleeping = task.isSleeping ? pollingVeto.raise() : undefined
       const beforeUs = usedUs()
       return [...(await sample()), (usedUs() - beforeUs) / trips]
     }

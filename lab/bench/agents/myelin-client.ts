@@ -2,13 +2,12 @@
 
 import type { AgentId } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { stopPolling } from '../peers/sleeping.ts'
 import type { Client, Operation, Terms } from './client.ts'
 import type { Call } from './traffic.ts'
 
 const topic = 'reports/west'
-/** Shared memory polls too, so a session that is to sleep must not move there. */
-const onSockets = { session: { sharedMemory: false } }
+/** The rivals sleep on sockets, so this session stays on its socket too. */
+const sleeping = { session: { polling: false, sharedMemory: false } }
 
 export const client: Client = {
   async openSender(terms) {
@@ -38,14 +37,13 @@ export const client: Client = {
 }
 
 function start(name: string, { traffic, folder }: Terms, listen?: string[]): Promise<NodeAgent> {
-  if (traffic.isSleeping) stopPolling()
   // Mail is on the disk only if the agent has a home.
   const home = traffic.call === 'mail' ? { home: folder } : {}
   return createAgent({
     name,
     ...home,
     ...(listen && { listen }),
-    ...(traffic.isSleeping && onSockets),
+    ...(traffic.isSleeping && sleeping),
   })
 }
 

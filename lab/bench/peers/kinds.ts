@@ -2,11 +2,11 @@
 
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { selfSigned } from '@myelin/identity/x509'
+import { pollingVeto } from '@myelin/transport'
 import { isRivalName, type RivalName, rivalKind } from '../rivals/rivals.ts'
 import type { Kind } from './link.ts'
 import { myelin } from './myelin.ts'
 import { farHost } from './place.ts'
-import { stopPolling } from './sleeping.ts'
 import { type Certificate, certificateName, net, tls } from './sockets.ts'
 
 const own = {
@@ -15,9 +15,10 @@ const own = {
   'XKhfs-resumed': () => myelin('XKhfs', { isResuming: true }),
   'XKhfs-sleeping': (): Kind => {
     const kind = myelin('XKhfs')
-    // Only the far process listens, and it serves no other contender.
+    // This is what `session.polling` does for an agent. Only the far process listens, and it
+    // serves no other contender.
     const listen: Kind['listen'] = (onLink) => {
-      stopPolling()
+      pollingVeto.raise()
       return kind.listen(onLink)
     }
     return { ...kind, listen }

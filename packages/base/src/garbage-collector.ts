@@ -2,6 +2,7 @@
 
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { Veto } from './veto.ts'
 
 type Collect = (options?: {
   readonly type?: 'major' | 'minor'
@@ -10,8 +11,15 @@ type Collect = (options?: {
 
 let found: { readonly collect: Collect | undefined } | undefined
 
-/** Returns undefined if the runtime does not hand it out. No other code gets to see it. */
+/** While it is raised, this thread forces no collection. */
+export const collectionVeto: Veto = new Veto()
+
+/**
+ * Returns undefined if the runtime does not hand it out, and while an agent of this thread has
+ * `limits.tuneGarbageCollection` off. No other code gets to see it.
+ */
 export function garbageCollector(): Collect | undefined {
+  if (collectionVeto.isRaised) return undefined
   found ??= { collect: (globalThis.gc as Collect | undefined) ?? expose() }
   return found.collect
 }

@@ -212,5 +212,6 @@ function storeError(message: string, cause?: unknown): BaseError {
   return new BaseError('BASE_STORE', `${message}${reason}`, { cause, kind: 'recoverable' })
 }
 
-export { garbageCollector } from './garbage-collector.ts'
+export { collectionVeto, garbageCollector } from './garbage-collector.ts'
+export { Veto } from './veto.ts'
 export { noteReceived } from './young-garbage.ts'

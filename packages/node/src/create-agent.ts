@@ -2,12 +2,12 @@
 
 import { silentLogger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
-import { systemClock, systemRandom } from '@myelin/base/system'
+import { collectionVeto, systemClock, systemRandom } from '@myelin/base/system'
 import { type FabricParts, HolePorts, HoleTransport, Tunnels } from '@myelin/fabric'
 import type { AnyFeature, Group, GroupMembers, PartialValueOf } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
-import { transports } from '@myelin/transport'
+import { pollingVeto, transports } from '@myelin/transport'
 import { environmentOf, schemesOf } from './agent/agent-environment.ts'
 import type { AgentMembers } from './agent/agent-members.ts'
 import { punchesHoles } from './agent/agent-nat.ts'
@@ -87,6 +87,8 @@ async function compose(
   const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()
+  if (!settings.configuration.limits.tuneGarbageCollection) opened.use(collectionVeto.raise())
+  if (!settings.configuration.session.polling) opened.use(pollingVeto.raise())
   const chosen =
     options.logger ?? (options.log && opened.use(await openLog(settings.configuration)).logger)
   const logger = chosen ?? exceptionPrinter(systemClock)

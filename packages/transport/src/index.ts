@@ -91,6 +91,7 @@ export {
 export { type QuicOptions, quic } from './quic/quic.ts'
 export { type SharedMemoryOptions, withSharedMemory } from './shm/shared-loopback.ts'
 export { type ShmOptions, shm } from './shm/shm.ts'
+export { pollingVeto } from './shm-poller.ts'
 export { type SocketListen, type TcpOptions, tcp, tcpListener } from './tcp/tcp.ts'
 export { endsOf } from './tcp/tcp-socket.ts'
 export { type TlsListen, type TlsTransportOptions, tls, tlsListener } from './tls/tls.ts'

@@ -7,7 +7,7 @@
 // one whose answer is expected. So a turn without success yields the processor. If that took time
 // because another process has run, the next turns yield at once.
 
-import { systemClock } from '@myelin/base/system'
+import { systemClock, Veto } from '@myelin/base/system'
 import { shmContendedUs } from './limits.ts'
 import { yieldProcessor } from './shm-native.ts'
 
@@ -69,3 +69,6 @@ class Poller {
  * the other.
  */
 export const poller = new Poller()
+
+/** While it is raised, sockets and shared memory of this thread sleep as soon as they have no data. */
+export const pollingVeto: Veto = new Veto()

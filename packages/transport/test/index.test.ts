@@ -25,6 +25,7 @@ test('the package exports these values and no others', () => {
     'parseAddress',
     'pinOf',
     'pipePath',
+    'pollingVeto',
     'presentTlsGroups',
     'quic',
     'quicEndpoint',

@@ -12,6 +12,7 @@ import { eventually } from '@myelin/testkit'
 import type { ByteStreamHandlers } from '@myelin/transport'
 import { RingReader, RingWriter, ringControlWords } from '../src/shm/shm-ring.ts'
 import { ShmStream } from '../src/shm/shm-stream.ts'
+import { pollingVeto } from '../src/shm-poller.ts'
 
 const skip = process.platform === 'linux' ? false : 'the streams are of Linux alone'
 const handlers: ByteStreamHandlers = { data() {}, drain() {}, end() {}, closed() {} }
@@ -51,7 +52,7 @@ async function onStage(pollUs: number, body: (stage: Stage) => Promise<void>): P
     outbound: new RingWriter(out),
     localAddress: '/',
     remoteAddress: '/',
-    spinUs: 0,
+    spinUs: Math.min(pollUs, 1),
     pollUs,
   })
   try {
@@ -141,5 +142,16 @@ test('a stream that only writes does not wait for an answer that never came befo
       await turn()
     }
     assert.deepEqual([stream.isAsleep, stream.counts.turns], [true, turns])
+  }),
+)
+
+test('while polling is turned off, a stream without data sleeps after one look', { skip }, () =>
+  onStage(60_000_000, async ({ stream }) => {
+    stream.attach(handlers)
+    await turn()
+    assert.deepEqual([stream.isAsleep, stream.spinUs], [false, 1])
+    using _off = pollingVeto.raise()
+    await turn()
+    assert.deepEqual([stream.isAsleep, stream.spinUs], [true, 0])
   }),
 )

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { socketPollUs } from '../src/limits.ts'
+import { pollingVeto } from '../src/shm-poller.ts'
 import { SocketPolling } from '../src/tcp/socket-polling.ts'
 
 function scene(canYield = true) {
@@ -45,4 +46,11 @@ test('who cannot let others have the processor does not wait on it', () => {
   const { patience, counts } = scene(false)
   for (let ms = 0; ms < 10; ms += 0.05) patience.heard(1_000, ms, ms + 0.01)
   assert.deepEqual(counts, { added: 0, asked: 1 })
+})
+
+test('while polling is turned off, nothing keeps the event loop awake', () => {
+  const { patience, counts } = scene()
+  using _off = pollingVeto.raise()
+  for (let ms = 0; ms < 1; ms += 0.05) patience.heard(1_000, ms, ms + 0.01)
+  assert.deepEqual(counts, { added: 0, asked: 0 })
 })

@@ -108,7 +108,8 @@ export async function runDaemon(settings: AgentSettings, run: DaemonRun): Promis
       log.level = (isRead ? quiet({ ...settings, configuration: again }) : again).log.level
       return again
     })
-  using _room = keepHeapRoomy(configuration.limits.memoryBytesMax)
+  const { tuneGarbageCollection, memoryBytesMax } = configuration.limits
+  using _room = tuneGarbageCollection ? keepHeapRoomy(memoryBytesMax) : undefined
   const down = new AbortController()
   const daemon = await startDaemon({
     configuration: settings.configuration,

@@ -27,7 +27,7 @@ export async function serveDoorHere(request: DoorRequest): Promise<void> {
   // The standard output belongs to the program.
   const streams = { stdout: process.stderr, stderr: process.stderr, environment }
   using log = configureLogger(configuration, streams)
-  using _room = keepHeapRoomy()
+  using _room = configuration.limits.tuneGarbageCollection ? keepHeapRoomy() : undefined
   // A program that has gone reads nothing, and the agent still has work to finish.
   for (const stream of [process.stdout, process.stderr])
     stream.removeAllListeners('error').on('error', () => {})

@@ -21,7 +21,7 @@ import {
 import type { ByteStream, ByteStreamHandlers } from '../ports.ts'
 import { readBuffer } from '../read-buffer.ts'
 import type { Segment } from '../shm-native.ts'
-import { type Pollable, poller } from '../shm-poller.ts'
+import { type Pollable, poller, pollingVeto } from '../shm-poller.ts'
 import { PollingWindow } from './polling-window.ts'
 import type { SharedRings } from './shm-handshake.ts'
 import type { RingReader, RingWriter } from './shm-ring.ts'
@@ -174,6 +174,7 @@ export class ShmStream implements ByteStream, Pollable {
   }
 
   get spinUs(): number {
+    if (pollingVeto.isRaised) return 0
     return this.#polling.isNone || this.#thrift?.isInTransfer ? 0 : this.#spinUs
   }
 
@@ -196,7 +197,8 @@ export class ShmStream implements ByteStream, Pollable {
       return !this.#isOver || this.isReady
     }
     if (this.#isOver) return false
-    return !(this.#polling.isOver(nowMs) || this.#thrift?.isInTransfer) || !this.#sleep()
+    const isDone = this.#polling.isOver(nowMs) || this.#thrift?.isInTransfer || pollingVeto.isRaised
+    return !isDone || !this.#sleep()
   }
 
   #hasNewEnd(): boolean {

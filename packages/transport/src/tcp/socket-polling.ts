@@ -5,7 +5,7 @@
 import { kib } from '@myelin/base'
 import { socketPollUs } from '../limits.ts'
 import { canShareMemory } from '../shm-native.ts'
-import { type Pollable, poller } from '../shm-poller.ts'
+import { type Pollable, poller, pollingVeto } from '../shm-poller.ts'
 
 /**
  * Short pauses count one, long ones subtract two: staying awake is worthwhile if most are short.
@@ -48,7 +48,7 @@ export class SocketPolling implements Pollable {
     const isTransfer = bytes > answerBytesMax || this.#saidBytes > answerBytesMax
     this.#saidBytes = 0
     // A transfer keeps the loop busy anyway, and needs the processor most.
-    if (isTransfer) this.#hope = 0
+    if (isTransfer || pollingVeto.isRaised) this.#hope = 0
     else if (pauseUs > socketPollUs) this.#hope = Math.max(0, this.#hope - disappointment)
     else if (this.#hope < hopeMax) this.#hope += 1
     if (this.#isAwake || this.#hope < hopeMin) return

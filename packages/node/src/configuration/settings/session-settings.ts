@@ -17,6 +17,10 @@ export const limitsSettings = group('Limits on what peers can make this agent ho
     'Memory that the process may use. When it comes near, the agent refuses what can wait; 0 turns this off.',
     { default: 0, min: 0, max: 2 ** 40, unit: 'bytes' },
   ),
+  tuneGarbageCollection: flag(
+    'Force garbage collections during transfers and near memoryBytesMax, and let the daemon set flags of V8 for its heap. If one agent turns this off, it is off for all agents of its thread.',
+    { default: true },
+  ),
   sessionsMax: integer('Maximum number of open sessions.', {
     default: 1000,
     min: 1,
@@ -100,6 +104,10 @@ export const sessionSettings = group('The encrypted session between two agents.'
   ),
   sharedMemory: flag(
     'Continue a TCP connection with an agent of the same user on this machine in shared memory, once it has carried 32 MiB.',
+    { default: true },
+  ),
+  polling: flag(
+    'Stay awake for up to 250 µs after a short message, which shortens round trips and costs processor time. If one agent turns this off, it is off for all agents of its thread.',
     { default: true },
   ),
   encryptMemory: flag(
