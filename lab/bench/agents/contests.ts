@@ -56,8 +56,11 @@ function open(name: RivalTitle | 'myelin', stage: Stage): Promise<Team> {
   return openTeam(name === 'myelin' ? { product: 'myelin' } : entrants[name], stage)
 }
 
-function metricsOf({ title, unit, traffic, goals = [] }: Row): Metric[] {
-  const metrics = [{ metric: title, unit, goals }, costOf(title)]
+function metricsOf({ title, unit, traffic, goals = [], costGoals = [] }: Row): Metric[] {
+  const metrics = [
+    { metric: title, unit, goals },
+    { ...costOf(title), goals: costGoals },
+  ]
   if (traffic.call !== 'request' || traffic.underWay !== undefined) return metrics
   const roundTrip = `${title}: round trip, p50`
   return [...metrics, { metric: roundTrip, unit: 'µs', goals: [{ atMost: roundTripUsMax }] }]

@@ -10,6 +10,8 @@ export interface Row {
   readonly traffic: Traffic
   readonly rivals: readonly RivalTitle[]
   readonly goals?: readonly Goal[]
+  /** For the processor time of one message. */
+  readonly costGoals?: readonly Goal[]
   /** One long turn instead of rounds, so that no burst of a rate limit can carry the figure. */
   readonly isSustained?: boolean
 }
@@ -73,7 +75,7 @@ export const rows: readonly Row[] = [
     unit: 'messages/s',
     traffic: { call: 'send', size: kib * kib },
     rivals: [nats, natsBench, zeromq, floor],
-    goals: times(1.3, zeromq),
+    goals: times(0.8, floor),
   },
   {
     title: 'sendMany, 64 of 1 KiB',
@@ -114,27 +116,28 @@ export const rows: readonly Row[] = [
     unit: 'messages/s',
     traffic: { call: 'publish', size: kib, receivers: 4 },
     rivals: [nats, floor],
-    goals: times(1, nats),
+    goals: times(0.85, floor),
   },
   {
     title: 'topic, 16 subscribers',
     unit: 'messages/s',
     traffic: { call: 'publish', size: kib, receivers: 16 },
     rivals: [nats, floor],
-    goals: times(1, nats),
+    goals: times(0.85, floor),
   },
   {
     title: 'mail, 1 under way',
     unit: 'mails/s',
     traffic: { call: 'mail', size: kib },
     rivals: [synced, unsynced, mailFloor],
-    goals: times(0.5, synced),
+    goals: times(0.85, mailFloor),
+    costGoals: [{ peer: mailFloor, atMost: 1.4 }],
   },
   {
     title: 'mail, 100 under way',
     unit: 'mails/s',
     traffic: { call: 'mail', size: kib, underWay: 100 },
     rivals: [synced, unsynced, mailFloor],
-    goals: times(7, synced),
+    goals: times(0.6, mailFloor),
   },
 ]
