@@ -3,77 +3,14 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
-import {
-  type Admission,
-  acceptSession,
-  defaultAbilities,
-  dialSession,
-  type Session,
-} from '@myelin/session'
-import { VirtualClock, verifies } from '@myelin/testkit'
-import type { ByteStream } from '@myelin/transport'
+import { verifies } from '@myelin/testkit'
 import fc from 'fast-check'
 import { moveTimeoutMs, unacknowledgedBytesMax } from '../src/limits.ts'
 import { RoamingStream } from '../src/roaming/roaming-stream.ts'
 import { SentBytes } from '../src/roaming/sent-bytes.ts'
-import { type Party, party, until, wire } from './pair.ts'
-import { bytes, codeOf, type Outcome, outcomeOf } from './scene.ts'
-
-/** A connection through a network that passes on so many more bytes, and then swallows the rest. */
-interface Path {
-  readonly near: ByteStream
-  readonly accepted: Promise<Outcome>
-  readonly left: { toBob: number; toAlice: number }
-  readonly toBob: Uint8Array[]
-}
-
-async function pathTo(bob: Party): Promise<Path> {
-  const [[near, first], [second, far]] = [await wire(), await wire()]
-  const left = { toBob: Number.POSITIVE_INFINITY, toAlice: Number.POSITIVE_INFINITY }
-  const toBob: Uint8Array[] = []
-  const carry = (from: ByteStream, to: ByteStream, direction: keyof Path['left']) =>
-    from.attach({
-      data: (chunk) => {
-        const passed = chunk.subarray(0, Math.min(chunk.length, left[direction]))
-        left[direction] -= passed.length
-        if (direction === 'toBob') toBob.push(passed.slice())
-        if (passed.length > 0) to.write(passed)
-      },
-      drain: () => {},
-      end: () => to.end(),
-      closed: () => {},
-    })
-  carry(first, second, 'toBob')
-  carry(second, first, 'toAlice')
-  const options = { handlers: bob.handlers, isRoaming: true }
-  return { near, left, toBob, accepted: outcomeOf(acceptSession(far, bob.environment, options)) }
-}
-
-async function travellers({ isBobRoaming = true } = {}) {
-  const clock = new VirtualClock()
-  const abilities = { ...defaultAbilities, extensions: ['roaming'] } as const
-  const state = { isRefusing: false, prepare: (_path: Path) => {} }
-  const authorize = async (): Promise<Admission> =>
-    state.isRefusing
-      ? { isAdmitted: false, code: 'SESSION_NOT_TRUSTED' }
-      : { isAdmitted: true, roles: [] }
-  const alice = party({ clock, abilities })
-  const bob = party({ clock, authorize, ...(isBobRoaming && { abilities }) })
-  const paths: Path[] = []
-  const redial = async () => {
-    const path = await pathTo(bob)
-    state.prepare(path)
-    paths.push(path)
-    return path.near
-  }
-  const options = { handlers: alice.handlers, redial }
-  const near = await dialSession(await redial(), alice.environment, options)
-  const path = () => paths.at(-1) as Path
-  const far = (await path().accepted) as Session
-  await near.ping()
-  const leave = () => path().near.destroy(new Error('the address is gone'))
-  return { clock, alice, bob, near, far, state, paths, path, leave }
-}
+import { until } from './pair.ts'
+import { bytes, codeOf } from './scene.ts'
+import { type Path, pathTo, travellers } from './travellers.ts'
 
 test('messages, requests and streams survive connections that die at any byte', async () => {
   verifies('R266')
