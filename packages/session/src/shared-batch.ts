@@ -1,5 +1,5 @@
-// Short messages that several sessions all send. They are framed once, and each session copies the
-// batch into its records, numbers the frames and encrypts them with its own key.
+// Short messages that several sessions all send. They are framed once, and wait in one memory for all
+// sessions. Each copies them into its records, numbers them and encrypts them with its own key.
 //
 // Order is kept: a session ends the batch before it sends anything else or closes. The batch also ends
 // with the turn of the event loop, and when a session's queue reaches its high-water mark.
@@ -9,8 +9,7 @@ import { messageHeaderBytes, writeMessageHeader } from '@myelin/wire'
 import type { Outgoing } from './core/outgoing.ts'
 import { LastingSession } from './lasting-session.ts'
 import { lingerMsMax, recordBytesMax } from './limits.ts'
-import type { Frames } from './messages/frame-batch.ts'
-import { keepSpare, takeSpare } from './messages/spare-buffers.ts'
+import { Frames } from './messages/frames.ts'
 import { gatheredMax } from './records/record-output.ts'
 import type { Session } from './session.ts'
 
@@ -59,7 +58,7 @@ export class SharedBatch {
     if (frames === undefined || frames.length + messageHeaderBytes + bytes >= recordBytesMax) {
       if (this.#records.length === gatheredMax) this.#flush()
       if (!this.#isOpen) return false
-      frames = { memory: takeSpare(recordBytesMax), length: 0, count: 0 }
+      frames = new Frames()
       this.#records.push(frames)
     }
     const body = writeMessageHeader(frames.memory, frames.length, 0, 0, 0, 0, bytes)
@@ -89,7 +88,7 @@ export class SharedBatch {
     if (isInner) return
     this.#due = undefined
     this.#records = []
-    for (const { memory } of records) keepSpare(memory)
+    for (const frames of records) frames.release()
     this.#flushedMs = this.#clock.monotonicMs()
   }
 }

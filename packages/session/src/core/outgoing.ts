@@ -6,7 +6,7 @@ import { encodeFrame, messageFlags, requestNotes } from '@myelin/wire'
 import type { Connection } from '../connection.ts'
 import { SessionError } from '../errors.ts'
 import { requestTimeoutMs, typeNameBytesMax } from '../limits.ts'
-import { type Frames, numberFrames } from '../messages/frame-batch.ts'
+import type { Frames } from '../messages/frames.ts'
 import type { IncomingMessage } from '../messages/incoming.ts'
 import { type Priority, priorityNumbers } from '../messages/outbox.ts'
 import { encodeFailure } from '../messages/request-failure.ts'
@@ -108,12 +108,14 @@ export class Outgoing {
   postFrames(type: string, records: readonly Frames[]): boolean {
     const { lifecycle, sender } = this.#parts
     if (lifecycle.isClosed) return false
+    const typeId = this.typeId(type)
+    // Nothing is written before the last, because a transport may call back and send something else.
     for (const frames of records) {
-      numberFrames(frames, this.typeId(type), this.nextId, this.#timestamp())
+      sender.queueFrames(frames, { typeId, id: this.nextId, timestamp: this.#timestamp() })
       this.nextId = (this.nextId + frames.count) >>> 0
     }
     try {
-      return sender.sendFrames(records)
+      return sender.sendFrames()
     } catch (error) {
       // A transport or cipher of the program has failed. The other sessions still get the batch.
       this.#parts.connection.stream.destroy(error as Error)

@@ -2,55 +2,76 @@
 // object each, and move into a record with one copy. Their bytes on the wire are the usual ones.
 
 import { messageCreditBytes, messageHeaderBytes, writeMessageHeader } from '@myelin/wire'
-import { recordBytesMax } from '../limits.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { SendCredit } from './credit.ts'
-import { keepSpare, takeSpare } from './spare-buffers.ts'
-
-/** Frames of plain messages, in the first `length` bytes of `memory`. */
-export interface Frames {
-  readonly memory: Uint8Array
-  length: number
-  count: number
-}
+import {
+  type FrameNumbers,
+  Frames,
+  frameBytesAt,
+  NumberedFrames,
+  numberAll,
+  writeNumbers,
+} from './frames.ts'
 
 export class FrameBatch {
   /** The messages that have not left. */
   count = 0
-  readonly #memory: Uint8Array
+  readonly #frames: Frames
+  /** Undefined if the frames have their numbers. */
+  readonly #numbers: FrameNumbers | undefined
   #start: number
   #end: number
-  /** Whether a later batch continues in the same memory. */
-  #isContinued = false
+
+  private constructor(frames: Frames, start: number, numbers?: FrameNumbers) {
+    this.#frames = frames
+    this.#numbers = numbers
+    this.#start = start
+    this.#end = start
+  }
 
   /** Continues in the memory of `earlier`, so that many short batches take no more than a long one. */
-  constructor(earlier?: FrameBatch) {
-    this.#memory = earlier ? earlier.#memory : takeSpare(recordBytesMax)
-    this.#start = earlier ? earlier.#end : 0
-    this.#end = this.#start
-    if (earlier) earlier.#isContinued = true
+  static empty(earlier?: FrameBatch): FrameBatch {
+    if (earlier === undefined) return new FrameBatch(new Frames(), 0)
+    earlier.#frames.hold()
+    return new FrameBatch(earlier.#frames, earlier.#end)
+  }
+
+  /** Nothing may be added to this batch or to its frames. */
+  static sharing(frames: Frames, numbers: FrameNumbers): FrameBatch {
+    frames.hold()
+    const batch = new FrameBatch(frames, 0, numbers)
+    batch.#end = frames.length
+    batch.count = frames.count
+    return batch
+  }
+
+  get isShared(): boolean {
+    return this.#numbers !== undefined
   }
 
   hasRoom(frameBytes: number): boolean {
-    return this.#end + frameBytes <= this.#memory.length
+    return this.#end + frameBytes <= this.#frames.memory.length
   }
 
   add(typeId: number, id: number, timestamp: number, payload: Uint8Array): void {
+    const { memory } = this.#frames
     const { length } = payload
-    const body = writeMessageHeader(this.#memory, this.#end, 0, typeId, id, timestamp, length)
-    this.#memory.set(payload, body)
+    const body = writeMessageHeader(memory, this.#end, 0, typeId, id, timestamp, length)
+    memory.set(payload, body)
     this.#end = body + length
     this.count += 1
   }
 
-  addFrames(frames: Uint8Array, count: number): void {
-    this.#memory.set(frames, this.#end)
-    this.#end += frames.length
+  addFrames({ memory, length, count }: Frames, numbers: FrameNumbers): void {
+    const copy = this.#frames.memory.subarray(this.#end, this.#end + length)
+    copy.set(memory.subarray(0, length))
+    numberAll(copy, numbers)
+    this.#end += length
     this.count += count
   }
 
   get firstFrameBytes(): number {
-    return messageHeaderBytes + this.#payloadBytesAt(this.#start)
+    return frameBytesAt(this.#frames.memory, this.#start)
   }
 
   /**
@@ -58,48 +79,40 @@ export class FrameBatch {
    * bytes. The caller commits them.
    */
   moveTo(writer: RecordWriter, credit: SendCredit, bytesMax = Infinity): number {
-    const start = this.#start
-    const endMax = start + Math.min(writer.roomBytes, Math.max(bytesMax, this.firstFrameBytes))
-    const countMax = Math.min(this.count, writer.messagesLeft)
+    const { firstFrameBytes } = this
     const { available } = credit
+    const countMax = Math.min(this.count, writer.messagesLeft)
+    if (countMax <= 0 || creditOfFrames(firstFrameBytes, 1) > available) return 0
+    const start = this.#start
+    const wanted = Math.min(this.#end - start, Math.max(bytesMax, firstFrameBytes))
+    const copied = Math.min(wanted, writer.roomBytes, available)
+    const target = writer.begin(copied)
+    const { offset } = writer
+    // The copy comes first, because it reads memory that has left the cache much faster than the loop.
+    target.set(this.#frames.memory.subarray(start, start + copied), offset)
+    const numbers = this.#numbers && { ...this.#numbers }
+    let bytes = 0
     let count = 0
-    for (; count < countMax; count += 1) {
-      const end = this.#start + messageHeaderBytes + this.#payloadBytesAt(this.#start)
-      if (end > endMax || creditOfFrames(end - start, count + 1) > available) break
-      this.#start = end
+    for (; count < countMax && bytes + messageHeaderBytes <= copied; count += 1) {
+      const next = bytes + frameBytesAt(target, offset + bytes)
+      if (next > copied || creditOfFrames(next, count + 1) > available) break
+      if (this.#numbers !== undefined) writeNumbers(target, offset + bytes, this.#numbers)
+      bytes = next
     }
-    const bytes = this.#start - start
+    if (numbers !== undefined && writer.hasOnlySource) {
+      writer.source ??= new NumberedFrames()
+      if (writer.source instanceof NumberedFrames)
+        writer.source.add({ frames: this.#frames, start, length: bytes, numbers })
+    }
+    this.#start += bytes
     this.count -= count
     credit.use(creditOfFrames(bytes, count))
-    if (bytes > 0) writer.begin(bytes).set(this.#memory.subarray(start, this.#start), writer.offset)
-    if (this.count === 0 && !this.#isContinued) keepSpare(this.#memory)
+    if (this.count === 0) this.#frames.release()
     return bytes
-  }
-
-  /** A header ends with the length, and that of a short message fits into two bytes. */
-  #payloadBytesAt(frame: number): number {
-    const body = frame + messageHeaderBytes
-    return ((this.#memory[body - 2] as number) << 8) | (this.#memory[body - 1] as number)
-  }
-}
-
-/** Writes the type, consecutive ids and the timestamp into the headers of message frames. */
-export function numberFrames(
-  { memory, length }: Frames,
-  typeId: number,
-  firstId: number,
-  timestamp: number,
-): void {
-  const view = new DataView(memory.buffer, memory.byteOffset, length)
-  for (let at = 0, id = firstId; at < length; id += 1) {
-    view.setUint16(at + 2, typeId)
-    view.setUint32(at + 4, id)
-    view.setUint32(at + 8, timestamp)
-    at += messageHeaderBytes + view.getUint32(at + 12)
   }
 }
 
 /** The credit that message frames with so many bytes together cost. */
-export function creditOfFrames(bytes: number, count: number): number {
+function creditOfFrames(bytes: number, count: number): number {
   return bytes + count * (messageCreditBytes - messageHeaderBytes)
 }

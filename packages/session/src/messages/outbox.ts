@@ -5,6 +5,7 @@ import { BoundedQueue, pooledBytes } from '@myelin/base'
 import { messageFlags, messageHeaderBytes } from '@myelin/wire'
 import { batchedBytesMax, sendQueueBytesMax } from '../limits.ts'
 import { FrameBatch } from './frame-batch.ts'
+import type { FrameNumbers, Frames } from './frames.ts'
 import { keepSpare, takeSpare } from './spare-buffers.ts'
 
 /** The priorities of messages. The index is the number on the wire, so do not change the order. */
@@ -116,17 +117,31 @@ export class Outbox {
     return true
   }
 
-  /** Does the same for finished frames, for which the caller has made sure that there is room. */
-  pushFrames(frames: Uint8Array, count: number): void {
-    this.#batchFor(frames.length, count).addFrames(frames, count)
+  /**
+   * Does the same for the frames of several sessions, for which the caller has made sure that there
+   * is room. Frames that do not fill their memory are copied, or they would keep more than they count.
+   */
+  pushFrames(frames: Frames, numbers: FrameNumbers): void {
+    const { memory, length, count } = frames
+    if (memory.length - length > messageHeaderBytes + batchedBytesMax) {
+      this.#batchFor(length, count).addFrames(frames, numbers)
+      return
+    }
+    this.#countFrames(length, count)
+    this.#queues[priorityNumbers.normal]?.push(FrameBatch.sharing(frames, numbers))
+    this.#isBatchLast = false
+  }
+
+  #countFrames(frameBytes: number, count: number): void {
+    this.#bytes += frameBytes + count * (messageCostBytes - messageHeaderBytes)
+    this.#count += count
   }
 
   #batchFor(frameBytes: number, count: number): FrameBatch {
-    this.#bytes += frameBytes + count * (messageCostBytes - messageHeaderBytes)
-    this.#count += count
+    this.#countFrames(frameBytes, count)
     const earlier = this.#batch?.hasRoom(frameBytes) ? this.#batch : undefined
     if (earlier !== undefined && this.#isBatchLast) return earlier
-    this.#batch = new FrameBatch(earlier)
+    this.#batch = FrameBatch.empty(earlier)
     this.#queues[priorityNumbers.normal]?.push(this.#batch)
     this.#isBatchLast = true
     return this.#batch

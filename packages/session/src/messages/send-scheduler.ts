@@ -167,7 +167,8 @@ export class SendScheduler {
   #sendNext(next: Queued): boolean {
     if (!(next instanceof FrameBatch)) return this.#sendPart(next)
     const writer = this.#writer
-    if (writer.roomBytes < next.firstFrameBytes) {
+    // Only a record of nothing but shared frames can be repeated from their memory.
+    if (writer.roomBytes < next.firstFrameBytes || (next.isShared && !writer.hasOnlySource)) {
       writer.endRecord()
       return true
     }

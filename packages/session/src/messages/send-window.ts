@@ -132,12 +132,6 @@ export class SendWindow {
     return writer.bytes + writer.offset < this.#checkBytes || this.#check()
   }
 
-  /** Whether so many bytes may be written at once, without a marker. */
-  fits(bytes: number): boolean {
-    const { writer } = this.#parts
-    return bytes <= this.pieceBytes && writer.bytes + writer.offset < this.#checkBytes
-  }
-
   /** A marker has a record of its own: the one before may be compressed, and the next must not delay it. */
   mark(): void {
     const { writer, roundTrips, marked } = this.#parts

@@ -8,7 +8,7 @@ import { SessionError } from '../errors.ts'
 import { batchedBytesMax, sendHighWaterBytes, urgentReserveBytes } from '../limits.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import { SendCredit } from './credit.ts'
-import { creditOfFrames, type Frames } from './frame-batch.ts'
+import type { FrameNumbers, Frames } from './frames.ts'
 import { isUrgent, Outbox, priorityOf, type QueuedMessage } from './outbox.ts'
 import { type SchedulerParts, type SenderBandwidth, SendScheduler } from './send-scheduler.ts'
 import type { SendWindow } from './send-window.ts'
@@ -218,21 +218,16 @@ export class Sender {
     return this.#hasRoom()
   }
 
-  /** Sends finished frames of plain messages without delay. Returns false above the high-water mark. */
-  sendFrames(records: readonly Frames[]): boolean {
-    const writer = this.#writer
-    // Nothing is written before the last, because a transport may call back and send something else.
-    for (const { memory, length, count } of records) {
-      const frames = memory.subarray(0, length)
-      const creditBytes = creditOfFrames(length, count)
-      const isFree =
-        this.#outbox.isEmpty && creditBytes <= this.credit.available && this.window.fits(length)
-      if (isFree && writer.addRecord(frames, count)) this.credit.use(creditBytes)
-      else this.#outbox.pushFrames(frames, count)
-      this.messagesSent += count
-    }
+  /** Accepts frames that other sessions send too. Nothing is written before `sendFrames`. */
+  queueFrames(frames: Frames, numbers: FrameNumbers): void {
+    this.#outbox.pushFrames(frames, numbers)
+    this.messagesSent += frames.count
+  }
+
+  /** Sends them without delay. Returns false above the high-water mark. */
+  sendFrames(): boolean {
     this.#drain()
-    if (!writer.isBlocked) writer.flush()
+    if (!this.#writer.isBlocked) this.#writer.flush()
     return this.#hasRoom()
   }
 

@@ -8,10 +8,8 @@ import { release } from '../records/release.ts'
 const spares: Uint8Array[] = []
 let sparesBytes = 0
 
-export function takeSpare(bytes: number): Uint8Array {
-  const at = spares.findLastIndex(
-    ({ length }) => length >= bytes && length <= spareSlackMax * bytes,
-  )
+export function takeSpare(bytes: number, slackMax: number = spareSlackMax): Uint8Array {
+  const at = spares.findLastIndex(({ length }) => length >= bytes && length <= slackMax * bytes)
   return at < 0 ? ownBytes(2 ** Math.ceil(Math.log2(bytes))) : remove(at)
 }
 

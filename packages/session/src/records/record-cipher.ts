@@ -89,9 +89,17 @@ class DirectionKeys {
 
   /** Returns the nonce of the next record, which is valid until the next call. */
   advance(): Uint8Array {
-    writeNonce(nonce, this.#slot, ivAt, this.#counter)
     this.#counter += 1
+    return this.nonceOf(this.#counter - 1)
+  }
+
+  nonceOf(record: number): Uint8Array {
+    writeNonce(nonce, this.#slot, ivAt, record)
     return nonce
+  }
+
+  get counter(): number {
+    return this.#counter
   }
 
   update(): void {
@@ -172,8 +180,35 @@ export class RecordSealer implements Disposable {
     return this.#keys.aead(0) !== plainRecords
   }
 
+  /** Whether the same input gives the same record, which a cipher of the program need not do. */
+  get canRepeat(): boolean {
+    return this.encrypts && this.#keys.scheme?.suite !== 'own'
+  }
+
+  /** The records that the present key has encrypted. */
+  get records(): number {
+    return this.#keys.counter
+  }
+
   /** Returns one packet in `target` or new memory: header ‖ ciphertext ‖ tag. */
   seal(plaintext: Uint8Array, isCompressed: boolean, target?: Uint8Array): Uint8Array {
+    return this.#seal(plaintext, isCompressed, this.#keys.advance(), target)
+  }
+
+  /**
+   * Uses the nonce of an earlier record. The result must not leave the process unless its tag is that
+   * of the earlier one, which `RepeatableRecord` checks.
+   */
+  sealAgain(plaintext: Uint8Array, record: number, target: Uint8Array): Uint8Array {
+    return this.#seal(plaintext, false, this.#keys.nonceOf(record), target)
+  }
+
+  #seal(
+    plaintext: Uint8Array,
+    isCompressed: boolean,
+    recordNonce: Uint8Array,
+    target: Uint8Array | undefined,
+  ): Uint8Array {
     const sealedBytes = plaintext.length + tagBytes
     const packetBytes = packetHeaderBytes + sealedBytes
     const packet = target?.subarray(0, packetBytes) ?? pooledBytes(packetBytes)
@@ -184,7 +219,7 @@ export class RecordSealer implements Disposable {
       .aead(length)
       .sealInto(
         keys.key(length),
-        keys.advance(),
+        recordNonce,
         plaintext,
         packet.subarray(0, packetHeaderBytes),
         packet,

@@ -2,11 +2,11 @@
 // long ones are encrypted into pooled buffers, which are used again when the system has copied them.
 
 import { aeadEngine } from '@myelin/crypto'
-import type { ByteStream } from '@myelin/transport'
 import { noteReceived } from '#platform'
 import { recordBytesMax } from '../limits.ts'
 import { type RecordSealer, shortRecordBytesMax } from './record-cipher.ts'
-import { recycle, takeSealedBuffer } from './sealed-buffers.ts'
+import { type KeepingStream, type RecordSource, RepeatableRecord } from './repeatable-record.ts'
+import { isInSealedBuffer, recycle, takeSealedBuffer } from './sealed-buffers.ts'
 
 /**
  * Records of at least this size are written in parts, if the cipher writes to its own memory. For
@@ -21,14 +21,16 @@ export const gatheredMax = 3
 const writtenMax = 16
 
 export class RecordOutput {
-  readonly #stream: ByteStream
+  readonly #stream: KeepingStream
   readonly #sealer: RecordSealer
   #gathered: Uint8Array[] = []
+  /** What the stream may keep instead of a gathered record, by the index of that. */
+  #repeatable: (RepeatableRecord | undefined)[] | undefined
   readonly #written: Uint8Array[] = []
   /** False as long as the transport has kept all records, as TLS and a session that can move do. */
   #handsOver = false
 
-  constructor(stream: ByteStream, sealer: RecordSealer) {
+  constructor(stream: KeepingStream, sealer: RecordSealer) {
     this.#stream = stream
     this.#sealer = sealer
   }
@@ -49,14 +51,36 @@ export class RecordOutput {
     return target !== undefined && length >= pooledFromBytes && count < gatheredMax
   }
 
+  /** Takes ownership of the source of the record that was added last, which was not compressed. */
+  addSource(source: RecordSource): void {
+    const at = this.#gathered.length - 1
+    const record = this.#gathered[at] as Uint8Array
+    const isWanted = this.#stream.writeRepeatable !== undefined && this.#sealer.canRepeat
+    if (isWanted && source.length >= pooledFromBytes && isInSealedBuffer(record)) {
+      this.#repeatable ??= []
+      this.#repeatable[at] = new RepeatableRecord(record, this.#sealer, source)
+    } else source.release()
+  }
+
+  /** Call this before the key is updated or wiped. No record depends on it afterwards. */
+  leaveKey(): void {
+    for (const one of this.#repeatable?.splice(0) ?? []) one?.release()
+    this.#stream.keepCiphertext?.()
+  }
+
   /** Returns false if the transport's buffer is above its high-water mark. */
   write(): boolean {
     const stream = this.#stream
     const chunks = this.#gathered
+    const repeatable = this.#repeatable
     this.#gathered = []
+    this.#repeatable = undefined
     let hasRoom = true
     if (chunks.length > 1) stream.cork()
-    for (const chunk of chunks) hasRoom = stream.write(chunk)
+    for (let i = 0; i < chunks.length; i += 1) {
+      const [chunk, instead] = [chunks[i] as Uint8Array, repeatable?.[i]]
+      hasRoom = (instead && stream.writeRepeatable?.(chunk, instead)) ?? stream.write(chunk)
+    }
     if (chunks.length > 1) stream.uncork()
     this.#recycle(chunks)
     return hasRoom

@@ -11,6 +11,7 @@ import { lingerMsMax, recordBytesMax } from '../limits.ts'
 import type { RecordBuffers } from './record-buffers.ts'
 import { type RecordSealer, sealedOverheadBytes } from './record-cipher.ts'
 import { RecordOutput } from './record-output.ts'
+import type { RecordSource } from './repeatable-record.ts'
 
 export interface RekeyLimits {
   readonly messages: number
@@ -61,6 +62,8 @@ export class RecordWriter {
   controlBytes = 0
   dataEndBytes = 0
   lastWriteMs: number
+  /** Where the first bytes of the open record can be read again. The writer releases it. */
+  source: RecordSource | undefined
   /** The longest frame. One byte of each record is reserved for the key-update frame. */
   readonly recordRoom: number
   readonly #options: RecordWriterOptions
@@ -152,6 +155,11 @@ export class RecordWriter {
     return this.#length
   }
 
+  /** Whether all that the open record has so far can be read from `source`. */
+  get hasOnlySource(): boolean {
+    return this.#length === (this.source?.length ?? 0)
+  }
+
   /** The number of messages that may still begin with this key. */
   get messagesLeft(): number {
     return this.#options.rekey.messages - this.#messagesOfKey
@@ -159,21 +167,14 @@ export class RecordWriter {
 
   /** Adds the frames up to `end`, of which `messages` begin a message. */
   commit(end: number, messages: number, frames = 1): void {
-    this.#count(end, messages, frames)
+    this.#length = end
+    this.#frames += frames
+    this.#messagesInRecord += messages
+    this.#messagesOfKey += messages
     if (this.#messagesOfKey >= this.#options.rekey.messages) this.flush()
     else if (this.#promptRecords < promptRecordsMax) this.#flushSoon()
     else if (!this.isBlocked && this.#options.clock.monotonicMs() - this.lastWriteMs > lingerMsMax)
       this.flush()
-  }
-
-  /** Encrypts frames that each are a message at once, if they fit into a record. `flush` writes it. */
-  addRecord(frames: Uint8Array, count: number): boolean {
-    if (this.isBlocked || frames.length > this.recordRoom || count > this.messagesLeft) return false
-    if (frames.length > this.roomBytes) this.#seal()
-    this.begin(frames.length).set(frames, this.#length)
-    this.#count(this.#length + frames.length, count, count)
-    this.#seal()
-    return true
   }
 
   /** Adds a control frame. */
@@ -194,13 +195,6 @@ export class RecordWriter {
     if (!this.#seal()) this.#write()
   }
 
-  #count(end: number, messages: number, frames: number): void {
-    this.#length = end
-    this.#frames += frames
-    this.#messagesInRecord += messages
-    this.#messagesOfKey += messages
-  }
-
   /** Returns whether the record may wait for the next one. */
   #seal(): boolean {
     const buffer = this.#buffer
@@ -217,6 +211,10 @@ export class RecordWriter {
     const plaintext = buffer.subarray(0, this.#length)
     const smaller = this.#compress(plaintext, isRekeyDue)
     const mayWait = this.#output.add(smaller ?? plaintext, smaller !== undefined)
+    if (this.source?.length === this.#length && smaller === undefined)
+      this.#output.addSource(this.source)
+    else this.source?.release()
+    this.source = undefined
     this.bytes += (smaller ?? plaintext).length + sealedOverheadBytes
     if (hasData) this.dataEndBytes = this.bytes
     this.controlBytes += this.#controlLength + (hasData ? 0 : sealedOverheadBytes)
@@ -252,6 +250,7 @@ export class RecordWriter {
    */
   rest(target: Uint8Array): number {
     this.#isClosed = true
+    this.#output.leaveKey()
     return this.#options.sealer.rest(target)
   }
 
@@ -260,6 +259,7 @@ export class RecordWriter {
     this.#isClosed = true
     if (this.#buffer !== undefined) this.#options.buffers.give(this.#buffer)
     this.#buffer = undefined
+    this.#output.leaveKey()
     this.#options.sealer[Symbol.dispose]()
   }
 
@@ -307,6 +307,7 @@ export class RecordWriter {
   }
 
   #rekey(nowMs: number): void {
+    this.#output.leaveKey()
     this.#options.sealer.update()
     this.rekeys += 1
     this.#messagesOfKey = 0

@@ -7,24 +7,24 @@ import { sealedRecordBytesMax } from './record-cipher.ts'
 import { release } from './release.ts'
 
 /** No record has this length, so nobody takes such a buffer for memory of its own and detaches it. */
-const bufferBytes = sealedRecordBytesMax + 1
+export const sealedBufferBytes: number = sealedRecordBytesMax + 1
 const free: Uint8Array[] = []
 
 export function takeSealedBuffer(): Uint8Array {
   const buffer = free.pop()
   if (buffer !== undefined) return buffer
-  noteReceived(bufferBytes)
-  return new Uint8Array(bufferBytes)
+  noteReceived(sealedBufferBytes)
+  return new Uint8Array(sealedBufferBytes)
 }
 
 export function isInSealedBuffer({ buffer }: Uint8Array): boolean {
-  return buffer.byteLength === bufferBytes
+  return buffer.byteLength === sealedBufferBytes
 }
 
 /** Frees the memory of a written record. Only its sole owner may call this. */
 export function recycle(record: Uint8Array): void {
   if (!isInSealedBuffer(record)) release(record)
-  else if ((free.length + 1) * bufferBytes <= sparesBytesMax)
+  else if ((free.length + 1) * sealedBufferBytes <= sparesBytesMax)
     free.push(new Uint8Array(record.buffer))
   else release(new Uint8Array(record.buffer))
 }

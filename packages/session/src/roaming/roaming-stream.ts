@@ -8,6 +8,7 @@
 import type { Clock, Timer } from '@myelin/base'
 import type { ByteStream, ByteStreamHandlers } from '@myelin/transport'
 import { acknowledgeBytes, acknowledgeBytesMin, acknowledgeMs } from '../limits.ts'
+import type { KeepingStream, RepeatableRecord } from '../records/repeatable-record.ts'
 import { isInSealedBuffer } from '../records/sealed-buffers.ts'
 import { Line } from './line.ts'
 import { SentBytes } from './sent-bytes.ts'
@@ -33,7 +34,7 @@ export interface Continuation {
   readonly toldBytes?: number
 }
 
-export class RoamingStream implements ByteStream {
+export class RoamingStream implements KeepingStream {
   readonly kind = 'stream'
   /** Bytes that have arrived, over all connections. */
   receivedBytes = 0
@@ -128,12 +129,26 @@ export class RoamingStream implements ByteStream {
     return false
   }
 
+  writeRepeatable(record: Uint8Array, repeatable: RepeatableRecord): boolean {
+    if (this.#sent === undefined || this.#isEnding || this.#again !== undefined) {
+      repeatable.release()
+      return this.write(record)
+    }
+    this.#sent.add(repeatable)
+    return this.#line.writeAndRecycle(record)
+  }
+
+  keepCiphertext(): void {
+    this.#sent?.keepCiphertext()
+  }
+
   cork(): void {
     this.#line.stream.cork()
   }
 
   uncork(): void {
     this.#line.stream.uncork()
+    this.#line.recycle()
   }
 
   pause(): void {
@@ -180,10 +195,12 @@ export class RoamingStream implements ByteStream {
     // The peer may lie, so only the transport can say that the memory is not in use.
     const isUnused = this.#again === undefined && this.#line.stream.isHandedOver === true
     this.#sent?.forget(bytes, isUnused)
+    this.#line.recycle()
   }
 
   /** Whether everything is there that a peer lacks who has received `peerBytes`. */
   canContinue(peerBytes: number): boolean {
+    this.keepCiphertext()
     return this.#sent?.has(peerBytes) === true
   }
 

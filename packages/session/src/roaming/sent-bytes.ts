@@ -1,14 +1,19 @@
 // The bytes that a session has written and its peer has not acknowledged, by their position since
 // the beginning of the first connection. The oldest are dropped if there are too many.
+//
+// Of a record that can be encrypted again, it keeps only the way to do that (repeatable-record.ts).
 
 import { unacknowledgedBytesMax } from '../limits.ts'
-import { recycle } from '../records/sealed-buffers.ts'
+import { RepeatableRecord } from '../records/repeatable-record.ts'
+import { recycle, sealedBufferBytes } from '../records/sealed-buffers.ts'
 
 /** Is added to the bytes of each chunk, so that many short ones reach the bound, too. */
 const chunkCostBytes = 128
 
+type Chunk = Uint8Array | RepeatableRecord
+
 export class SentBytes {
-  #chunks: (Uint8Array | undefined)[] = []
+  #chunks: (Chunk | undefined)[] = []
   /** The index of the oldest chunk, and the position of its first byte. */
   #head = 0
   #start = 0
@@ -22,7 +27,7 @@ export class SentBytes {
   }
 
   /** Nobody else may change or release the chunk. */
-  add(chunk: Uint8Array): void {
+  add(chunk: Chunk): void {
     this.#chunks.push(chunk)
     this.#end += chunk.length
     this.#costBytes += costOf(chunk)
@@ -34,8 +39,23 @@ export class SentBytes {
     for (let next = this.#chunks[this.#head]; next !== undefined; next = this.#chunks[this.#head]) {
       if (this.#start + next.length > position) return
       this.#shift()
-      if (isUnused) recycle(next)
+      if (isUnused && next instanceof Uint8Array) recycle(next)
     }
+  }
+
+  /** Encrypts the repeatable records again. If one fails, it is forgotten with all before it. */
+  keepCiphertext(): void {
+    let [position, lostEnd] = [this.#start, 0]
+    for (let at = this.#head; at < this.#chunks.length; at += 1) {
+      const chunk = this.#chunks[at] as Chunk
+      position += chunk.length
+      if (chunk instanceof Uint8Array) continue
+      const record = chunk.repeat()
+      chunk.release()
+      if (record === undefined) lostEnd = position
+      else this.#chunks[at] = record
+    }
+    this.forget(lostEnd, false)
   }
 
   /** Whether everything from this position on is there. */
@@ -43,7 +63,7 @@ export class SentBytes {
     return position >= this.#start && position <= this.#end
   }
 
-  /** Returns views of everything from a position on that it `has`. */
+  /** Returns views of everything from a position on that it `has` after `keepCiphertext`. */
   from(position: number): Uint8Array[] {
     this.forget(position, false)
     const chunks = this.#chunks.slice(this.#head) as Uint8Array[]
@@ -51,7 +71,8 @@ export class SentBytes {
   }
 
   #shift(): void {
-    const chunk = this.#chunks[this.#head] as Uint8Array
+    const chunk = this.#chunks[this.#head] as Chunk
+    if (chunk instanceof RepeatableRecord) chunk.release()
     this.#start += chunk.length
     this.#costBytes -= costOf(chunk)
     this.#chunks[this.#head] = undefined
@@ -62,6 +83,8 @@ export class SentBytes {
   }
 }
 
-function costOf({ buffer }: Uint8Array): number {
-  return buffer.byteLength + chunkCostBytes
+/** A repeatable record counts like its ciphertext, and its frames take about as much memory. */
+function costOf(chunk: Chunk): number {
+  const bytes = chunk instanceof Uint8Array ? chunk.buffer.byteLength : sealedBufferBytes
+  return bytes + chunkCostBytes
 }
