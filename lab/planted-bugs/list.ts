@@ -162,8 +162,8 @@ export const plantedBugs: readonly PlantedBug[] = [
       },
       {
         file: `${session}/records/record-cipher.ts`,
-        find: 'keys.advance(), sealed, header, spare)\n',
-        replace: 'keys.advance(), sealed, header.subarray(0, 0), spare)\n',
+        find: 'keys.advance(), sealed, header)\n',
+        replace: 'keys.advance(), sealed, header.subarray(0, 0))\n',
       },
     ],
     by: {

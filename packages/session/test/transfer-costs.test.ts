@@ -10,7 +10,7 @@ import { acceptSession, defaultAbilities, dialSession } from '@myelin/session'
 import { type ByteStream, tcp } from '@myelin/transport'
 import { Connection } from '../src/connection.ts'
 import { keepSpare, takeSpare } from '../src/messages/spare-buffers.ts'
-import { RecordOpener, RecordSealer } from '../src/records/record-cipher.ts'
+import { RecordSealer } from '../src/records/record-cipher.ts'
 import { ownScheme } from '../src/records/record-schemes.ts'
 import { connect, party, until } from './pair.ts'
 
@@ -39,7 +39,6 @@ for (const extensions of [[], ['roaming']] as const)
     assert.deepEqual(near.agreement.extensions ?? [], extensions)
     const seals = t.mock.method(RecordSealer.prototype, 'seal').mock
     const reads = t.mock.method(Connection.prototype, 'data').mock
-    const opens = t.mock.method(RecordOpener.prototype, 'open').mock
     const gathered = t.mock.method(Socket.prototype as Required<Socket>, '_writev').mock
     const payloads = Array.from({ length: 16 }, () => randomBytes(mib))
     for (const payload of payloads) near.post('data', payload)
@@ -62,11 +61,6 @@ for (const extensions of [[], ['roaming']] as const)
           .map((call) => call.result),
       ),
       readInto: memories(reads.calls.map((call) => call.arguments[0])),
-      fullOpenedInto: memories(
-        opens.calls
-          .filter((call) => call.arguments[1].length === 65_551)
-          .map((call) => call.result),
-      ),
     }
     const all = JSON.stringify(counts)
     // There are 256 times 64 KiB.
@@ -75,7 +69,7 @@ for (const extensions of [[], ['roaming']] as const)
     const text = (payloads[15] as Buffer).subarray(-64)
     for (const target of new Set(seals.calls.map((call) => call.arguments[2])))
       assert.ok(target === undefined || !Buffer.from(target.buffer).includes(text), 'plaintext')
-    assert.ok(counts.readInto < 10 && counts.fullOpenedInto < 3, all)
+    assert.ok(counts.readInto < 10, all)
   })
 
 test('queued copies of changing lengths use the same memory again', () => {

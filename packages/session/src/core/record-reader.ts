@@ -27,9 +27,6 @@ export interface RecordReaderParts {
   readonly retention: { begin(recordBytes: number): void }
 }
 
-/** The memory of a full record of which nothing was kept. The next one of any session overwrites all of it. */
-let spare: Uint8Array | undefined
-
 export class RecordReader {
   rekeysReceived = 0
   /** The messages of the current record that are read one by one before a run is tried again. */
@@ -47,8 +44,7 @@ export class RecordReader {
   }
 
   read(flags: number, header: Uint8Array, payload: Uint8Array, sink: FrameSink): void {
-    const opened = this.#parts.opener.open(header, payload, spare)
-    if (opened === spare) spare = undefined
+    const opened = this.#parts.opener.open(header, payload)
     if (opened === undefined) {
       this.#parts.lifecycle.fail('SESSION_RECORD_OPEN')
       return
@@ -109,7 +105,7 @@ export class RecordReader {
     const fault = readFrames(record, sink)
     const madeBytes = this.#copiedBytes + (this.#isRecordKept ? record.length : 0)
     this.#copiedBytes = 0
-    if (!this.#isRecordKept) recycle(record)
+    if (!this.#isRecordKept) release(record)
     if (madeBytes > 0) noteReceived(madeBytes)
     this.#isRecordKept = wasKept
     return fault
@@ -134,13 +130,6 @@ export class RecordReader {
       )
     return undefined
   }
-}
-
-function recycle(record: Uint8Array): void {
-  const isFull = record.length === recordBytesMax - 1 && record.length === record.buffer.byteLength
-  // Some ciphers return a Buffer, whose `slice` would not copy the payloads of other sessions.
-  if (isFull && spare === undefined && record.constructor === Uint8Array) spare = record
-  else release(record)
 }
 
 /**

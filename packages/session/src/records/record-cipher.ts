@@ -278,13 +278,13 @@ export class RecordOpener implements Disposable {
 
   /**
    * Returns undefined if this is not the next record of the session, unchanged. Nothing may be
-   * decrypted after that. The plaintext may be written to `spare`, if that has its length.
+   * decrypted after that.
    */
-  open(header: Uint8Array, sealed: Uint8Array, spare?: Uint8Array): Uint8Array | undefined {
+  open(header: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     if (sealed.length < tagBytes) return undefined
     const keys = this.#keys
     const length = sealed.length - tagBytes
-    return keys.aead(length).open(keys.key(length), keys.advance(), sealed, header, spare)
+    return keys.aead(length).open(keys.key(length), keys.advance(), sealed, header)
   }
 
   update(): void {
