@@ -134,6 +134,19 @@ test('a worker checks the order of a job, and not the result that it has just si
   assert.equal(mock.callCount(), 2)
 })
 
+for (const priority of [0, 5])
+  test(`a job with priority ${priority} is picked while an offered one has no answer`, {
+    skip,
+  }, async (t) => {
+    const { submitter, way, job, ran } = await heldOffer(t, 3)
+    const next = await submitter.jobs.submit('q', 'next', { priority })
+    await eventually(() => way.count('picks') > 0)
+    way.release()
+    // A job that was picked and then dropped would stay hidden for longer.
+    await Promise.all([job, next].map((one) => one.result({ timeoutMs: 2000 })))
+    assert.deepEqual(ran, priority === 0 ? ['offered', 'next'] : ['next', 'offered'])
+  })
+
 test('an offered job does not begin after its queue was paused', { skip }, async (t) => {
   const { submitter, way, job, ran } = await heldOffer(t, 2)
   await submitter.jobs.pause('q')

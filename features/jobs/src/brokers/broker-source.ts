@@ -37,6 +37,8 @@ export class BrokerSource implements JobSource, Member {
   /** All attempts that have begun or may have, and those that are yet to go to the worker. */
   readonly #runs = new Set<BrokerRun>()
   readonly #beginning = new Map<BrokerRun, { isDoubted: boolean }>()
+  /** Offered jobs that are being begun, by name. */
+  readonly #offers = new Map<string, Promise<boolean>>()
   /** Since when attempts count as lost. An old copy may have said so, so they are looked at once more. */
   readonly #lost = new Map<BrokerRun, number>()
   readonly #picker: JobPicker
@@ -73,10 +75,14 @@ export class BrokerSource implements JobSource, Member {
       standing: this.#standing,
       begin: (found) => {
         const isReady = this.#isReady
-        if (isReady) void this.#begin(found)
+        if (isReady) void this.#beginPicked(found)
         return isReady
       },
-      beginOffered: async (found, terms) => this.#isReady && this.#begin(found, terms),
+      beginOffered: (found, terms) => {
+        const isReady = this.#isReady
+        if (isReady) void this.#beginOffered(found, terms)
+        return isReady
+      },
     })
     this.#loop = new PickLoop({
       queue,
@@ -276,6 +282,21 @@ export class BrokerSource implements JobSource, Member {
     if (!this.#runs.delete(run)) return
     if (!isReported && run.fence > 0)
       this.#lost.set(run, this.#parts.records.link.clock.monotonicMs())
+  }
+
+  /** Picks go on meanwhile, or each job behind this one would wait for another round trip. */
+  async #beginOffered(found: Found, terms: OfferTerms): Promise<void> {
+    const beginning = this.#begin(found, terms)
+    this.#offers.set(found.name, beginning)
+    const hasBegun = await beginning
+    this.#offers.delete(found.name)
+    if (!hasBegun) this.#loop.look({ isThorough: false })
+  }
+
+  /** A pick can bring an offered job before its refusal is known. */
+  async #beginPicked(found: Found): Promise<void> {
+    const offer = this.#offers.get(found.name)
+    if (offer === undefined || (!(await offer) && this.#isReady)) await this.#begin(found)
   }
 
   /** Resolves with whether the attempt has gone to the worker. */

@@ -42,8 +42,8 @@ interface Work {
   readonly standing: WorkerStanding
   /** False if the worker takes no jobs at the moment. */
   begin(found: Found): boolean
-  /** Resolves with whether the job has begun. */
-  beginOffered(found: Found, terms: OfferTerms): Promise<boolean>
+  /** The same for a job that was not picked. If the broker refuses that, the worker picks. */
+  beginOffered(found: Found, terms: OfferTerms): boolean
 }
 
 export class JobPicker {
@@ -113,7 +113,7 @@ export class JobPicker {
     return this.#lanes.own
   }
 
-  /** Resolves with whether the job has begun. If not, it still waits, and a pick deals with it. */
+  /** Resolves with whether the job is being begun. If not, it still waits, and a pick deals with it. */
   async takeOffer(stored: Stored, terms: OfferTerms): Promise<boolean> {
     const found = this.#parts.records.open(stored)
     if (found === undefined) return false
@@ -121,7 +121,7 @@ export class JobPicker {
     const isPlain =
       entry.state === 'waiting' && entry.queue === this.#consumer.queue && filedLane(entry) === 0
     if (!isPlain || (await lackingRight(found.record, this.#parts)) !== undefined) return false
-    return await this.#work.beginOffered(found, terms)
+    return this.#work.beginOffered(found, terms)
   }
 
   async pick(feed: Feed, count: number, isThorough: boolean): Promise<Rest> {

@@ -51,7 +51,7 @@ export class PickLoop {
     if (!(picker.readmit() || isPoll || isDue)) return void this.run()
     this.#lookMs = undefined
     picker.learn(view).then(
-      () => this.#look({ isThorough: true }),
+      () => this.look({ isThorough: true }),
       () => this.#failed(),
     )
   }
@@ -80,7 +80,7 @@ export class PickLoop {
         this.#hasDeferred = hasDeferred === true
         this.#limitTimer?.cancel()
         if (againMs !== undefined && againMs <= pollMs)
-          this.#limitTimer = link.clock.setTimer(againMs, () => this.#look({ isThorough: true }))
+          this.#limitTimer = link.clock.setTimer(againMs, () => this.look({ isThorough: true }))
       }
     } catch {
       this.#failed()
@@ -99,7 +99,7 @@ export class PickLoop {
     if (typeof wake === 'number' && !picker.mayOwn(wake)) return
     this.#lookMs ??= this.activeMs + staggerMs()
     if (wake === 'chosen') this.#isOffered = true
-    if (wake !== 'other') this.#look({ isThorough: false })
+    if (wake !== 'other') this.look({ isThorough: false })
   }
 
   #offered(job: Stored): void {
@@ -111,7 +111,7 @@ export class PickLoop {
     this.#parts.link.clock.defer(() => void this.run())
   }
 
-  #look({ isThorough }: { readonly isThorough: boolean }): void {
+  look({ isThorough }: { readonly isThorough: boolean }): void {
     this.#mayHave = true
     this.#isThorough ||= isThorough
     void this.run()

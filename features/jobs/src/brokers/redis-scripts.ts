@@ -48,7 +48,10 @@ local function stored(names)
 end
 local function choose(queue, offer)
   local chosen = call('SPOP', p .. 'idle:' .. queue)
-  if chosen and offer and call('PUBLISH', p .. 'offer:' .. chosen, offer) > 0 then chosen = '' end
+  if chosen and offer and call('PUBSUB', 'NUMSUB', p .. 'offer:' .. chosen)[2] > 0 then
+    call('PUBLISH', p .. 'offer:' .. chosen, offer)
+    chosen = ''
+  end
   return chosen and call('PUBLISH', p .. 'waiting:' .. queue, 'worker ' .. chosen)
 end
 local function enqueue(f, offer)
@@ -81,13 +84,13 @@ export const scripts = {
   commit: `${common}
 local name, revision, sealed, due, revokes, drops = ARGV[2], ARGV[3], ARGV[4], ARGV[11], ARGV[12], tonumber(ARGV[13])
 local f = { queue = ARGV[5], state = ARGV[6], rank = ARGV[7] .. name, priority = ARGV[8], lane = ARGV[9], shift = ARGV[10] }
-local old, isOffered, common = filed(name), ARGV[15] ~= '', p .. 'wait:${commonSource}.0:' .. f.queue
+local old, isOffered, waiting = filed(name), ARGV[15] ~= '', p .. 'wait:${commonSource}.0:' .. f.queue
 local function isOpen(lanes)
   return call('SCARD', p .. 'lanes:' .. f.queue) == lanes
     and call('SISMEMBER', p .. 'flags', ARGV[16]) + call('SISMEMBER', p .. 'flags', ARGV[17]) == 0
 end
 if old.revision ~= revision then return 0 end
-if isOffered and not (isOpen(1) and call('ZRANGE', common, 0, 0)[1] == old.rank) then return 0 end
+if isOffered and not (isOpen(1) and call('ZRANGE', waiting, 0, 0)[1] == old.rank) then return 0 end
 if old.state then unfile(name, old) else call('SADD', p .. 'queues', f.queue) end
 local next = call('INCR', p .. 'revision')
 local digits = string.format('%d', next)
@@ -103,7 +106,7 @@ if f.state == 'waiting' then
   enqueue(f, mayOffer and table.concat({ name, digits, #ARGV[14], ARGV[14] .. sealed }, ' '))
 end
 if ARGV[15] == 'idle' then call('SADD', p .. 'idle:' .. f.queue, f.shift) end
-if isOffered and call('EXISTS', common) == 1 then choose(f.queue) end
+if isOffered and call('EXISTS', waiting) == 1 then choose(f.queue) end
 if f.state == 'running' then
   call('SADD', p .. 'held:' .. f.shift, name)
   call('HSETNX', p .. 'shifts', f.shift, '')
