@@ -170,6 +170,8 @@ export class SendScheduler {
     // Only a record of nothing but shared frames can be repeated from their memory.
     if (writer.roomBytes < next.firstFrameBytes || (next.isShared && !writer.hasOnlySource)) {
       writer.endRecord()
+      // This was not the turn of messages yet, or a stream would take each new record.
+      this.#isStreamTurn = true
       return true
     }
     const { count } = next
