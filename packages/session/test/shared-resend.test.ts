@@ -20,7 +20,7 @@ import { ownScheme } from '../src/records/record-schemes.ts'
 import { RepeatableRecord } from '../src/records/repeatable-record.ts'
 import { RoamingStream } from '../src/roaming/roaming-stream.ts'
 import { SentBytes } from '../src/roaming/sent-bytes.ts'
-import { type Party, party, until } from './pair.ts'
+import { connect, type Party, party, until } from './pair.ts'
 import { travellers } from './travellers.ts'
 
 const skip = aeadEngine() !== 'openssl' && 'this process cannot call OpenSSL directly'
@@ -107,7 +107,8 @@ test('a nonce gives no second ciphertext if the plaintext or the key has changed
   for (const change of ['nothing', 'plaintext', 'key'] as const) {
     using sealer = new RecordSealer('aes-256-gcm', randomBytes(32))
     const plaintext = new Uint8Array(randomBytes(60_000))
-    const source = { length: plaintext.length, read: () => plaintext, release() {} }
+    const buffers = { count: 1, continues: false }
+    const source = { length: plaintext.length, buffers, read: () => plaintext, release() {} }
     const before = sealer.seal(plaintext.subarray(0, 9), false)
     const record = sealer.seal(plaintext, false)
     const sent = new SentBytes()
@@ -214,4 +215,45 @@ test('a record is not overwritten while a socket still has to write it', { skip 
   assert.equal(held.size, 2)
   for (const socket of held) while (socket.writableCorked > 0) socket.uncork()
   for (const receiver of receivers) await assertArrival(receiver, sent)
+})
+
+test('small writes of streams get no records of their own beside queued publications', async (t) => {
+  const [alice, bob] = [party(), party()]
+  const { near } = await connect(alice, bob)
+  let bytes = 0
+  bob.onStream = async (stream) => {
+    for await (const { length } of stream) bytes += length
+  }
+  const streams = Array.from({ length: 200 }, () => near.openStream('data'))
+  for (const stream of streams) stream.write(new Uint8Array(1))
+  await until(() => bytes === 200)
+  const sent = publish([near], 24 * perRecord)
+  const sealed = t.mock.method(RecordSealer.prototype, 'seal').mock
+  for (const stream of streams) stream.write(new Uint8Array(100))
+  await assertArrival(bob, sent)
+  await until(() => bytes === 200 * 101)
+  for (const stream of streams) stream.finish()
+  const lone = sealed.calls.filter(({ arguments: [{ length }] }) => length > 100 && length < 200)
+  // At most one goes before each record of publications.
+  assert.ok(lone.length <= 24, `${lone.length} records`)
+})
+
+test('records that begin and end within shared frames count with all their buffers', () => {
+  using sealer = new RecordSealer('aes-256-gcm', randomBytes(32))
+  const plaintext = new Uint8Array(50_000)
+  const buffers = { count: 2, continues: true }
+  const source = { length: plaintext.length, buffers, read: () => plaintext, release() {} }
+  const keptOf = (isRun: boolean): number => {
+    const sent = new SentBytes()
+    const starts = Array.from({ length: 300 }, () => {
+      if (!isRun) sent.add(new Uint8Array(1))
+      const start = sent.end
+      sent.add(new RepeatableRecord(sealer.seal(plaintext, false), sealer, source))
+      return start
+    })
+    return starts.filter((start) => sent.has(start)).length
+  }
+  // 16 MiB are 256 buffers of 64 KiB, less what each entry adds.
+  assert.ok(keptOf(true) > 250 && keptOf(true) <= 256)
+  assert.ok(keptOf(false) > 124 && keptOf(false) <= 128)
 })

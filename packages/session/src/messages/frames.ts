@@ -52,6 +52,11 @@ export class NumberedFrames implements RecordSource {
     this.length += piece.length
   }
 
+  get buffers(): RecordSource['buffers'] {
+    const count = new Set(this.#pieces.map(({ frames }) => frames)).size
+    return { count, continues: this.#pieces[0]?.start !== 0 }
+  }
+
   read(): Uint8Array {
     const copy = ownBytes(this.length)
     let at = 0

@@ -259,8 +259,8 @@ export class RecordWriter {
     this.#isClosed = true
     if (this.#buffer !== undefined) this.#options.buffers.give(this.#buffer)
     this.#buffer = undefined
+    using _wiped = this.#options.sealer
     this.#output.leaveKey()
-    this.#options.sealer[Symbol.dispose]()
   }
 
   #flushSoon(): void {

@@ -14,6 +14,8 @@ import { takeSealedBuffer } from './sealed-buffers.ts'
 /** The plaintext of a record, in memory that does not change until `release`. */
 export interface RecordSource {
   readonly length: number
+  /** The buffers that it keeps, of which the first may be the last one of the record before. */
+  readonly buffers: { readonly count: number; readonly continues: boolean }
   /** Returns it in new memory. */
   read(): Uint8Array
   release(): void
@@ -30,6 +32,10 @@ export interface KeepingStream extends ByteStream {
 export class RepeatableRecord {
   /** On the wire. */
   readonly length: number
+  /** The buffers that count for the stream that keeps it. */
+  bufferCount: number
+  /** Whether its frames begin in a buffer that an earlier record has used. */
+  readonly continues: boolean
   readonly #sealer: RecordSealer
   readonly #number: number
   readonly #tag = new Uint8Array(tagBytes)
@@ -38,6 +44,8 @@ export class RepeatableRecord {
   /** `record` is the last one that `sealer` has encrypted. Takes ownership of `source`. */
   constructor(record: Uint8Array, sealer: RecordSealer, source: RecordSource) {
     this.length = record.length
+    this.bufferCount = source.buffers.count
+    this.continues = source.buffers.continues
     this.#sealer = sealer
     this.#number = sealer.records - 1
     this.#tag.set(record.subarray(-tagBytes))

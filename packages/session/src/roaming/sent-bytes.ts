@@ -28,6 +28,9 @@ export class SentBytes {
 
   /** Nobody else may change or release the chunk. */
   add(chunk: Chunk): void {
+    const isShared =
+      chunk instanceof RepeatableRecord && this.#chunks.at(-1) instanceof RepeatableRecord
+    if (isShared && chunk.continues) chunk.bufferCount -= 1
     this.#chunks.push(chunk)
     this.#end += chunk.length
     this.#costBytes += costOf(chunk)
@@ -53,7 +56,10 @@ export class SentBytes {
       const record = chunk.repeat()
       chunk.release()
       if (record === undefined) lostEnd = position
-      else this.#chunks[at] = record
+      else {
+        this.#chunks[at] = record
+        this.#costBytes += costOf(record) - costOf(chunk)
+      }
     }
     this.forget(lostEnd, false)
   }
@@ -83,8 +89,9 @@ export class SentBytes {
   }
 }
 
-/** A repeatable record counts like its ciphertext, and its frames take about as much memory. */
+/** A repeatable record counts with the buffers of its frames, which are as large as those of ciphertext. */
 function costOf(chunk: Chunk): number {
-  const bytes = chunk instanceof Uint8Array ? chunk.buffer.byteLength : sealedBufferBytes
+  const bytes =
+    chunk instanceof Uint8Array ? chunk.buffer.byteLength : chunk.bufferCount * sealedBufferBytes
   return bytes + chunkCostBytes
 }
