@@ -74,4 +74,11 @@ export async function startAgent(parts: StartParts): Promise<void> {
   await agent.discovery.start(introductions)
   const others = options.discoveries ?? []
   for (const way of waysOf({ ...state, agent, others })) await agent.discovery.start(way)
+  const { mailbox } = agent.fabric
+  if (mailbox.stats.outbox.length === 0) return
+  const resuming = clock.setTimer(mailResumeMs, () => mailbox.pathsChanged())
+  agent.use({ [Symbol.dispose]: () => resuming.cancel() })
 }
+
+/** Mail of an earlier run leaves after this time, so that a command that only reads the home sends none. */
+const mailResumeMs = 1000
