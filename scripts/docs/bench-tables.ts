@@ -85,8 +85,8 @@ function tablesOf(name: string, runs: readonly BenchDocument[], choice: Choice):
   return tables.join('\n\n')
 }
 
-function linesOf(rows: readonly BenchRow[], { isChosen }: Choice): Line[] {
-  const owners = ownersOfCosts(rows)
+function linesOf(rows: readonly BenchRow[], { isChosen, isShort }: Choice): Line[] {
+  const owners = ownersOfCosts(rows, !isShort)
   const shown = rows.filter((row) => !owners.has(row.metric) && isChosen(row))
   return shown.map((row, i) => {
     const own = rows.filter(({ metric }) => owners.get(metric) === row.metric)
@@ -98,7 +98,10 @@ function linesOf(rows: readonly BenchRow[], { isChosen }: Choice): Line[] {
 }
 
 /** "X, processor time" stands beside the metric X, or else beside the first that is like "X, p50". */
-function ownersOfCosts(rows: readonly BenchRow[]): ReadonlyMap<string, string> {
+function ownersOfCosts(
+  rows: readonly BenchRow[],
+  showsGoals: boolean,
+): ReadonlyMap<string, string> {
   const all = [...new Set(rows.map(({ metric }) => metric))]
   const others = all.filter((metric) => !metric.endsWith(costSuffix))
   const owners = new Map<string, string>()
@@ -107,7 +110,7 @@ function ownersOfCosts(rows: readonly BenchRow[]): ReadonlyMap<string, string> {
     const owner = others.includes(name) ? name : others.find((one) => one.startsWith(`${name}, `))
     // A goal needs a line of its own.
     const hasGoal = rows.some(({ metric, goal }) => metric === cost && goal !== undefined)
-    if (owner !== undefined && !hasGoal) owners.set(cost, owner)
+    if (owner !== undefined && !(hasGoal && showsGoals)) owners.set(cost, owner)
   }
   return owners
 }
