@@ -6,15 +6,8 @@
 // seals and signs nothing, and has no heartbeats, no pause and no expiry.
 
 import { randomUUID } from 'node:crypto'
-import type { QueueRival } from '../rivals/job-queues.ts'
+import type { JetStreamPackage, Message, QueueRival, Settings } from '../rivals/job-queues.ts'
 import { load } from '../rivals/rivals.ts'
-
-type Settings = Readonly<Record<string, unknown>>
-
-interface Message {
-  readonly subject: string
-  string(): string
-}
 
 interface NatsPackage {
   headers(): { set(name: string, value: string): void }
@@ -23,18 +16,6 @@ interface NatsPackage {
     publish(subject: string, body: string, options: Settings): void
     subscribe(subject: string, options: { callback(error: unknown, message: Message): void }): void
     flush(): Promise<void>
-  }>
-}
-
-interface JetStreamPackage {
-  jetstream(connection: unknown): {
-    readonly consumers: {
-      get(stream: string, name: string): Promise<{ consume(options: Settings): Promise<unknown> }>
-    }
-  }
-  jetstreamManager(connection: unknown): Promise<{
-    readonly streams: { add(stream: Settings): Promise<unknown> }
-    readonly consumers: { add(stream: string, consumer: Settings): Promise<unknown> }
   }>
 }
 
@@ -50,7 +31,7 @@ export const bareRecords: QueueRival = {
     await streams.add({ name: 'records', subjects: ['job.>'], ...terms, ...latest })
     await streams.add({ name: 'tickets', subjects: ['ticket'], ...terms, retention: 'workqueue' })
     await consumers.add('tickets', { durable_name: 'workers', ack_policy: 'explicit' })
-    const callback = async (ticket: Message & { ack(): void }) => {
+    const callback = async (ticket: Message) => {
       const [id, submitted, input = ''] = ticket.string().split(' ')
       const begun = await put(`job.${id}`, `running ${input}`, Number(submitted))
       await put(`job.${id}`, `${done}${handle(input)} ${input}`, begun)
@@ -59,7 +40,7 @@ export const bareRecords: QueueRival = {
     const consumer = await jetstream(connection).consumers.get('tickets', 'workers')
     await consumer.consume({
       max_messages: concurrency,
-      callback: (ticket: Message & { ack(): void }) => void callback(ticket),
+      callback: (ticket: Message) => void callback(ticket),
     })
   },
   async submitter(address) {

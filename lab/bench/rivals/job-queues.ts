@@ -5,7 +5,7 @@ import { randomUUID } from 'node:crypto'
 import type { Nats } from './nats.ts'
 import { load } from './rivals.ts'
 
-type Settings = Readonly<Record<string, unknown>>
+export type Settings = Readonly<Record<string, unknown>>
 type Handler = (input: string) => string
 
 /** Submits a job, and resolves with its result. */
@@ -32,13 +32,13 @@ interface BullPackage {
   }
 }
 
-interface Message {
+export interface Message {
   readonly subject: string
   string(): string
   ack(): void
 }
 
-interface JetStreamPackage {
+export interface JetStreamPackage {
   jetstream(connection: unknown): {
     publish(subject: string, payload: string, options: Settings): Promise<unknown>
     readonly consumers: {
