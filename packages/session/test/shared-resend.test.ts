@@ -15,12 +15,13 @@ import { SharedBatch } from '../src/bulk.ts'
 import { acknowledgeMs } from '../src/limits.ts'
 import { FrameBatch } from '../src/messages/frame-batch.ts'
 import { Frames } from '../src/messages/frames.ts'
+import { type SchedulerParts, SendScheduler } from '../src/messages/send-scheduler.ts'
 import { RecordSealer } from '../src/records/record-cipher.ts'
 import { ownScheme } from '../src/records/record-schemes.ts'
 import { RepeatableRecord } from '../src/records/repeatable-record.ts'
 import { RoamingStream } from '../src/roaming/roaming-stream.ts'
 import { SentBytes } from '../src/roaming/sent-bytes.ts'
-import { connect, type Party, party, until } from './pair.ts'
+import { type Party, party, until } from './pair.ts'
 import { travellers } from './travellers.ts'
 
 const skip = aeadEngine() !== 'openssl' && 'this process cannot call OpenSSL directly'
@@ -217,25 +218,35 @@ test('a record is not overwritten while a socket still has to write it', { skip 
   for (const receiver of receivers) await assertArrival(receiver, sent)
 })
 
-test('small writes of streams get no records of their own beside queued publications', async (t) => {
-  const [alice, bob] = [party(), party()]
-  const { near } = await connect(alice, bob)
-  let bytes = 0
-  bob.onStream = async (stream) => {
-    for await (const { length } of stream) bytes += length
+test('a record that ends for queued publications does not cost them their turn', (t) => {
+  const frames = new Frames()
+  const batch = FrameBatch.sharing(frames, { typeId: 64, id: 0, timestamp: 0 })
+  const order: string[] = []
+  t.mock.method(batch, 'moveTo', () => order.push('publications'))
+  const writer = {
+    roomBytes: mib,
+    offset: 0,
+    hasOnlySource: true,
+    endRecord: () => {
+      writer.hasOnlySource = true
+    },
+    commit() {},
   }
-  const streams = Array.from({ length: 200 }, () => near.openStream('data'))
-  for (const stream of streams) stream.write(new Uint8Array(1))
-  await until(() => bytes === 200)
-  const sent = publish([near], 24 * perRecord)
-  const sealed = t.mock.method(RecordSealer.prototype, 'seal').mock
-  for (const stream of streams) stream.write(new Uint8Array(100))
-  await assertArrival(bob, sent)
-  await until(() => bytes === 200 * 101)
-  for (const stream of streams) stream.finish()
-  const lone = sealed.calls.filter(({ arguments: [{ length }] }) => length > 100 && length < 200)
-  // At most one goes before each record of publications.
-  assert.ok(lone.length <= 24, `${lone.length} records`)
+  const writeStream = () => {
+    writer.hasOnlySource = false
+    return order.push('stream') > 0
+  }
+  const scheduler = new SendScheduler({
+    writer,
+    outbox: { peek: (isUrgent: boolean) => (isUrgent ? undefined : batch), advanceBatch() {} },
+    streams: { hasLanes: false, sendOne: writeStream },
+    window: { admits: () => true, pieceBytes: mib },
+  } as unknown as SchedulerParts)
+  while (order.length < 20) assert.ok(scheduler.sendOne())
+  assert.deepEqual(
+    order.filter((one, i) => one === order[i - 1]),
+    [],
+  )
 })
 
 test('records that begin and end within shared frames count with all their buffers', () => {
