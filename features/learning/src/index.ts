@@ -3,7 +3,6 @@
  * average of their updates.
  *
  * ```ts
- * // This takes a few seconds.
  * import { defaultPlan, firstNetwork, loadShard, planRound, runTask } from 'myelin/learning'
  * import { evaluate, networkFromWeights, testDigits, weightAverage } from 'myelin/learning'
  *
