@@ -1,4 +1,4 @@
-// Installs the programs of others that tests use as judges and peers: from Debian, PyPI, npm, conda-forge or their
+// Installs the third-party tools that tests use as oracles and peers: from Debian, PyPI, npm, conda-forge or their
 // makers' source, whichever this machine can have. What is missing afterwards is said, and the tests that need it are skipped
 // aloud: this fails only with TEST_STRICT=1, as in `.ci/long`.
 //

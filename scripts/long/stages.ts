@@ -15,7 +15,7 @@ const strict = { TEST_STRICT: '1' } as const
 
 export const stages: Readonly<Record<string, Stage>> = {
   programs: {
-    summary: 'installs the programs of others',
+    summary: 'installs the third-party tools',
     command: script('install:servers', '--', '--build'),
     environment: strict,
   },
@@ -36,6 +36,10 @@ export const stages: Readonly<Record<string, Stage>> = {
   proved: {
     summary: 'each requirement that is done has a test that passed in the stages tests and lab',
     command: ['node', 'scripts/check-requirements.ts', '--proved'],
+  },
+  installs: {
+    summary: 'the package, installed from its tarball and from a git URL, on Node.js 24 and 26',
+    command: lab('try-package'),
   },
   future: {
     summary: 'the tests in memory, with the clock two years ahead',

@@ -1,4 +1,4 @@
-// The programs of others that tests use as judges and peers, by where they come from. versions.ts has their versions.
+// The third-party tools that tests use as oracles and peers, by where they come from. versions.ts has their versions.
 
 import { join } from 'node:path'
 import { axe } from '@myelin/fixtures/assistants/axe'
@@ -109,6 +109,7 @@ export interface CondaServer extends Server {
 /** What Debian lacks or has too old, under a name that hides nothing of the system's. */
 export const fromCondaForge: readonly CondaServer[] = (
   [
+    { package: 'actionlint', program: 'actionlint', for: 'the workflows for GitHub' },
     { package: 'vault', program: 'vault', for: 'keys in Vault' },
     { package: 'kubernetes-client', program: 'kubectl', for: 'the deployment on Kubernetes' },
     { package: 'openssl', program: 'openssl-hybrid', original: 'openssl', for: 'post-quantum TLS' },

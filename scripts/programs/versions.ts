@@ -1,4 +1,4 @@
-// The version of each program of others that scripts and tests install, so that a new release of one cannot change a verdict.
+// The version of each third-party tool that scripts and tests install, so that a new release of one cannot change a verdict.
 // Debian's packages have the versions of its stable release, and the libraries of the product those of package-lock.json.
 
 export const versions = {
@@ -35,6 +35,7 @@ export const versions = {
     zstandard: '0.26.0',
   },
   conda: {
+    actionlint: '1.7.12',
     'kubernetes-client': '1.34.3',
     libgcc: '16.2.0',
     openssl: '4.0.1',

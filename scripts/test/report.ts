@@ -2,6 +2,7 @@
 
 import type { BatchListener } from './batch.ts'
 import type { Citation, TestResult } from './events.ts'
+import { skipLines } from './skips.ts'
 
 const progressMs = { terminal: 500, log: 15_000 } as const
 const slowestCount = 5
@@ -77,8 +78,7 @@ export class Report implements BatchListener {
       .sort(([, one], [, other]) => other - one)
       .slice(0, slowestCount)
     for (const [file, ms] of slowest) this.say(`slowest: ${(ms / 1000).toFixed(1)} s ${file}`)
-    for (const [reason, skips] of Map.groupBy(this.with('skipped'), ({ detail }) => detail))
-      this.say(`skipped ${skips.length}: ${reason}`)
+    for (const line of skipLines(this.with('skipped').map(({ detail }) => detail))) this.say(line)
     for (const failure of this.#flaky) this.say(`flaky: ${nameOf(failure)}`)
     for (const failure of this.with('failed')) this.say(`failed: ${nameOf(failure)}`)
     for (const note of notes) this.say(note)

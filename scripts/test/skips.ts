@@ -1,4 +1,4 @@
-// The skips that .ci/long accepts. Any other fails there: a program that was not installed must not turn its tests off unnoticed.
+// How skips are reported, and which ones .ci/long accepts. Any other fails there: a program that was not installed must not turn its tests off unnoticed.
 
 /** The reason that a test gives, and why .ci/long cannot run it either. */
 const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[] = [
@@ -20,6 +20,22 @@ const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[
     why: 'this case of the compliance suite does not apply to the transport of web pages',
   },
 ]
+
+/** The reason that `skipWithout` of the testkit gives. */
+const missingSuite = /^the test suite (\S+) is missing$/
+const namedSuitesMax = 3
+
+/** One line for each reason, and one for all test suites that are missing. */
+export function* skipLines(reasons: readonly string[]): Generator<string> {
+  const others = reasons.filter((reason) => !missingSuite.test(reason))
+  for (const [reason, skips] of Map.groupBy(others, (one) => one))
+    yield `skipped ${skips.length}: ${reason}`
+  const suites = reasons.flatMap((reason) => missingSuite.exec(reason)?.[1] ?? [])
+  if (suites.length === 0) return
+  const names = [...new Set(suites)].sort()
+  const shown = names.slice(0, namedSuitesMax).concat(names.length > namedSuitesMax ? ['…'] : [])
+  yield `skipped ${suites.length}: third-party test suites are missing (${shown.join(', ')}); see docs/evidence/test-suites.md`
+}
 
 export function isAcceptedSkip(reason: string): boolean {
   return acceptedSkips.some((accepted) => accepted.reason.test(reason))

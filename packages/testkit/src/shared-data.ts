@@ -1,5 +1,5 @@
 // Finds external test suites and data. They are not part of this project, so tests that need them
-// are skipped where they are missing, and the test run says so.
+// are skipped where they are missing, and the test run says so. docs/evidence/test-suites.md lists them.
 
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -18,7 +18,5 @@ export function sharedPath(path: string): string | undefined {
 
 /** Returns the value for the `skip` option of a test: false if the data exists, else the reason. */
 export function skipWithout(path: string): string | false {
-  return sharedPath(path) === undefined
-    ? `no ${path} here: set MYELIN_SHARED to a folder that holds it`
-    : false
+  return sharedPath(path) === undefined && `the test suite ${path} is missing`
 }
