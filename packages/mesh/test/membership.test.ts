@@ -35,7 +35,7 @@ function accusation(accused: AgentKeys, incarnation: number, accuser: AgentKeys,
 }
 
 /** The membership of `ann`, which hears what a test lets others say. */
-function scene({ membersMax = 100 } = {}) {
+function scene({ membersMax = 100, progress = (): number => 0 } = {}) {
   const clock = new VirtualClock()
   const events: MembershipEvent[] = []
   const sent: { to: string; message: Uint8Array }[] = []
@@ -45,6 +45,7 @@ function scene({ membersMax = 100 } = {}) {
     clock,
     random: systemRandom,
     options: { membersMax },
+    progress,
     send: (to, message) => sent.push({ to, message }),
     tell: (event) => events.push(event),
     describe: () => ({ name: 'ann', addresses: [], recordSequence: 1, topics: [] }),
@@ -69,6 +70,27 @@ test('nobody says hello or goodbye for another', () => {
   assert.deepEqual([stateOf(ben), stateOf(cem)], ['alive', undefined])
   assert.equal(hear(eve, presence(ben, nowMs + 1, { isLeaving: true })), 'ok')
   assert.equal(stateOf(ben), 'left')
+})
+
+test('a transfer replaces the probes of a member, and its silence afterwards is noticed', async () => {
+  let bytes = 0
+  const { clock, sent, hear, stateOf, nowMs } = scene({ progress: () => bytes })
+  hear(ben, presence(ben, nowMs))
+  const transfer = async (seconds: number) => {
+    for (let ms = 0; ms < 1000 * seconds; ms += 100) {
+      bytes += 1000
+      await clock.advance(100)
+    }
+  }
+  await transfer(3)
+  sent.length = 0
+  await transfer(20)
+  const kinds = sent
+    .map(({ message }) => decodeMessage(message))
+    .map((one) => one.ok && one.value.kind)
+  assert.deepEqual([kinds.includes('ping'), stateOf(ben)], [false, 'alive'])
+  await clock.advance(3000)
+  assert.equal(stateOf(ben), 'suspect')
 })
 
 test('old words are no news, and after a day nobody can repeat them', () => {

@@ -83,3 +83,5 @@ assert(
 
 /** A link that moves so many bytes per ms carries a transfer, behind which probes and answers wait. */
 export const transferBytesPerMs = 4
+/** Such a transfer replaces a probe, if it was measured over at most this many probe periods. */
+export const transferPeriodsMax = 10

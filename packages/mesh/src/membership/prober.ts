@@ -1,11 +1,11 @@
 // Probes one neighbour after the other. If one does not answer, other members probe it too (SWIM,
 // Das et al. 2002, §3.1). A member that also gets no answer reports this, which shows that this
-// agent itself is still connected.
+// agent itself is still connected. On a slow link, a transfer with the neighbour replaces its probe.
 
 import type { Clock, Random, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { fraction, someOf } from '../choice.ts'
-import { favoursMax, transferBytesPerMs } from './limits.ts'
+import { favoursMax, transferBytesPerMs, transferPeriodsMax } from './limits.ts'
 import type { LocalHealth } from './local-health.ts'
 import type { Entry, MemberTable } from './member-table.ts'
 import type { MessageKind } from './message.ts'
@@ -59,6 +59,8 @@ export class Prober {
   readonly #favours = new Map<number, Favour>()
   /** The order of the probes: each target once, then again. */
   #order: Entry[] = []
+  /** The progress of each target at its last turn. */
+  readonly #samples = new WeakMap<Entry, { readonly bytes: number; readonly atMs: number }>()
   #probe: Probe | undefined
   #number: number
   #timer: Timer | undefined
@@ -83,6 +85,7 @@ export class Prober {
 
   /** Probes a doubtful member next. */
   hurry(entry: Entry): void {
+    this.#samples.delete(entry)
     if (this.#order.at(-1) !== entry) this.#order.push(entry)
   }
 
@@ -132,7 +135,7 @@ export class Prober {
   #begin(): void {
     const { clock, options, health, table, say } = this.#parts
     const target = this.#next()
-    if (target === undefined) {
+    if (target === undefined || this.#hasTransferred(target)) {
       this.#isAsleep = table.living === 0
       if (!this.#isAsleep) this.#timer = clock.setTimer(options.probeMs, () => this.#begin())
       return
@@ -186,6 +189,18 @@ export class Prober {
   #isBusy({ target, bytes, sentMs, dueMs }: Probe): boolean {
     const movedBytes = this.#parts.progress(target.presence.agent) - bytes
     return movedBytes > transferBytesPerMs * (dueMs - sentMs)
+  }
+
+  /** Its probe would wait behind the transfer, and then involve the helpers for nothing. */
+  #hasTransferred(target: Entry): boolean {
+    const { clock, options, progress } = this.#parts
+    const [bytes, atMs] = [progress(target.presence.agent), clock.monotonicMs()]
+    const last = this.#samples.get(target)
+    this.#samples.set(target, { bytes, atMs })
+    if (last === undefined || target.state !== 'alive') return false
+    const ms = atMs - last.atMs
+    const isRecent = ms <= transferPeriodsMax * options.probeMs
+    return isRecent && bytes - last.bytes > transferBytesPerMs * ms
   }
 
   #next(): Entry | undefined {
