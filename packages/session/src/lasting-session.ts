@@ -206,6 +206,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#connection.stream.via
   }
 
+  get isPadded(): boolean {
+    return this.#connection.stream.isPadded === true
+  }
+
   get transport(): string {
     return this.#connection.stream.transport
   }

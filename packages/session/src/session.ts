@@ -49,6 +49,8 @@ export interface SessionStats {
 export interface Session extends AsyncDisposable {
   /** True while the session has been idle for some seconds. Its counters then stand still. */
   readonly isResting: boolean
+  /** True on an onion route or a mixnet, where even a ping fills a whole cell. */
+  readonly isPadded?: boolean
   /** True for some seconds after either side has called `holdBack`. */
   readonly isHeldBack: boolean
   /** Tells the peer that its messages wait on purpose, so that it does not take the session for stuck. */

@@ -57,8 +57,11 @@ export class Health {
     this.stalls = isStuck ? this.stalls + 1 : 0
     this.#last = { bytesSent, queuedBytes, bytesReceived, deliveredBytes }
     this.misses = this.#isWaiting && !isMoving ? this.misses + 1 : 0
+    // A transfer shows that the session works, and a padded ping costs a whole cell on every hop.
+    if (isMoving && session.isPadded && options.roundTripMsMax === undefined)
+      this.#isWaiting = false
     // A peer before 0.3.0 ignores a ping while its transport is full.
-    if (!this.#isWaiting || isMoving) this.#ping(session, options)
+    else if (!this.#isWaiting || isMoving) this.#ping(session, options)
     if (this.misses >= missesMax) return 'unresponsive'
     if (this.stalls >= missesMax) return 'stalled'
     const isKnown = this.#samples >= healthSamplesMin

@@ -3,6 +3,7 @@
 
 import type { Timer } from '@myelin/base'
 import { encodeFrame } from '@myelin/wire'
+import type { Connection } from '../connection.ts'
 import type { SessionError } from '../errors.ts'
 import {
   firstPingMs,
@@ -23,6 +24,7 @@ import { Pings } from './pings.ts'
 
 export interface LivenessParts {
   readonly environment: SessionEnvironment
+  readonly connection: Pick<Connection, 'stream'>
   readonly lifecycle: Pick<Lifecycle, 'isOpen' | 'isConfirmed' | 'requireOpen' | 'control' | 'fail'>
   readonly writer: Pick<RecordWriter, 'lastWriteMs' | 'rekeyIfOld' | 'flush'>
   readonly sender: Pick<Sender, 'shared' | 'window'>
@@ -54,7 +56,7 @@ export class Liveness {
     this.#beatMs = this.lastHeardMs
   }
 
-  /** Whether no ping is under way or planned. */
+  /** Whether no ping is in flight or planned. */
   get isIdle(): boolean {
     return this.#firstPing === undefined && this.#pings.waitingCount === 0
   }
@@ -174,12 +176,12 @@ export class Liveness {
     const { clock } = this.#parts.environment
     const roundTripMs = clock.monotonicMs() - this.settingsMs
     this.#parts.roundTrips.add(Math.max(0, roundTripMs - handshakeWorkMs))
-    this.#measurePath(firstPings, firstPingMs)
+    this.#measurePath(this.#parts.connection.stream.isPadded ? 1 : firstPings, firstPingMs)
   }
 
   /**
    * Pings a quiet session at growing intervals. If many sessions begin together, the first pings
-   * measure their common load.
+   * measure their common load. On a padded transport, the route's delays outweigh that.
    */
   #measurePath(pings: number, afterMs: number): void {
     const { receivedBytes } = this.#parts.receiver

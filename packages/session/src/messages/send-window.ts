@@ -28,7 +28,7 @@ interface Marker extends SendPosition {
 }
 
 export interface SendWindowParts {
-  readonly writer: Pick<RecordWriter, 'bytes' | 'offset' | 'control' | 'endRecord'>
+  readonly writer: Pick<RecordWriter, 'bytes' | 'offset' | 'control' | 'seal' | 'endRecord'>
   readonly roundTrips: RoundTrips
   /** Markers are expensive on a padded transport, so it gets few, and a window that needs no more. */
   readonly isPadded?: boolean | undefined
@@ -135,7 +135,8 @@ export class SendWindow {
   /** A marker has a record of its own: the one before may be compressed, and the next must not delay it. */
   mark(): void {
     const { writer, roundTrips, marked } = this.#parts
-    writer.endRecord()
+    // In one write with the data, it needs no packet of its own.
+    writer.seal()
     const [position, sentMs] = [this.position, roundTrips.nowMs]
     const flightBytes = position.bytes - this.confirmed.bytes
     if (this.#markers.length >= limits.pingsMax) this.#markers.pop()

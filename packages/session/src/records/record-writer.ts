@@ -186,17 +186,17 @@ export class RecordWriter {
 
   /** Encrypts and writes the open record now. */
   flush(): void {
-    this.#seal()
+    this.seal()
     this.#write()
   }
 
   /** Makes room for more frames. The full record leaves with the flush that is due, or before. */
   endRecord(): void {
-    if (!this.#seal()) this.#write()
+    if (!this.seal()) this.#write()
   }
 
-  /** Returns whether the record may wait for the next one. */
-  #seal(): boolean {
+  /** Encrypts the open record. It leaves with the next write. Returns whether it may wait long for that. */
+  seal(): boolean {
     const buffer = this.#buffer
     if (buffer === undefined || this.#length === 0 || this.#isClosed) return false
     const { buffers, clock } = this.#options

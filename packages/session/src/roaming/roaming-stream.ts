@@ -257,6 +257,11 @@ export class RoamingStream implements KeepingStream {
       this.#timer ??= this.#clock.setTimer(acknowledgeMs, () => this.acknowledgeNow())
   }
 
+  /** Sends a planned acknowledgement early, to share a packet that leaves anyway. */
+  acknowledgeIfPlanned(): void {
+    if (this.#timer !== undefined) this.acknowledgeNow()
+  }
+
   acknowledgeNow(): void {
     this.#timer?.cancel()
     this.#timer = undefined
