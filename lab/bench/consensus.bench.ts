@@ -17,7 +17,7 @@ import {
 
 /** A follower waits this long for a leader before it may call for an election. */
 const electionMs = 1000
-/** Calls under way in all members of a PBFT cluster together. */
+/** Calls in flight in all members of a PBFT cluster together. */
 const outstanding = { empty: 4096, kilobyte: 1024 }
 
 export const bench: Bench = defineBench({
@@ -140,7 +140,7 @@ const lieContests = (members: number) =>
     await cluster.operations(16 * members, 200 * members, 1024)
     const count = isQuick ? 400 : members === 4 ? 20_000 : 4_000
     const goal = (atLeast: number) => (members === 4 ? { goals: [{ atLeast }] } : {})
-    const named = (what: string) => `${what}, from inside ${members} members that may lie`
+    const named = (what: string) => `${what}, from inside ${members} PBFT members`
     yield {
       title,
       roundsMax: members === 4 ? 3 : 1,

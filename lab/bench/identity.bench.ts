@@ -12,7 +12,7 @@ const quick = { turnMs: 2, leaves: 4, entries: 1_000 } as const
 export const bench: Bench = defineBench({
   name: 'identity',
   summary:
-    'Certificates judged for the first time and again, capabilities, and the audit log on the disk.',
+    'Certificates verified for the first time and again, capabilities, and the audit log on the disk.',
   layer: 'single functions, in one process',
   open: async ({ isQuick = false }) => {
     const amounts = isQuick ? quick : full

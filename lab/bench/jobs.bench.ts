@@ -12,7 +12,6 @@ import {
   type Goal,
   median,
 } from './harness.ts'
-import { baselineTitle, besideBaseline } from './jobs/baseline.ts'
 import { Crew, type Place, type Turn } from './jobs/crew.ts'
 import { growth, growthTitle, sleeping, stepping, stepsTitle } from './jobs/workflows.ts'
 
@@ -53,19 +52,12 @@ async function* contestsOf(options: BenchOptions): AsyncGenerator<Contest> {
   if (only.startsWith(growthTitle)) return yield* growth(options)
   if (
     only === '' ||
-    ![
-      backlog,
-      keyed,
-      stepsTitle,
-      baselineTitle,
-      growthTitle,
-      ...asleep.map(({ title }) => title),
-    ].some((title) => title.includes(only))
+    ![backlog, keyed, stepsTitle, growthTitle, ...asleep.map(({ title }) => title)].some((title) =>
+      title.includes(only),
+    )
   )
     yield* running(options, ['submitter', 'third', 'Redis', 'NATS'])
   if (growthTitle.includes(only)) yield* growth(options)
-  const baseline = process.env.MYELIN_BASELINE
-  if (baseline && baselineTitle.includes(only)) yield* besideBaseline(baseline)
   if (stepsTitle.includes(only)) yield* stepping(options)
   for (const { title, place } of asleep) yield* sleeping(title, { place, count }, options)
   if (keyed.includes(only)) yield* growing(keyed, keyedCount)
@@ -95,7 +87,7 @@ async function* running(
     const turnMs = isQuick ? 50 : 3000
     await using bare = queue === 'NATS' ? await Crew.rival('bareRecords') : undefined
     const floors = bare === undefined ? [] : [[floor, bare] as const]
-    const many = `100 under way${where}`
+    const many = `100 in flight${where}`
     yield {
       title: many,
       metrics: [
@@ -111,7 +103,7 @@ async function* running(
         sample: () => one.jobs(100, turnMs).then(({ perSecond, costUs }) => [perSecond, costUs]),
       })),
     }
-    const lone = `submit to result, 1 under way${where}`
+    const lone = `submit to result, 1 in flight${where}`
     yield {
       title: lone,
       metrics: [

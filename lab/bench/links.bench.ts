@@ -1,7 +1,9 @@
-// Agents in two network namespaces, with default settings and the calls of the guides: requests over
+// Agents in two network namespaces, with default settings and the calls of the guides: beside NATS over a far link, requests over
 // a wide-area link (R058) and an edge link (R059), and small messages over one TCP connection (R060).
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { agentContests } from './agents/contests.ts'
+import { farRows } from './agents/rows.ts'
 import { openTeam } from './agents/team.ts'
 import { type Bench, type BenchOptions, type Contest, costOf, defineBench } from './harness.ts'
 import { replaceWire, run } from './links/slow-wire.ts'
@@ -18,6 +20,7 @@ interface Scene {
 
 const wideArea: LinkQuality = { bytesPerMs: 12_500, delayMs: 20, queueMs: 100, loss: 0 }
 const edge: LinkQuality = { ...wideArea, bytesPerMs: 1_250, delayMs: 15 }
+const far: LinkQuality = { ...wideArea, delayMs: 75, queueMs: 250 }
 const smallBytes = 64
 
 const rows: Readonly<Record<string, (scene: Scene) => Promise<Contest>>> = {
@@ -33,9 +36,16 @@ export const bench: Bench = defineBench({
   open: async (options) => ({ contests: contests(options), [Symbol.asyncDispose]: async () => {} }),
 })
 
-async function* contests({ only = '', isQuick }: BenchOptions): AsyncGenerator<Contest> {
+async function* contests(options: BenchOptions): AsyncGenerator<Contest> {
+  const { only = '', isQuick } = options
   // Loading this tries to make a namespace, which a list of the benches should not do.
   const { twoHosts } = await import('./agents/two-namespaces.ts')
+  if (farRows.some(({ title }) => title.includes(only))) {
+    await using opened = new AsyncDisposableStack()
+    const hosts = opened.use(await twoHosts())
+    await replaceWire(hosts, far, opened)
+    yield* agentContests(hosts, options, farRows)
+  }
   for (const [title, open] of Object.entries(rows)) {
     if (!title.includes(only)) continue
     await using opened = new AsyncDisposableStack()

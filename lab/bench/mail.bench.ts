@@ -1,5 +1,5 @@
 // Mail of 1 KiB beside NATS JetStream (docs/guides/mail.md). Both confirm a mail when it is synced to the same disk, have
-// the same number under way, and hand it to a recipient in another process, which acknowledges it. Myelin also keeps
+// the same number in flight, and hand it to a recipient in another process, which acknowledges it. Myelin also keeps
 // the mail on the sender's disk, encrypts it and signs the receipt.
 
 import { describeError } from '@myelin/base'
@@ -25,7 +25,7 @@ export const bench: Bench = defineBench({
       note?.(`${peer} is left out: ${describeError(error)}`)
     }
     const contests = [...goalsByFlying].map(([flying, goals]): Contest => {
-      const title = `1 KiB stored, ${flying.toLocaleString('en-US')} under way`
+      const title = `1 KiB stored, ${flying.toLocaleString('en-US')} in flight`
       return {
         title,
         metrics: [

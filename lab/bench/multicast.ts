@@ -1,7 +1,7 @@
 // Deliveries over UDP multicast (R062, B20): one process sends 64-byte messages, many to a datagram, each datagram
 // sealed once; 1, 2, 4 and 8 members in another process open every one of them. The figure is messages × receivers.
 //
-// UDP has no flow control, so the sender keeps no more datagrams under way than the system's buffers hold, by what
+// UDP has no flow control, so the sender keeps no more datagrams in flight than the system's buffers hold, by what
 // the receivers report; what is lost all the same is reported, and counts as not delivered.
 
 import { type ChildProcess, fork } from 'node:child_process'
@@ -51,8 +51,8 @@ export interface MulticastResult {
 }
 
 /** Of the 208 KiB that Linux gives a socket by default; a datagram takes about twice its size of it. */
-const underWayBytesMax = 128 * 1_024
-/** Without a report for so long, what is under way counts as lost. */
+const inFlightBytesMax = 128 * 1_024
+/** Without a report for so long, what is in flight counts as lost. */
 const patienceMs = 100
 const interfaceAddress = '127.0.0.1'
 
@@ -66,8 +66,8 @@ export async function multicastContest(options: MulticastOptions = {}): Promise<
 async function figureOf(receivers: number, options: MulticastOptions): Promise<MulticastFigure> {
   const { durationMs = 1_000, messageBytes = 64, datagramBytes = 1_200 } = options
   const { suite = 'aes-256-gcm' } = options
-  const underWayMax = Math.floor(underWayBytesMax / (2 * Math.max(datagramBytes, 1_024)))
-  const reportEvery = Math.max(1, Math.floor(underWayMax / 8))
+  const inFlightMax = Math.floor(inFlightBytesMax / (2 * Math.max(datagramBytes, 1_024)))
+  const reportEvery = Math.max(1, Math.floor(inFlightMax / 8))
   const transport = udp({
     datagramBytesMax: datagramBytes,
     multicast: { interface: interfaceAddress, ttl: 0 },
@@ -109,7 +109,7 @@ async function figureOf(receivers: number, options: MulticastOptions): Promise<M
     let givenUp = 0
     const send = async (untilMs: number) => {
       while (performance.now() < untilMs) {
-        while (sent - Math.max(givenUp, Math.min(...reported)) < underWayMax) {
+        while (sent - Math.max(givenUp, Math.min(...reported)) < inFlightMax) {
           for (let i = 0; i < messagesPerDatagram; i += 1) batch.add(message)
           if (socket.send(sealer.seal(batch.take()), group)) sent += 1
         }
@@ -133,7 +133,7 @@ async function figureOf(receivers: number, options: MulticastOptions): Promise<M
       messagesPerDatagram,
       sentPerSecond: ((sent - sentBefore) * messagesPerDatagram) / seconds,
       deliveredPerSecond: (total(after, 'messages') - total(before, 'messages')) / seconds,
-      // What was under way when the clock started is counted by its receivers, so a run may gain a few.
+      // What was in flight when the clock started is counted by its receivers, so a run may gain a few.
       loss: Math.max(0, 1 - opened / expected),
     }
   } finally {

@@ -28,7 +28,7 @@ const quick = {
 /** The beginnings of their titles in the other benches. */
 const shown = [
   'handshake',
-  'chain of three by ed25519, judged for the first time',
+  'chain of three by ed25519, verified for the first time',
   'encryption',
   'role, capability',
   'sequence number',

@@ -19,10 +19,10 @@ export const bench = defineBench({
     const copies = new Copies()
     const others = await libraries(note)
     const goals: Goal[] = [{ atLeast: 50_000 }, { peer: 'automerge', atLeast: 1 }]
-    const batched = { count: isQuick ? 5000 : 20_000, keys: 10_000, each: 100, underWay: 16 }
-    const single = { count: isQuick ? 50 : 500, keys: 10_000, each: 1, underWay: 1 }
+    const batched = { count: isQuick ? 5000 : 20_000, keys: 10_000, each: 100, inFlight: 16 }
+    const single = { count: isQuick ? 50 : 500, keys: 10_000, each: 1, inFlight: 1 }
     async function* contests(): AsyncGenerator<Contest> {
-      const many = 'values written, 16 transactions of 100 under way'
+      const many = 'values written, 16 transactions of 100 in flight'
       yield writeContest(many, batched, { copies, others, goals })
       yield writeContest('values written, one at a time', single, { copies, others, goals: [] })
       for (const entries of [size / 10, size])
@@ -79,7 +79,7 @@ async function largeVault(copies: Copies, entries: number): Promise<Contest> {
   const writers = Array.from({ length: writersCount }, () => AgentKeys.generate(systemRandom))
   let ours = copies.open(path)
   for (const { agent } of writers) await ours.vault.permit(agent, [{ may: ['read', 'write'] }])
-  await fill(ours.vault, { count: entries, keys: entries, each: 1000, underWay: 16 })
+  await fill(ours.vault, { count: entries, keys: entries, each: 1000, inFlight: 16 })
   const copy = copies.open(otherPath)
   pull(copy, ours.vault)
   await copy.vault[Symbol.asyncDispose]()

@@ -65,6 +65,15 @@ test('a processor time stands beside the median of its metric, unless it has a g
   assert.equal(rowsIn(written('', { ...run, rows: [trip, judged] })).length, 3)
 })
 
+test('runs of one commit share a table, also those of several benches', () => {
+  const other = { ...run, rounds: 5, versions: { ws: '8.0.0' }, rows: [{ ...mail, metric: 'far' }] }
+  const page = withTables(pageWith(',other'), (name) => [name === 'other' ? other : run])
+  assert.deepEqual(page.match(/^Commit .*\n.*/gm), [
+    'Commit 01234567, 2026-01-02, medians of up to 5 rounds; a machine.\nOther software: `nats-server` 2.0.0, `ws` 8.0.0.',
+  ])
+  assert.match(page, /^\| mail .*\n\| far /m)
+})
+
 test('an inner layer is named above its rows', () => {
   assert.match(
     written('', { ...run, layer: 'a bare session' }),

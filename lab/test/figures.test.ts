@@ -24,7 +24,7 @@ test('an answer over TCP on one machine takes less than 100 µs, so less than 1 
 
 test('agents send 100,000 messages a second, and answer within 100 µs between two hosts', () => {
   assert.ok(figureOf('agents', 'send, 1 KiB, sustained') > 100_000)
-  assert.ok(figureOf('two-hosts', 'request, 1 under way: round trip, p50') < 100)
+  assert.ok(figureOf('two-hosts', 'request, 1 in flight: round trip, p50') < 100)
 })
 
 test('to the round trip of the path a session adds far less than 10 ms', () => {
@@ -62,7 +62,7 @@ test('an agent behind a web site carries 100 MB/s, and beginning like a browser 
 })
 
 test('a vault signs and stores far more than a thousand changes a second', () => {
-  assert.ok(figureOf('vault', 'values written, 16 transactions of 100 under way') > 50_000)
+  assert.ok(figureOf('vault', 'values written, 16 transactions of 100 in flight') > 50_000)
 })
 
 test('many messages together cost less than one by one, on several threads and with vectors', () => {

@@ -9,7 +9,7 @@ test('the bench "overhead" measures each cost of security that has a goal', asyn
   const goals = new Map(rows.map(({ metric, goal }) => [metric, goal]))
   const expected = [
     [/^handshake, both sides$/, '≤ 5 ms'],
-    [/^chain of three by ed25519, judged for the first time$/, '≤ 2,000 µs'],
+    [/^chain of three by ed25519, verified for the first time$/, '≤ 2,000 µs'],
     [/^encryption, part of the processor time: .*, one after another$/, '≤ 10 %'],
     [/^encryption, part of the processor time: .*, as many as possible$/, '≤ 10 %'],
     [/capability/, '≤ 1 µs'],

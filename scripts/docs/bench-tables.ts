@@ -3,7 +3,7 @@
 //   <!-- bench NAME only="PATTERN" except="PATTERN" beside="PATTERN" short -->
 //   <!-- /bench -->
 //
-// NAME is a file of lab/bench/results. The rest is optional: `only` and `except` choose rows by their metric
+// NAME is a file of lab/bench/results, or several with commas between them. The rest is optional: `only` and `except` choose rows by their metric
 // and `beside` by their rival, as regular expressions, and `short` leaves out ranges and goals.
 
 import type { BenchDocument, BenchRow } from '../../lab/bench/harness.ts'
@@ -30,7 +30,7 @@ interface Column {
   readonly isDetail?: true
 }
 
-const place = /^<!-- bench ([\w-]+)(.*?) -->\n[\s\S]*?^<!-- \/bench -->$/gm
+const place = /^<!-- bench ([\w,-]+)(.*?) -->\n[\s\S]*?^<!-- \/bench -->$/gm
 const costSuffix = ', processor time'
 
 const ours = (cell: Column['cell']) => (line: Line) => (line.isFirst ? cell(line) : '')
@@ -55,7 +55,7 @@ export function withTables(page: string, runsOf: RunsOf): string {
   if (count(/^<!-- bench /gm) !== count(place))
     throw new Error('a marker lacks its <!-- /bench -->')
   return page.replace(place, (_all, name: string, words: string) => {
-    const body = tablesOf(name, runsOf(name), choiceOf(words))
+    const body = tablesOf(name, name.split(',').flatMap(runsOf), choiceOf(words))
     return `<!-- bench ${name}${words} -->\n\n${body}\n\n<!-- /bench -->`
   })
 }
@@ -74,15 +74,22 @@ function choiceOf(words: string): Choice {
   return { isChosen, isShort: rest !== '' }
 }
 
-/** One table for each run, so that every figure stands above its commit. */
+/** One table for the runs of each commit and layer, so that every figure stands above its origin. */
 function tablesOf(name: string, runs: readonly BenchDocument[], choice: Choice): string {
   if (runs.length === 0) return `No run is kept. \`npm run lab -- bench-keep ${name}\` keeps one.`
-  const tables = runs.flatMap((run) => {
-    const lines = linesOf(run.rows, choice)
-    return lines.length === 0 ? [] : [`${tableOf(run, lines, choice)}\n\n${originOf(run)}`]
-  })
+  const chosen = runs.filter(({ rows }) => linesOf(rows, choice).length > 0)
+  const alike = Map.groupBy(chosen, ({ commit, machine, layer }) => [commit, machine, layer].join())
+  const tables = [...alike.values()]
+    .map((group) => group.reduce(joined))
+    .map((run) => `${tableOf(run, linesOf(run.rows, choice), choice)}\n\n${originOf(run)}`)
   if (tables.length === 0) throw new Error(`a marker chooses no row of ${name}`)
   return tables.join('\n\n')
+}
+
+function joined(first: BenchDocument, second: BenchDocument): BenchDocument {
+  const versions = { ...first.versions, ...second.versions }
+  const rounds = Math.max(first.rounds, second.rounds)
+  return { ...first, versions, rounds, rows: [...first.rows, ...second.rows] }
 }
 
 function linesOf(rows: readonly BenchRow[], { isChosen, isShort }: Choice): Line[] {

@@ -14,9 +14,13 @@ const quickMs = 50
 /** R057. */
 const roundTripUsMax = 100
 
-export async function* agentContests(hosts: Hosts, options: BenchOptions): AsyncGenerator<Contest> {
+export async function* agentContests(
+  hosts: Hosts,
+  options: BenchOptions,
+  all: readonly Row[] = rows,
+): AsyncGenerator<Contest> {
   const { only = '', isQuick = false, note } = options
-  const asked = rows.filter(({ title }) => title.includes(only))
+  const asked = all.filter(({ title }) => title.includes(only))
   const present = new Set(asked.flatMap(({ rivals }) => rivals))
   for (const rival of present) {
     const reason = whyAbsent(rival)
@@ -61,7 +65,7 @@ function metricsOf({ title, unit, traffic, goals = [], costGoals = [] }: Row): M
     { metric: title, unit, goals },
     { ...costOf(title), goals: costGoals },
   ]
-  if (traffic.call !== 'request' || traffic.underWay !== undefined) return metrics
+  if (traffic.call !== 'request' || traffic.inFlight !== undefined) return metrics
   const roundTrip = `${title}: round trip, p50`
   return [...metrics, { metric: roundTrip, unit: 'µs', goals: [{ atMost: roundTripUsMax }] }]
 }
@@ -74,8 +78,8 @@ function contenderOf(
   let isWarm = false
   const sample = async () => {
     // The receivers share the processors while each of them compiles its code.
-    const warmUpMs = turnMs * (row.traffic.receivers ?? 1)
-    const measuredMs = row.isSustained ? sustainedMs : turnMs
+    const warmUpMs = (row.turnMs ?? turnMs) * (row.traffic.receivers ?? 1)
+    const measuredMs = row.isSustained ? sustainedMs : (row.turnMs ?? turnMs)
     const fullMs = isWarm ? measuredMs : warmUpMs
     isWarm = true
     const { perSecond, processorUs, callUs } = await team.turn(isQuick ? quickMs : fullMs)

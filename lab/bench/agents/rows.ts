@@ -1,4 +1,4 @@
-// The rows of the benches "agents" and "two-hosts": what is called, beside which rivals, with which goal.
+// The rows of the benches "agents", "two-hosts" and "links": what is called, beside which rivals, with which goal.
 
 import type { Goal } from '../harness.ts'
 import type { Entrant } from './team.ts'
@@ -14,6 +14,8 @@ export interface Row {
   readonly costGoals?: readonly Goal[]
   /** One long turn instead of rounds, so that no burst of a rate limit can carry the figure. */
   readonly isSustained?: boolean
+  /** The length of a turn, if half a second is too short. */
+  readonly turnMs?: number
 }
 
 const nats = 'nats.js'
@@ -84,22 +86,22 @@ export const rows: readonly Row[] = [
     rivals: [nats, zeromq],
   },
   {
-    title: 'request, 1 under way',
+    title: 'request, 1 in flight',
     unit: 'requests/s',
     traffic: { call: 'request', size: kib },
     rivals: [nats, natsTuned, natsBench, zeromq],
     goals: times(4, nats),
   },
   {
-    title: 'request, 1 under way, without polling',
+    title: 'request, 1 in flight, without polling',
     unit: 'requests/s',
     traffic: { call: 'request', size: kib, isSleeping: true },
     rivals: [natsTuned, zeromq],
   },
   {
-    title: 'request, 64 under way',
+    title: 'request, 64 in flight',
     unit: 'requests/s',
-    traffic: { call: 'request', size: kib, underWay: 64 },
+    traffic: { call: 'request', size: kib, inFlight: 64 },
     rivals: [nats, natsTuned, zeromq],
     goals: times(3, nats),
   },
@@ -126,7 +128,7 @@ export const rows: readonly Row[] = [
     goals: times(0.85, floor),
   },
   {
-    title: 'mail, 1 under way',
+    title: 'mail, 1 in flight',
     unit: 'mails/s',
     traffic: { call: 'mail', size: kib },
     rivals: [synced, unsynced, mailFloor],
@@ -134,10 +136,34 @@ export const rows: readonly Row[] = [
     costGoals: [{ peer: mailFloor, atMost: 1.4 }],
   },
   {
-    title: 'mail, 100 under way',
+    title: 'mail, 100 in flight',
     unit: 'mails/s',
-    traffic: { call: 'mail', size: kib, underWay: 100 },
+    traffic: { call: 'mail', size: kib, inFlight: 100 },
     rivals: [synced, unsynced, mailFloor],
     goals: times(0.6, mailFloor),
   },
 ]
+
+/** A turn has to last many round trips. */
+export const farRows: readonly Row[] = (
+  [
+    {
+      title: 'far link, send, 1 KiB',
+      unit: 'messages/s',
+      traffic: { call: 'send', size: kib },
+      rivals: [nats],
+    },
+    {
+      title: 'far link, request, 64 in flight',
+      unit: 'requests/s',
+      traffic: { call: 'request', size: kib, inFlight: 64 },
+      rivals: [nats],
+    },
+    {
+      title: 'far link, mail, 100 in flight',
+      unit: 'mails/s',
+      traffic: { call: 'mail', size: kib, inFlight: 100 },
+      rivals: [synced],
+    },
+  ] as const
+).map((row) => ({ ...row, turnMs: 4_000 }))

@@ -45,9 +45,9 @@ const orders = {
     const endMs = performance.now() + durationMs
     const timesUs: number[] = []
     if (traffic.call === 'request' || traffic.call === 'mail')
-      await Promise.all(Array.from({ length: traffic.underWay ?? 1 }, () => ask(endMs, timesUs)))
+      await Promise.all(Array.from({ length: traffic.inFlight ?? 1 }, () => ask(endMs, timesUs)))
     else await pour(endMs)
-    return { sent, callUs: timesUs.length > 0 && !traffic.underWay ? median(timesUs) : 0 }
+    return { sent, callUs: timesUs.length > 0 && !traffic.inFlight ? median(timesUs) : 0 }
   },
 
   requireAll: (count: number): Promise<void> => tally.requireAll(count),

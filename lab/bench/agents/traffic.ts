@@ -10,7 +10,7 @@ export interface Traffic {
   /** The bytes of a payload, or a small object. */
   readonly size: number | 'json'
   /** Calls that wait for their answer at the same time. One by default. */
-  readonly underWay?: number
+  readonly inFlight?: number
   /** Processes that each get every message. One by default. */
   readonly receivers?: number
   /** Myelin sleeps between messages, as its rivals do. */

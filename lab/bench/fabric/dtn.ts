@@ -19,7 +19,7 @@ import { type Measured, timed } from '../micro/timing.ts'
 
 const payload = systemRandom.fill(new Uint8Array(1024))
 const hourMs = 3_600_000
-/** Bundles that a neighbour has under way at once. */
+/** Bundles that a neighbour has in flight at once. */
 const batch = 2_000
 
 const full = { bundles: 40_000, turnMs: 100 } as const

@@ -1,5 +1,5 @@
 // Mail of 1 KiB that is on the recipient's disk before its sender hears so, within one process and between two, with
-// many mails under way. The bench `mail` compares it with NATS JetStream.
+// many mails in flight. The bench `mail` compares it with NATS JetStream.
 
 import { fork } from 'node:child_process'
 import { once } from 'node:events'

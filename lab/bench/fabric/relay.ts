@@ -52,7 +52,7 @@ async function pair() {
   return { alice, bob, keys, record }
 }
 
-/** Sealed, signed, checked by the relay, synced, and answered with signed receipts: a few batches under way at once. */
+/** Sealed, signed, checked by the relay, synced, and answered with signed receipts: a few batches in flight at once. */
 async function relaying(batches: number, folder: string, size: number): Promise<Contest> {
   const { alice, bob, record } = await pair()
   const title = `mails of 1 KiB left with a relay, ${size} in a parcel`

@@ -14,7 +14,7 @@ import type { Arena } from '../harness.ts'
 import { payloadsOf } from '../peers/payloads.ts'
 import { agentsAround, closeAgents } from './agents.ts'
 
-/** Requests under way at once. */
+/** Requests in flight at once. */
 const flyingMax = 64
 const share = 0.9
 /** R254: of one request to an agent on the same machine, its answer included. */

@@ -42,7 +42,7 @@ async function operationsOf(algorithm: KeyAlgorithm, leaves: number): Promise<re
   const { capabilities } = verify(known)
   return [
     {
-      title: `chain of three by ${algorithm}, judged for the first time`,
+      title: `chain of three by ${algorithm}, verified for the first time`,
       ours: (i) => {
         // After a round, forget the results: the anchors are decoded again too.
         if (i % leaves === 0) verifier.updateAnchors(anchors)
@@ -51,7 +51,7 @@ async function operationsOf(algorithm: KeyAlgorithm, leaves: number): Promise<re
       goals: coldGoals,
     },
     {
-      title: `chain of three by ${algorithm}, judged again after a change`,
+      title: `chain of three by ${algorithm}, verified again after a change`,
       ours: () => {
         verifier.updateAnchors(anchors)
         return verify(known)
@@ -59,7 +59,7 @@ async function operationsOf(algorithm: KeyAlgorithm, leaves: number): Promise<re
       goals: coldGoals,
     },
     {
-      title: `chain of three by ${algorithm}, judged again`,
+      title: `chain of three by ${algorithm}, verified again`,
       ours: () => verify(known),
       goals: keptGoals,
     },

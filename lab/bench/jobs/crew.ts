@@ -23,16 +23,13 @@ export type Place = 'submitter' | 'third' | 'Redis' | 'NATS'
 export class Crew implements AsyncDisposable {
   submitter!: Child
   worker!: Child
-  #folder = import.meta.dirname
   #keeper: Child | undefined
   #jobs: Start['jobs']
   readonly #pids: number[] = []
   readonly #open = new AsyncDisposableStack()
 
-  /** With `checkout`, the agents run the sources in that folder. */
-  static myelin(queue: Place, checkout?: string): Promise<Crew> {
+  static myelin(queue: Place): Promise<Crew> {
     return Crew.#build(async (crew) => {
-      if (checkout !== undefined) crew.#folder = join(checkout, 'lab/bench/jobs')
       if (queue === 'Redis' || queue === 'NATS') {
         const keyFile = join(temporaryFolder(), 'jobs.key')
         writeFileSync(keyFile, randomBytes(32).toString('hex'), { mode: 0o600 })
@@ -122,7 +119,7 @@ export class Crew implements AsyncDisposable {
   }
 
   async #party(): Promise<Child> {
-    const party = this.#open.use(await Child.start(join(this.#folder, 'party.ts')))
+    const party = this.#open.use(await Child.start(join(import.meta.dirname, 'party.ts')))
     this.#pids.push(await party.ask<number>('pid'))
     return party
   }

@@ -14,7 +14,7 @@ export async function* stepping({ isQuick, note }: BenchOptions): AsyncGenerator
   for (const isSolo of [true, false]) {
     await using crew = await (isSolo ? Crew.solo() : Crew.myelin('submitter'))
     for (const flying of [1, 64]) {
-      const title = `${stepsTitle}, ${flying} under way${isSolo ? '' : ', queue in another process'}`
+      const title = `${stepsTitle}, ${flying} in flight${isSolo ? '' : ', queue in another process'}`
       const terms = { flying, turnMs: isQuick ? 50 : 1000 }
       yield {
         title,

@@ -31,6 +31,10 @@ for (const name of names) {
     process.exitCode = 1
     continue
   }
+  if (run.commit === undefined || run.commit.endsWith('-dirty')) {
+    console.error('bench: a kept result has to name its code, so commit your changes first')
+    process.exit(1)
+  }
   keepRuns(run, values.only === undefined ? [] : notRenewed(keptRuns(name), run))
   execFileSync(join(root, 'node_modules/.bin/biome'), ['format', '--write', pathOf(name)], {
     cwd: root,

@@ -15,7 +15,7 @@ export interface Writes {
   readonly count: number
   readonly keys: number
   readonly each: number
-  readonly underWay: number
+  readonly inFlight: number
 }
 
 export interface Copy {
@@ -64,17 +64,17 @@ export const keyOf = (number: number) => `key/${String(number).padStart(8, '0')}
 export const wordOf = (number: number) => `value ${String(number).padStart(15, '0')}`
 
 /**
- * Writes `count` values to `keys` keys, in transactions of `each`, of which `underWay` wait for the disk
+ * Writes `count` values to `keys` keys, in transactions of `each`, of which `inFlight` wait for the disk
  * together. Resolves when all of them are there.
  */
-export async function fill(vault: Vault, { count, keys, each, underWay }: Writes): Promise<void> {
+export async function fill(vault: Vault, { count, keys, each, inFlight }: Writes): Promise<void> {
   let running: Promise<number>[] = []
   for (let from = 0; from < count; from += each) {
     const written = vault.transaction((transaction) => {
       for (let i = from; i < from + each; i += 1) transaction.set(keyOf(i % keys), wordOf(i))
     })
     running.push(written)
-    if (running.length < underWay) continue
+    if (running.length < inFlight) continue
     await Promise.all(running)
     running = []
   }
