@@ -58,6 +58,7 @@ export {
   openMetricsType,
   type Reading,
 } from './metrics.ts'
+export { KeyedMutex, Mutex, PoisoningMutex } from './mutex.ts'
 export { ownVersion } from './own-version.ts'
 export {
   type Clock,

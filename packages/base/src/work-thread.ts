@@ -4,6 +4,7 @@
 
 import { type MessagePort, parentPort, type Worker } from 'node:worker_threads'
 import { BaseError, describeError, type ErrorKind, MyelinError } from './errors.ts'
+import { Mutex } from './mutex.ts'
 
 /**
  * The functions of a thread by name. Inputs, results and progress are copied as by `structuredClone`. A result that is a
@@ -59,7 +60,7 @@ export class WorkThread<Tasks extends WorkTasks<Progress>, Progress = never>
   readonly #start: () => Worker
   readonly #closing = new AbortController()
   #worker: Worker | undefined
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #pending = 0
 
   /** `start` calls `startThread`, for the first task and after the thread has ended. */
@@ -83,10 +84,9 @@ export class WorkThread<Tasks extends WorkTasks<Progress>, Progress = never>
     const aborted = Promise.withResolvers<never>()
     const abort = (): void => aborted.reject(ended.reason)
     ended.addEventListener('abort', abort)
-    const turn = this.#last.then(() =>
+    const turn = this.#mutex.run(() =>
       ended.aborted ? aborted.promise : this.#work({ task, input }, aborted.promise, options),
     )
-    this.#last = turn.catch(() => {})
     this.#pending += 1
     try {
       return (await Promise.race([turn, aborted.promise])) as Awaited<ReturnType<Tasks[Name]>>
@@ -99,7 +99,7 @@ export class WorkThread<Tasks extends WorkTasks<Progress>, Progress = never>
   /** Ends the thread. Tasks that run or wait are rejected. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort(threadError('was closed'))
-    await this.#last
+    await this.#mutex.settled()
     await this.#end()
   }
 
