@@ -11,7 +11,7 @@ import {
   letterWaitMsMax,
   unframeLetter,
 } from '@myelin/assistants'
-import { type Clock, describeError, type Logger, sleep, utf8Length } from '@myelin/base'
+import { type Clock, describeError, KeyedMutex, type Logger, sleep, utf8Length } from '@myelin/base'
 import { followLetters } from './letter-fates.ts'
 import { LetterMarks, letterIdOf } from './letter-marks.ts'
 import { letterLookMs } from './limits.ts'
@@ -41,8 +41,8 @@ export class LetterWorkers implements Disposable {
   readonly #parts: LetterWorkersParts
   readonly #closing = new AbortController()
   readonly #listening = new Set<string>()
-  /** The last letter of each client. They leave in turn, since an agent takes few calls at once. */
-  readonly #leaving = new Map<string, Promise<unknown>>()
+  /** The letters of a client are sent one at a time, since an agent takes few calls at once. */
+  readonly #sendMutex = new KeyedMutex<string>()
 
   constructor(parts: LetterWorkersParts) {
     this.#parts = parts
@@ -84,18 +84,13 @@ export class LetterWorkers implements Disposable {
     const id = lastLetterId(task)
     const before = book.get(task.id)?.last
     const replyTo = marks.ask({ task, caller, to }, id)
-    const sending = Promise.resolve(this.#leaving.get(caller)).then(async () => {
+    const sent = await this.#sendMutex.run(caller, async () => {
       const assistant = await this.#parts.desk(caller)
       this.#listen(caller, book)
       if (book.closing.aborted || isTerminal(task.task?.status?.state)) return undefined
       const text = textOf(message.parts)
       return await assistant.send({ id, to, text, ...(replyTo && { replyTo }) })
     })
-    this.#leaving.set(
-      caller,
-      sending.catch(() => {}),
-    )
-    const sent = await sending
     if (sent === undefined) return
     marks.sent(task, sent, replyTo)
     const note = sent.note === undefined ? [] : [textPart(sent.note)]

@@ -1,7 +1,7 @@
 // The two protocols of a cluster behind one interface: Raft, which tolerates members that crash, and
 // PBFT, which also tolerates members that lie.
 
-import type { Clock, Logger, Random } from '@myelin/base'
+import { type Clock, type Logger, Mutex, type Random } from '@myelin/base'
 import {
   decodeMessage,
   decodePbftMessage,
@@ -198,7 +198,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
         }),
     },
   })
-  let lastChange: Promise<unknown> = Promise.resolve()
+  const changeMutex = new Mutex()
   return {
     isMember: (from) => replica.status.members.includes(from),
     versions: () => replica.status,
@@ -223,11 +223,8 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     propose: (command) => replica.propose(command),
     read: () => replica.read(),
     // A member has one wish at a time, and a later one would take its place.
-    changeMembers: (changes, isWanted) => {
-      const changed = lastChange.then(() => wishFor(replica, changes, isWanted))
-      lastChange = changed.catch(() => {})
-      return changed
-    },
+    changeMembers: (changes, isWanted) =>
+      changeMutex.run(() => wishFor(replica, changes, isWanted)),
     get stopped() {
       return replica.stopped
     },

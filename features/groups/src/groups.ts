@@ -8,6 +8,7 @@ import {
   err,
   hexDecode,
   hexEncode,
+  KeyedMutex,
   ok,
   type Result,
   utf8Encode,
@@ -64,7 +65,7 @@ export class Groups implements AsyncDisposable {
   readonly #entering = new Map<string, { readonly via: AgentId; refuse(error: Error): void }>()
   readonly #listeners: Listeners<GroupsEvent>
   /** Frames of groups that are not open are handled one after the other. */
-  readonly #turns = new Map<string, Promise<void>>()
+  readonly #frameMutex = new KeyedMutex<string>()
 
   /** The book is not written before all groups are open, because it lists them. */
   #isLoaded = false
@@ -278,12 +279,7 @@ export class Groups implements AsyncDisposable {
     // Frames are handled one after the other. Otherwise two could create the same group, and the
     // next frame may need the group that this one creates.
     if (this.#shelf.get(id) !== undefined) return await take()
-    const turn = (this.#turns.get(id) ?? Promise.resolve()).then(take)
-    const ended = turn.then(ignore, ignore).then(() => {
-      if (this.#turns.get(id) === ended) this.#turns.delete(id)
-    })
-    this.#turns.set(id, ended)
-    return await turn
+    return await this.#frameMutex.run(id, take)
   }
 
   async #receive(
@@ -403,5 +399,3 @@ export class Groups implements AsyncDisposable {
     for (const id of expired) await this.#shelf.dropEarly(id)
   }
 }
-
-const ignore = () => {}

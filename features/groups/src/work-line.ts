@@ -2,13 +2,13 @@
 // not recover, it runs nothing more, because the content of the store is unknown until it is read
 // again.
 
-import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
+import { type Clock, describeError, type Logger, Mutex, type Timer } from '@myelin/base'
 
 export class WorkLine {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #timers = new Map<string, Timer>()
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #failure: unknown
   #isClosed = false
 
@@ -18,12 +18,10 @@ export class WorkLine {
   }
 
   run<Value>(work: () => Promise<Value>): Promise<Value> {
-    const turn = this.#last.then(() => {
+    return this.#mutex.run(() => {
       if (this.#failure !== undefined) throw this.#failure
       return work()
     })
-    this.#last = turn.catch(() => {})
-    return turn
   }
 
   /** Every later call fails with this error. */
@@ -56,6 +54,6 @@ export class WorkLine {
   async close(): Promise<void> {
     this.#isClosed = true
     for (const timer of this.#timers.values()) timer.cancel()
-    await this.#last
+    await this.#mutex.settled()
   }
 }

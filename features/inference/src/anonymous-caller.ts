@@ -1,6 +1,6 @@
 // Reaches a server in an anonymous visit (docs/guides/anonymous-credentials.md), and in no other way.
 
-import { withDeadline } from '@myelin/base'
+import { Mutex, withDeadline } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import type { AgentCredentials, Visit } from '@myelin/credentials/feature'
 import type { Agent, PeerTarget } from '@myelin/fabric'
@@ -25,17 +25,23 @@ export function anonymousCallerOf(
   const closing = new AbortController()
   const begin = () =>
     agent.network.credentials.visit(peer, { show: ['forward-propagation'], signal: closing.signal })
-  let current: Promise<Visit | undefined> = Promise.resolve(undefined)
+  const mutex = new Mutex()
+  let current: Visit | undefined
   const caller: InferenceCaller = async (request, options) => {
     if (closing.signal.aborted) throw unavailable('the anonymous caller is disposed; make another')
-    const visiting = current.then((visit) => (visit?.isOpen ? visit : begin()))
-    current = visiting.catch(() => undefined)
+    const visiting = mutex.run(async () => {
+      if (current?.isOpen) return current
+      current = undefined
+      current = await begin()
+      return current
+    })
     const visit = await withDeadline(visiting, { ...options, clock: systemClock, what: 'a visit' })
     return bytesOf(await visit.request(inferenceType, request, requestLimits(options)))
   }
   const close = async () => {
     closing.abort()
-    await (await current)?.close()
+    await mutex.settled()
+    await current?.close()
   }
   return Object.assign(caller, { [Symbol.asyncDispose]: close })
 }

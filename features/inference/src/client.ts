@@ -1,6 +1,6 @@
 // Asks a peer's model about rows that the peer cannot read. The rows are preprocessed here, by the schema of the model.
 
-import { hexEncode } from '@myelin/base'
+import { hexEncode, Mutex } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { refuseInFipsMode } from '@myelin/crypto'
@@ -114,7 +114,7 @@ export class ModelClient implements EncryptedModel {
   readonly #thread: CkksThread
   readonly #id = hexEncode(systemRandom.fill(new Uint8Array(clientIdBytes)))
   /** Queries take turns, so that the keys are sent once for all of them. */
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #queryMutex = new Mutex()
   #hasSentKeys = false
   #isRetired = false
 
@@ -158,11 +158,9 @@ export class ModelClient implements EncryptedModel {
     // A server that saw where a client stops would learn which row is out of the range that it has chosen.
     const check = scorer((_, rows) => new Float32Array(rows * layout.outputs))
     for await (const _ of predictBy(check, table, { ...options, signal, onWarning: () => {} }));
-    const ask = scorer((inputs, rows) => {
-      const scores = this.#turn.then(() => this.#score(inputs, rows, { ...this.#calling, signal }))
-      this.#turn = scores.catch(() => {})
-      return scores
-    })
+    const ask = scorer((inputs, rows) =>
+      this.#queryMutex.run(() => this.#score(inputs, rows, { ...this.#calling, signal })),
+    )
     yield* predictBy(ask, table, { ...options, signal })
   }
 

@@ -1,14 +1,14 @@
 // The account that a worker keeps of its own examples, so that it need not trust the coordinator with them. It
 // refuses a task that would tell too much about an example, or whose cost is unknown.
 
-import type { Store } from '@myelin/base'
+import { KeyedMutex, type Store } from '@myelin/base'
 import { LearningError } from './errors.ts'
 import { accountKindsMax } from './limits.ts'
 import { type PrivacyBudget, PrivacyLedger, type PrivacyUse } from './privacy/ledger.ts'
 import { loadUses, saveUses } from './privacy/worker-uses.ts'
 
-/** The latest entry into each store. Entries follow each other, also those of several workers with one store. */
-const entries = new WeakMap<object, Promise<unknown>>()
+/** Entries into a store follow each other, also those of several workers with one store. */
+const entryMutex = new KeyedMutex<object>()
 
 /** Keeps the account of one worker. */
 export class TaskAccount {
@@ -44,12 +44,9 @@ export class TaskAccount {
 
   /** Resolves when the use is stored. Throws `LEARNING_TASK_INVALID` if the worker should not do the task. */
   async spend(use: PrivacyUse | (() => PrivacyUse)): Promise<void> {
-    const queue = this.#store ?? this
     const enter = () => this.#enter(typeof use === 'function' ? use() : use)
-    const entered = (entries.get(queue) ?? Promise.resolve()).then(enter, enter)
-    entries.set(queue, entered)
     try {
-      await entered
+      await entryMutex.run(this.#store ?? this, enter)
     } catch (error) {
       this.#refusal.abort(error)
       throw error

@@ -1,7 +1,7 @@
 // The owner's side: one committed model, and the proofs that each peer may still ask for. A proof is paid on the disk before it
 // is computed, so that neither a crash nor calls at the same time get more.
 
-import { describeError, hexEncode, type Logger } from '@myelin/base'
+import { describeError, hexEncode, type Logger, Mutex } from '@myelin/base'
 import { readSchema } from '@myelin/learning/scoring'
 import type { TableModel } from '@myelin/learning/tables'
 import { callForm, encodeJson, type Offer, type Proved, type Refusal, readJson } from './calls.ts'
@@ -46,9 +46,8 @@ export class Owner implements AsyncDisposable {
   readonly #asking = new Set<string>()
   #model: CommittedModel | undefined
   #allowances: Allowances = new Map()
-  #changing: Promise<unknown> = Promise.resolve()
-  /** Ends when the last proof in the queue does. */
-  #proving: Promise<unknown> = Promise.resolve()
+  readonly #changeMutex = new Mutex()
+  readonly #proofMutex = new Mutex()
 
   private constructor(parts: OwnerParts) {
     this.#parts = parts
@@ -73,7 +72,7 @@ export class Owner implements AsyncDisposable {
     if (!read.ok) throw scoreError('SCORE_MODEL', `the model cannot be proved: ${read.fault}`)
     const weights = quantiseModel({ schema: read.value, network: given.network })
     const schema = JSON.stringify(read.value)
-    return await this.#inTurn(async () => {
+    return await this.#changeMutex.run(async () => {
       const old = this.#model
       if (old?.schema !== schema || old.weights.join() !== weights.join()) {
         if (old !== undefined && !replaces)
@@ -98,7 +97,7 @@ export class Owner implements AsyncDisposable {
   async allow(peer: string, proofs: number): Promise<ModelCommitment> {
     if (!Number.isInteger(proofs) || proofs < 0 || proofs > proofsMax)
       throw scoreError('SCORE_OPTION', `a peer may be allowed 0 to ${proofsMax} proofs`)
-    return await this.#inTurn(async () => {
+    return await this.#changeMutex.run(async () => {
       if (this.#model === undefined)
         throw scoreError('SCORE_MODEL', 'this agent has no model; run "myelin model commit FILE"')
       if (proofs > 0 && !this.#allowances.has(peer) && this.#allowances.size >= challengersMax)
@@ -116,7 +115,7 @@ export class Owner implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#changing
+    await this.#changeMutex.settled()
     await this.#prover[Symbol.asyncDispose]()
   }
 
@@ -135,7 +134,7 @@ export class Owner implements AsyncDisposable {
     if (this.#asking.has(from) || this.#asking.size >= queueMax) return { fault: 'busy' }
     this.#asking.add(from)
     try {
-      const refusal = await this.#inTurn(async (): Promise<Refusal | undefined> => {
+      const refusal = await this.#changeMutex.run(async (): Promise<Refusal | undefined> => {
         if (this.#model !== model || commitment !== model.commitment)
           return { fault: 'model_changed' }
         const left = this.#allowances.get(from)
@@ -165,12 +164,11 @@ export class Owner implements AsyncDisposable {
     try {
       signal.throwIfAborted()
       signal.addEventListener('abort', leave)
-      const turn = this.#proving.then(() => {
+      const turn = this.#proofMutex.run(() => {
         signal.throwIfAborted()
         signal.removeEventListener('abort', leave)
         return this.#prover.run('prove', { weights, salt, words, cache }, { onProgress })
       })
-      this.#proving = turn.catch(() => {})
       const proved = await Promise.race([turn, left.promise])
       this.failure = undefined
       return proved
@@ -189,11 +187,5 @@ export class Owner implements AsyncDisposable {
     if (proofs === 0) next.delete(peer)
     await saveAllowances(this.#parts.store, commitment, next)
     this.#allowances = next
-  }
-
-  #inTurn<Value>(change: () => Promise<Value>): Promise<Value> {
-    const done = this.#changing.then(change)
-    this.#changing = done.catch(() => {})
-    return done
   }
 }

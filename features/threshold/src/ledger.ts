@@ -10,6 +10,7 @@ import type {
 import {
   base64urlEncode,
   concatBytes,
+  Mutex,
   type Random,
   type Store,
   utf8Decode,
@@ -70,7 +71,7 @@ export class Ledger {
   #homeKey: Uint8Array | undefined
   #changes = 0
   #saved = 0
-  #saving: Promise<void> = Promise.resolve()
+  readonly #saveMutex = new Mutex()
 
   private constructor(place: LedgerPlace, state: LedgerState) {
     this.#place = place
@@ -132,8 +133,7 @@ export class Ledger {
       await this.#place.store.put(ledgerName, encodeJson(this.state))
       this.#saved = changes
     }
-    this.#saving = this.#saving.then(save, save)
-    return this.#saving
+    return this.#saveMutex.run(save)
   }
 
   async sealShare(secret: Uint8Array, publicKey: string): Promise<string> {

@@ -1,12 +1,12 @@
 // A JSON document in a store. Every change writes the whole document, and writes happen one after
 // the other.
 
-import { type Store, utf8Decode, utf8Encode } from '@myelin/base'
+import { Mutex, type Store, utf8Decode, utf8Encode } from '@myelin/base'
 
 export class StoredDocument {
   readonly #store: Store
   readonly #path: string
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new Mutex()
 
   constructor(store: Store, path: string) {
     this.#store = store
@@ -30,8 +30,6 @@ export class StoredDocument {
    */
   write(value: unknown): Promise<void> {
     const bytes = utf8Encode(`${JSON.stringify(value, null, 2)}\n`)
-    const next = this.#writing.catch(() => {}).then(() => this.#store.put(this.#path, bytes))
-    this.#writing = next
-    return next
+    return this.#writeMutex.run(() => this.#store.put(this.#path, bytes))
   }
 }

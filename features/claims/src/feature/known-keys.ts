@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describeError, type Logger, utf8Encode } from '@myelin/base'
+import { describeError, type Logger, Mutex, utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -12,7 +12,7 @@ export class KeyMemory implements KnownKeys {
   readonly #hashes: Map<AgentId, string>
   readonly #path: string
   readonly #logger: Logger
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new Mutex()
 
   private constructor(hashes: Map<AgentId, string>, path: string, logger: Logger) {
     this.#hashes = hashes
@@ -40,8 +40,8 @@ export class KeyMemory implements KnownKeys {
     if (this.#hashes.get(member) === hash) return
     this.#hashes.set(member, hash)
     const content = utf8Encode(`${JSON.stringify(Object.fromEntries(this.#hashes))}\n`)
-    this.#writing = this.#writing
-      .then(() => writeFileAtomic(this.#path, content))
+    this.#writeMutex
+      .run(() => writeFileAtomic(this.#path, content))
       .catch((error) => {
         const fields = { path: this.#path, reason: describeError(error) }
         this.#logger.log('error', 'claim-keys-unsaved', fields)
@@ -50,6 +50,6 @@ export class KeyMemory implements KnownKeys {
 
   /** Resolves when everything is in the file. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#writing
+    await this.#writeMutex.settled()
   }
 }

@@ -1,6 +1,7 @@
 // What a member notes beside its log: its lineage and identity, whom to believe if the log gets damaged, and who
 // was removed.
 
+import { PoisoningMutex } from '@myelin/base'
 import { nodesOf, type ReplicaStorage, type Snapshot } from '@myelin/consensus'
 import { type ClusterKind, keepKind } from '@myelin/engines/replicas'
 import { rememberedMax } from '../limits.ts'
@@ -8,7 +9,7 @@ import { rememberedMax } from '../limits.ts'
 export class ClusterNotes {
   kind: ClusterKind
   readonly #folder: string | undefined
-  #written: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new PoisoningMutex()
   /** The folder may be deleted by then, and a note would create it again. */
   #isClosed = false
 
@@ -21,13 +22,13 @@ export class ClusterNotes {
   note(changes: Partial<ClusterKind>): Promise<void> {
     const kind = { ...this.kind, ...changes }
     const folder = this.#folder
-    if (JSON.stringify(kind) === JSON.stringify(this.kind)) return this.#written
+    if (JSON.stringify(kind) === JSON.stringify(this.kind)) return this.#writeMutex.settled()
     this.kind = kind
-    if (folder === undefined || this.#isClosed) return this.#written
-    this.#written = this.#written.then(() => keepKind(folder, kind))
+    if (folder === undefined || this.#isClosed) return this.#writeMutex.settled()
+    const written = this.#writeMutex.run(() => keepKind(folder, kind))
     // The next save fails with it.
-    this.#written.catch(() => {})
-    return this.#written
+    written.catch(() => {})
+    return written
   }
 
   noteMembers(lastMembers: readonly string[]): void {
@@ -43,7 +44,7 @@ export class ClusterNotes {
       // The snapshots of PBFT name the founders.
       if (snapshot !== undefined && this.kind.tolerates === 'crashes')
         this.noteMembers(nodesOf(snapshot.mark.members))
-      return this.#written
+      return this.#writeMutex.settled()
     }
     return {
       load: async () => {
@@ -54,7 +55,7 @@ export class ClusterNotes {
       save: (saving) => note(saving.snapshot).then(() => storage.save(saving)),
       close: async () => {
         this.#isClosed = true
-        await this.#written.catch(() => {})
+        await this.#writeMutex.settled().catch(() => {})
         await storage.close()
       },
     }

@@ -9,6 +9,7 @@
 import {
   type Clock,
   hexEncode,
+  KeyedMutex,
   type Random,
   RecentMap,
   utf8Encode,
@@ -44,8 +45,8 @@ export function isAboutQueue(event: StoreEvent): boolean {
 
 export class LockQueue {
   readonly #parts: LockQueueParts
-  /** For each lock, when the last caller of this agent will have left the queue. */
-  readonly #lines = new Map<string, Promise<unknown>>()
+  /** The callers of this agent enter the queue of a lock one at a time. */
+  readonly #keyMutex = new KeyedMutex<string>()
   /** Wakes the first caller, by the prefix of the places in its queue. */
   readonly #wakers = new Map<string, () => void>()
   /** The places that were passed over, with their fences, by the same prefix. */
@@ -59,12 +60,7 @@ export class LockQueue {
     const { key, signal } = wish
     if (key.startsWith(placesPrefix)) throw refusal('lock', `"${placesPrefix}" is reserved`)
     const taken = Promise.withResolvers<ClusterLock>()
-    const before = this.#lines.get(key) ?? Promise.resolve()
-    const line: Promise<unknown> = before
-      .then(() => this.#stand(wish, taken))
-      .catch(taken.reject)
-      .then(() => this.#lines.get(key) === line && this.#lines.delete(key))
-    this.#lines.set(key, line)
+    this.#keyMutex.run(key, () => this.#stand(wish, taken)).catch(taken.reject)
     try {
       return await withDeadline(taken.promise, { ...this.#parts, signal, what: 'the lock' })
     } catch (error) {
@@ -76,9 +72,9 @@ export class LockQueue {
 
   /** After all waits were ended, gives their places a moment to be given up, so that the others can go on. */
   async settle(): Promise<void> {
-    if (this.#lines.size === 0) return
+    if (this.#keyMutex.size === 0) return
     const limit = { clock: this.#parts.clock, timeoutMs: placeMsMin, what: 'leaving' }
-    await withDeadline(Promise.all(this.#lines.values()), limit).catch(() => {})
+    await withDeadline(this.#keyMutex.settled(), limit).catch(() => {})
   }
 
   changed(event: StoreEvent): void {

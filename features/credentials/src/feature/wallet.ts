@@ -13,6 +13,7 @@ import {
   backoffMs,
   choreClock,
   describeError,
+  Mutex,
   parseBoundedJson,
   type Timer,
   utf8Decode,
@@ -45,7 +46,7 @@ export class Wallet implements AsyncDisposable {
   readonly #held = new Map<number, Held>()
   readonly #fetching = new Map<number, Promise<Credential>>()
   readonly #closing = new AbortController()
-  #saving: Promise<unknown> = Promise.resolve()
+  readonly #saveMutex = new Mutex()
   /** Whether the home lacks a credential that is held. */
   #isUnsaved = false
   #timer: Timer | undefined
@@ -118,7 +119,7 @@ export class Wallet implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort()
     this.#timer?.cancel()
-    await Promise.allSettled([...this.#fetching.values(), this.#saving])
+    await Promise.allSettled([...this.#fetching.values(), this.#saveMutex.settled()])
   }
 
   #look(): void {
@@ -198,7 +199,7 @@ export class Wallet implements AsyncDisposable {
 
   #save(): Promise<void> {
     const { home, clock } = this.#host
-    const saved = this.#saving.then(async () => {
+    return this.#saveMutex.run(async () => {
       const first = dayOf(clock.wallMs() - skewMs)
       for (const day of this.#held.keys()) if (day < first) this.#held.delete(day)
       const text = JSON.stringify(Array.from(this.#held.values(), encodeHeld))
@@ -206,8 +207,6 @@ export class Wallet implements AsyncDisposable {
       await home.store.put(walletName, utf8Encode(`${text}\n`))
       this.#isUnsaved = false
     })
-    this.#saving = saved.catch(() => {})
-    return saved
   }
 
   #drawTime(): void {

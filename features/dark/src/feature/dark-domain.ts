@@ -1,8 +1,15 @@
 // A dark domain: an agent with a key of its own that is reached by its name, over onion routes and in no other
 // way. It runs in the process of the agent that carries its routes.
 
-import type { Logger } from '@myelin/base'
-import { type Clock, concatBytes, type Random, type Store, utf8Encode } from '@myelin/base'
+import {
+  type Clock,
+  concatBytes,
+  type Logger,
+  Mutex,
+  type Random,
+  type Store,
+  utf8Encode,
+} from '@myelin/base'
 import { fileStore, memoryStore } from '@myelin/base/system'
 import { blake3DeriveKey, wipe } from '@myelin/crypto'
 import type { Isolation } from '@myelin/feature'
@@ -71,7 +78,7 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
   readonly #seed: Uint8Array
   readonly #openedMs: number
   #file: DomainFile
-  #changes: Promise<unknown> = Promise.resolve()
+  readonly #changeMutex = new Mutex()
   #lock: Disposable | undefined
   #agent: DomainAgent | undefined
   #service: DarkService | undefined
@@ -160,14 +167,12 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
 
   /** A change is on disk before it applies, and waits for those before it. */
   async change(change: (file: Callers) => Callers): Promise<Callers> {
-    const changing = this.#changes.then(async () => {
+    const [before, after] = await this.#changeMutex.run(async () => {
       const before = this.#file
       const next = change(before)
       if (next !== before) await this.#save({ ...before, ...next })
       return [before, this.#file] as const
     })
-    this.#changes = changing.catch(() => {})
-    const [before, after] = await changing
     if (after !== before && after.isPrivate) await this.#service?.renew()
     // A session does not tell with which key it was opened.
     if (callersIn(before).some((caller) => !callersIn(after).includes(caller)))
@@ -178,7 +183,7 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
   /** Ends the domain until it is opened again. */
   async [Symbol.asyncDispose](): Promise<void> {
     using _lock = this.#lock
-    await this.#changes
+    await this.#changeMutex.settled()
     await this.#agent?.close()
     this.#service?.[Symbol.dispose]()
     wipe(this.#seed)

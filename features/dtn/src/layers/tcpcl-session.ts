@@ -3,7 +3,7 @@
 // the bundle is stored durably, so the sender may then delete it. The file stays whole because it
 // is the one state machine of that standard, whose stage every step reads.
 
-import { ByteWriter, type Clock, type Result, type Timer } from '@myelin/base'
+import { ByteWriter, type Clock, PoisoningMutex, type Result, type Timer } from '@myelin/base'
 import { type Endpoint, isEndpoint, nodeOf } from '../bundle/endpoint.ts'
 import { DtnError } from '../errors.ts'
 import {
@@ -91,10 +91,10 @@ export class TcpclSession {
   /** Whether the peer has agreed to end the session. */
   #isAgreed = false
   /** Acknowledgements are sent in the order of the transfers. */
-  #answers: Promise<void> = Promise.resolve()
+  readonly #answerMutex = new PoisoningMutex()
   #drained: PromiseWithResolvers<void> | undefined
   /** The segments of one bundle are sent without any others in between. */
-  #sending: Promise<void> = Promise.resolve()
+  readonly #sendMutex = new PoisoningMutex()
   #deadline: Timer | undefined
   #keepalive: Timer | undefined
   #heardMs = 0
@@ -273,7 +273,7 @@ export class TcpclSession {
     const transfer = this.#nextTransfer
     this.#nextTransfer += 1
     this.#outgoing.set(transfer, { bytes: bundle.length, resolve, reject })
-    this.#sending = this.#sending.then(() => this.#sendSegments(transfer, bundle))
+    void this.#sendMutex.run(() => this.#sendSegments(transfer, bundle))
     return promise
   }
 
@@ -343,7 +343,7 @@ export class TcpclSession {
     const { stream } = this.#options
     this.#pending += 1
     if (this.#pending === transfersPendingMax) stream.pause()
-    this.#answers = this.#answers.then(async () => {
+    void this.#answerMutex.run(async () => {
       const message = await make().catch(() => undefined)
       this.#pending -= 1
       if (this.#pending === transfersPendingMax - 1) stream.resume()

@@ -1,7 +1,7 @@
 // Hands the frames that arrive as mail to the groups. A frame that cannot be taken yet waits, and the later
 // ones of its sender wait behind it: a message that is overtaken cannot be decrypted any more.
 
-import { isMailboxAway, sleep } from '@myelin/base'
+import { isMailboxAway, KeyedMutex, sleep } from '@myelin/base'
 import { type FeatureHost, type FeatureSlot, NodeError, registerBytes } from '@myelin/feature'
 import { isLapse } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
@@ -55,28 +55,24 @@ export function handleFrames(
       throw error
     }
   }
-  /** The last frame that waits, for each sender. */
-  const waiting = new Map<AgentId, Promise<void>>()
+  /** The frames of a sender that wait are handled one at a time. */
+  const waiting = new KeyedMutex<AgentId>({ startsSynchronously: true })
   registerBytes(fabric, groupFrameType)
   fabric.handle(groupFrameType, async ({ from, payload }) => {
     const frame = payload as Uint8Array
     // Attempts to open the groups can end in any order.
-    const isFree = slot.running !== undefined && !waiting.has(from)
+    const isFree = slot.running !== undefined && !waiting.isLocked(from)
     if (isFree && (await take(from, frame))) return
     const insist = async () => {
       while (!(await take(from, frame))) await sleep(clock, againMs, life.closing.signal)
     }
-    const turn = waiting.get(from)?.then(insist, insist) ?? insist()
-    waiting.set(from, turn)
+    const turn = waiting.run(from, insist)
     waitingCount += 1
     try {
       await turn
     } finally {
       waitingCount -= 1
-      if (waiting.get(from) === turn) {
-        waiting.delete(from)
-        lapsedMs.delete(from)
-      }
+      if (!waiting.isLocked(from)) lapsedMs.delete(from)
     }
   })
 }

@@ -3,7 +3,7 @@
 
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describeError, utf8Encode } from '@myelin/base'
+import { describeError, Mutex, utf8Encode } from '@myelin/base'
 import type { FeatureHost } from '@myelin/feature'
 import { parseAgentId } from '@myelin/identity'
 import type { Group } from '../group.ts'
@@ -26,7 +26,7 @@ export class GroupListFile {
   readonly #groups: Groups
   readonly #watched = new WeakSet<Group>()
   #written: string | undefined
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new Mutex()
 
   constructor(host: Pick<FeatureHost, 'home' | 'logger'>, groups: Groups) {
     this.#host = host
@@ -36,12 +36,11 @@ export class GroupListFile {
 
   /** Never rejects: the groups work without the file. */
   update(): Promise<void> {
-    this.#writing = this.#writing
-      .then(() => this.#write())
+    return this.#writeMutex
+      .run(() => this.#write())
       .catch((error) =>
         this.#host.logger.log('warn', 'group-list-not-kept', { reason: describeError(error) }),
       )
-    return this.#writing
   }
 
   async #write(): Promise<void> {

@@ -3,7 +3,15 @@
 //
 // Each key is derived from one secret of the home and its id, so the list on disk contains no private key.
 
-import { type Clock, hexDecode, hexEncode, type Random, type Store, utf8Encode } from '@myelin/base'
+import {
+  type Clock,
+  hexDecode,
+  hexEncode,
+  Mutex,
+  type Random,
+  type Store,
+  utf8Encode,
+} from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { hkdf, wipe, X25519KeyPair } from '@myelin/crypto'
 import { NodeError } from '@myelin/feature'
@@ -82,7 +90,7 @@ export class HtxKeys implements AgentHtx {
   #keys: readonly OpenKey[] = []
   #held: readonly Entry[] = []
   #marks: ReadonlySet<string> = new Set()
-  #changes: Promise<unknown> = Promise.resolve()
+  readonly #changeMutex = new Mutex()
 
   constructor(parts: HtxKeysParts) {
     this.#parts = parts
@@ -206,7 +214,7 @@ export class HtxKeys implements AgentHtx {
 
   /** A change is on disk before it applies, and waits for those before it. */
   #change(change: (list: KeyList) => KeyList): Promise<readonly OpenKey[]> {
-    const changed = this.#changes.then(async () => {
+    return this.#changeMutex.run(async () => {
       const secret = await this.open()
       const list = change({ keys: this.#valid().map(({ entry }) => entry), held: this.held })
       const { keys: entries } = list
@@ -218,8 +226,6 @@ export class HtxKeys implements AgentHtx {
       this.#adopt(entries.map((entry) => known.get(entry) ?? keyOf(entry, secret)))
       return this.#keys
     })
-    this.#changes = changed.catch(() => {})
-    return changed
   }
 
   #adopt(keys: readonly OpenKey[]): void {

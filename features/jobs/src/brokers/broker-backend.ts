@@ -1,6 +1,6 @@
 // Queues in a broker. No agent keeps them: each reads and changes the sealed records by itself.
 
-import { emptyBytes, withDeadline } from '@myelin/base'
+import { emptyBytes, KeyedMutex, withDeadline } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
 import {
   type Consumer,
@@ -41,7 +41,6 @@ import { BrokerRates } from './broker-rates.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
 import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
-import { InTurn } from './in-turn.ts'
 import type { DraftParts, JobDraft } from './job-draft.ts'
 import { JobNews } from './job-news.ts'
 import { orderLeaf, scheduleTask } from './job-record.ts'
@@ -77,7 +76,7 @@ export class BrokerBackend implements QueueBackend {
   readonly #rates: BrokerRates
   readonly #news: JobNews
   readonly #sources = new Set<BrokerSource>()
-  readonly #sends = new InTurn()
+  readonly #sends = new KeyedMutex<string>({ startsSynchronously: true })
   readonly #family: BrokerFamily
 
   constructor(link: BrokerLink, parts: BrokerBackendParts) {

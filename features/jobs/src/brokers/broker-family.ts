@@ -7,7 +7,7 @@
 //   tell the parent   the same
 //   keep the order    the same, and by the agent that submits a job with a key (broker-ordering.ts)
 
-import { emptyBytes } from '@myelin/base'
+import { emptyBytes, KeyedMutex } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { isCleaningUp } from '../attempt-rules.ts'
 import type { ChildResult } from '../backend.ts'
@@ -22,7 +22,6 @@ import { checkResult, taskDigest } from '../result-proof.ts'
 import { encodeField } from '../rpc/fields.ts'
 import { childStartField } from '../steps/entries.ts'
 import { BrokerOrdering } from './broker-ordering.ts'
-import { InTurn } from './in-turn.ts'
 import type { JobDraft } from './job-draft.ts'
 import { childTask, orderLeaf } from './job-record.ts'
 import { followedChildrenMax } from './limits.ts'
@@ -66,7 +65,7 @@ export class BrokerFamily {
   readonly ordering: BrokerOrdering
   readonly #records: RecordStore
   readonly #following = new Map<string, Promise<Found | undefined>>()
-  readonly #changes = new InTurn()
+  readonly #changes = new KeyedMutex<string>({ startsSynchronously: true })
   readonly #batches = new Map<string, { steps: Step[]; done: Promise<Found | undefined> }>()
 
   constructor(records: RecordStore) {

@@ -1,7 +1,7 @@
 // Lets the agents of one authority work together without having met. Each stores its certificate in the
 // broker, and the revocation lists and trust bundles that it has fetched. The reader checks them all.
 
-import { equalBytes, sleep, withDeadline } from '@myelin/base'
+import { equalBytes, Mutex, sleep, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { hasCode } from '../errors.ts'
 import { queuesMax } from '../limits.ts'
@@ -67,6 +67,7 @@ export class CredentialExchange {
   #documents: AgentCredentials['documents'] = new Map()
   #ownFault: string | undefined
   #syncedMs = Number.NEGATIVE_INFINITY
+  readonly #syncMutex = new Mutex()
   #syncing: Promise<void> = Promise.resolve()
   /** When this agent has last stored a content, so that two with different ones do not keep replacing them. */
   #storedMs = new WeakMap<Uint8Array, number>()
@@ -118,7 +119,7 @@ export class CredentialExchange {
       await Promise.all([this.#syncOwn(), ...documents.keys().map((url) => this.#syncList(url))])
       this.#ownFault = own && this.#credentials.check(this.#self, own)
     }
-    this.#syncing = this.#syncing.then(sync, sync).catch((error) => {
+    this.#syncing = this.#syncMutex.run(sync).catch((error) => {
       this.#syncedMs = Number.NEGATIVE_INFINITY
       throw error
     })

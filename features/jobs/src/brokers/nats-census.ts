@@ -1,7 +1,7 @@
 // Lists and counts of the jobs in NATS, which has neither. The first call reads how each job is filed,
 // and later ones read what has changed since. Agents that only submit and work never need it.
 
-import { RecentMap } from '@myelin/base'
+import { Mutex, RecentMap } from '@myelin/base'
 import type { NatsMessage } from '@myelin/engines/brokers'
 import { isEnd, type JobFilter, jobStates } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
@@ -29,7 +29,7 @@ export class NatsCensus {
   /** Changes when the stream is made anew, and when jobs are deleted, which leaves no message. */
   #generation = ''
   #revision = 0
-  #updating: Promise<unknown> = Promise.resolve()
+  readonly #updateMutex = new Mutex()
 
   constructor(streams: NatsStreams, nowMs: () => number) {
     this.#streams = streams
@@ -72,9 +72,7 @@ export class NatsCensus {
   }
 
   #update(): Promise<void> {
-    const updating = this.#updating.then(() => this.#catchUp())
-    this.#updating = updating.catch(() => {})
-    return updating
+    return this.#updateMutex.run(() => this.#catchUp())
   }
 
   async #catchUp(): Promise<void> {

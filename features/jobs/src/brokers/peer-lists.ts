@@ -3,7 +3,7 @@
 //
 //   document = list ‖ proof, signed in the form of a result (result-proof.ts) with the fence 0
 
-import { RecentMap, utf8Encode } from '@myelin/base'
+import { Mutex, RecentMap, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { hasCode } from '../errors.ts'
@@ -43,6 +43,7 @@ export class PeerLists {
   readonly #seen = new RecentMap<string, { list?: PeerList; readMs: number }>(peerListsMax)
   /** What was last compared with the broker. */
   #compared: { readonly peers: readonly ListedPeer[]; readonly atMs: number } | undefined
+  readonly #syncMutex = new Mutex()
   #syncing: Promise<void> = Promise.resolve()
   #hasSubmitted = false
 
@@ -74,7 +75,7 @@ export class PeerLists {
       return this.#syncing
     this.#compared = { peers, atMs }
     const store = (): Promise<void> => this.#store(peers.slice(-listedPeersMax))
-    this.#syncing = this.#syncing.then(store, store).catch((error) => {
+    this.#syncing = this.#syncMutex.run(store).catch((error) => {
       this.#compared = undefined
       // The jobs in a full broker have to go on.
       if (!hasCode(error, 'JOB_FULL')) throw error

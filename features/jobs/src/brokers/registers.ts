@@ -1,15 +1,16 @@
 // Sealed values of one kind in a broker, which all agents change by compare-and-swap.
 
+import { KeyedMutex } from '@myelin/base'
 import { jobError } from '../errors.ts'
 import { decodeField, encodeField, type Field } from '../rpc/fields.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { InTurn } from './in-turn.ts'
 
 export class Registers<Value> {
   readonly #link: BrokerLink
   readonly #kind: string
   readonly #field: Field<Value>
-  readonly #changes = new InTurn()
+  /** Of concurrent changes of one value, all but one would lose and begin again. */
+  readonly #changes = new KeyedMutex<string>({ startsSynchronously: true })
 
   constructor(link: BrokerLink, kind: string, field: Field<Value>) {
     this.#link = link

@@ -1,6 +1,6 @@
 // The journal of one run: what it has read, the time at which it has, and what it adds.
 
-import { type Clock, equalBytes, type Logger, type Random } from '@myelin/base'
+import { type Clock, equalBytes, type Logger, Mutex, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { AttemptReports } from '../attempt-reports.ts'
 import type { Lease } from '../backend.ts'
@@ -93,7 +93,7 @@ export class RunJournal {
   /** Of its own entries since the last wake-up, which the index may lack. */
   #addedBytes = 0
   #stored: Promise<void> = Promise.resolve()
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #waitMutex = new Mutex()
   /** The last own entry, and the least index that it can have. */
   #written: { readonly entry: NewEntry; readonly from: number } | undefined
 
@@ -205,9 +205,7 @@ export class RunJournal {
 
   /** Waits that are over together end in the order of their calls, however long their checks take. */
   inTurn<Value>(look: () => Value | Promise<Value>): Promise<Value> {
-    const looking = this.#turn.then(look)
-    this.#turn = looking.catch(() => {})
-    return looking
+    return this.#waitMutex.run(look)
   }
 }
 

@@ -5,7 +5,7 @@
 // The stored account has the `steps` that were paid, and the highest `round` among them. It belongs to one plan, and
 // stays until that training has ended.
 
-import { hexEncode, type Store } from '@myelin/base'
+import { hexEncode, Mutex, type Store } from '@myelin/base'
 import { demand } from '../errors.ts'
 import { type LoadedAccount, loadAccount, saveAccount } from '../privacy/account-file.ts'
 import { PrivacyLedger } from '../privacy/ledger.ts'
@@ -53,7 +53,7 @@ export class SwarmBudget {
   /** The highest round that was paid. */
   #round = 0
   /** Writes follow each other, so that an older account never replaces a newer one. */
-  #saved: Promise<unknown> = Promise.resolve()
+  readonly #writeMutex = new Mutex()
 
   constructor(plan: SwarmPlan & { readonly privacy: PlanPrivacy }, store: Store) {
     this.#plan = plan
@@ -107,14 +107,14 @@ export class SwarmBudget {
     if (isAllowed) {
       this.#round = Math.max(this.#round, round)
       const account = { version, round: this.#round, steps: this.#ledger.uses[0]?.steps }
-      await this.#write(() => saveAccount(this.#store, accountPath(this.#plan), account))
+      await this.#writeMutex.run(() => saveAccount(this.#store, accountPath(this.#plan), account))
     }
     return { round, isAllowed, epsilon, epsilonMax, delta, noise, sampling: samplingOf(this.#plan) }
   }
 
   /** Removes the account of a training that has ended. */
   async drop(): Promise<void> {
-    await this.#write(() => this.#store.delete(accountPath(this.#plan)))
+    await this.#writeMutex.run(() => this.#store.delete(accountPath(this.#plan)))
   }
 
   #load(): Promise<LoadedAccount<{ readonly round: number; readonly steps: number }> | undefined> {
@@ -126,11 +126,6 @@ export class SwarmBudget {
           ? { round, steps }
           : undefined,
     })
-  }
-
-  async #write(write: () => Promise<void>): Promise<void> {
-    this.#saved = this.#saved.then(write, write)
-    await this.#saved
   }
 
   #charge(steps: number): void {

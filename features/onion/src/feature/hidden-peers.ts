@@ -1,7 +1,7 @@
 // The peers with which an agent talks over onion routes only. Both ends call each other in no other way, and the one
 // that has built a route says so in each new session: to the other, the session looks like any that comes in a tunnel.
 
-import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
+import { type Clock, describeError, type Logger, Mutex, type Timer } from '@myelin/base'
 import type { Fabric, HiddenRoutes, PeerInfo } from '@myelin/fabric'
 import { tunnelTransportName } from '@myelin/fabric'
 import { peerFault, registerBytes } from '@myelin/feature'
@@ -55,7 +55,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   readonly #stored = new Set<AgentId>()
   /** For peers whose direct sessions are about to end. */
   readonly #lingering = new Map<AgentId, Timer>()
-  #storing: Promise<unknown> = Promise.resolve()
+  readonly #storeMutex = new Mutex()
   #isListening = false
 
   constructor(parts: HiddenPeersParts) {
@@ -210,15 +210,13 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   /** Changes reach the store in their order. */
   #store(peer: AgentId, isHidden: boolean): Promise<void> {
     const isKept = isHidden && !this.#parts.configured.includes(peer)
-    const stored = this.#storing.then(async () => {
+    return this.#storeMutex.run(async () => {
       if (isKept && this.#stored.has(peer)) return
       // Another process may have stored a peer of which this one does not know.
       await this.#parts.store.set(peer, isKept)
       if (isKept) this.#stored.add(peer)
       else this.#stored.delete(peer)
     })
-    this.#storing = stored.catch(() => {})
-    return stored
   }
 
   /** A replaced session ends by itself only when it is quiet, which a stream in it, such as another route, prevents. */

@@ -3,7 +3,7 @@
 import { mkdirSync } from 'node:fs'
 import { lstat, readdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Clock } from '@myelin/base'
+import { type Clock, Mutex } from '@myelin/base'
 import { lockBeside } from '@myelin/storage'
 import { ShareError } from '../errors.ts'
 import { partialKeepMs } from '../limits.ts'
@@ -47,7 +47,7 @@ export class FolderService implements Service {
   /** By the name of the partial folder. */
   readonly #running = new Map<string, Running>()
   /** No transfer moves or reserves while the used space is counted. */
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #spaceMutex = new Mutex()
 
   constructor(terms: FolderTerms, clock: Clock) {
     this.#terms = terms
@@ -102,9 +102,10 @@ export class FolderService implements Service {
     const { folder } = this.#terms
     const files = filesOf(manifest.entries)
     const partial = new PartialTransfer(join(this.#partials, key), folder, manifest)
-    if (!(await partial.isDelivered())) await this.#inTurn(() => this.#reserve(manifest, running))
+    if (!(await partial.isDelivered()))
+      await this.#spaceMutex.run(() => this.#reserve(manifest, running))
     await receiveFiles(link, partial, files)
-    const receipt = await this.#inTurn(async () => {
+    const receipt = await this.#spaceMutex.run(async () => {
       check()
       const now = new Date(this.#clock.wallMs())
       const delivered = await partial.deliver(peerName || peer, now, this.#terms.umask)
@@ -148,12 +149,6 @@ export class FolderService implements Service {
     if (disk?.blocks && needed - arrived > disk.bavail * disk.bsize)
       throw new ShareError('SHARE_QUOTA', `the receiver's disk has no room for ${needed} bytes`)
     running.reservedBytes = needed
-  }
-
-  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
-    const result = this.#turn.then(work)
-    this.#turn = result.catch(() => {})
-    return result
   }
 }
 

@@ -2,7 +2,7 @@
 // A row is MessagePack, under `vaults/ID/KIND/KEY`.
 
 import { decode, encode } from '@msgpack/msgpack'
-import { emptyBytes, hexEncode } from '@myelin/base'
+import { emptyBytes, hexEncode, PoisoningMutex } from '@myelin/base'
 import { MemoryVaultStore } from '../memory-store.ts'
 import type {
   Cell,
@@ -29,7 +29,7 @@ export class RecordedVaultStore extends MemoryVaultStore {
   /** The rows that are stored, for the changes that delete many. */
   readonly #rows = new Set<string>()
   #changes: Map<string, Uint8Array | undefined> | undefined
-  #last: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new PoisoningMutex()
   #failure: unknown
   #isLoading = true
 
@@ -67,11 +67,11 @@ export class RecordedVaultStore extends MemoryVaultStore {
     if (this.#changes === undefined) {
       const changes = new Map<string, Uint8Array | undefined>()
       this.#changes = changes
-      this.#last = this.#last.then(() => {
+      const written = this.#writeMutex.run(() => {
         this.#changes = undefined
         return this.#records.write(changes)
       })
-      this.#last.catch((error) => {
+      written.catch((error) => {
         this.#failure = error
       })
     }
@@ -84,12 +84,12 @@ export class RecordedVaultStore extends MemoryVaultStore {
   }
 
   override settled(): Promise<void> {
-    return this.#last
+    return this.#writeMutex.settled()
   }
 
   override async close(): Promise<void> {
     // Those that waited for a failed write have been told.
-    await this.#last.catch(() => {})
+    await this.#writeMutex.settled().catch(() => {})
   }
 
   override keepRecord(name: string, value: Uint8Array): void {

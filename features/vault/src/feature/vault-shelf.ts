@@ -2,7 +2,7 @@
 // a copy that holds a name keeps it. Changes run one after the other, so that two calls cannot both
 // find a name free.
 
-import { describeError, hexDecode, hexEncode } from '@myelin/base'
+import { describeError, hexDecode, hexEncode, Mutex } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { vaultIdBytes } from '../batches/batch.ts'
 import { DataKeys, dataKeyBytes } from '../batches/data-keys.ts'
@@ -44,7 +44,7 @@ export class VaultShelf {
   readonly #parts: VaultShelfParts
   readonly #folder: VaultCopies
   readonly #offers: VaultOffers
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #isClosed = false
 
   constructor(parts: VaultShelfParts) {
@@ -68,7 +68,7 @@ export class VaultShelf {
   }
 
   offers(): Promise<readonly Offer[]> {
-    return this.#inTurn(async () => this.#offers.all())
+    return this.#exclusively(async () => this.#offers.all())
   }
 
   /** The copy with an id, or the only one that holds a name. Undefined in any doubt. */
@@ -161,7 +161,7 @@ export class VaultShelf {
 
   /** Takes an invitation of a peer. Resolves with why it was refused, or when it is on the disk. */
   invited(founder: AgentId, { vault, name, keys }: VaultInvitation): Promise<string | undefined> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       const id = hexEncode(vault)
       const copy = this.copies.get(id)
       if (copy !== undefined) {
@@ -185,30 +185,28 @@ export class VaultShelf {
     // They are chosen at once, because the peer may be trusted again before their turn comes.
     const outdated = this.#offers.outdated()
     if (outdated.length === 0) return
-    this.#inTurn(() => this.#drop(outdated)).catch((error) =>
+    this.#exclusively(() => this.#drop(outdated)).catch((error) =>
       this.#parts.logger.log('warn', 'vault-offer-not-removed', { reason: describeError(error) }),
     )
   }
 
   close(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       this.#isClosed = true
       await this.#folder.close()
     })
   }
 
-  #inTurn<Value>(change: () => Promise<Value>): Promise<Value> {
-    const done = this.#last.then(() => {
+  #exclusively<Value>(change: () => Promise<Value>): Promise<Value> {
+    return this.#mutex.run(() => {
       if (this.#isClosed) throw vaultFault('the agent is closed')
       return change()
     })
-    this.#last = done.catch(() => {})
-    return done
   }
 
   /** Other processes may have added to the home, or given up a file. */
   #afresh<Value>(change: () => Promise<Value>): Promise<Value> {
-    return this.#inTurn(async () => {
+    return this.#exclusively(async () => {
       await this.#offers.refresh()
       await this.#folder.refresh()
       const joined = this.#offers.all().filter(({ id }) => this.copies.has(id))

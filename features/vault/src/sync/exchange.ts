@@ -1,7 +1,7 @@
 // Keeps the copies of a vault equal. Members that are connected tell each other about new batches at
 // once, and compare their logs when they meet and from time to time. Members that are away get mail.
 
-import { describeError, type Random, type Timer } from '@myelin/base'
+import { describeError, KeyedMutex, type Random, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { isCleaned } from '../batches/content.ts'
 import { comparisonRoundsMax } from '../limits.ts'
@@ -51,7 +51,7 @@ export class Exchange implements AsyncDisposable {
   readonly #news: News
   readonly #post: Post
   /** Mails are handled side by side, but each builds on the one before it. */
-  readonly #reading = new Map<AgentId, Promise<unknown>>()
+  readonly #readMutex = new KeyedMutex<AgentId>({ startsSynchronously: true })
   #timer: Timer | undefined
   #pauseMs = compareMs
   #isClosed = false
@@ -105,9 +105,7 @@ export class Exchange implements AsyncDisposable {
       return this.#hearParcel(from, bytes, 'session')
     const read = () =>
       isLetter ? this.#hearLetter(from, bytes) : this.#hearParcel(from, bytes, 'mail')
-    const reading = this.#reading.get(from)?.then(read, read) ?? read()
-    this.#reading.set(from, reading)
-    return reading.finally(() => this.#reading.get(from) === reading && this.#reading.delete(from))
+    return this.#readMutex.run(from, read)
   }
 
   /** Makes this copy and that of a connected member equal. */
@@ -154,7 +152,7 @@ export class Exchange implements AsyncDisposable {
 
   /** Posts the changes that were collected for members without a session. Call this before the end. */
   async flush(): Promise<void> {
-    await Promise.allSettled(this.#reading.values())
+    await this.#readMutex.settled()
     await this.#post.flush()
   }
 
@@ -197,7 +195,7 @@ export class Exchange implements AsyncDisposable {
     this.#watch[Symbol.dispose]()
     this.#timer?.cancel()
     this.#post[Symbol.dispose]()
-    await Promise.allSettled([...this.#comparing.values(), ...this.#reading.values()])
+    await Promise.allSettled([...this.#comparing.values(), this.#readMutex.settled()])
   }
 
   async #compare(peer: AgentId): Promise<void> {

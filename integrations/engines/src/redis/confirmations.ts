@@ -3,7 +3,7 @@
 // `WAIT` blocks its connection, so it has its own. It covers only what came before the last write of
 // that connection, so the write counter is stored first.
 
-import type { Clock, Timer } from '@myelin/base'
+import { type Clock, Mutex, type Timer } from '@myelin/base'
 import * as limits from './limits.ts'
 import type { Purpose, RedisSession } from './session.ts'
 import type { WriteCounter } from './write-counter.ts'
@@ -20,7 +20,7 @@ const waiting: Purpose = { silenceMs: limits.silenceTicks * limits.tickMs }
 export class Confirmations {
   readonly #session: RedisSession
   readonly #parts: ConfirmationParts
-  #running: Promise<unknown> = Promise.resolve()
+  readonly #waitMutex = new Mutex()
   #next: Promise<void> | undefined
   #countedMs = Number.NEGATIVE_INFINITY
   #timer: Timer | undefined
@@ -71,11 +71,10 @@ export class Confirmations {
   /** A `WAIT` that is under way may have begun before the caller's write. */
   #nextWait(): Promise<void> {
     if (this.#next !== undefined) return this.#next
-    this.#next = this.#running.then(() => {
+    this.#next = this.#waitMutex.run(() => {
       this.#next = undefined
       return this.#wait()
     })
-    this.#running = this.#next.catch(() => {})
     return this.#next
   }
 

@@ -1,7 +1,7 @@
 // The place of a replica in an agent: it holds the lock of the files, opens them again after a
 // failure, and lets the steps that begin and end a membership run one after the other.
 
-import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
+import { type Clock, describeError, type Logger, Mutex, sleep } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { lockReplica } from './replica-lock.ts'
 
@@ -29,7 +29,7 @@ export class ReplicaSeat<Opened extends AsyncDisposable> {
   readonly #parts: ReplicaSeatParts<Opened>
   readonly #closing = new AbortController()
   #lock: Disposable | undefined
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #stepMutex = new Mutex()
   #steps = 0
   #isInUse = false
 
@@ -75,7 +75,7 @@ export class ReplicaSeat<Opened extends AsyncDisposable> {
   /** Runs `work` with the lock, after all earlier steps. */
   step<Value>(work: () => Promise<Value>): Promise<Value> {
     this.#steps += 1
-    const done = this.#last.then(async () => {
+    return this.#stepMutex.run(async () => {
       try {
         await this.#takeLock()
         return await work()
@@ -85,8 +85,6 @@ export class ReplicaSeat<Opened extends AsyncDisposable> {
         if (this.opened === undefined) this.#release()
       }
     })
-    this.#last = done.catch(() => {})
-    return done
   }
 
   /** For steps: closes what is open. */
@@ -98,7 +96,7 @@ export class ReplicaSeat<Opened extends AsyncDisposable> {
 
   async close(): Promise<void> {
     this.#closing.abort(new NodeError(this.#parts.code, 'the agent is closed'))
-    await this.#last
+    await this.#stepMutex.settled()
     await this.shut().finally(() => this.#release())
   }
 

@@ -8,6 +8,7 @@ import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Mutex } from '@myelin/base'
 import { CallLimit } from '../call-limit.ts'
 import { KeystoreError, providerClosed } from '../errors.ts'
 import { tpmOutputBytesMax, tpmTimeoutMs } from '../limits.ts'
@@ -24,7 +25,7 @@ export class TpmTools {
   readonly #environment: NodeJS.ProcessEnv
   readonly #folder: string
   readonly #limit = new CallLimit()
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #isClosed = false
 
   private constructor(folder: string, { tcti }: TpmToolsOptions) {
@@ -44,11 +45,7 @@ export class TpmTools {
   /** Runs a task after the previous ones, because a TPM only does one thing at a time. */
   exclusive<Result>(task: () => Promise<Result>): Promise<Result> {
     if (this.#isClosed) return Promise.reject(providerClosed())
-    return this.#limit.run(() => {
-      const result = this.#last.then(task)
-      this.#last = result.catch(() => {})
-      return result
-    })
+    return this.#limit.run(() => this.#mutex.run(task))
   }
 
   /** Call this only within `exclusive`. Resolves with the standard output. */
@@ -76,7 +73,7 @@ export class TpmTools {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#last
+    await this.#mutex.settled()
     await rm(this.#folder, { recursive: true, force: true })
   }
 

@@ -9,6 +9,7 @@ import {
   type Clock,
   describeError,
   type Logger,
+  Mutex,
   type Random,
   type Store,
   silentLogger,
@@ -113,7 +114,7 @@ export class CertificateKeeper implements AsyncDisposable {
   #state: HeldState | undefined
   #timer: Timer | undefined
   #renewing: Promise<void> | undefined
-  #changing: Promise<unknown> = Promise.resolve()
+  readonly #changeMutex = new Mutex()
   /** An enrolment without an answer so far. */
   #asked: { readonly token: string; readonly key: MemoryKey } | undefined
   #isRenewing = false
@@ -210,14 +211,12 @@ export class CertificateKeeper implements AsyncDisposable {
    * during a renewal does not conflict with it.
    */
   #change(next: (state: HeldState | undefined) => HeldState): Promise<HeldState> {
-    const change = this.#changing.then(async () => {
+    return this.#changeMutex.run(async () => {
       const state = next(this.#state)
       await saveHeld(this.#options.store, state)
       this.#state = state
       return state
     })
-    this.#changing = change.catch(() => {})
-    return change
   }
 
   async #replace(next: (state: HeldState | undefined) => HeldState): Promise<void> {

@@ -4,7 +4,7 @@
 // delivers the events of the others. After a crash an event may be in the log twice, but it is
 // never missing.
 
-import type { Clock, Logger } from '@myelin/base'
+import { type Clock, type Logger, Mutex } from '@myelin/base'
 import { AuthorityError } from '../errors.ts'
 import { eventsAtOnceMax } from '../limits.ts'
 import type { AuthorityAudit, AuthorityEvent } from '../ports.ts'
@@ -16,10 +16,10 @@ export class AuditOutbox {
   readonly #clock: Clock
   readonly #log: Logger
   /**
-   * The running delivery. Callers that arrive in the meantime wait for the next one, which includes
-   * their event.
+   * One delivery runs at a time. Callers that arrive in the meantime wait for the next one, which
+   * includes their event.
    */
-  #running: Promise<void> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #next: Promise<void> | undefined
   #delivered = 0
 
@@ -59,11 +59,9 @@ export class AuditOutbox {
   deliver(): Promise<void> {
     const audit = this.#audit
     if (audit === undefined) return Promise.resolve()
-    this.#next ??= this.#running.then(() => {
+    this.#next ??= this.#mutex.run(() => {
       this.#next = undefined
-      const turn = this.#turn(audit)
-      this.#running = turn.catch(() => {})
-      return turn
+      return this.#turn(audit)
     })
     return this.#next
   }

@@ -15,6 +15,7 @@ import {
   concatBytes,
   describeError,
   equalBytes,
+  Mutex,
   type Timer,
   utf8Decode,
   utf8Encode,
@@ -52,6 +53,7 @@ export class RecordFile implements Records {
   /** The changes that the file lacks, and that no commit is writing. */
   #waiting = new Map<string, Uint8Array | undefined>()
   #isPlanned = false
+  readonly #commitMutex = new Mutex()
   #last: Promise<void> = Promise.resolve()
   #failure: EmbeddedError | undefined
   #again: Timer | undefined
@@ -148,9 +150,7 @@ export class RecordFile implements Records {
   #plan(): Promise<void> {
     if (this.#isPlanned) return this.#last
     this.#isPlanned = true
-    const attempt = () => this.#attempt()
-    this.#last = this.#last.then(attempt, attempt)
-    this.#last.catch(() => {})
+    this.#last = this.#commitMutex.run(() => this.#attempt())
     return this.#last
   }
 

@@ -1,5 +1,6 @@
 // The records in which features keep their state: the file of an app, or the database of a page.
 
+import { PoisoningMutex } from '@myelin/base'
 import { change, type HomeDatabase, read } from '../home/database.ts'
 import type { Home } from '../home/home.ts'
 import type { Records } from '../home/records.ts'
@@ -11,10 +12,10 @@ export function recordsOf({ records, database }: Home): Records | undefined {
 
 function databaseRecords(database: HomeDatabase): Records {
   /** After a failed write, no later one may be stored: it could build on the lost one. */
-  let last = Promise.resolve()
+  const writeMutex = new PoisoningMutex()
   return {
     read: async (prefix) => {
-      await last.catch(() => {})
+      await writeMutex.settled().catch(() => {})
       const range = IDBKeyRange.bound(prefix, `${prefix}\uffff`)
       let keys: IDBRequest<IDBValidKey[]> | undefined
       const values = await read<Uint8Array[]>(database, 'entries', (table) => {
@@ -26,14 +27,13 @@ function databaseRecords(database: HomeDatabase): Records {
     write: (changes) => {
       // The caller may wipe its bytes, and a view would store all of the memory behind it.
       const own = [...changes].map(([key, value]) => [key, value?.slice()] as const)
-      last = last.then(() =>
+      return writeMutex.run(() =>
         change(database, 'entries', (table) => {
           for (const [key, value] of own)
             if (value === undefined) table.delete(key)
             else table.put(value, key)
         }),
       )
-      return last
     },
   }
 }

@@ -2,7 +2,7 @@
 // loop is one transaction, and the next one grows while it runs. A write is kept here until its
 // transaction is complete, so it can be repeated on a new connection.
 
-import { equalBytes, type Logger, type Random, silentLogger } from '@myelin/base'
+import { equalBytes, type Logger, PoisoningMutex, type Random, silentLogger } from '@myelin/base'
 import type { MailEntry, MailJournal, MailKey } from '@myelin/fabric'
 import { commit, type HomeDatabase, resultOf } from './database.ts'
 import { epochPath, readStoredMail } from './stored-mail.ts'
@@ -34,7 +34,7 @@ class DatabaseMailJournal implements MailJournal {
   /** The batch that takes further writes. */
   #growing: Batch | undefined
   /** A transaction begins when the one before it is complete, so the last one speaks for all. */
-  #last: Promise<void> = Promise.resolve()
+  readonly #commitMutex = new PoisoningMutex()
   #failure: Error | undefined
 
   constructor(database: HomeDatabase, epoch: Uint8Array, entries: readonly MailEntry[]) {
@@ -63,7 +63,7 @@ class DatabaseMailJournal implements MailJournal {
   }
 
   settled(): Promise<void> {
-    return this.#last
+    return this.#commitMutex.settled()
   }
 
   watchFailure(failed: (error: Error) => void): void {
@@ -72,11 +72,11 @@ class DatabaseMailJournal implements MailJournal {
 
   #begin(): Batch {
     const batch: Batch = { writes: [], values: [] }
-    this.#last = this.#last.then(async () => {
+    const committed = this.#commitMutex.run(async () => {
       await this.#database.attempt(() => this.#commit(batch))
       for (const value of batch.values) this.#writing.delete(value)
     })
-    this.#last.catch((error) => this.#fail(error))
+    committed.catch((error) => this.#fail(error))
     return batch
   }
 

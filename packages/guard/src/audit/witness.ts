@@ -6,6 +6,7 @@ import {
   base64urlEncode,
   type Clock,
   equalBytes,
+  KeyedMutex,
   type Logger,
   type Store,
   utf8Decode,
@@ -46,7 +47,7 @@ export class Witness {
    * Requests about one log are handled one after the other, so that what was checked is still true
    * when it is written.
    */
-  readonly #turns = new Map<string, Promise<unknown>>()
+  readonly #originMutex = new KeyedMutex<string>()
 
   /** Throws `GUARD_AUDIT_KEY` if there are too many logs. */
   constructor(options: WitnessOptions) {
@@ -67,7 +68,7 @@ export class Witness {
     const keys = this.#options.logs.filter(({ name }) => name === checkpoint.value.origin)
     if (keys.length === 0) return refusal(404, 'this log is not followed here')
     if (!verifyNote(note.value, keys).ok) return refusal(403, 'no key of this log has signed that')
-    return this.#inTurn(checkpoint.value.origin, () =>
+    return this.#originMutex.run(checkpoint.value.origin, () =>
       this.#consider(request.value, checkpoint.value, note.value.text),
     )
   }
@@ -126,16 +127,6 @@ export class Witness {
     // The first proof is enough. With more, the log could fill the disk.
     if ((await this.#options.store.get(evidence)) !== undefined) return
     await this.#options.store.put(evidence, utf8Encode(`${seen}\n${shown}`))
-  }
-
-  async #inTurn<Value>(origin: string, work: () => Promise<Value>): Promise<Value> {
-    const turn = (this.#turns.get(origin) ?? Promise.resolve()).then(work)
-    // The next request is handled whether this one succeeds or not.
-    this.#turns.set(
-      origin,
-      turn.catch(() => {}),
-    )
-    return turn
   }
 }
 

@@ -2,7 +2,7 @@
 // An agent id names only the Ed25519 key, so without this, a forger who has broken that key would
 // simply leave the second signature out.
 
-import { describeError, emptyBytes, equalBytes, type Logger, type Store } from '@myelin/base'
+import { describeError, emptyBytes, equalBytes, type Logger, Mutex, type Store } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { PeerRecord } from '@myelin/identity'
 
@@ -15,7 +15,7 @@ export class HybridPins {
   readonly #logger: Logger
   /** The SHA-256 of the key, by agent id. */
   readonly #pins = new Map<string, Uint8Array>()
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new Mutex()
 
   private constructor(store: Store, logger: Logger) {
     this.#store = store
@@ -40,8 +40,8 @@ export class HybridPins {
     if (hybridKey === undefined || this.#pins.has(agent) || this.#pins.size >= pinsMax) return
     const pin = sha256(hybridKey)
     this.#pins.set(agent, pin)
-    this.#writing = this.#writing
-      .then(() => this.#store.put(hybridPinsFolder + agent, pin))
+    this.#writeMutex
+      .run(() => this.#store.put(hybridPinsFolder + agent, pin))
       .catch((error) => {
         this.#logger.log('warn', 'peer-hybrid-key-not-kept', { reason: describeError(error) })
       })
@@ -49,6 +49,6 @@ export class HybridPins {
 
   /** Resolves when everything is on disk. */
   settled(): Promise<void> {
-    return this.#writing
+    return this.#writeMutex.settled()
   }
 }

@@ -2,7 +2,7 @@
 // its last one counts: for mail that a relay brings, for a broadcast, after a restart, and if the
 // peer returns without a certificate.
 
-import { describeError, emptyBytes, hexEncode, type Logger, type Store } from '@myelin/base'
+import { describeError, emptyBytes, hexEncode, type Logger, Mutex, type Store } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { type Certificate, decodeCertificate } from '@myelin/identity/x509'
@@ -23,7 +23,7 @@ export class KnownCertificates {
   readonly #logger: Logger
   /** Ordered by the time at which the certificate was shown, the latest last. */
   readonly #known = new Map<AgentId, Credentials>()
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new Mutex()
 
   private constructor(store: Store, logger: Logger) {
     this.#store = store
@@ -58,7 +58,7 @@ export class KnownCertificates {
 
   /** Resolves when everything is on disk. */
   settled(): Promise<void> {
-    return this.#writing
+    return this.#writeMutex.settled()
   }
 
   #put(agent: AgentId, credentials: Credentials): void {
@@ -72,7 +72,7 @@ export class KnownCertificates {
   }
 
   #write(change: () => Promise<void>): void {
-    this.#writing = this.#writing.then(change).catch((error) => {
+    this.#writeMutex.run(change).catch((error) => {
       this.#logger.log('warn', 'peer-certificate-not-kept', { reason: describeError(error) })
     })
   }

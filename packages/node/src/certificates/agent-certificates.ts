@@ -4,7 +4,7 @@
 // the agent runs; new sessions and TLS connections then use the new one.
 
 import type { CertificateKeeper, HeldCertificate } from '@myelin/authority'
-import { type Clock, describeError, type Logger, type Random } from '@myelin/base'
+import { type Clock, describeError, type Logger, Mutex, type Random } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
 import {
   CertificateVerifier,
@@ -64,7 +64,7 @@ export class AgentCertificates implements AsyncDisposable {
   /** Whether the program or the settings gave a chain at the start. It wins over an enrolled one. */
   #hasOwnChain = false
   #isClosed = false
-  #noting: Promise<void> = Promise.resolve()
+  readonly #noteMutex = new Mutex()
   #shown: OwnCertificate | undefined
   #credentials: Credentials | undefined
   #identity: TlsIdentity | undefined
@@ -184,7 +184,7 @@ export class AgentCertificates implements AsyncDisposable {
     this.#isClosed = true
     await this.#openingKeeper?.catch(() => {})
     await this.#keeper?.[Symbol.asyncDispose]()
-    await this.#noting
+    await this.#noteMutex.settled()
     this.#keeper = undefined
   }
 
@@ -202,7 +202,7 @@ export class AgentCertificates implements AsyncDisposable {
     const { CertificateKeeper } = await import('@myelin/authority')
     const { noteFailedRenewal, noteIfRevoked } = await import('./certificate-notes.ts')
     const note = (write: () => Promise<void>) => {
-      this.#noting = this.#noting.then(write).catch(() => {})
+      void this.#noteMutex.run(write)
     }
     const showHeld = (held: HeldCertificate | undefined) => {
       if (!this.#hasOwnChain && held !== undefined) this.show(pemOf(held))

@@ -5,7 +5,7 @@
 // The message `introductions` contains peer records. Its field `members` has the keys of the whole
 // swarm, 32 bytes each. An agent that is not among them has left the swarm.
 
-import { type Clock, concatBytes, describeError, type Logger } from '@myelin/base'
+import { type Clock, concatBytes, describeError, type Logger, Mutex } from '@myelin/base'
 import {
   type AgentId,
   agentIdOf,
@@ -61,7 +61,7 @@ export class Introductions implements Discovery {
   readonly #told = new Map<AgentId, number>()
   #host: DiscoveryHost | undefined
   /** Messages are handled one after the other, because two may concern the same agent. */
-  #taking = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   constructor(parts: IntroductionParts) {
     this.#parts = parts
@@ -98,8 +98,8 @@ export class Introductions implements Discovery {
       logger.log('warn', 'introduction-failed', { agent: from, reason })
     if (!decoded.ok) failed(decoded.fault)
     else {
-      this.#taking = this.#taking
-        .then(() => this.#take(from, decoded.value))
+      this.#mutex
+        .run(() => this.#take(from, decoded.value))
         .catch((error: unknown) => failed(describeError(error)))
     }
   }

@@ -1,7 +1,7 @@
 // The leases of the assistants here. A keeper grants them, a survey of all machines confirms them, and
 // the cluster records them if the agent is in one. Each outcome says what was found afterwards.
 
-import { describeError, type Logger, sleep, withDeadline } from '@myelin/base'
+import { describeError, type Logger, Mutex, sleep, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { LeaseOutcome } from '../../assistant.ts'
 import { AssistantError } from '../../errors.ts'
@@ -57,7 +57,7 @@ export class MachineLeases {
   readonly keeper: LeaseKeeper
   readonly #parts: MachineLeasesParts
   /** Changes of the record wait for each other, so that they compete only with other machines. */
-  #recording: Promise<unknown> = Promise.resolve()
+  readonly #recordMutex = new Mutex()
 
   constructor(parts: MachineLeasesParts) {
     this.#parts = parts
@@ -151,7 +151,7 @@ export class MachineLeases {
       const message = 'too many machines take leases at the moment; try again'
       throw new AssistantError('ASSISTANT_LEASE', message, { kind: 'recoverable' })
     }
-    return await (cluster === undefined ? attempt() : this.#inTurn(attempt))
+    return await (cluster === undefined ? attempt() : this.#recordMutex.run(attempt))
   }
 
   /** Gives back the holder's leases on a pattern, and on everything in the folder that it names. */
@@ -205,17 +205,19 @@ export class MachineLeases {
     if (cluster === undefined || ended.length === 0) return
     const isEnded = (lease: Lease) =>
       ended.some((one) => isSame(one, lease) && one.fence === lease.fence)
-    await this.#inTurn(async () => {
-      for (let writings = 0; writings < writingsMax; writings += 1) {
-        const record = await readRecord(cluster, this.#parts.clock.wallMs())
-        if (record === undefined) return
-        const leases = record.leases.filter((lease) => !isEnded(lease))
-        if (leases.length === record.leases.length) return
-        if (await writeRecord(cluster, { ...record, leases })) return
-      }
-    }).catch((error: unknown) =>
-      this.#parts.logger.log('warn', 'lease-still-recorded', { reason: describeError(error) }),
-    )
+    await this.#recordMutex
+      .run(async () => {
+        for (let writings = 0; writings < writingsMax; writings += 1) {
+          const record = await readRecord(cluster, this.#parts.clock.wallMs())
+          if (record === undefined) return
+          const leases = record.leases.filter((lease) => !isEnded(lease))
+          if (leases.length === record.leases.length) return
+          if (await writeRecord(cluster, { ...record, leases })) return
+        }
+      })
+      .catch((error: unknown) =>
+        this.#parts.logger.log('warn', 'lease-still-recorded', { reason: describeError(error) }),
+      )
   }
 
   /** Without a quorum, the machines that cannot be asked are unseen, as outside of a cluster. */
@@ -283,12 +285,6 @@ export class MachineLeases {
     const note = unseenNote({ ...gaps, hasUnaccepted }, clock.wallMs())
     const unseen = gaps.unseen.map(({ machine }) => machine.label)
     return { ...outcome, ...(unseen.length > 0 && { unseen }), ...(note !== '' && { note }) }
-  }
-
-  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
-    const done = this.#recording.then(work)
-    this.#recording = done.catch(() => {})
-    return done
   }
 }
 

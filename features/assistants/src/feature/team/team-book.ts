@@ -5,6 +5,7 @@ import {
   base64urlEncode,
   describeError,
   type Logger,
+  Mutex,
   type Store,
   utf8Decode,
   utf8Encode,
@@ -32,7 +33,7 @@ export class TeamBook {
   readonly wasDamaged: boolean
   readonly #store: Store
   #state: TeamState
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
 
   private constructor(store: Store, state: TeamState, wasDamaged: boolean) {
     this.#store = store
@@ -60,7 +61,7 @@ export class TeamBook {
 
   /** Runs one change after the other. If `work` throws or the disk fails, nothing has changed. */
   change<Value>(work: (state: TeamState) => Value): Promise<Value> {
-    const changing = this.#turn.then(async () => {
+    return this.#mutex.run(async () => {
       const state = this.#state.copy()
       const value = work(state)
       const text = encodeState(state)
@@ -69,13 +70,11 @@ export class TeamBook {
       this.#state = state
       return value
     })
-    this.#turn = changing.catch(() => {})
-    return changing
   }
 
   /** Resolves when no change is in progress. */
-  async settled(): Promise<void> {
-    await this.#turn
+  settled(): Promise<void> {
+    return this.#mutex.settled()
   }
 }
 

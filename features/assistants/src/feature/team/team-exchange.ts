@@ -1,7 +1,14 @@
 // Keeps the connected machines of the team up to date. Each is told again when what it may know has
 // changed, and at the start of each session. It answers with what it knows itself.
 
-import { concatBytes, describeError, equalBytes, hexEncode, utf8Encode } from '@myelin/base'
+import {
+  concatBytes,
+  describeError,
+  equalBytes,
+  hexEncode,
+  KeyedMutex,
+  utf8Encode,
+} from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -31,7 +38,7 @@ export class TeamExchange {
   readonly #parts: TeamExchangeParts
   /** The hash of what each machine has confirmed. */
   readonly #told = new Map<AgentId, string>()
-  readonly #telling = new Map<AgentId, Promise<void>>()
+  readonly #hostMutex = new KeyedMutex<AgentId>()
   readonly #failures = new Map<AgentId, Failure>()
   #own: { readonly content: Uint8Array; readonly note: Promise<MachineNote> } | undefined
   #signedMs = 0
@@ -112,12 +119,9 @@ export class TeamExchange {
       this.forget(host)
       return Promise.resolve()
     }
-    const telling = (this.#telling.get(host) ?? Promise.resolve())
-      .then(() => this.#tell(host))
-      .catch((error: unknown) => this.#failed(host, error))
-      .finally(() => this.#telling.get(host) === telling && this.#telling.delete(host))
-    this.#telling.set(host, telling)
-    return telling
+    return this.#hostMutex.run(host, () =>
+      this.#tell(host).catch((error: unknown) => this.#failed(host, error)),
+    )
   }
 
   async #tell(host: AgentId): Promise<void> {

@@ -1,7 +1,7 @@
 // The team of the person who owns this machine: the colleagues that invitations have brought, and the
 // machines of them all. The book decides; the assistants, the trust store and the sessions follow it.
 
-import { choreClock, describeError, type Timer } from '@myelin/base'
+import { choreClock, describeError, Mutex, type Timer } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import type { Received } from '@myelin/fabric'
 import type { HealthLine, RemainingParts } from '@myelin/feature'
@@ -38,7 +38,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   /** Machines that did not let this one in when it last called. */
   readonly #closedDoors = new Set<AgentId>()
   #desk: TeamDesk | undefined
-  #following: Promise<void> = Promise.resolve()
+  readonly #followMutex = new Mutex()
   #followed: unknown
   #timer: { readonly dueMs: number; readonly timer: Timer } | undefined
 
@@ -180,7 +180,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#opened.dispose()
     this.#timer?.timer.cancel()
-    await this.#following.catch(() => {})
+    await this.#followMutex.settled()
     await this.#parts.book.settled()
   }
 
@@ -203,8 +203,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   }
 
   #follow(): Promise<void> {
-    this.#following = this.#following.catch(() => {}).then(() => this.#apply())
-    return this.#following
+    return this.#followMutex.run(() => this.#apply())
   }
 
   /** For work that no caller waits for. The assistants here go on without their colleagues. */

@@ -2,7 +2,7 @@
 // Part A, known as H4, and Vol 2 Part E §5.4). One command is open at a time.
 
 import type { Duplex } from 'node:stream'
-import { type Clock, concatBytes, emptyBytes, withDeadline } from '@myelin/base'
+import { type Clock, concatBytes, emptyBytes, Mutex, withDeadline } from '@myelin/base'
 
 const packetKinds = { command: 1, event: 4 } as const
 const events = { commandComplete: 0x0e, commandStatus: 0x0f, lowEnergy: 0x3e } as const
@@ -18,7 +18,7 @@ export class HciController {
   #unread = emptyBytes
   #open: { readonly opcode: number; readonly answer: (status: number) => void } | undefined
   #fail: ((error: Error) => void) | undefined
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #commandMutex = new Mutex()
 
   /** `lowEnergy` gets each event of Bluetooth LE, beginning with its subevent code. */
   constructor(stream: Duplex, clock: Clock, lowEnergy: (event: Uint8Array) => void) {
@@ -37,8 +37,8 @@ export class HciController {
 
   /** Rejects if the controller refuses or does not answer, and then ends the stream. */
   command(opcode: number, ...parameters: readonly number[]): Promise<void> {
-    const done = this.#last.then(() => this.#command(opcode, parameters))
-    this.#last = done.catch((error) => this.#stream.destroy(error))
+    const done = this.#commandMutex.run(() => this.#command(opcode, parameters))
+    done.catch((error) => this.#stream.destroy(error))
     return done
   }
 

@@ -2,6 +2,7 @@
 // that leads writes, and it goes on from what the one before has left.
 
 import { mkdir } from 'node:fs/promises'
+import { PoisoningMutex } from '@myelin/base'
 import type { SwarmPlan } from '../../digits/plan.ts'
 import type { SwarmOutcome } from '../../digits/swarm-coordinator.ts'
 import type { Turn } from '../../rounds/events.ts'
@@ -20,7 +21,7 @@ export class CoordinatorRecord implements AsyncDisposable {
   #plan: SwarmPlan | undefined
   #recorder: Recorder | undefined
   /** What is heard while the earlier record is being read waits here. */
-  #queue: Promise<void> = Promise.resolve()
+  readonly #mutex = new PoisoningMutex()
 
   constructor(folder: string, options: TrainingCoordinatorOptions) {
     this.#folder = folder
@@ -34,15 +35,15 @@ export class CoordinatorRecord implements AsyncDisposable {
   }
 
   hear(line: CoordinatorLine): void {
-    this.#queue = this.#queue.then(() => this.#enter(line))
+    void this.#mutex.run(() => this.#enter(line))
   }
 
   onTurn(turn: Turn): void {
-    this.#queue = this.#queue.then(() => this.#recorder?.onTurn(turn))
+    void this.#mutex.run(() => this.#recorder?.onTurn(turn))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#queue
+    await this.#mutex.settled()
     await this.#recorder?.[Symbol.asyncDispose]()
   }
 

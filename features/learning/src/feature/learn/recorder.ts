@@ -1,6 +1,6 @@
 // Keeps the record of a training up to date in its folder, where other processes read it.
 
-import type { Timer } from '@myelin/base'
+import { PoisoningMutex, type Timer } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import type { Turn } from '../../rounds/events.ts'
 import type { TrainingLine } from '../swarm/events.ts'
@@ -17,7 +17,7 @@ export class Recorder implements AsyncDisposable {
   #isDue = false
   #isQueued = false
   #isClosed = false
-  #writing: Promise<void> = Promise.resolve()
+  readonly #writeMutex = new PoisoningMutex()
 
   constructor(record: TrainingRecord, home: string, name?: string) {
     this.record = record
@@ -41,7 +41,7 @@ export class Recorder implements AsyncDisposable {
     this.record.state = 'ended'
     if (epsilon !== undefined) this.record.epsilon = epsilon
     this.save()
-    return this.#writing
+    return this.#writeMutex.settled()
   }
 
   /** Writes follow each other, and a failure only means an older picture elsewhere. */
@@ -50,7 +50,7 @@ export class Recorder implements AsyncDisposable {
     this.#saveIn(heartbeatMs)
     if (this.#isQueued) return
     this.#isQueued = true
-    this.#writing = this.#writing.then(() => {
+    void this.#writeMutex.run(() => {
       this.#isQueued = false
       this.record.updatedMs = Date.now()
       return this.#write().catch(() => {})
@@ -72,7 +72,7 @@ export class Recorder implements AsyncDisposable {
     if (this.record.state !== 'ended') this.record.state = 'stopped'
     if (this.#timer !== undefined) this.save()
     this.abandon()
-    await this.#writing
+    await this.#writeMutex.settled()
   }
 
   #saveIn(delayMs: number): void {

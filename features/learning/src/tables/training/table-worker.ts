@@ -6,6 +6,7 @@ import {
   type Clock,
   describeError,
   hexEncode,
+  Mutex,
   MyelinError,
   type Store,
   sleep,
@@ -105,7 +106,7 @@ class TableWorker implements Disposable {
   #work: { readonly share: number | undefined } | undefined
   #report: SiteReport | undefined
   #model: TableModel | undefined
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #answerMutex = new Mutex()
 
   constructor(options: TableWorkerOptions, account: PassAccount | undefined) {
     const { agent, table, name, random, signer, fellows } = options
@@ -195,7 +196,7 @@ class TableWorker implements Disposable {
   /** With a budget, the site measures only now. The coordinator could otherwise time that work, which has no noise. */
   async #outcomeOf(model: TableModel): Promise<SiteOutcome> {
     if (!this.#hasBudget || this.#setup === undefined) return { model, report: this.#report }
-    await this.#turn
+    await this.#answerMutex.settled()
     const unweighted = shifted(model.network.weights, model.schema.target, -1)
     const question = {
       kind: 'scores',
@@ -214,11 +215,10 @@ class TableWorker implements Disposable {
   async #take({ from, payload: { action, body } }: Received<Coordination>): Promise<Coordination> {
     if (from !== this.#options.coordinator) throw new Refusal('this site has another coordinator')
     if (action === actions.end) return { action, body: this.#end(body) }
-    const answer = this.#turn.then(() => {
+    const answer = this.#answerMutex.run(() => {
       this.#options.onBusy?.(true)
       return this.#answer(action, body, from).finally(() => this.#options.onBusy?.(false))
     })
-    this.#turn = answer.catch(() => {})
     try {
       return { action, body: await answer }
     } catch (error) {

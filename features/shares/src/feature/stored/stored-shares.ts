@@ -1,7 +1,7 @@
 // Keeps what runs equal to what is stored. A share that cannot start is tried again, and holds up no other.
 
 import { isDeepStrictEqual } from 'node:util'
-import { backoffBoundMs, describeError, type Timer } from '@myelin/base'
+import { backoffBoundMs, describeError, Mutex, type Timer } from '@myelin/base'
 import type { HealthLine, RemainingPart, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { inputError, ShareError } from '../../errors.ts'
@@ -19,7 +19,7 @@ export class StoredShares {
   readonly #shares: Shares
   readonly #runs = new Map<string, StoredRun>()
   readonly #problems = new Map<string, string>()
-  #turn: Promise<unknown> = Promise.resolve()
+  readonly #mutex = new Mutex()
   #isOn = false
   #isClosed = false
   #retry: Timer | undefined
@@ -33,13 +33,13 @@ export class StoredShares {
   /** Only a daemon calls this. Resolves when each share has been tried. */
   start(): Promise<void> {
     this.#isOn = true
-    return this.#inTurn(async () => {})
+    return this.#exclusively(async () => {})
   }
 
   /** Stores a plan only if it can start, in the place of one with its title. */
   put(asked: Plan): Promise<{ share: string; isReplaced: boolean; warnings: readonly string[] }> {
     const { home, random } = this.#host
-    return this.#inTurn(async (all) => {
+    return this.#exclusively(async (all) => {
       const plan = withEarlierPort(asked, all)
       const isReplaced = all.has(titleOf(plan))
       if (!isReplaced && all.size >= sharesMax)
@@ -54,7 +54,7 @@ export class StoredShares {
   }
 
   change(written: string, edit: (record: ShareRecord) => ShareRecord): Promise<string> {
-    return this.#inTurn(async (all) => {
+    return this.#exclusively(async (all) => {
       const title = titleIn(all, written)
       const before = all.get(title) as Found
       if ('problem' in before) throw inputError(before.problem)
@@ -67,7 +67,7 @@ export class StoredShares {
   }
 
   remove(written: string): Promise<string> {
-    return this.#inTurn(async (all) => {
+    return this.#exclusively(async (all) => {
       const title = titleIn(all, written)
       await records.deleteRecord(this.#host.home, title)
       return title
@@ -77,7 +77,7 @@ export class StoredShares {
   /** A later trust in the same key does not bring its rights back. */
   forgetPeer(peer: AgentId): Promise<RemainingParts> {
     const { home } = this.#host
-    return this.#inTurn(async (all) => {
+    return this.#exclusively(async (all) => {
       const ended: RemainingPart[] = []
       for (const [name, one] of all) {
         if ('problem' in one || !peersOf(one).includes(peer)) continue
@@ -116,14 +116,14 @@ export class StoredShares {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    await this.#turn
+    await this.#mutex.settled()
     this.#retry?.cancel()
     await Promise.all([...this.#runs.keys()].map((title) => this.#stop(title)))
   }
 
   /** One change at a time. Whatever its outcome, what runs is then made equal to the files. */
-  #inTurn<Value>(work: (all: ReadonlyMap<string, Found>) => Promise<Value>): Promise<Value> {
-    const done = this.#turn.then(async () => {
+  #exclusively<Value>(work: (all: ReadonlyMap<string, Found>) => Promise<Value>): Promise<Value> {
+    return this.#mutex.run(async () => {
       if (this.#isClosed) throw new ShareError('SHARE_BROKEN', 'the agent is stopping')
       try {
         return await work(await records.readRecords(this.#host.home))
@@ -131,8 +131,6 @@ export class StoredShares {
         await this.#reconcile()
       }
     })
-    this.#turn = done.catch(() => {})
-    return done
   }
 
   async #reconcile(): Promise<void> {
