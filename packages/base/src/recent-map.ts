@@ -19,11 +19,31 @@ export class RecentMap<Key, Value> {
   take(key: Key, make: () => Value): Value {
     const known = this.#entries.get(key)
     if (known !== undefined) this.#entries.delete(key)
-    else if (this.#entries.size >= this.#sizeMax)
-      this.#entries.delete(this.#entries.keys().next().value as Key)
+    else this.#evictIfFull()
     const value = known ?? make()
     this.#entries.set(key, value)
     return value
+  }
+
+  /**
+   * Returns the value of a key and marks it as used; undefined if there is none.
+   * @internal
+   */
+  get(key: Key): Value | undefined {
+    const value = this.#entries.get(key)
+    if (value === undefined) return undefined
+    this.#entries.delete(key)
+    this.#entries.set(key, value)
+    return value
+  }
+
+  /**
+   * Adds or replaces an entry, and marks it as used.
+   * @internal
+   */
+  set(key: Key, value: Value): void {
+    if (!this.#entries.delete(key)) this.#evictIfFull()
+    this.#entries.set(key, value)
   }
 
   /** Returns the value of a key without marking it as used; undefined if there is none. */
@@ -36,8 +56,22 @@ export class RecentMap<Key, Value> {
     this.#entries.delete(key)
   }
 
+  /**
+   * Removes all entries.
+   * @internal
+   */
+  clear(): void {
+    this.#entries.clear()
+  }
+
   /** Returns all values. */
   values(): IterableIterator<Value> {
     return this.#entries.values()
+  }
+
+  /** A Map iterates in the order of insertion, so the least recently used entry comes first. */
+  #evictIfFull(): void {
+    if (this.#entries.size >= this.#sizeMax)
+      this.#entries.delete(this.#entries.keys().next().value as Key)
   }
 }

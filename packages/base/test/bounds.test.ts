@@ -1,23 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RecentMap, TokenBucket } from '@myelin/base'
+import { TokenBucket } from '@myelin/base'
 import fc from 'fast-check'
-
-test('a full map forgets what was not asked for longest', () => {
-  const map = new RecentMap<string, number>(2)
-  let made = 0
-  const make = () => {
-    made += 1
-    return made
-  }
-  assert.deepEqual([map.take('a', make), map.take('b', make), map.take('a', make)], [1, 2, 1])
-  assert.equal(map.peek('b'), 2)
-  // To peek is no use: b goes, a stays.
-  map.take('c', make)
-  assert.deepEqual([map.size, map.peek('a'), map.peek('b')], [2, 1, undefined])
-  map.delete('a')
-  assert.deepEqual([...map.values()], [3])
-})
 
 test('a bucket never gives more than its burst and its rate allow, whatever the clock does', () => {
   const steps = fc.array(

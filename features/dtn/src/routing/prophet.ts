@@ -2,6 +2,7 @@
 // others that this one meets often. A neighbour gets a bundle if it is more likely to deliver it
 // than this node (strategy GRTR, §3.6).
 
+import { RecentMap } from '@myelin/base'
 import type { Endpoint } from '../bundle/endpoint.ts'
 import { predictabilitiesMax } from '../limits.ts'
 import { type Router, shareWithDestination } from './router.ts'
@@ -33,7 +34,7 @@ export function prophetRouter(options: ProphetOptions = {}): Router {
   const { encounterMs = 1_800_000, agingMs = 30_000 } = options
   const entries = new Map<Endpoint, Entry>()
   /** The last notices of neighbours. */
-  const told = new Map<Endpoint, ReadonlyMap<Endpoint, number>>()
+  const told = new RecentMap<Endpoint, ReadonlyMap<Endpoint, number>>(predictabilitiesMax)
   let agedMs: number | undefined
 
   /** Equation 2. Nodes with a low value are forgotten. */
@@ -78,9 +79,7 @@ export function prophetRouter(options: ProphetOptions = {}): Router {
     learn(neighbour, list, nowMs) {
       age(nowMs)
       const values = new Map(list.map(({ node, value }) => [node, value]))
-      told.delete(neighbour)
       told.set(neighbour, values)
-      if (told.size > predictabilitiesMax) told.delete(told.keys().next().value as Endpoint)
       const ours = entries.get(neighbour)?.value ?? 0
       for (const [node, theirs] of values) {
         if (node === neighbour) continue
@@ -99,7 +98,7 @@ export function prophetRouter(options: ProphetOptions = {}): Router {
       const direct = shareWithDestination(bundle, neighbour)
       if (direct !== undefined) return direct
       age(nowMs)
-      const theirs = told.get(neighbour)?.get(bundle.destination) ?? 0
+      const theirs = told.peek(neighbour)?.get(bundle.destination) ?? 0
       const ours = entries.get(bundle.destination)?.value ?? 0
       return theirs > ours ? { give: 1, keep: 1 } : undefined
     },

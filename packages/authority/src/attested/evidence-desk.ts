@@ -3,7 +3,7 @@
 // restart, restore or second process can accept one again.
 
 import type { EvidenceFault, EvidenceRefusal } from '@myelin/attestation'
-import { base64urlEncode, describeError, ok } from '@myelin/base'
+import { base64urlEncode, describeError, ok, RecentMap } from '@myelin/base'
 import type { AuthorityParts } from '../authority-parts.ts'
 import { challengeMsMax, challengesMax } from '../limits.ts'
 import type { CertifiedAttestation } from './attestation-extension.ts'
@@ -53,7 +53,7 @@ type Parts = Pick<AuthorityParts, 'register' | 'clock' | 'random' | 'log'>
 
 export class EvidenceDesk {
   readonly #parts: Parts
-  readonly #open = new Map<string, OpenChallenge>()
+  readonly #open = new RecentMap<string, OpenChallenge>(challengesMax)
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -104,7 +104,7 @@ export class EvidenceDesk {
   }
 
   async #verify(asked: EvidenceCase, policy: LoadedPolicy, shown: Fields): Promise<Outcome> {
-    const open = this.#open.get(asked.holder)
+    const open = this.#open.peek(asked.holder)
     this.#open.delete(asked.holder)
     if (open === undefined) return this.#refuse(asked, 'evidence_unasked')
     if (this.#parts.clock.monotonicMs() >= open.expiresMs)
@@ -129,9 +129,6 @@ export class EvidenceDesk {
   }
 
   #remember(holder: string, challenge: Omit<OpenChallenge, 'expiresMs'>): void {
-    this.#open.delete(holder)
-    const [oldest] = this.#open.keys()
-    if (oldest !== undefined && this.#open.size >= challengesMax) this.#open.delete(oldest)
     const expiresMs = this.#parts.clock.monotonicMs() + challengeMsMax
     this.#open.set(holder, { ...challenge, expiresMs })
   }

@@ -1,14 +1,17 @@
 // Limits how many requests one address may send. IPv6 addresses count by their /64, which belongs
 // to one host.
 
-import { type Clock, type Rate, TokenBucket } from '@myelin/base'
+import { type Clock, type Rate, RecentMap, TokenBucket } from '@myelin/base'
 import { ratesMax } from '../limits.ts'
 
 export class RequestRates {
   readonly #clock: Clock
   readonly #rate: Rate
-  /** In the order of their last request. */
-  readonly #buckets = new Map<string, TokenBucket>()
+  /**
+   * A forgotten address starts with a full bucket. This limits the memory, and does not help a
+   * single address.
+   */
+  readonly #buckets = new RecentMap<string, TokenBucket>(ratesMax)
 
   constructor(clock: Clock, rate: Rate) {
     this.#clock = clock
@@ -19,13 +22,7 @@ export class RequestRates {
   take(address: string): boolean {
     const key = networkPart(address)
     const nowMs = this.#clock.monotonicMs()
-    const bucket = this.#buckets.get(key) ?? new TokenBucket(this.#rate, nowMs)
-    this.#buckets.delete(key)
-    this.#buckets.set(key, bucket)
-    const [oldest] = this.#buckets.keys()
-    // A forgotten address starts with a full bucket. This limits the memory, and does not help a
-    // single address.
-    if (this.#buckets.size > ratesMax && oldest !== undefined) this.#buckets.delete(oldest)
+    const bucket = this.#buckets.take(key, () => new TokenBucket(this.#rate, nowMs))
     return bucket.take(1, nowMs)
   }
 }

@@ -1,6 +1,7 @@
 // The addresses of known peers, with the static key from a peer's record. With that key the next
 // handshake can be the shorter XK.
 
+import { RecentMap } from '@myelin/base'
 import { type AgentId, type PeerRecord, parseAgentId, readAgentId } from '@myelin/identity'
 import { NewestRecords, type RecordMark } from '@myelin/session'
 import { splitPeer } from '@myelin/transport'
@@ -53,7 +54,7 @@ export class AddressBook {
    * Whether agents with a past session are on this machine or its local link; undefined if that
    * cannot be told.
    */
-  readonly #isNear = new Map<AgentId, boolean | undefined>()
+  readonly #isNear = new RecentMap<AgentId, boolean | undefined>(knownPeersMax)
   /** Peers that are reached only at these addresses, whatever else is known. */
   readonly #pinned = new Map<AgentId, readonly string[]>()
   #hasNeighbours = false
@@ -121,10 +122,7 @@ export class AddressBook {
   /** Called before the information that a session has proved is learned. */
   met(agent: AgentId, meeting: Meeting): void {
     const isNear = isNearby(meeting)
-    const known = this.#isNear.get(agent)
-    this.#isNear.delete(agent)
-    const [oldest] = this.#isNear.keys()
-    if (this.#isNear.size >= knownPeersMax && oldest !== undefined) this.#isNear.delete(oldest)
+    const known = this.#isNear.peek(agent)
     // An agent that has called from this machine is on it, whichever way it connects later.
     this.#isNear.set(agent, known === true || (isNear ?? known))
     this.#hasNeighbours ||= isNear === true
@@ -193,7 +191,7 @@ export class AddressBook {
     const isClaimed = heardFrom !== undefined || record?.addresses.includes(address) === true
     if (!isClaimed || known?.addresses.includes(address) || !isNearAddress(address)) return true
     // Agents of one machine also hear of each other through tunnels and from third agents.
-    return this.#isNear.get(heardFrom ?? agent) ?? this.#hasNeighbours
+    return this.#isNear.peek(heardFrom ?? agent) ?? this.#hasNeighbours
   }
 
   #resolveAddress(target: string): AgentId {

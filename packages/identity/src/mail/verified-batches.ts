@@ -2,11 +2,10 @@
 // signature is verified for each batch, and each further envelope takes one or two hashes. The
 // batches that were not used for the longest time are forgotten.
 
-import { equalBytes, latin1Decode } from '@myelin/base'
+import { equalBytes, latin1Decode, RecentMap } from '@myelin/base'
 import { merkleHashBytes, merkleNodeHash, verifyEd25519, verifyEd25519Apart } from '@myelin/crypto'
 import type { Envelope } from '@myelin/wire'
 import { batchEnvelopesMax } from '../limits.ts'
-import { LruMap } from '../lru-map.ts'
 import { batchSigningBytes, proofHeadBytes } from './signed-batch.ts'
 
 /** Claims that an envelope belongs to a batch. Make one for each envelope. */
@@ -53,12 +52,12 @@ class Tree {
 
 /** Verifies envelopes of batches, with one signature check for each batch. */
 export class VerifiedBatches {
-  readonly #known: LruMap<string, Tree>
+  readonly #known: RecentMap<string, Tree>
   /** Roots that another thread is verifying. */
   readonly #pending = new Map<string, Promise<boolean>>()
 
   constructor(capacity: number) {
-    this.#known = new LruMap(capacity)
+    this.#known = new RecentMap(capacity)
   }
 
   /** Whether the signature of the batch was verified before, so that `check` is fast. */

@@ -1,6 +1,7 @@
 // How far agents are with long work, such as a training. They publish it under a topic, so whoever
 // wants to know only has to be connected.
 
+import { RecentMap } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { StatusUpdate } from '@myelin/wire'
@@ -34,7 +35,7 @@ export async function shareProgress(
 }
 
 export class ProgressBoard implements Disposable {
-  readonly #works = new Map<string, SharedProgress>()
+  readonly #works = new RecentMap<string, SharedProgress>(worksMax)
   readonly #subscription: Disposable
 
   constructor(agent: Pick<Agent, 'subscribe'>, wallMs: () => number) {
@@ -42,11 +43,8 @@ export class ProgressBoard implements Disposable {
       if (message.type !== 'status-update') return
       const { taskId: work = '', state, detail = '', progress = 0 } = message.payload
       const key = `${message.from} ${work}`
-      this.#works.delete(key)
       const news = { agent: message.from, work, state, detail, progress, atMs: wallMs() }
       this.#works.set(key, news)
-      const [oldest] = this.#works.keys()
-      if (this.#works.size > worksMax && oldest !== undefined) this.#works.delete(oldest)
     })
   }
 

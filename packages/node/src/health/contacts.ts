@@ -1,7 +1,7 @@
 // When this agent last had a session with each peer, and why it cannot open one. It is kept in
 // memory, so it begins with the process.
 
-import type { Clock } from '@myelin/base'
+import { type Clock, RecentMap } from '@myelin/base'
 import type { Fabric, PeerEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Releases } from '@myelin/session'
@@ -43,7 +43,7 @@ export class Contacts {
   readonly startedMs: number
   readonly #clock: Clock
   readonly #releases: Releases | undefined
-  readonly #contacts = new Map<AgentId, Contact>()
+  readonly #contacts = new RecentMap<AgentId, Contact>(contactsMax)
 
   constructor(fabric: Pick<Fabric, 'watchPeers'>, clock: Clock, releases: Releases | undefined) {
     this.#releases = releases
@@ -53,7 +53,7 @@ export class Contacts {
   }
 
   of(agent: AgentId): Contact {
-    return this.#contacts.get(agent) ?? {}
+    return this.#contacts.peek(agent) ?? {}
   }
 
   /** The release of Myelin that the peer named in its last session, if it did. */
@@ -69,7 +69,7 @@ export class Contacts {
   #note(event: PeerEvent): void {
     const agent = event.kind === 'connected' ? event.peer.agent : event.agent
     // A peer that has called for the first time has no failure to clear.
-    if (event.kind === 'connected' && !this.#contacts.has(agent)) return
+    if (event.kind === 'connected' && this.#contacts.peek(agent) === undefined) return
     const change = this.#changeBy(event, this.of(agent))
     if (change !== undefined) this.#change(agent, change)
   }
@@ -98,9 +98,6 @@ export class Contacts {
 
   #change(agent: AgentId, change: Contact): void {
     const contact = { ...this.of(agent), ...change }
-    this.#contacts.delete(agent)
-    const [oldest] = this.#contacts.keys()
-    if (this.#contacts.size >= contactsMax && oldest !== undefined) this.#contacts.delete(oldest)
     this.#contacts.set(agent, contact)
   }
 }

@@ -3,6 +3,7 @@
 // it (RFC 8446 §C.4). A resumed handshake shows no certificate, so each ticket contains the pin of
 // the key from the full handshake.
 
+import { RecentMap } from '@myelin/base'
 import { integerOption } from '../errors.ts'
 import { ticketsDefault, ticketsMax as ticketsMaxMax, ticketsPerAddressMax } from '../limits.ts'
 
@@ -14,10 +15,11 @@ export interface Ticket {
 
 export class TicketCache {
   readonly #max: number
-  readonly #tickets = new Map<string, Ticket[]>()
+  readonly #tickets: RecentMap<string, Ticket[]>
 
   constructor(ticketsMax = ticketsDefault) {
     this.#max = integerOption('ticketsMax', ticketsMax, 0, ticketsMaxMax)
+    this.#tickets = new RecentMap(this.#max)
   }
 
   /** The number of addresses with a ticket. */
@@ -27,7 +29,7 @@ export class TicketCache {
 
   /** Takes out the newest ticket of an address. */
   take(address: string): Ticket | undefined {
-    const tickets = this.#tickets.get(address)
+    const tickets = this.#tickets.peek(address)
     const ticket = tickets?.pop()
     if (tickets?.length === 0) this.#tickets.delete(address)
     return ticket
@@ -35,15 +37,9 @@ export class TicketCache {
 
   put(address: string, ticket: Ticket): void {
     if (this.#max === 0) return
-    const tickets = this.#tickets.get(address) ?? []
-    this.#tickets.delete(address)
-    if (this.#tickets.size >= this.#max) {
-      const [oldest = ''] = this.#tickets.keys()
-      this.#tickets.delete(oldest)
-    }
+    const tickets = this.#tickets.take(address, () => [])
     tickets.push(ticket)
     if (tickets.length > ticketsPerAddressMax) tickets.shift()
-    this.#tickets.set(address, tickets)
   }
 }
 

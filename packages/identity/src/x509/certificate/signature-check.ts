@@ -2,12 +2,11 @@
 // whether it is accepted.
 
 import { constants, createPublicKey, type KeyObject, verify } from 'node:crypto'
-import { concatBytes, err, ok, type Result } from '@myelin/base'
+import { concatBytes, err, ok, RecentMap, type Result } from '@myelin/base'
 import { decodeSpki, verifyEd25519 } from '@myelin/crypto'
 import { DerReader, derTags } from '../../der/der-reader.ts'
 import { compositeAlgorithm, compositeVerifier, type Verify } from '../../keys/composite-key.ts'
 import { issuedCertificatesMax, publicKeysMax, rsaBitsMax, rsaExponentMax } from '../../limits.ts'
-import { LruMap } from '../../lru-map.ts'
 import { VerifiedRecords } from '../../verified-records.ts'
 import type { AlgorithmPolicy } from './algorithm-policy.ts'
 import type { Certificate } from './certificate.ts'
@@ -51,7 +50,7 @@ const curveBits = new Map<string, number>([
 const isFixed: ReadonlySet<string> = new Set(fixedKinds)
 
 /** Reading a key takes longer than using it, and the same issuers come again and again. */
-const keys = new LruMap<string, KnownKey>(publicKeysMax)
+const keys = new RecentMap<string, KnownKey>(publicKeysMax)
 
 /** Whether the key may occur in a path. */
 export function checkPublicKey(

@@ -5,12 +5,11 @@
 // revocation lists and distrusted keys. It expires after `verifiedCertificateMs`, with the first
 // certificate of the path, or when the next revocation list is due. Refusals are not stored.
 
-import { type Clock, emptyBytes, equalBytes, ok, type Result } from '@myelin/base'
+import { type Clock, emptyBytes, equalBytes, ok, RecentMap, type Result } from '@myelin/base'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { myelinOids } from '../../der/oids.ts'
 import { IdentityError } from '../../errors.ts'
 import { anchorsMax, verifiedCertificateMs, verifiedCertificatesMax } from '../../limits.ts'
-import { LruMap } from '../../lru-map.ts'
 import { modernAlgorithms } from '../certificate/algorithm-policy.ts'
 import { type Certificate, decodeCertificate } from '../certificate/certificate.ts'
 import { authorityKeysMax } from '../limits.ts'
@@ -77,15 +76,15 @@ const certificateVerifierRules: OptionRules<CertificateVerifierOptions> = {
 /** Verifies certificate chains against trust anchors, revocation lists and a policy. */
 export class CertificateVerifier {
   readonly #clock: Pick<Clock, 'wallMs'>
-  readonly #results = new LruMap<string, Kept>(verifiedCertificatesMax)
+  readonly #results = new RecentMap<string, Kept>(verifiedCertificatesMax)
   readonly #watchers = new Set<EpochWatcher>()
   readonly #distrusted = new Set<string>()
   /**
    * Authorities of valid paths, by name, so that their revocation lists can be verified when they
    * arrive.
    */
-  readonly #met = new LruMap<string, readonly Certificate[]>(anchorsMax)
-  readonly #authorities = new LruMap<string, Certificate>(anchorsMax)
+  readonly #met = new RecentMap<string, readonly Certificate[]>(anchorsMax)
+  readonly #authorities = new RecentMap<string, Certificate>(anchorsMax)
   #trust: Trust
   #epoch = 0
 

@@ -2,13 +2,12 @@
 // each path, it checks whether it is valid, whether anything in it is revoked, and what it grants.
 // The first path that passes all three checks counts.
 
-import { err, hexEncode, ok, type Result } from '@myelin/base'
+import { err, hexEncode, ok, type RecentMap, type Result } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '../../agent-id.ts'
 import type { CapabilityMask } from '../../capabilities.ts'
 import type { MyelinOids } from '../../der/oids.ts'
 import { chainCertificatesMax } from '../../limits.ts'
-import type { LruMap } from '../../lru-map.ts'
 import { modernAlgorithms } from '../certificate/algorithm-policy.ts'
 import {
   type Certificate,
@@ -69,9 +68,9 @@ export interface Trust {
   readonly anchors: ReadonlyMap<string, readonly Certificate[]>
   readonly intermediates: readonly Certificate[]
   /** Authorities of valid paths, by digest, because they come again with each chain below them. */
-  readonly authorities: LruMap<string, Certificate>
+  readonly authorities: RecentMap<string, Certificate>
   /** The same by name. A revoked holder would not send the key that has signed the list. */
-  readonly met: LruMap<string, readonly Certificate[]>
+  readonly met: RecentMap<string, readonly Certificate[]>
   /** Digests of public keys that are not trusted any more. */
   readonly distrusted: ReadonlySet<string>
   readonly lists: RevocationLists

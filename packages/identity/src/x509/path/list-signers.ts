@@ -1,8 +1,7 @@
 // Finds the keys that may sign revocation lists besides the issuers in a path, and their own paths
 // to the same anchor (RFC 5280 §6.3.3 f).
 
-import { equalBytes } from '@myelin/base'
-import type { LruMap } from '../../lru-map.ts'
+import { equalBytes, type RecentMap } from '@myelin/base'
 import type { Certificate } from '../certificate/certificate.ts'
 import type { RevocationParts } from '../revocation/revocation-check.ts'
 import { findPath, type Search } from './path-builder.ts'
@@ -16,7 +15,7 @@ type Paths = (readonly Certificate[])[]
 /** `met` are the authorities of earlier valid paths, by name. */
 export function listSigners(
   search: Ground,
-  met: LruMap<string, readonly Certificate[]>,
+  met: RecentMap<string, readonly Certificate[]>,
 ): Pick<RevocationParts, 'named' | 'pathsOf'> {
   const known = new Map<Certificate, Map<Certificate, Paths>>()
   const unsent = (name: string) =>
