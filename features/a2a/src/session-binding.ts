@@ -4,7 +4,7 @@
 
 import type { AgentInterface } from '@a2a-js/sdk'
 import { RequestMalformedError, VersionNotSupportedError } from '@a2a-js/sdk/errors'
-import { utf8Encode } from '@myelin/base'
+import { readLines, utf8Encode } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { failure, runRpc } from './json-rpc.ts'
@@ -93,22 +93,5 @@ export async function* linesOf(
   stream: AsyncIterable<Uint8Array>,
   bytesMax: number = answerBytesMax,
 ): AsyncGenerator<unknown> {
-  let parts: Uint8Array[] = []
-  let length = 0
-  const add = (part: Uint8Array) => {
-    length += part.length
-    if (length > bytesMax) throw new SyntaxError(`a line can have at most ${bytesMax} bytes`)
-    parts.push(part)
-  }
-  for await (const chunk of stream) {
-    let start = 0
-    for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, start)) {
-      add(chunk.subarray(start, end))
-      yield readJson(Buffer.concat(parts))
-      parts = []
-      length = 0
-      start = end + 1
-    }
-    add(chunk.subarray(start))
-  }
+  for await (const line of readLines(stream, bytesMax)) yield readJson(line)
 }

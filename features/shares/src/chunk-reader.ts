@@ -1,5 +1,6 @@
 // Reads lines and counted bytes from a source of chunks, only as fast as they are asked for.
 
+import { LineReader } from '@myelin/base'
 import { ShareError } from './errors.ts'
 
 const newline = 0x0a
@@ -20,7 +21,7 @@ export class ChunkReader {
       const { done, value } = await this.#chunks.next()
       if (done) return undefined
       this.receivedBytes += value.length
-      chunk = Buffer.from(value.buffer, value.byteOffset, value.length)
+      chunk = asBuffer(value)
     }
     return this.#take(chunk, bytesMax)
   }
@@ -35,17 +36,14 @@ export class ChunkReader {
 
   /** A line with its newline, which the last one may lack. Throws `SHARE_PROTOCOL` for a longer one. */
   async line(bytesMax: number): Promise<Buffer | undefined> {
-    const parts: Buffer[] = []
-    let bytes = 0
+    const reader = new LineReader(bytesMax, { keepsNewline: true })
+    const lines: Uint8Array[] = []
     for (let part = await this.linePart(); part !== undefined; part = await this.linePart()) {
-      const isLast = part.at(-1) === newline
-      bytes += part.length - (isLast ? 1 : 0)
-      if (bytes > bytesMax)
+      if (!reader.push(part, (line) => lines.push(line)))
         throw new ShareError('SHARE_PROTOCOL', `a message can have at most ${bytesMax} bytes`)
-      append(parts, part)
-      if (isLast) break
+      if (lines[0] !== undefined) return asBuffer(lines[0])
     }
-    return parts.length > 1 ? Buffer.concat(parts) : parts[0]
+    return reader.pendingBytes > 0 ? asBuffer(reader.takePending()) : undefined
   }
 
   /** The next bytes, up to a newline and with it. */
@@ -66,4 +64,8 @@ export function append(parts: Buffer[], chunk: Buffer): void {
   const last = parts.at(-1)
   if (last === undefined || last.length + chunk.length > 16_384) parts.push(chunk)
   else parts[parts.length - 1] = Buffer.concat([last, chunk])
+}
+
+function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 }

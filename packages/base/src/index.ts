@@ -45,6 +45,7 @@ export {
 export { type HttpHostOptions, isHttpHostOurs, misdirectedStatus } from './http-host.ts'
 export { inspectCustom } from './inspect-custom.ts'
 export { jsonDepthMax, kib, mib, packetPayloadBytesMax, recordBytesMax } from './limits.ts'
+export { LineReader, readLines } from './line-reader.ts'
 export {
   type Counter,
   type Gauge,

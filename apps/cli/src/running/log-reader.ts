@@ -1,7 +1,7 @@
 // Reads a log that is rotated: `agent.log` is the newest file, `agent.log.1` the one before it, and so on.
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { StringDecoder } from 'node:string_decoder'
+import { LineReader } from '@myelin/base'
 
 const chunkBytes = 65_536
 const newline = 0x0a
@@ -11,8 +11,7 @@ export class LogReader implements Disposable {
   /** The newest file that has been read. It stays the same file when it is renamed. */
   #descriptor: number | undefined
   #position = 0
-  readonly #decoder = new StringDecoder()
-  #unfinished = ''
+  readonly #reader = new LineReader(Number.POSITIVE_INFINITY)
 
   constructor(path: string) {
     this.#path = path
@@ -78,8 +77,8 @@ export class LogReader implements Disposable {
   }
 
   #linesOf(chunk: Buffer): string[] {
-    const lines = (this.#unfinished + this.#decoder.write(chunk)).split('\n')
-    this.#unfinished = lines.pop() ?? ''
+    const lines: string[] = []
+    this.#reader.push(chunk, (line) => lines.push(Buffer.from(line).toString()))
     return lines
   }
 

@@ -5,7 +5,7 @@
 
 import { Agent as HttpAgent, type IncomingMessage, request as requestHttp } from 'node:http'
 import { Agent as HttpsAgent, request as requestHttps } from 'node:https'
-import type { Clock } from '@myelin/base'
+import { type Clock, readLines } from '@myelin/base'
 import { readHttpBody } from '@myelin/base/http'
 import { type EtcdFault, errorOfFault, needsLogin, readFault } from './etcd-faults.ts'
 import { EtcdTraffic } from './etcd-traffic.ts'
@@ -220,17 +220,13 @@ export class EtcdServer implements Disposable {
 
 /** Ends with the connection, for whatever reason. A fault comes as the end of the watch. */
 async function* eventsOf(response: IncomingMessage): AsyncGenerator<EtcdEvents, undefined> {
-  let rest = ''
   try {
-    for await (const chunk of response.setEncoding('utf8')) {
-      const lines = (chunk as string).split('\n')
-      lines[0] = rest + lines[0]
-      rest = lines.pop() ?? ''
-      for (const line of lines.filter((one) => one !== '')) {
-        const { result } = parse(line) as { readonly result?: EtcdEvents }
-        const reason = result === undefined ? readFault(200, line).message : ''
-        yield result ?? { header: { revision: '0' }, canceled: true, cancel_reason: reason }
-      }
+    for await (const bytes of readLines(response, Number.POSITIVE_INFINITY)) {
+      if (bytes.length === 0) continue
+      const line = Buffer.from(bytes).toString()
+      const { result } = parse(line) as { readonly result?: EtcdEvents }
+      const reason = result === undefined ? readFault(200, line).message : ''
+      yield result ?? { header: { revision: '0' }, canceled: true, cancel_reason: reason }
     }
   } catch {
     // The next watch tells whether the server is gone.

@@ -1,6 +1,6 @@
 // The client of the control endpoint (control.ts).
 
-import { MyelinError, shellWord } from '@myelin/base'
+import { LineReader, MyelinError, shellWord } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { followPages, type ItemOf, toJsonForm } from '@myelin/feature/calls'
 import { type ByteStream, ipc, TransportError } from '@myelin/transport'
@@ -8,7 +8,6 @@ import { nearControlAddress } from './control-address.ts'
 import { encodeControlLine, parseControlResponse } from './control-lines.ts'
 import type { ControlFault, ControlMethod, ControlMethods } from './control-protocol.ts'
 import { controlLineBytesMax } from './limits.ts'
-import { LineReader } from './line-reader.ts'
 import { TurnWriter } from './turn-writer.ts'
 
 /** Calls the methods of a daemon through its socket, or of an agent in this process. */

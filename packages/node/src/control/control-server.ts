@@ -6,6 +6,7 @@
 import {
   type Clock,
   describeError,
+  LineReader,
   type Logger,
   MyelinError,
   silentLogger,
@@ -28,7 +29,6 @@ import {
   controlLingerMs,
   controlRequestsMax,
 } from './limits.ts'
-import { LineReader } from './line-reader.ts'
 import { callControlMethod, flowMethods, loadMethods, type MethodTable } from './method-table.ts'
 import { NetworkEvents } from './network-events.ts'
 import { ownSchemas } from './own-schemas.ts'

@@ -2,7 +2,7 @@
 // speaks the protocol of control-client.ts without loading the transports.
 
 import { connect } from 'node:net'
-import { MyelinError } from '@myelin/base'
+import { MyelinError, readLines } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import type { ControlFault, ControlMethod, ControlMethods } from './control-protocol.ts'
 import { controlSocket } from './place.ts'
@@ -20,11 +20,9 @@ export async function callAgent<Method extends ControlMethod>(
 ): Promise<ControlMethods[Method]['result']> {
   const socket = connect(controlSocket(home))
   socket.write(`${JSON.stringify({ id: 1, method, params })}\n`)
-  let text = ''
   try {
-    for await (const chunk of socket.setEncoding('utf8')) {
-      text += chunk
-      if (!text.endsWith('\n')) continue
+    for await (const line of readLines(socket, Number.POSITIVE_INFINITY)) {
+      const text = Buffer.from(line).toString()
       const { result, error } = JSON.parse(text) as Answer<ControlMethods[Method]['result']>
       if (error !== undefined) throw new MyelinError(error.code, error.message, error)
       return result as ControlMethods[Method]['result']

@@ -2,7 +2,7 @@
 // and not on how they arrive, so an attempt that repeats them replaces nothing.
 
 import { createHash } from 'node:crypto'
-import { kib } from '@myelin/base'
+import { kib, LineReader } from '@myelin/base'
 import { valueBytesMax } from '../../limits.ts'
 import { type OutputInParts, textOrBytes } from './job-output.ts'
 
@@ -18,8 +18,8 @@ type Value = string | Uint8Array
 export class OutputLines {
   readonly #hash = createHash('sha256')
   readonly #kept: Uint8Array[] = []
+  readonly #reader = new LineReader(lineBytesMax, { keepsNewline: true })
   #bytes = 0
-  #rest: Buffer = Buffer.alloc(0)
 
   /** Returns the lines that are complete, each with its line break. */
   push(chunk: Buffer): Value[] {
@@ -28,18 +28,25 @@ export class OutputLines {
     if (this.#bytes <= resultBytesMax) this.#kept.push(chunk)
     else this.#kept.length = 0
     const lines: Value[] = []
-    let rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
-    for (let length = lineLength(rest); length > 0; length = lineLength(rest)) {
-      lines.push(textOrBytes(rest.subarray(0, length)))
-      rest = rest.subarray(length)
+    const onLine = (line: Uint8Array): void => void lines.push(textOrBytes(line))
+    // The reader never gets more than fills a part, so it refuses nothing.
+    for (let start = 0; start < chunk.length; ) {
+      if (this.#reader.pendingBytes === lineBytesMax) {
+        const full = this.#reader.takePending()
+        const cut = characterBoundary(full, chunk[start] as number)
+        onLine(full.subarray(0, cut))
+        this.#reader.push(full.subarray(cut), onLine)
+      }
+      const end = start + lineBytesMax - this.#reader.pendingBytes
+      this.#reader.push(chunk.subarray(start, end), onLine)
+      start = end
     }
-    this.#rest = rest
     return lines
   }
 
-  /** What follows the last line break. */
+  /** Takes what follows the last line break. */
   rest(): Value[] {
-    return this.#rest.length === 0 ? [] : [textOrBytes(this.#rest)]
+    return this.#reader.pendingBytes === 0 ? [] : [textOrBytes(this.#reader.takePending())]
   }
 
   result(): Value | OutputInParts {
@@ -52,11 +59,9 @@ export class OutputLines {
   }
 }
 
-/** 0 if the line may go on. A long one is cut between two characters. */
-function lineLength(bytes: Buffer): number {
-  const length = bytes.subarray(0, lineBytesMax).indexOf(10) + 1
-  if (length > 0 || bytes.length <= lineBytesMax) return length
-  let cut = lineBytesMax
-  while (cut > lineBytesMax - 3 && (bytes[cut] as number) >> 6 === 2) cut -= 1
+/** Where a full part is cut so that it ends between two characters. `next` is the byte behind it. */
+function characterBoundary(full: Uint8Array, next: number): number {
+  let cut = full.length
+  while (cut > full.length - 3 && (full[cut] ?? next) >> 6 === 2) cut -= 1
   return cut
 }
