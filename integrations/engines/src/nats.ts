@@ -10,7 +10,7 @@ import type { Clock, Logger } from '@myelin/base'
 import { EngineError, loadClient } from './errors.ts'
 import { readBrokerAddress } from './key-values/store-address.ts'
 import type { MailEngine } from './mail-engine.ts'
-import { NatsEngine } from './nats-engine.ts'
+import { NatsEngine } from './nats/engine.ts'
 
 /** Options of `nats` and `openEngine`. */
 export interface NatsOptions {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { certifiedNameOf } from '../src/key-values/nats-dialer.ts'
+import { certifiedNameOf } from '../src/nats/dialer.ts'
 
 test('a further server has to prove its own IP address, not that of the first', () => {
   assert.equal(

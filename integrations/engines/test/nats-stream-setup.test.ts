@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '@myelin/testkit'
-import { JetStreamFault } from '../src/key-values/nats-faults.ts'
-import type { Outgoing } from '../src/key-values/nats-inbox.ts'
-import { type StreamInfo, StreamSetup } from '../src/key-values/nats-stream-setup.ts'
 import { readBrokerAddress } from '../src/key-values/store-address.ts'
+import { JetStreamFault } from '../src/nats/faults.ts'
+import type { Outgoing } from '../src/nats/inbox.ts'
+import { type StreamInfo, StreamSetup } from '../src/nats/stream-setup.ts'
 
 type Config = StreamInfo['config']
 

@@ -5,11 +5,11 @@ import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { VirtualClock } from '@myelin/testkit'
-import type { NatsLink } from '../src/brokers/nats-link.ts'
 import { Failover } from '../src/key-values/failover.ts'
-import { NatsTraffic } from '../src/key-values/nats-traffic.ts'
 import { engineTakeMs } from '../src/limits.ts'
-import { MailConsumer } from '../src/nats-consumer.ts'
+import type { NatsLink } from '../src/nats/link.ts'
+import { MailConsumer } from '../src/nats/mail-consumer.ts'
+import { NatsTraffic } from '../src/nats/traffic.ts'
 
 /** Asks a server that has answered pings after `tripMs`, and answers nothing from now on. */
 async function unanswered(tripMs: number, { sentBytes = 0, bytesPerSecond = 0, forMs = 0 }) {

@@ -1,6 +1,7 @@
 /** Connections to Redis and NATS for those who keep their own data there, as the queues of jobs do. */
-export { type NatsClient, NatsDialer } from '../key-values/nats-dialer.ts'
+
+export type { LinkParts, Subscription } from '../broker-link.ts'
 export { readBrokerAddress, type StoreAddress } from '../key-values/store-address.ts'
-export type { LinkParts, Subscription } from './link.ts'
-export { NatsLink, type NatsMessage, type NatsRequest } from './nats-link.ts'
+export { type NatsClient, NatsDialer } from '../nats/dialer.ts'
+export { NatsLink, type NatsMessage, type NatsRequest } from '../nats/link.ts'
 export { RedisLink } from './redis-link.ts'

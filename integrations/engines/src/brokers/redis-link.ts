@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto'
 import { backoffMs, describeError, hexEncode, sleep } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import type { LinkParts, Subscription } from '../broker-link.ts'
 import { EngineError } from '../errors.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { engineAnswerMs } from '../limits.ts'
@@ -14,7 +15,6 @@ import { explained, type Warning, warningsOf } from '../redis/faults.ts'
 import { commandBytesMax, uploadSilenceMs } from '../redis/limits.ts'
 import { type Purpose, RedisSession, subscribing } from '../redis/session.ts'
 import { WriteCounter } from '../redis/write-counter.ts'
-import type { LinkParts, Subscription } from './link.ts'
 
 export interface RedisLinkParts extends LinkParts {
   /** The link's own keys begin with `NAME:jobs:` or `NAME:mail:`, for which the user has permission. */

@@ -21,5 +21,5 @@ export async function openKeyValues({ url, clock }: KeyValuesOptions): Promise<K
     return (await import('@myelin/consensus')).memoryValues(address.hosts[0] ?? '')
   if (address.scheme === 'etcd' || address.scheme === 'etcds')
     return new (await import('./etcd-values.ts')).EtcdValues(address, clock)
-  return await (await import('./nats-values.ts')).natsValues(address, clock)
+  return await (await import('../nats/values.ts')).natsValues(address, clock)
 }

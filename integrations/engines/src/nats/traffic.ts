@@ -3,8 +3,8 @@
 
 import type { Clock } from '@myelin/base'
 import { ProgressDeadline } from '@myelin/base/progress'
-import * as limits from './limits.ts'
-import { type LinkState, RoundTrips } from './link-state.ts'
+import * as limits from '../key-values/limits.ts'
+import { type LinkState, RoundTrips } from '../key-values/link-state.ts'
 
 export interface TrafficParts {
   readonly clock: Clock

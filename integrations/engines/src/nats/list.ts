@@ -6,10 +6,10 @@
 // has read up to a newest message without a gap, in which a key could have moved on again.
 
 import type { KeyValue } from '@myelin/consensus'
-import type { NatsBucket } from './nats-bucket.ts'
-import { readFew } from './nats-few.ts'
-import { type NatsReader, openReader, type ReadMessage } from './nats-reader.ts'
-import { Trouble, unanswered } from './trouble.ts'
+import { Trouble, unanswered } from '../key-values/trouble.ts'
+import type { NatsBucket } from './bucket.ts'
+import { readFew } from './few.ts'
+import { type NatsReader, openReader, type ReadMessage } from './reader.ts'
 
 /** How many messages a slow server searches in a millisecond, for the last one of each key. */
 const messagesPerMs = 50

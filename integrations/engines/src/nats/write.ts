@@ -7,11 +7,11 @@
 import { randomUUID } from 'node:crypto'
 import { sleep } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
-import { pauseMs, uploadMsOf } from './limits.ts'
-import type { NatsBucket, StoredMessage } from './nats-bucket.ts'
-import { hasCode, natsCodes } from './nats-faults.ts'
-import { operationHeader } from './nats-keys.ts'
-import { inDoubt, Trouble, unanswered } from './trouble.ts'
+import { pauseMs, uploadMsOf } from '../key-values/limits.ts'
+import { inDoubt, Trouble, unanswered } from '../key-values/trouble.ts'
+import type { NatsBucket, StoredMessage } from './bucket.ts'
+import { hasCode, natsCodes } from './faults.ts'
+import { operationHeader } from './keys.ts'
 
 /** Servers keep the id of a write that they have refused, so one with a condition has its own. */
 const ownIdHeader = 'Myelin-Write'

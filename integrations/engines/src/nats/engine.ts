@@ -3,17 +3,17 @@
 
 import { type Clock, describeError, sleep, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { NatsLink, type NatsRequest } from './brokers/nats-link.ts'
-import { EngineTrouble, type EngineTroubleParts } from './engine-trouble.ts'
-import { EngineError } from './errors.ts'
-import { within } from './key-values/failover.ts'
-import type { NatsClient } from './key-values/nats-dialer.ts'
-import { natsCodes } from './key-values/nats-faults.ts'
-import type { StoreAddress } from './key-values/store-address.ts'
-import * as limits from './limits.ts'
-import type { MailEngine, Taking } from './mail-engine.ts'
-import { MailConsumer } from './nats-consumer.ts'
-import { makeStreams, recordStream } from './nats-streams.ts'
+import { EngineTrouble, type EngineTroubleParts } from '../engine-trouble.ts'
+import { EngineError } from '../errors.ts'
+import { within } from '../key-values/failover.ts'
+import type { StoreAddress } from '../key-values/store-address.ts'
+import * as limits from '../limits.ts'
+import type { MailEngine, Taking } from '../mail-engine.ts'
+import type { NatsClient } from './dialer.ts'
+import { natsCodes } from './faults.ts'
+import { NatsLink, type NatsRequest } from './link.ts'
+import { MailConsumer } from './mail-consumer.ts'
+import { makeStreams, recordStream } from './mail-streams.ts'
 
 const retryMs = limits.enginePauseMs / 2
 /** How often the streams are checked while all is well, in ms, so that warnings stay true. */

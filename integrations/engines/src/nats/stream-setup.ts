@@ -3,9 +3,9 @@
 // the request. A stream that exists keeps its settings, unless it still lacks its third replica.
 
 import type { Clock } from '@myelin/base'
-import { faultOf, hasCode, type JetStreamFault, nanosIn, natsCodes } from './nats-faults.ts'
-import type { Outgoing } from './nats-inbox.ts'
-import type { StoreAddress } from './store-address.ts'
+import type { StoreAddress } from '../key-values/store-address.ts'
+import { faultOf, hasCode, type JetStreamFault, nanosIn, natsCodes } from './faults.ts'
+import type { Outgoing } from './inbox.ts'
 
 const replicasWanted = 3
 /** The metadata of a stream that got two replicas for want of a third server. */

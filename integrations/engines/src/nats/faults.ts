@@ -4,7 +4,7 @@
 import { describeError, redactUrls } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import type { Msg } from '@nats-io/transport-node'
-import { refused, Trouble, tooLarge, troubleOfSocket } from './trouble.ts'
+import { refused, Trouble, tooLarge, troubleOfSocket } from '../key-values/trouble.ts'
 
 export const natsCodes = {
   messageMissing: 10037,

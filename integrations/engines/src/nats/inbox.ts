@@ -2,11 +2,11 @@
 
 import { utf8Encode } from '@myelin/base'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
-import { answerMs } from './limits.ts'
-import type { NatsClient } from './nats-dialer.ts'
-import { errorOfClient, isSubscriptionLimit } from './nats-faults.ts'
-import type { NatsTraffic } from './nats-traffic.ts'
-import { Trouble } from './trouble.ts'
+import { answerMs } from '../key-values/limits.ts'
+import { Trouble } from '../key-values/trouble.ts'
+import type { NatsClient } from './dialer.ts'
+import { errorOfClient, isSubscriptionLimit } from './faults.ts'
+import type { NatsTraffic } from './traffic.ts'
 
 export interface Outgoing {
   readonly subject: string

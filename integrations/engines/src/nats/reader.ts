@@ -3,12 +3,12 @@
 // The consumers of the client library notice a silent server only after tens of seconds, and begin
 // again without a word. This one ends as soon as anything is amiss, and its user decides.
 
-import { within } from './failover.ts'
-import { busyPatienceMs } from './limits.ts'
-import { type NatsBucket, nanosPerMs } from './nats-bucket.ts'
-import { isDeletion } from './nats-keys.ts'
-import type { NatsServer } from './nats-server.ts'
-import { Trouble } from './trouble.ts'
+import { within } from '../key-values/failover.ts'
+import { busyPatienceMs } from '../key-values/limits.ts'
+import { Trouble } from '../key-values/trouble.ts'
+import { type NatsBucket, nanosPerMs } from './bucket.ts'
+import { isDeletion } from './keys.ts'
+import type { NatsServer } from './server.ts'
 
 /** How long the server keeps a consumer that nobody uses, in ms. */
 const idleMs = 30_000

@@ -1,8 +1,8 @@
 // The streams of mail in NATS: one for all parcels, with a subject for each recipient, and one for
 // the newest record of each agent.
 
-import type { NatsLink } from './brokers/nats-link.ts'
-import * as limits from './limits.ts'
+import * as limits from '../limits.ts'
+import type { NatsLink } from './link.ts'
 
 export const mailStream = 'MYELIN_MAIL'
 export const recordStream = 'MYELIN_RECORDS'

@@ -4,7 +4,7 @@
 // bytes in hexadecimal.
 
 import { ConsensusError } from '@myelin/consensus'
-import { checkKey } from './trouble.ts'
+import { checkKey } from '../key-values/trouble.ts'
 
 /** The header that marks a deleted key. */
 export const operationHeader = 'KV-Operation'

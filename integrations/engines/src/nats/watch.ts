@@ -3,10 +3,10 @@
 
 import { sleep } from '@myelin/base'
 import type { KeyChange } from '@myelin/consensus'
-import { pageBytes, pauseMs, quietMs } from './limits.ts'
-import { type NatsBucket, nanosPerMs } from './nats-bucket.ts'
-import { type NatsReader, openReader, type PullRequest } from './nats-reader.ts'
-import { Trouble } from './trouble.ts'
+import { pageBytes, pauseMs, quietMs } from '../key-values/limits.ts'
+import { Trouble } from '../key-values/trouble.ts'
+import { type NatsBucket, nanosPerMs } from './bucket.ts'
+import { type NatsReader, openReader, type PullRequest } from './reader.ts'
 
 /** If so many consumers in a row deliver nothing although there was more, that is gone. */
 const fruitlessMax = 4

@@ -3,7 +3,7 @@
 
 import type { Clock } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
-import type { NatsWarning } from './nats-stream-setup.ts'
+import type { NatsWarning } from './stream-setup.ts'
 
 /** How long a refusal is shown, in ms. */
 const shownMs = 20_000

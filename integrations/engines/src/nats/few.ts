@@ -1,9 +1,9 @@
 // Reads a few keys of a bucket one by one. That needs no consumer, which the servers would have to
 // agree on, and might put on one that is silent.
 
-import type { Barrier, NatsBucket, StoredMessage } from './nats-bucket.ts'
-import type { NatsServer } from './nats-server.ts'
-import { Trouble } from './trouble.ts'
+import { Trouble } from '../key-values/trouble.ts'
+import type { Barrier, NatsBucket, StoredMessage } from './bucket.ts'
+import type { NatsServer } from './server.ts'
 
 /** The most messages that are asked for at once. A server drops a client for which 64 MB wait. */
 const atOnce = 32

@@ -7,11 +7,11 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { isIP, type Socket } from 'node:net'
 import { type Clock, utf8Encode } from '@myelin/base'
 import type { Authenticator, ConnectionOptions, NatsConnection } from '@nats-io/transport-node'
-import { within } from './failover.ts'
-import { patienceMs } from './limits.ts'
-import { errorOfClient } from './nats-faults.ts'
-import type { StoreAddress } from './store-address.ts'
-import { Trouble } from './trouble.ts'
+import { within } from '../key-values/failover.ts'
+import { patienceMs } from '../key-values/limits.ts'
+import type { StoreAddress } from '../key-values/store-address.ts'
+import { Trouble } from '../key-values/trouble.ts'
+import { errorOfClient } from './faults.ts'
 
 export type NatsClient = typeof import('@nats-io/transport-node')
 

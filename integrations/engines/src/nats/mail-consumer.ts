@@ -3,10 +3,10 @@
 
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { NatsLink } from './brokers/nats-link.ts'
-import * as limits from './limits.ts'
-import type { Taking } from './mail-engine.ts'
-import { mailStream, nanosPerMs } from './nats-streams.ts'
+import * as limits from '../limits.ts'
+import type { Taking } from '../mail-engine.ts'
+import type { NatsLink } from './link.ts'
+import { mailStream, nanosPerMs } from './mail-streams.ts'
 
 /** The error codes of nats-server, from its file `server/errors.json`. */
 const [consumerMissing, tooManyConsumers] = [10014, 10026]

@@ -3,29 +3,18 @@
 import { describeError, redactUrls, type Timer, utf8Encode } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
+import type { LinkParts, Subscription } from '../broker-link.ts'
 import { EngineError, loadClient } from '../errors.ts'
 import { answerMs } from '../key-values/limits.ts'
-import { type NatsClient, NatsDialer } from '../key-values/nats-dialer.ts'
-import {
-  errorOfClient,
-  faultOf,
-  isSubscriptionLimit,
-  nanosIn,
-  readAnswer,
-} from '../key-values/nats-faults.ts'
-import type { NatsSession, Outgoing } from '../key-values/nats-inbox.ts'
-import { LimitNotice } from '../key-values/nats-limit-notice.ts'
-import { NatsServer } from '../key-values/nats-server.ts'
-import {
-  type NatsWarning,
-  type StreamInfo,
-  StreamSetup,
-  type StreamTerms,
-} from '../key-values/nats-stream-setup.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { refused, Trouble } from '../key-values/trouble.ts'
-import type { LinkParts, Subscription } from './link.ts'
-import { NatsRequests, type PullTerms } from './nats-requests.ts'
+import { type NatsClient, NatsDialer } from './dialer.ts'
+import { errorOfClient, faultOf, isSubscriptionLimit, nanosIn, readAnswer } from './faults.ts'
+import type { NatsSession, Outgoing } from './inbox.ts'
+import { LimitNotice } from './limit-notice.ts'
+import { NatsRequests, type PullTerms } from './requests.ts'
+import { NatsServer } from './server.ts'
+import { type NatsWarning, type StreamInfo, StreamSetup, type StreamTerms } from './stream-setup.ts'
 
 export type NatsMessage = Msg
 export type NatsRequest = Outgoing

@@ -3,12 +3,12 @@
 import type { Clock } from '@myelin/base'
 import type { KeyChange, KeyValue, KeyValues } from '@myelin/consensus'
 import { loadClient } from '../errors.ts'
-import { NatsBucket } from './nats-bucket.ts'
-import { listNats } from './nats-list.ts'
-import { watchNats } from './nats-watch.ts'
-import { writeNats } from './nats-write.ts'
-import type { StoreAddress } from './store-address.ts'
-import { checkKey, isRevision } from './trouble.ts'
+import type { StoreAddress } from '../key-values/store-address.ts'
+import { checkKey, isRevision } from '../key-values/trouble.ts'
+import { NatsBucket } from './bucket.ts'
+import { listNats } from './list.ts'
+import { watchNats } from './watch.ts'
+import { writeNats } from './write.ts'
 
 /** Throws `ENGINE_PACKAGE` if the client is missing. It connects with the first question. */
 export async function natsValues(address: StoreAddress, clock: Clock): Promise<KeyValues> {

@@ -5,9 +5,9 @@
 import { type Clock, emptyBytes, type Timer } from '@myelin/base'
 import type { Msg, Subscription } from '@nats-io/transport-node'
 import { answerMs, busyPatienceMs, patienceMs, uploadMsOf } from '../key-values/limits.ts'
-import { errorOfClient, isSubscriptionLimit, noResponders } from '../key-values/nats-faults.ts'
-import { type NatsSession, type Outgoing, sendRequest } from '../key-values/nats-inbox.ts'
 import { Trouble } from '../key-values/trouble.ts'
+import { errorOfClient, isSubscriptionLimit, noResponders } from './faults.ts'
+import { type NatsSession, type Outgoing, sendRequest } from './inbox.ts'
 
 const tickMs = 250
 /** A cluster drops requests while it elects a leader, so they are given up sooner there, in ms. */

@@ -4,13 +4,13 @@
 
 import type { Clock } from '@myelin/base'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
-import { within } from './failover.ts'
-import { answerMs, patienceMs, quietMs } from './limits.ts'
-import { type NatsDialer, receivedBytesOf } from './nats-dialer.ts'
-import { errorOfClient, isSubscriptionLimit, readAnswer } from './nats-faults.ts'
-import { type Inbox, type NatsSession, type Outgoing, openInbox } from './nats-inbox.ts'
-import { NatsTraffic } from './nats-traffic.ts'
-import { Trouble } from './trouble.ts'
+import { within } from '../key-values/failover.ts'
+import { answerMs, patienceMs, quietMs } from '../key-values/limits.ts'
+import { Trouble } from '../key-values/trouble.ts'
+import { type NatsDialer, receivedBytesOf } from './dialer.ts'
+import { errorOfClient, isSubscriptionLimit, readAnswer } from './faults.ts'
+import { type Inbox, type NatsSession, type Outgoing, openInbox } from './inbox.ts'
+import { NatsTraffic } from './traffic.ts'
 
 /** With more pings open than this, a server counts as lost. */
 const openPingsMax = 2
