@@ -5,11 +5,8 @@
 import {
   describeError,
   emptyBytes,
-  err,
   hexDecode,
   hexEncode,
-  KeyedMutex,
-  ok,
   type Result,
   utf8Encode,
 } from '@myelin/base'
@@ -23,23 +20,18 @@ import { Host } from './admission/host.ts'
 import { type CreateGroupOptions, encodeCharter } from './epochs/charter.ts'
 import { clientConfig } from './epochs/client-config.ts'
 import { checkOptions, GroupError } from './errors.ts'
+import { FrameDispatcher, type PendingEntry } from './frame-dispatcher.ts'
 import type { Group } from './group.ts'
 import { type Book, readBook, writeBook } from './group-book.ts'
-import { agentSuites, defaultSuite, GroupShelf } from './group-shelf.ts'
+import { defaultSuite, GroupShelf } from './group-shelf.ts'
 import type { GroupsEvent, GroupsFault } from './groups-event.ts'
-import { decodeInvitation, type Invitation } from './joining/invitation.ts'
+import type { Invitation } from './joining/invitation.ts'
 import { InvitationBook } from './joining/invitation-book.ts'
 import { OpenKeysBook } from './joining/open-keys.ts'
 import { makeOwnKeys } from './joining/own-keys.ts'
 import { groupNameBytesMax } from './limits.ts'
 import { Listeners } from './listeners.ts'
-import {
-  decodeFrame,
-  encodeFrame,
-  type FrameKind,
-  type GroupFrame,
-  noEpoch,
-} from './messages/frame.ts'
+import { encodeFrame, type FrameKind, noEpoch } from './messages/frame.ts'
 import type { GroupParts } from './ports.ts'
 
 const createGroupRules: OptionRules<CreateGroupOptions> = {
@@ -58,14 +50,13 @@ export class Groups implements AsyncDisposable {
   readonly #openKeys: OpenKeysBook
   readonly #entrance: Entrance
   readonly #host: Host
+  readonly #dispatcher: FrameDispatcher
   /**
    * Open groups that this agent wants to join: the member that was asked, and what to do if it
    * refuses.
    */
-  readonly #entering = new Map<string, { readonly via: AgentId; refuse(error: Error): void }>()
+  readonly #entering = new Map<string, PendingEntry>()
   readonly #listeners: Listeners<GroupsEvent>
-  /** Frames of groups that are not open are handled one after the other. */
-  readonly #frameMutex = new KeyedMutex<string>()
 
   /** The book is not written before all groups are open, because it lists them. */
   #isLoaded = false
@@ -92,6 +83,17 @@ export class Groups implements AsyncDisposable {
         await this.#save()
         this.#listeners.tell({ kind: 'joined', group })
       },
+    })
+    this.#dispatcher = new FrameDispatcher({
+      store: parts.store,
+      shelf: this.#shelf,
+      invitations: this.#invitations,
+      openKeys: this.#openKeys,
+      entrance: this.#entrance,
+      host: this.#host,
+      entering: this.#entering,
+      listeners: this.#listeners,
+      save: () => this.#save(),
     })
   }
 
@@ -272,51 +274,7 @@ export class Groups implements AsyncDisposable {
     from: AgentId,
     bytes: Uint8Array,
   ): Promise<Result<'done' | 'waiting', GroupsFault>> {
-    const frame = decodeFrame(bytes)
-    if (!frame.ok) return frame
-    const id = frame.value.group
-    const take = () => this.#receive(from, frame.value)
-    // Frames are handled one after the other. Otherwise two could create the same group, and the
-    // next frame may need the group that this one creates.
-    if (this.#shelf.get(id) !== undefined) return await take()
-    return await this.#frameMutex.run(id, take)
-  }
-
-  async #receive(
-    from: AgentId,
-    frame: GroupFrame,
-  ): Promise<Result<'done' | 'waiting', GroupsFault>> {
-    const { failure } = this.#parts.store
-    if (failure !== undefined) throw failure
-    const { kind, group: id, body } = frame
-    if (kind === 'invitation') return await this.#invitedBy(from, id, body)
-    if (kind === 'withdrawal') return await this.#withdrawnBy(from, id)
-    if (kind === 'welcome') return await this.#entrance.welcome(from, id, body)
-    const entering = this.#entering.get(id)
-    if (kind === 'refusal' && entering?.via === from) {
-      const message =
-        'an admin has removed this agent from the group; ask an admin for an invitation'
-      entering.refuse(new GroupError('GROUP_FORBIDDEN', message, { kind: 'usage' }))
-      return ok('done')
-    }
-    const group = this.#shelf.get(id)
-    if (group === undefined) {
-      const inviter = this.#openKeys.get(id)?.inviter
-      // An invited agent gets a state if it is a member already and has lost the group.
-      if (kind === 'state' && entering?.via !== from && inviter !== from)
-        return err('group_state_unasked')
-      if (kind === 'state') return await this.#entrance.enter(id, body)
-      // Frames of members may arrive before the Welcome.
-      const isEarly = inviter !== undefined && ['commit', 'message', 'departure'].includes(kind)
-      return isEarly ? await this.#shelf.keepEarly(from, frame) : err('group_unknown')
-    }
-    if (kind === 'acceptance') return await this.#host.accepted(from, group, body)
-    if (kind !== 'refusal') return await group.receive(from, frame)
-    const answered = this.#invitations.answered(id, from)
-    if (!answered.ok) return answered
-    await this.#save()
-    this.#listeners.tell({ kind: 'refused', group: id, by: from })
-    return ok('done')
+    return await this.#dispatcher.receive(from, bytes)
   }
 
   /**
@@ -343,31 +301,6 @@ export class Groups implements AsyncDisposable {
         const reason = describeError(error)
         this.#parts.logger.log('warn', 'group-not-resumed', { group: group.id, reason })
       })
-  }
-
-  /** The keys stay, because the inviter may take the acceptance for a later invitation. */
-  async #withdrawnBy(by: AgentId, group: string): Promise<Result<'done', GroupsFault>> {
-    if (this.#invitations.close(group, by)) await this.#save()
-    else if (this.#openKeys.get(group)?.inviter !== by) return err('group_invitation_unknown')
-    this.#listeners.tell({ kind: 'withdrawn', group, by })
-    return ok('done')
-  }
-
-  async #invitedBy(
-    from: AgentId,
-    group: string,
-    body: Uint8Array,
-  ): Promise<Result<'done', GroupsFault>> {
-    const terms = decodeInvitation(body)
-    if (!terms.ok) return terms
-    if (!agentSuites.includes(terms.value.suite)) return err('group_suite_unknown')
-    // The inviting agent does not know whether this one still has the group.
-    if (this.#shelf.get(group)?.isMember) return ok('done')
-    const added = this.#invitations.add({ ...terms.value, group, from })
-    if (!added.ok) return added
-    await this.#save()
-    this.#listeners.tell({ kind: 'invited', invitation: added.value })
-    return ok('done')
   }
 
   async #begin(id: string, suite: CiphersuiteImpl, state: ClientState): Promise<Group> {
