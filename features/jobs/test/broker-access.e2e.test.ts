@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
-import { NatsLink, readBrokerAddress } from '@myelin/engines/brokers'
+import { NatsLink, readBrokerAddress, streamSubject } from '@myelin/engines/brokers'
 import { brokerScene, nats, redis } from '@myelin/fixtures/jobs/broker-scene'
 import { natsServer, redisServer, synced } from '@myelin/fixtures/servers/servers'
 import { eventually, freePort } from '@myelin/testkit'
@@ -90,7 +90,7 @@ test('the first agent at a cluster of NATS makes replicated streams', { skip }, 
     await using link = await NatsLink.load(address, parts)
     const streams = new NatsStreams(link, 'first')
     await streams.make()
-    const info = await streams.api<StreamInfo>(`STREAM.INFO.${streams.nameOf('RECORDS')}`, {})
+    const info = await streams.api<StreamInfo>(streamSubject('INFO', streams.nameOf('RECORDS')), {})
     counts = [info?.config.num_replicas, link.replicatesSafely ? 3 : 1]
     return true
   }

@@ -2,7 +2,7 @@
 // from the one conditional write of its record.
 
 import { type Clock, emptyBytes, utf8Encode } from '@myelin/base'
-import type { NatsLink, NatsMessage } from '@myelin/engines/brokers'
+import { type NatsLink, type NatsMessage, streamSubject } from '@myelin/engines/brokers'
 import type { JobFilter } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import type {
@@ -77,7 +77,7 @@ export class NatsBroker implements Broker {
 
   async time(): Promise<number> {
     // From 2.10 on, the time can be had without a write, which a full server would refuse.
-    const call = `STREAM.INFO.${this.#streams.nameOf('STATE')}`
+    const call = streamSubject('INFO', this.#streams.nameOf('STATE'))
     const { ts = '' } = (await this.#streams.api<{ ts?: string }>(call, {})) ?? {}
     if (Date.parse(ts) > 0) return Date.parse(ts)
     await this.#streams.put({ subject: 'state.clock', body: emptyBytes })

@@ -2,7 +2,7 @@
 // and later ones read what has changed since. Agents that only submit and work never need it.
 
 import { Mutex, RecentMap } from '@myelin/base'
-import type { NatsMessage } from '@myelin/engines/brokers'
+import { consumerSubject, type NatsMessage, streamSubject } from '@myelin/engines/brokers'
 import { isEnd, type JobFilter, jobStates } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
 import { type Tally, tallyOf } from '../keeper/queue-tallies.ts'
@@ -61,7 +61,7 @@ export class NatsCensus {
   /** False if the jobs are too many to hold in memory, or the server has no consumer for reading them. */
   async isAffordable(): Promise<boolean> {
     const info = await this.#streams.api<{ state: { messages: number } }>(
-      `STREAM.INFO.${this.#streams.nameOf('RECORDS')}`,
+      streamSubject('INFO', this.#streams.nameOf('RECORDS')),
       {},
     )
     if ((info?.state.messages ?? 0) > monitoredJobsMax) return false
@@ -78,7 +78,10 @@ export class NatsCensus {
   async #catchUp(): Promise<void> {
     const stream = this.#streams.nameOf('RECORDS')
     const deletion = await this.#streams.last('STATE', 'state.deletion')
-    const { created, state } = (await this.#streams.api(`STREAM.INFO.${stream}`, {})) as StreamInfo
+    const { created, state } = (await this.#streams.api(
+      streamSubject('INFO', stream),
+      {},
+    )) as StreamInfo
     const generation = `${created} ${deletion?.revision}`
     if (generation !== this.#generation || state.last_seq < this.#revision) {
       this.#rows.clear()
@@ -103,10 +106,12 @@ export class NatsCensus {
       inactive_threshold: 2 * silenceMs * nanosPerMs,
     }
     const body = { stream_name: stream, config }
-    const { name } = (await streams.api(`CONSUMER.CREATE.${stream}`, body)) as { name: string }
+    const { name } = (await streams.api(consumerSubject('CREATE', stream), body)) as {
+      name: string
+    }
     const terms = { batch: censusBatch, no_wait: true }
     for (let isOver = false; !isOver; ) {
-      const pulling = streams.link.pull(`$JS.API.CONSUMER.MSG.NEXT.${stream}.${name}`, terms)
+      const pulling = streams.link.pull(consumerSubject('MSG.NEXT', stream, name), terms)
       const messages = await pulling.catch(asJobError)
       const pending = messages?.map((message) => this.#note(message)).at(-1) ?? 0
       isOver = pending === 0
@@ -114,7 +119,7 @@ export class NatsCensus {
       if (messages === undefined || (!isOver && messages.length < censusBatch))
         throw jobError('JOB_UNREACHABLE', `${streams.link.title} has not listed all jobs`)
     }
-    streams.api(`CONSUMER.DELETE.${stream}.${name}`, {}).catch(() => {})
+    streams.api(consumerSubject('DELETE', stream, name), {}).catch(() => {})
   }
 
   /** Returns how many messages follow. */

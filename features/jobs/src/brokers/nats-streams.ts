@@ -8,7 +8,7 @@
 //   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the heartbeats of workers
 //             state.flag.FLAG, .deletion    the flags of flags.ts, and the last deletion of jobs
 
-import type { NatsLink, NatsRequest } from '@myelin/engines/brokers'
+import { type NatsLink, type NatsRequest, streamSubject } from '@myelin/engines/brokers'
 import type { JobState } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { commonSource, type Filing, type Stored } from './broker.ts'
@@ -94,10 +94,8 @@ export class NatsStreams {
     await Promise.all(Object.entries(streams).map(make))
   }
 
-  api<Answer>(call: string, body: object, ...expected: number[]): Promise<Answer | undefined> {
-    return this.link
-      .call<Answer>({ subject: `$JS.API.${call}`, body }, ...expected)
-      .catch(asJobError)
+  api<Answer>(subject: string, body: object, ...expected: number[]): Promise<Answer | undefined> {
+    return this.link.call<Answer>({ subject, body }, ...expected).catch(asJobError)
   }
 
   /** With `after`, it resolves with undefined unless that is the last revision of the subject. */
@@ -125,7 +123,11 @@ export class NatsStreams {
 
   async get(kind: StreamKind, question: object): Promise<Message | undefined> {
     return messageOf(
-      await this.api(`STREAM.MSG.GET.${this.nameOf(kind)}`, question, natsCodes.messageMissing),
+      await this.api(
+        streamSubject('MSG.GET', this.nameOf(kind)),
+        question,
+        natsCodes.messageMissing,
+      ),
     )
   }
 
@@ -162,7 +164,7 @@ export class NatsStreams {
   async counts(kind: StreamKind, start: string): Promise<ReadonlyMap<string, number>> {
     const common = `${this.prefix}.${start}.`
     const body = { subjects_filter: `${common}>` }
-    const info = await this.api<StreamInfo>(`STREAM.INFO.${this.nameOf(kind)}`, body)
+    const info = await this.api<StreamInfo>(streamSubject('INFO', this.nameOf(kind)), body)
     const counts = Object.entries(info?.state.subjects ?? {})
     return new Map(counts.map(([subject, count]) => [subject.slice(common.length), count]))
   }
@@ -170,13 +172,13 @@ export class NatsStreams {
   /** False if the message has gone before. */
   async delete(kind: StreamKind, seq: number): Promise<boolean> {
     const expected = [natsCodes.messageMissing, ...natsCodes.deleteFailed]
-    const call = `STREAM.MSG.DELETE.${this.nameOf(kind)}`
-    return (await this.api(call, { seq, no_erase: true }, ...expected)) !== undefined
+    const subject = streamSubject('MSG.DELETE', this.nameOf(kind))
+    return (await this.api(subject, { seq, no_erase: true }, ...expected)) !== undefined
   }
 
   async dropValues(...start: readonly string[]): Promise<void> {
     const filter = `${this.prefix}.value.${start.join('.')}.>`
-    await this.api(`STREAM.PURGE.${this.nameOf('VALUES')}`, { filter })
+    await this.api(streamSubject('PURGE', this.nameOf('VALUES')), { filter })
   }
 }
 

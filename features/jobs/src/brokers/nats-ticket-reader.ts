@@ -5,6 +5,7 @@
 
 import { type Clock, hexEncode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
+import { consumerSubject } from '@myelin/engines/brokers'
 import { hasCode } from '../errors.ts'
 import { asJobError } from './engine-errors.ts'
 import { consumerMs, pickMs, scannedMax } from './limits.ts'
@@ -40,14 +41,14 @@ export class NatsTicketReader {
   /** Scans if the server has no consumer to give. */
   async consume(subject: string, batch: number): Promise<readonly Delivery[]> {
     const { link } = this.#streams
-    const name = `${this.#streams.nameOf('TICKETS')}.${consumerOf(subject)}`
+    const next = consumerSubject('MSG.NEXT', this.#streams.nameOf('TICKETS'), consumerOf(subject))
     const atMs = this.#clock.monotonicMs()
     if (atMs - (this.#consumers.get(subject)?.atMs ?? -Infinity) > consumerMs / 2)
       await this.#create(subject)
     if (this.#consumers.get(subject)?.isRefused) return await this.scan(subject, batch)
     // Without a wait, the server may leave out tickets whose delay has just ended.
     const terms = isTimed(subject) ? { batch, expires: 10 * nanosPerMs } : { batch, no_wait: true }
-    const messages = await link.pull(`$JS.API.CONSUMER.MSG.NEXT.${name}`, terms).catch(asJobError)
+    const messages = await link.pull(next, terms).catch(asJobError)
     if (messages === undefined) {
       this.#consumers.delete(subject)
       return await this.scan(subject, batch)
@@ -130,7 +131,7 @@ export class NatsTicketReader {
       inactive_threshold: consumerMs * nanosPerMs,
     }
     try {
-      const call = `CONSUMER.DURABLE.CREATE.${stream}.${name}`
+      const call = consumerSubject('DURABLE.CREATE', stream, name)
       await this.#streams.api(call, { stream_name: stream, config }, ...natsCodes.consumerExists)
       this.#consumers.delete(subject)
     } catch (error) {

@@ -13,6 +13,7 @@ import type { StoreAddress } from '../key-values/store-address.ts'
 import { Trouble } from '../key-values/trouble.ts'
 import { type NatsClient, NatsDialer } from './dialer.ts'
 import { hasCode, natsCodes } from './faults.ts'
+import { streamSubject } from './jetstream-api.ts'
 import { isDeletion, NatsKeys, operationHeader } from './keys.ts'
 import { LimitNotice } from './limit-notice.ts'
 import { NatsServer } from './server.ts'
@@ -184,7 +185,7 @@ export class NatsBucket implements AsyncDisposable {
     questions: readonly object[],
     { barrier, signal }: MessageOptions,
   ): Promise<readonly (StoredMessage | undefined)[]> {
-    const subject = `$JS.API.STREAM.MSG.GET.${this.stream}`
+    const subject = streamSubject('MSG.GET', this.stream)
     using inbox = await server.inbox(signal)
     // An answer does not say who has sent it, and two servers may answer while one of them is being
     // replaced. But a server that answers the later questions has answered the first one before.

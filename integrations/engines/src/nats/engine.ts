@@ -11,6 +11,7 @@ import * as limits from '../limits.ts'
 import type { MailEngine, Taking } from '../mail-engine.ts'
 import type { NatsClient } from './dialer.ts'
 import { natsCodes } from './faults.ts'
+import { streamSubject } from './jetstream-api.ts'
 import { NatsLink, type NatsRequest } from './link.ts'
 import { MailConsumer } from './mail-consumer.ts'
 import { makeStreams, recordStream } from './mail-streams.ts'
@@ -121,7 +122,7 @@ export class NatsEngine implements MailEngine {
 
   async findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
     const request = {
-      subject: `$JS.API.STREAM.MSG.GET.${recordStream}`,
+      subject: streamSubject('MSG.GET', recordStream),
       body: { last_by_subj: `myelin.record.${agent}` },
     }
     const found = await this.#link

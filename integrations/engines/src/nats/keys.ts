@@ -56,7 +56,7 @@ export class NatsKeys {
     return folder === undefined ? this.all : `${this.#prefix}${folder}.>`
   }
 
-  /** Barriers belong to no key; see nats-bucket.ts. */
+  /** Barriers belong to no key; see bucket.ts. */
   barrier(number: number): string {
     return `${this.#prefix}barriers.${number}`
   }

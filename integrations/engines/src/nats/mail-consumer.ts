@@ -5,6 +5,7 @@ import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import * as limits from '../limits.ts'
 import type { Taking } from '../mail-engine.ts'
+import { consumerSubject } from './jetstream-api.ts'
 import type { NatsLink } from './link.ts'
 import { mailStream, nanosPerMs } from './mail-streams.ts'
 
@@ -47,7 +48,7 @@ export class MailConsumer {
       ack_policy: 'explicit',
       ack_wait: limits.engineTakeMs * nanosPerMs,
     }
-    const subject = apiOf('CREATE', this.#agent, filter)
+    const subject = consumerSubject('CREATE', mailStream, this.#agent, filter)
     const request = { subject, body: { stream_name: mailStream, config } }
     // At the limit, older servers also refuse to change a consumer.
     if ((await this.#link.call(request, tooManyConsumers)) ?? known) return
@@ -63,7 +64,7 @@ export class MailConsumer {
     for (let isBusy = false; !signal.aborted; ) {
       const pulledMs = this.#clock.monotonicMs()
       const parcels = await this.#link.pull(
-        apiOf('MSG.NEXT', this.#agent),
+        consumerSubject('MSG.NEXT', mailStream, this.#agent),
         isBusy ? more : first,
         signal,
       )
@@ -90,15 +91,18 @@ export class MailConsumer {
     return this.#call('INFO', this.#agent)
   }
 
-  #call<Answer>(verb: string, name: string): Promise<Answer | undefined> {
-    return this.#link.call({ subject: apiOf(verb, name), body: new Uint8Array() }, consumerMissing)
+  #call<Answer>(verb: 'INFO' | 'DELETE', name: string): Promise<Answer | undefined> {
+    return this.#link.call(
+      { subject: consumerSubject(verb, mailStream, name), body: new Uint8Array() },
+      consumerMissing,
+    )
   }
 
   /** Those of earlier versions never expire. An agent that still runs creates its consumer again. */
   async #deleteUnused(): Promise<void> {
     for (let offset = 0; ; ) {
       const page = await this.#link.call<{ readonly consumers: readonly ConsumerInfo[] | null }>({
-        subject: apiOf('LIST'),
+        subject: consumerSubject('LIST', mailStream),
         body: { offset },
       })
       const consumers = page?.consumers ?? []
@@ -111,8 +115,4 @@ export class MailConsumer {
       offset += consumers.length
     }
   }
-}
-
-function apiOf(verb: string, ...rest: readonly string[]): string {
-  return ['$JS.API.CONSUMER', verb, mailStream, ...rest].join('.')
 }

@@ -7,6 +7,7 @@ import { within } from '../key-values/failover.ts'
 import { busyPatienceMs } from '../key-values/limits.ts'
 import { Trouble } from '../key-values/trouble.ts'
 import { type NatsBucket, nanosPerMs } from './bucket.ts'
+import { consumerSubject } from './jetstream-api.ts'
 import { isDeletion } from './keys.ts'
 import type { NatsServer } from './server.ts'
 
@@ -60,12 +61,11 @@ export async function openReader(
   }
   const { name, config: granted } = await server.call<ConsumerInfo>(
     {
-      subject: `$JS.API.CONSUMER.CREATE.${bucket.stream}`,
+      subject: consumerSubject('CREATE', bucket.stream),
       body: { stream_name: bucket.stream, config },
     },
     signal,
   )
-  const consumer = `${bucket.stream}.${name}`
   return {
     server,
     messages: (request, stop) => {
@@ -73,13 +73,16 @@ export async function openReader(
         ...request,
         batch: Math.min(request.batch, granted.max_batch || request.batch),
       }
-      return pull(bucket, server, { consumer, body, signal: stop })
+      return pull(bucket, server, { consumer: name, body, signal: stop })
     },
     [Symbol.asyncDispose]: async () => {
       // Nobody waits for the answer: the server deletes the consumer anyway, only later.
       if (server.info === undefined) return
       using inbox = await server.inbox(bucket.failover.closed).catch(() => undefined)
-      inbox?.send({ subject: `$JS.API.CONSUMER.DELETE.${consumer}`, body: new Uint8Array() })
+      inbox?.send({
+        subject: consumerSubject('DELETE', bucket.stream, name),
+        body: new Uint8Array(),
+      })
     },
   }
 }
@@ -90,9 +93,10 @@ async function* pull(
   { consumer, body, signal }: { consumer: string; body: PullRequest; signal: AbortSignal },
 ): AsyncIterable<ReadMessage | undefined> {
   using inbox = await server.inbox(signal, { isForPulls: true })
+  const subject = consumerSubject('MSG.NEXT', bucket.stream, consumer)
   let delivered = 0
   for (let number = 0; ; number += 1) {
-    inbox.send({ subject: `$JS.API.CONSUMER.MSG.NEXT.${consumer}`, body }, String(number))
+    inbox.send({ subject, body }, String(number))
     let count = 0
     while (count < body.batch) {
       const message = await within(bucket.failover.clock, busyPatienceMs, inbox.next())

@@ -8,6 +8,7 @@ import { answerMs, busyPatienceMs, patienceMs, uploadMsOf } from '../key-values/
 import { Trouble } from '../key-values/trouble.ts'
 import { errorOfClient, isSubscriptionLimit, noResponders } from './faults.ts'
 import { type NatsSession, type Outgoing, sendRequest } from './inbox.ts'
+import { isStreamInfoSubject } from './jetstream-api.ts'
 
 const tickMs = 250
 /** A cluster drops requests while it elects a leader, so they are given up sooner there, in ms. */
@@ -76,7 +77,7 @@ export class NatsRequests {
     return new Promise((resolve, reject) => {
       const { subject, body } = request
       const silentMs = body instanceof Uint8Array ? -uploadMsOf(body) : 0
-      const repeatable = subject.startsWith('$JS.API.STREAM.INFO.') ? request : undefined
+      const repeatable = isStreamInfoSubject(subject) ? request : undefined
       this.#send(request, { subject, silentMs, repeatable, resolve, reject })
     })
   }

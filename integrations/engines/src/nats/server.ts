@@ -10,6 +10,7 @@ import { Trouble } from '../key-values/trouble.ts'
 import { type NatsDialer, receivedBytesOf } from './dialer.ts'
 import { errorOfClient, isSubscriptionLimit, readAnswer } from './faults.ts'
 import { type Inbox, type NatsSession, type Outgoing, openInbox } from './inbox.ts'
+import { accountInfoSubject } from './jetstream-api.ts'
 import { NatsTraffic } from './traffic.ts'
 
 /** With more pings open than this, a server counts as lost. */
@@ -183,7 +184,7 @@ export class NatsServer implements AsyncDisposable {
 /** Only the leader of the cluster answers this. A user who may not ask has to try the server. */
 async function reachesLeader(connection: NatsConnection): Promise<boolean> {
   try {
-    const answer = await connection.request('$JS.API.INFO', '', { timeout: patienceMs })
+    const answer = await connection.request(accountInfoSubject, '', { timeout: patienceMs })
     return !('error' in answer.json<object>())
   } catch (error) {
     return /permissions violation/i.test(String(error))

@@ -6,6 +6,7 @@ import type { Clock } from '@myelin/base'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { faultOf, hasCode, type JetStreamFault, nanosIn, natsCodes } from './faults.ts'
 import type { Outgoing } from './inbox.ts'
+import { accountInfoSubject, streamSubject } from './jetstream-api.ts'
 
 const replicasWanted = 3
 /** The metadata of a stream that got two replicas for want of a third server. */
@@ -97,7 +98,7 @@ export class StreamSetup {
   ): Promise<Info> {
     const { name } = terms
     const look = (): Promise<Info> =>
-      jetStream.call({ subject: `$JS.API.STREAM.INFO.${name}`, body: question })
+      jetStream.call({ subject: streamSubject('INFO', name), body: question })
     const info = await look().catch((error: unknown) => {
       if (!hasCode(error, natsCodes.streamMissing)) throw error
       // Of two agents that make it at once, the server may refuse one.
@@ -127,7 +128,7 @@ export class StreamSetup {
     }
     for (;;)
       try {
-        return await jetStream.call({ subject: `$JS.API.STREAM.CREATE.${terms.name}`, body })
+        return await jetStream.call({ subject: streamSubject('CREATE', terms.name), body })
       } catch (error) {
         const fault = faultOf(error)
         const lowered = fault && (await this.#lower(jetStream, body, fault))
@@ -170,13 +171,16 @@ export class StreamSetup {
     if (wanted === undefined || config.num_replicas !== 2 || !isDue) return
     this.#raisedMs.set(name, nowMs)
     const body = { ...config, num_replicas: replicasWanted, metadata }
-    await jetStream.call({ subject: `$JS.API.STREAM.UPDATE.${name}`, body })
+    await jetStream.call({ subject: streamSubject('UPDATE', name), body })
     this.#lacking.delete(name)
   }
 }
 
 async function shareOf(jetStream: JetStream, replicas: number): Promise<number> {
-  const account = await jetStream.call<Account>({ subject: '$JS.API.INFO', body: new Uint8Array() })
+  const account = await jetStream.call<Account>({
+    subject: accountInfoSubject,
+    body: new Uint8Array(),
+  })
   const tier = account.tiers?.[`R${replicas}`]
   const { max_storage: total = 0, storage_max_stream_bytes: each = 0 } =
     (tier ?? account).limits ?? {}
