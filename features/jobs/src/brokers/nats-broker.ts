@@ -2,7 +2,12 @@
 // from the one conditional write of its record.
 
 import { type Clock, emptyBytes, utf8Encode } from '@myelin/base'
-import { type NatsLink, type NatsMessage, streamSubject } from '@myelin/engines/brokers'
+import {
+  type NatsLink,
+  type NatsMessage,
+  type StreamMessage,
+  streamSubject,
+} from '@myelin/engines/brokers'
 import type { JobFilter } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import type {
@@ -22,7 +27,7 @@ import { asJobError, listeningTo } from './engine-errors.ts'
 import { ticketMs } from './limits.ts'
 import { NatsCensus } from './nats-census.ts'
 import { NatsFeed } from './nats-feed.ts'
-import { type Message, NatsStreams } from './nats-streams.ts'
+import { NatsStreams } from './nats-streams.ts'
 import { isExpiring } from './nats-ticket-format.ts'
 import { NatsTickets } from './nats-tickets.ts'
 import { NatsValues } from './nats-values.ts'
@@ -285,7 +290,7 @@ export class NatsBroker implements Broker {
 }
 
 function heartbeatOf(
-  message: Message | undefined,
+  message: StreamMessage | undefined,
 ): { readonly sealed: Uint8Array; readonly held: Readonly<Record<string, number>> } | undefined {
   try {
     const { sealed, held } = JSON.parse(String(message?.body))

@@ -2,7 +2,12 @@
 // and later ones read what has changed since. Agents that only submit and work never need it.
 
 import { Mutex, RecentMap } from '@myelin/base'
-import { consumerSubject, type NatsMessage, streamSubject } from '@myelin/engines/brokers'
+import {
+  consumerSubject,
+  type NatsMessage,
+  nanosPerMs,
+  streamSubject,
+} from '@myelin/engines/brokers'
 import { isEnd, type JobFilter, jobStates } from '../backend.ts'
 import { hasCode, jobError } from '../errors.ts'
 import { type Tally, tallyOf } from '../keeper/queue-tallies.ts'
@@ -10,13 +15,7 @@ import { queuesMax } from '../limits.ts'
 import type { Counts, Filing } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 import { censusBatch, monitoredJobsMax, silenceMs } from './limits.ts'
-import {
-  decodeFiling,
-  filingHeader,
-  type NatsStreams,
-  nanosPerMs,
-  type StreamInfo,
-} from './nats-streams.ts'
+import { decodeFiling, filingHeader, type NatsStreams, type StreamInfo } from './nats-streams.ts'
 import { deliveryOf } from './nats-ticket-reader.ts'
 
 type Row = Pick<Filing, 'queue' | 'state' | 'seq' | 'dueMs'>

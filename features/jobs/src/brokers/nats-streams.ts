@@ -8,24 +8,21 @@
 //   STATE     state.key, .clock, .shift.S   the mark of the key, the time, and the heartbeats of workers
 //             state.flag.FLAG, .deletion    the flags of flags.ts, and the last deletion of jobs
 
-import { type NatsLink, type NatsRequest, streamSubject } from '@myelin/engines/brokers'
+import {
+  decodeMessage,
+  type MessageAnswer,
+  type NatsLink,
+  type NatsRequest,
+  natsCodes,
+  type StreamMessage,
+  streamSubject,
+} from '@myelin/engines/brokers'
 import type { JobState } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { commonSource, type Filing, type Stored } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 
 export type StreamKind = 'RECORDS' | 'VALUES' | 'TICKETS' | 'STATE'
-
-export interface Message {
-  readonly revision: number
-  readonly body: Buffer
-  readonly timeMs: number
-  header(name: string): string | undefined
-}
-
-interface MessageAnswer {
-  readonly message: { seq: number; time: string; data?: string; hdrs?: string }
-}
 
 export interface Filed extends Stored {
   readonly filing: Filing
@@ -38,18 +35,8 @@ export interface StreamInfo {
   readonly state: { readonly last_seq: number; readonly subjects?: Record<string, number> }
 }
 
-/** The numbers of `server/errors.json` in the source of nats-server. */
-export const natsCodes = {
-  messageMissing: 10037,
-  streamMissing: 10059,
-  wrongLastSequence: 10071,
-  deleteFailed: [10043, 10057],
-  consumerExists: [10013, 10100, 10148],
-} as const
-
 export const filingHeader = 'Myelin-Filing'
 export const extensionHeader = 'Myelin-Extension'
-export const nanosPerMs = 1_000_000
 
 export class NatsStreams {
   readonly link: NatsLink
@@ -107,28 +94,27 @@ export class NatsStreams {
       subject,
       ...(condition && { headers: { ...request.headers, ...condition } }),
     }
-    // The second code is that for a rival write that the replicas have not confirmed yet.
-    const calling = this.link.call<{ seq: number }>(outgoing, natsCodes.wrongLastSequence, 10164)
+    const calling = this.link.call<{ seq: number }>(
+      outgoing,
+      natsCodes.wrongLastSequence,
+      natsCodes.subjectInUse,
+    )
     return (await calling.catch(asJobError))?.seq
   }
 
-  last(kind: StreamKind, subject: string): Promise<Message | undefined> {
+  last(kind: StreamKind, subject: string): Promise<StreamMessage | undefined> {
     return this.get(kind, { last_by_subj: `${this.prefix}.${subject}` })
   }
 
   /** The first message of the subject from this place in the stream on. */
-  next(kind: StreamKind, subject: string, seq: number): Promise<Message | undefined> {
+  next(kind: StreamKind, subject: string, seq: number): Promise<StreamMessage | undefined> {
     return this.get(kind, { seq, next_by_subj: `${this.prefix}.${subject}` })
   }
 
-  async get(kind: StreamKind, question: object): Promise<Message | undefined> {
-    return messageOf(
-      await this.api(
-        streamSubject('MSG.GET', this.nameOf(kind)),
-        question,
-        natsCodes.messageMissing,
-      ),
-    )
+  async get(kind: StreamKind, question: object): Promise<StreamMessage | undefined> {
+    const subject = streamSubject('MSG.GET', this.nameOf(kind))
+    const answer = await this.api<MessageAnswer>(subject, question, natsCodes.messageMissing)
+    return answer && decodeMessage(answer)
   }
 
   async record(name: string): Promise<Filed | undefined> {
@@ -180,14 +166,6 @@ export class NatsStreams {
     const filter = `${this.prefix}.value.${start.join('.')}.>`
     await this.api(streamSubject('PURGE', this.nameOf('VALUES')), { filter })
   }
-}
-
-function messageOf(answer: MessageAnswer | undefined): Message | undefined {
-  if (answer === undefined) return undefined
-  const { seq, time, data = '', hdrs = '' } = answer.message
-  const header = (name: string) =>
-    new RegExp(`^${name}: ?(.*)$`, 'm').exec(Buffer.from(hdrs, 'base64').toString())?.[1]
-  return { revision: seq, body: Buffer.from(data, 'base64'), timeMs: Date.parse(time), header }
 }
 
 /** The name of a queue may have dots, and letters that no header can hold. */

@@ -5,11 +5,11 @@
 
 import { type Clock, hexEncode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import { consumerSubject } from '@myelin/engines/brokers'
+import { consumerSubject, nanosPerMs, natsCodes, type StreamMessage } from '@myelin/engines/brokers'
 import { hasCode } from '../errors.ts'
 import { asJobError } from './engine-errors.ts'
 import { consumerMs, pickMs, scannedMax } from './limits.ts'
-import { type Message, type NatsStreams, nanosPerMs, natsCodes } from './nats-streams.ts'
+import type { NatsStreams } from './nats-streams.ts'
 
 export interface Delivery {
   readonly body: Uint8Array
@@ -99,7 +99,7 @@ export class NatsTicketReader {
       if (usedMs <= oldestMs) this.#scans.delete(subject)
   }
 
-  #deliver(scan: Scan, message: Message | undefined): Delivery | undefined {
+  #deliver(scan: Scan, message: StreamMessage | undefined): Delivery | undefined {
     const streams = this.#streams
     if (message === undefined) return undefined
     const { revision: seq, body } = message

@@ -3,6 +3,14 @@
 export type { LinkParts, Subscription } from '../broker-link.ts'
 export { readBrokerAddress, type StoreAddress } from '../key-values/store-address.ts'
 export { type NatsClient, NatsDialer } from '../nats/dialer.ts'
-export { consumerSubject, streamSubject } from '../nats/jetstream-api.ts'
+export { natsCodes } from '../nats/faults.ts'
+export {
+  consumerSubject,
+  decodeMessage,
+  type MessageAnswer,
+  nanosPerMs,
+  type StreamMessage,
+  streamSubject,
+} from '../nats/jetstream-api.ts'
 export { NatsLink, type NatsMessage, type NatsRequest } from '../nats/link.ts'
 export { RedisLink } from './redis-link.ts'

@@ -13,13 +13,12 @@ import type { StoreAddress } from '../key-values/store-address.ts'
 import { Trouble } from '../key-values/trouble.ts'
 import { type NatsClient, NatsDialer } from './dialer.ts'
 import { hasCode, natsCodes } from './faults.ts'
-import { streamSubject } from './jetstream-api.ts'
+import { decodeMessage, type MessageAnswer, nanosPerMs, streamSubject } from './jetstream-api.ts'
 import { isDeletion, NatsKeys, operationHeader } from './keys.ts'
 import { LimitNotice } from './limit-notice.ts'
 import { NatsServer } from './server.ts'
 import { type StreamInfo, StreamSetup } from './stream-setup.ts'
 
-export const nanosPerMs = 1_000_000
 /** How many values of each key a new bucket keeps for watchers: the most that NATS allows. */
 const history = 64
 /** How long a new bucket recognises a write that is sent again, in ms. */
@@ -55,10 +54,6 @@ export interface Barrier {
 interface MessageOptions {
   readonly barrier?: Barrier | undefined
   readonly signal: AbortSignal
-}
-
-interface MessageAnswer {
-  readonly message: { subject: string; seq: number; data?: string; hdrs?: string }
 }
 
 export class NatsBucket implements AsyncDisposable {
@@ -238,15 +233,9 @@ export class NatsBucket implements AsyncDisposable {
 
 function storedOf(read: () => MessageAnswer): StoredMessage | undefined {
   try {
-    const { subject, seq, data = '', hdrs = '' } = read().message
-    const lines = Buffer.from(hdrs, 'base64').toString().split('\r\n')
-    const header = (name: string) =>
-      lines
-        .find((line) => line.startsWith(`${name}:`))
-        ?.slice(name.length + 1)
-        .trim()
-    const value = new Uint8Array(Buffer.from(data, 'base64'))
-    return { subject, revision: seq, value, header, isDeleted: isDeletion(header) }
+    const { subject, revision, body, header } = decodeMessage(read())
+    const value = new Uint8Array(body)
+    return { subject, revision, value, header, isDeleted: isDeletion(header) }
   } catch (error) {
     if (hasCode(error, natsCodes.messageMissing)) return undefined
     throw error

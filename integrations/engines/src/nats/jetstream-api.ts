@@ -1,10 +1,26 @@
-// The subjects of the JetStream API (NATS ADR-1). All requests of mail, clusters and jobs take theirs
-// from here. Pure.
+// The JetStream API (NATS ADR-1): the subjects of all requests of mail, clusters and jobs, and the
+// format in which it returns a stored message. Pure.
 
 const prefix = '$JS.API'
+/** The API takes durations in nanoseconds. */
+export const nanosPerMs = 1_000_000
 
 type StreamOperation = 'CREATE' | 'INFO' | 'UPDATE' | 'PURGE' | 'MSG.GET' | 'MSG.DELETE'
 type ConsumerOperation = 'CREATE' | 'DURABLE.CREATE' | 'INFO' | 'LIST' | 'DELETE' | 'MSG.NEXT'
+
+/** The answer to `MSG.GET`. Data and headers are in base64. */
+export interface MessageAnswer {
+  readonly message: { subject: string; seq: number; time: string; data?: string; hdrs?: string }
+}
+
+/** A message as a stream stores it. */
+export interface StreamMessage {
+  readonly subject: string
+  readonly revision: number
+  readonly body: Buffer
+  readonly timeMs: number
+  header(name: string): string | undefined
+}
 
 /** Asks for the limits and the usage of the account. */
 export const accountInfoSubject: string = `${prefix}.INFO`
@@ -29,4 +45,19 @@ export function consumerSubject(
   ...tokens: readonly string[]
 ): string {
   return [prefix, 'CONSUMER', operation, stream, ...tokens].join('.')
+}
+
+/** Decodes the answer to `MSG.GET`. */
+export function decodeMessage({ message }: MessageAnswer): StreamMessage {
+  const { subject, seq, time, data = '', hdrs = '' } = message
+  let lines: readonly string[] | undefined
+  const header = (name: string): string | undefined => {
+    lines ??= Buffer.from(hdrs, 'base64').toString().split('\r\n')
+    return lines
+      .find((line) => line.startsWith(`${name}:`))
+      ?.slice(name.length + 1)
+      .trim()
+  }
+  const body = Buffer.from(data, 'base64')
+  return { subject, revision: seq, body, timeMs: Date.parse(time), header }
 }

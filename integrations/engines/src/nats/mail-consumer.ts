@@ -5,9 +5,9 @@ import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import * as limits from '../limits.ts'
 import type { Taking } from '../mail-engine.ts'
-import { consumerSubject } from './jetstream-api.ts'
+import { consumerSubject, nanosPerMs } from './jetstream-api.ts'
 import type { NatsLink } from './link.ts'
-import { mailStream, nanosPerMs } from './mail-streams.ts'
+import { mailStream } from './mail-streams.ts'
 
 /** The error codes of nats-server, from its file `server/errors.json`. */
 const [consumerMissing, tooManyConsumers] = [10014, 10026]

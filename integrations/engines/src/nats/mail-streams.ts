@@ -2,11 +2,11 @@
 // the newest record of each agent.
 
 import * as limits from '../limits.ts'
+import { nanosPerMs } from './jetstream-api.ts'
 import type { NatsLink } from './link.ts'
 
 export const mailStream = 'MYELIN_MAIL'
 export const recordStream = 'MYELIN_RECORDS'
-export const nanosPerMs = 1_000_000
 
 /** Creates those that are missing, and returns when the stream of mail was made. */
 export async function makeStreams(link: NatsLink): Promise<string> {

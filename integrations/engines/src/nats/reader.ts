@@ -6,8 +6,8 @@
 import { within } from '../key-values/failover.ts'
 import { busyPatienceMs } from '../key-values/limits.ts'
 import { Trouble } from '../key-values/trouble.ts'
-import { type NatsBucket, nanosPerMs } from './bucket.ts'
-import { consumerSubject } from './jetstream-api.ts'
+import type { NatsBucket } from './bucket.ts'
+import { consumerSubject, nanosPerMs } from './jetstream-api.ts'
 import { isDeletion } from './keys.ts'
 import type { NatsServer } from './server.ts'
 

@@ -5,7 +5,8 @@ import { sleep } from '@myelin/base'
 import type { KeyChange } from '@myelin/consensus'
 import { pageBytes, pauseMs, quietMs } from '../key-values/limits.ts'
 import { Trouble } from '../key-values/trouble.ts'
-import { type NatsBucket, nanosPerMs } from './bucket.ts'
+import type { NatsBucket } from './bucket.ts'
+import { nanosPerMs } from './jetstream-api.ts'
 import { type NatsReader, openReader, type PullRequest } from './reader.ts'
 
 /** If so many consumers in a row deliver nothing although there was more, that is gone. */

@@ -15,8 +15,6 @@ import { operationHeader } from './keys.ts'
 
 /** Servers keep the id of a write that they have refused, so one with a condition has its own. */
 const ownIdHeader = 'Myelin-Write'
-/** From 2.11 on, a replicated bucket says this while another write of the key is under way. */
-const keyInUse = 10164
 
 export interface NatsWrite {
   readonly subject: string
@@ -109,7 +107,8 @@ class Writing {
           if (!seq) throw new Trouble('unsure', 'an earlier copy of the write is under way')
           return seq
         } catch (error) {
-          const isFailed = hasCode(error, natsCodes.wrongLastSequence) || hasCode(error, keyInUse)
+          const isFailed =
+            hasCode(error, natsCodes.wrongLastSequence) || hasCode(error, natsCodes.subjectInUse)
           if (isFailed || error instanceof ConsensusError) this.#open -= 1
           if (isFailed) return undefined
           throw error
