@@ -3,7 +3,7 @@
 // opens no session, even if it is valid for weeks. Records with the same key are equally good,
 // because an agent may run in several processes, each of which signs one when it starts.
 
-import { equalBytes } from '@myelin/base'
+import { equalBytes, RecentMap } from '@myelin/base'
 import type { AgentId, PeerRecord } from '@myelin/identity'
 import { newestRecordsMax } from '../limits.ts'
 
@@ -12,12 +12,10 @@ export type RecordMark = Pick<PeerRecord, 'agent' | 'sequence' | 'staticKey'>
 
 /** Recognises peer records whose static key was replaced. */
 export class NewestRecords {
-  readonly #capacity: number
-  /** The agent that was seen the longest ago comes first. */
-  readonly #marks = new Map<AgentId, RecordMark>()
+  readonly #marks: RecentMap<AgentId, RecordMark>
 
   constructor(capacity = newestRecordsMax) {
-    this.#capacity = capacity
+    this.#marks = new RecentMap(capacity)
   }
 
   /**
@@ -25,17 +23,14 @@ export class NewestRecords {
    * push out what is known.
    */
   note({ agent, sequence, staticKey }: RecordMark): void {
-    const known = this.#marks.get(agent)
-    this.#marks.delete(agent)
-    const [oldest] = this.#marks.keys()
-    if (this.#marks.size >= this.#capacity && oldest !== undefined) this.#marks.delete(oldest)
+    const known = this.#marks.peek(agent)
     const isNewer = known === undefined || sequence > known.sequence
     this.#marks.set(agent, isNewer ? { agent, sequence, staticKey } : known)
   }
 
   /** Whether the agent has shown a newer record with another static key. */
   isReplaced({ agent, sequence, staticKey }: RecordMark): boolean {
-    const known = this.#marks.get(agent)
+    const known = this.#marks.peek(agent)
     return (
       known !== undefined && sequence < known.sequence && !equalBytes(staticKey, known.staticKey)
     )
