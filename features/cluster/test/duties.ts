@@ -117,7 +117,7 @@ const pbft: Use = {
       },
     },
     members: {
-      says: 'Takes more members than may lie; one alone changes nothing.',
+      says: 'Takes more members than may be faulty; one alone changes nothing.',
       change: async (scene) => {
         const { ann, bob } = scene
         await until(async () =>

@@ -87,7 +87,7 @@ export const uses: readonly Use[] = [
       ...duties,
       restart: { says: 'Keeps the bundles that wait, and hears its neighbours again.' },
       removal: {
-        says: 'The peer is still heard, but not admitted.',
+        says: 'The peer is still in radio range, but not admitted.',
         hasPart: async ({ ann }) =>
           (await ann.call('bundles', {})).radio?.heard.some(({ isAdmitted }) => isAdmitted) ===
           true,

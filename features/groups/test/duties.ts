@@ -75,7 +75,7 @@ export const uses: readonly Use[] = [
         },
       },
       members: {
-        says: 'A new member is heard by the others.',
+        says: 'The others receive the messages of a new member.',
         change: async (scene) => {
           await admit(scene.ann, scene.last)
           await until(() => work(scene.last, 'new here', scene))

@@ -6,7 +6,7 @@ export const readingRules: readonly Rule[] = [
   {
     id: 'unreadable',
     severity: 'critical',
-    summary: 'A file, folder or agent cannot be read, so it was not judged.',
+    summary: 'A file, folder or agent cannot be read, so it was not checked.',
     mend: 'Correct it, and run the linter again.',
     judges: [],
   },
