@@ -5,6 +5,8 @@
 //   npm run lab -- planted-bugs                   all, and a table
 //   npm run lab -- planted-bugs --only lost-fin   those whose names begin like this
 //   npm run lab -- planted-bugs --write           also writes docs/evidence/planted-bugs.md
+//   npm run lab -- planted-bugs --check           only checks that each patch applies and each test exists
+//   npm run lab -- planted-bugs --save NAME       saves the unstaged changes, or those of the files after it, as a patch
 
 import { spawnSync } from 'node:child_process'
 import {
@@ -24,7 +26,9 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { libraryFolders } from '../../scripts/layers/workspaces.ts'
+import { staleBugs, testResults } from './check.ts'
 import { type PlantedBug, plantedBugs } from './list.ts'
+import { patchedSources, savePatch } from './patches.ts'
 
 const root = resolve(import.meta.dirname, '../..')
 const copied = [...libraryFolders, 'apps', 'examples', 'lab', 'scripts', 'docs', 'requirements.ts']
@@ -76,20 +80,13 @@ class Copy implements Disposable {
     rmSync(this.path, { recursive: true, force: true })
   }
 
-  /** Applies a bug's edits until what is returned is disposed. */
-  plant({ name, edits }: PlantedBug): Disposable {
+  /** Applies a bug's patch until what is returned is disposed. */
+  plant({ name }: PlantedBug): Disposable {
     const originals = new Map<string, string>()
-    for (const { file, find, replace } of edits) {
+    for (const [file, source] of patchedSources(name)) {
       const path = join(this.path, file)
-      const text = readFileSync(path, 'utf8')
-      const times = text.split(find).length - 1
-      if (times !== 1)
-        throw new Error(`${name}: ${file} holds ${times} of ${JSON.stringify(find)}; it needs one`)
-      if (!originals.has(path)) originals.set(path, text)
-      writeFileSync(
-        path,
-        text.replace(find, () => replace),
-      )
+      originals.set(path, readFileSync(path, 'utf8'))
+      writeFileSync(path, source)
     }
     return {
       [Symbol.dispose]: () => {
@@ -108,10 +105,9 @@ class Copy implements Disposable {
         '--test-reporter=tap',
         by.test,
       )
-      const line = /^(not )?ok \d+ - (.*)$/gm
-      const results = [...output.matchAll(line)].filter(([, , title]) => title === by.title)
+      const results = testResults(output).filter(({ title }) => title === by.title)
       if (results.length !== 1 && !isHang) throw new Error(`no test "${by.title}":\n${output}`)
-      const isFound = isHang || results[0]?.[1] !== undefined
+      const isFound = isHang || results[0]?.isFailed === true
       // What failed is worth a look: a bug that breaks something else on its way shows nothing.
       const error = /^ +error: (?:[|>]-?\s+)?(.*)$/m.exec(output)?.[1] ?? ''
       return { isFound, how: isHang ? 'hangs' : `fails: ${error}`, seconds: seconds() }
@@ -186,18 +182,32 @@ class Copy implements Disposable {
   }
 }
 
-const { values } = parseArgs({
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
   options: {
     only: { type: 'string', multiple: true },
     write: { type: 'boolean', default: false },
+    check: { type: 'boolean', default: false },
+    save: { type: 'string' },
   },
 })
+if (values.save !== undefined) {
+  const patch = savePatch(values.save, positionals)
+  console.log(`saved; to take the bug out of your sources, run: git apply --reverse ${patch}`)
+  process.exit(0)
+}
 const chosen = plantedBugs.filter(
   ({ name }) => values.only?.some((one) => name.startsWith(one)) ?? true,
 )
-if (chosen.length === 0) {
+if (chosen.length === 0 || positionals.length > 0) {
   console.error(`planted-bugs: there are ${plantedBugs.map(({ name }) => name).join(', ')}`)
   process.exit(2)
+}
+if (values.check) {
+  const stale = [...staleBugs(chosen)]
+  for (const fault of stale) console.error(`planted-bugs: ${fault}`)
+  console.log(`${chosen.length} checked, ${stale.length} stale`)
+  process.exit(stale.length > 0 ? 1 : 0)
 }
 
 const verdicts = new Map<PlantedBug, Verdict>()
@@ -285,8 +295,13 @@ function page(): string {
 
 Each bug in this list is added to a copy of the sources on purpose, and the test or simulation
 beside it has to fail. Without the bug, the same tests and the same seeds pass.
-\`npm run lab -- planted-bugs\` repeats all of this. \`lab/planted-bugs/list.ts\` holds the bugs; add a
-line there for a new kind of bug.
+\`npm run lab -- planted-bugs\` repeats all of this. \`lab/planted-bugs/list.ts\` lists the bugs, and each
+has a patch in \`lab/planted-bugs/patches\`. With \`--check\`, the command only checks that each patch
+applies and each test exists, as \`.ci/long\` does.
+
+To add or renew a patch, edit the source so that it has the bug, and run
+\`npm run lab -- planted-bugs --save NAME\`. This saves your unstaged changes, and prints the command
+that reverts them. A new bug also needs an entry in the list.
 
 The last column is the time of one run on two shared cores, in seconds, including the start of
 the process. In the simulator, each scenario starts at seed 0 and may use 1,000 seeds.

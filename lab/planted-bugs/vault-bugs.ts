@@ -1,17 +1,9 @@
 // Bugs in vaults and privacy that would matter, as data (list.ts).
 
-const vault = 'features/vault/src'
-const edit = (file: string, find: string, replace: string) => [{ file, find, replace }]
-
 export const plantedVaultBugs = [
   {
     name: 'vault-last-to-come',
     what: 'of two changes with the same time, each copy keeps the one that came last',
-    edits: edit(
-      `${vault}/replica/entries.ts`,
-      'if (compareBytes(ours as Uint8Array, theirs as Uint8Array) < 0) return false\n',
-      '',
-    ),
     by: {
       test: 'features/vault/test/vault.test.ts',
       title: 'of two changes in the same moment, both copies keep the same one',
@@ -20,11 +12,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-late-writes-count',
     what: 'what an agent writes after its permission ended counts if it is dated back',
-    edits: edit(
-      `${vault}/rights/permissions.ts`,
-      '(permit) => permit.version > head.permits && !cutsAfter(permit, head).some(leadsTo),',
-      '() => false,',
-    ),
     by: {
       test: 'features/vault/test/vault.test.ts',
       title: 'what an agent writes after its permission ended counts nowhere',
@@ -33,11 +20,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-false-name',
     what: 'a writer changes an entry outside its prefix by giving its name to a permitted key',
-    edits: edit(
-      `${vault}/replica/entries.ts`,
-      'equalBytes(this.#keys.nameOf(change.key), mark.name) ? change : undefined',
-      'change',
-    ),
     by: {
       test: 'features/vault/test/liars.test.ts',
       title: 'a member that may write below a prefix cannot touch other entries',
@@ -46,7 +28,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-sums-anew',
     what: 'what an agent adds replaces what it has added before',
-    edits: edit(`${vault}/replica/counters.ts`, 'sum: known.sum + amount,', 'sum: amount,'),
     by: {
       test: 'features/vault/test/vault.test.ts',
       title: 'what several agents add at the same time is all counted, once',
@@ -55,11 +36,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-withdraws-backup',
     what: 'an agent that withdraws changes also withdraws those that it has lost with an old backup',
-    edits: edit(
-      `${vault}/replica/logs.ts`,
-      'this.#withdrawn.get(log)?.has(hexEncode(shortened(id))) ?? false',
-      'this.#withdrawn.get(log) !== undefined && id.length > 0',
-    ),
     by: {
       test: 'features/vault/test/early.test.ts',
       title: 'an agent withdraws no changes that it has lost with a restored backup',
@@ -68,11 +44,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-effects-first',
     what: 'a copy shows an answer before the question',
-    edits: edit(
-      `${vault}/replica/replica.ts`,
-      "if (known === undefined && !(isInOrder && this.#isPassed(cause))) return 'batch_missing'",
-      'if (known === undefined) continue',
-    ),
     by: {
       test: 'features/vault/test/merging.fuzz.test.ts',
       title: 'a copy takes a batch only after everything that its writer had seen',
@@ -81,11 +52,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-early-kept',
     what: 'changes that were dated in the future by a wrong clock are lost when it is right again',
-    edits: edit(
-      `${vault}/replica/writer.ts`,
-      'if (works.length === 0) store.write(done)',
-      'if (works.length >= 0) store.write(done)',
-    ),
     by: {
       test: 'features/vault/test/early.test.ts',
       title: 'changes that were dated in the future are written again, and counted once',
@@ -94,11 +60,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-gone-returns',
     what: 'copies take some changes again that others have removed for good, and stay different',
-    edits: edit(
-      `${vault}/replica/clean.ts`,
-      'Math.max(known?.before ?? 0, beforeStamp)',
-      'beforeStamp',
-    ),
     by: {
       test: 'features/vault/test/clean.test.ts',
       title: 'what is gone stays gone, also when less is old enough the next time',
@@ -107,11 +68,6 @@ export const plantedVaultBugs = [
   {
     name: 'vault-branch-hidden',
     what: 'a writer that continues an old backup keeps its new changes to itself, because their numbers are gone elsewhere',
-    edits: edit(
-      `${vault}/replica/comparison.ts`,
-      'this.#isBranch(end) && !isThere(end)',
-      'false && !isThere(end)',
-    ),
     by: {
       test: 'features/vault/test/clean.test.ts',
       title: 'what was written after a restored backup arrives, though its numbers are gone',
@@ -120,11 +76,6 @@ export const plantedVaultBugs = [
   {
     name: 'mix-repeats',
     what: 'an attacker sends a packet again, and sees where it goes',
-    edits: edit(
-      'features/mix/src/mix-node.ts',
-      "if (!this.#tags.add(tag, madeMs, nowMs)) return err('mix_repeated')",
-      'this.#tags.add(tag, madeMs, nowMs)',
-    ),
     by: {
       test: 'features/mix/test/mix.test.ts',
       title: 'an agent mixes packets, and refuses those that come again, even after a restart',
@@ -133,11 +84,6 @@ export const plantedVaultBugs = [
   {
     name: 'onion-cells-shrink',
     what: 'the length of a cell tells where on the route it is',
-    edits: edit(
-      'features/onion/src/layer.ts',
-      'return padBytes(cell, cellBytes, random)',
-      'return cell',
-    ),
     by: {
       test: 'features/onion/test/onion.test.ts',
       title: 'all cells have one length, and none has anything in common with the one before',

@@ -1,24 +1,14 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { readdirSync } from 'node:fs'
 import { test } from 'node:test'
 import { hasSlowTests, isInGate, isQuick } from '../../scripts/test/tiers.ts'
 import { plantedGateBugs } from '../planted-bugs/gate-bugs.ts'
 import { plantedBugs } from '../planted-bugs/list.ts'
+import { patchFolder } from '../planted-bugs/patches.ts'
 
-const root = resolve(import.meta.dirname, '../..')
-
-test('every bug of the list can still be planted: its place is in the source once', () => {
-  const counts = plantedBugs.flatMap(({ name, edits }) =>
-    edits.map(({ file, find }) => {
-      const count = readFileSync(resolve(root, file), 'utf8').split(find).length - 1
-      return [name, file, count] as const
-    }),
-  )
-  assert.deepEqual(
-    counts.filter(([, , count]) => count !== 1),
-    [],
-  )
+test('each bug of the list has a patch, and each patch a bug', () => {
+  const names = plantedBugs.map(({ name }) => `${name}.patch`)
+  assert.deepEqual(readdirSync(patchFolder).sort(), names.sort())
 })
 
 test('the gate runs the whole file of each test that finds one of its bugs', () => {

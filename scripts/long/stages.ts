@@ -23,6 +23,10 @@ export const stages: Readonly<Record<string, Stage>> = {
     summary: 'licences and known weaknesses of dependencies',
     command: lab('dependencies'),
   },
+  'planted-bugs': {
+    summary: 'the patch of each planted bug applies, and the test that finds it exists',
+    command: lab('planted-bugs', '--check'),
+  },
   tests: {
     summary: 'the checks and the whole suite, without a second try',
     command: script('test:full'),

@@ -7,6 +7,7 @@
 
 import { parseArgs } from 'node:util'
 import { plantedBugs } from '../../planted-bugs/list.ts'
+import { patchedSources } from '../../planted-bugs/patches.ts'
 import { type Exploration, explore } from './explorer.ts'
 import { plant } from './visible-fields.ts'
 
@@ -21,10 +22,10 @@ const only = values.only ?? values.bug?.split('-')[0]
 const statesMax = Number(values.states)
 const bug = plantedBugs.find(({ name }) => name === values.bug)
 if (!Number.isSafeInteger(statesMax) || statesMax < 1 || (values.bug !== undefined && !bug)) {
-  console.error('explore: --states takes a whole number, and --bug a name of planted-bug-list.ts')
+  console.error('explore: --states takes a whole number, and --bug the name of a planted bug')
   process.exit(2)
 }
-if (bug !== undefined) plant(bug.edits)
+if (bug !== undefined) plant(patchedSources(bug.name))
 // The bug has to be planted before this loads the code.
 const { raftModel, raftScopes } = await import('./raft.ts')
 const { pbftModel, pbftScopes } = await import('./pbft.ts')

@@ -4,28 +4,21 @@
 import { registerHooks } from 'node:module'
 import { hexEncode } from '@myelin/base'
 
-export interface Edit {
-  readonly file: string
-  readonly find: string
-  readonly replace: string
-}
-
-const planted: Edit[] = []
+const planted = new Map<string, string>()
 
 registerHooks({
   load(url, context, nextLoad) {
     const loaded = nextLoad(url, context)
     if (!url.includes('/packages/consensus/src/')) return loaded
-    let source = String(loaded.source)
-    for (const { file, find, replace } of planted)
-      if (url.endsWith(file)) source = source.replace(find, () => replace)
+    const [, source = String(loaded.source)] =
+      [...planted].find(([file]) => url.endsWith(file)) ?? []
     return { ...loaded, source: source.replace(/#(?=[a-z])/g, '_') }
   },
 })
 
 /** Changes the cores before they are loaded, to see whether a mistake would be found. */
-export function plant(edits: readonly Edit[]): void {
-  planted.push(...edits)
+export function plant(sources: ReadonlyMap<string, string>): void {
+  for (const [file, source] of sources) planted.set(file, source)
 }
 
 /**
