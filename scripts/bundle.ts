@@ -56,8 +56,6 @@ const contained = [
   /^papaparse$/,
   // Luxon comes in several builds, of which schedules need one.
   /^(?:cron-parser|luxon)(?:$|\/)/,
-  // Every agent reads addresses, and these are fifty files. They stay dependencies, so that `npm audit` sees them.
-  /^(?:@multiformats\/multiaddr|@chainsafe\/is-ip|multiformats|uint8arrays|uint8-varint)(?:$|\/)/,
 ]
 
 /** Packages of which ours contains the small part that it uses. */

@@ -1,5 +1,6 @@
 // Fails unless docs/reference/plain-agent.txt lists what a program loads of the built package to run an agent without
-// settings, so that growth shows in a diff. Some limits hold whatever the list says.
+// settings, so that growth shows in a diff. Some limits hold whatever the list says. It also fails if the modules for Node.js
+// contain a dependency of the package, because an update of it would leave the running copy unchanged.
 //
 //   node scripts/check-loads.ts            checks
 //   node scripts/check-loads.ts --write    renews the list
@@ -36,6 +37,10 @@ const modules = files.flatMap(
   (file) => (dirname(file) === folder && chunks.get(basename(file))) || file,
 )
 const places = [...new Set(modules.filter((one) => !one.startsWith('\0')).map(placeOf))].sort()
+const contained = new Set([...chunks.values()].flat().map(placeOf))
+const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  readonly dependencies: Readonly<Record<string, string>>
+}
 
 const text = `${[header, ...places].join('\n')}\n`
 if (process.argv.includes('--write')) writeFileSync(join(root, list), text)
@@ -50,6 +55,9 @@ const faults = [
   ...places
     .filter((place) => unwanted.test(place))
     .map((place) => `a plain agent must not load ${place}`),
+  ...Object.keys(dependencies)
+    .filter((name) => contained.has(`npm:${name}`))
+    .map((name) => `${name} is a dependency, so scripts/bundle.ts must leave it external`),
   ...(kilobytes > kilobytesMax
     ? [`a plain agent loads ${kilobytes} kB; the limit is ${kilobytesMax} kB`]
     : []),
