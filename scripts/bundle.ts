@@ -12,8 +12,7 @@ import { mainModuleOf } from './api/entry-points.ts'
 import { layWebModules } from './bundle-browser.ts'
 import { bundlePage } from './bundle-page.ts'
 import { BundleMaps } from './coverage/bundle-maps.ts'
-import { commandThreads, embeddedThreads, threads } from './release/contents.ts'
-import { embedThread, guardOptionalImports } from './release/for-bundlers.ts'
+import { commandThreads, embeddedThreads, modulesByName, threads } from './release/contents.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const condition = '@myelin/source'
@@ -31,7 +30,7 @@ export async function bundleCommand(
     /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|node-seal|o1js|opentelemetry|redis|webgpu/.test(
       name,
     )
-  await bundle({ main, ...programs, ...threads }, { folder, isOutside })
+  await bundle({ main, ...programs, ...modulesByName, ...threads }, { folder, isOutside })
   await layPage(folder)
 }
 
@@ -70,29 +69,9 @@ export function isContained(name: string): boolean {
  */
 export async function bundlePackage(folder: string): Promise<readonly string[]> {
   const chunks = await bundleEntries(folder)
-  const embedded = await prepareForBundlers(folder, [...chunks.keys()])
   minifyThirdParties(folder, chunks)
   const modules = await layWebModules(folder)
-  return [...chunks.values(), embedded, modules, await layPage(folder)].flat()
-}
-
-/** Resolves to the paths of the modules that went into the embedded threads. */
-async function prepareForBundlers(folder: string, files: readonly string[]): Promise<string[]> {
-  const modules = new Map(files.map((file) => [file, readFileSync(join(folder, file), 'utf8')]))
-  const before = new Map(modules)
-  guardOptionalImports(modules)
-  const paths: string[] = []
-  const output = { minify: true, codeSplitting: false }
-  const alone = { folder: join(folder, 'threads'), isOutside: () => false, output }
-  for (const name of embeddedThreads) {
-    paths.push(...[...(await write({ [name]: threads[name] ?? '' }, alone)).values()].flat())
-    embedThread(modules, name, readFileSync(join(alone.folder, `${name}.mjs`), 'utf8'))
-  }
-  rmSync(alone.folder, { recursive: true })
-  for (const [file, code] of modules) writeFileSync(join(folder, file), code)
-  const maps = BundleMaps.ofEnvironment()
-  for (const [file, code] of before) maps?.keepRewritten(file, code, modules.get(file) ?? code)
-  return paths
+  return [...chunks.values(), modules, await layPage(folder)].flat()
 }
 
 /** The modules of the package for Node.js. */
@@ -113,10 +92,16 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
     mainModuleOf(join(root, list)),
   ])
   const checked = { 'node-version': 'apps/cli/src/node-version.ts' }
-  const input = { ...Object.fromEntries([...entries, ...behind]), main, ...checked, ...threads }
+  const input = {
+    ...Object.fromEntries([...entries, ...behind]),
+    main,
+    ...checked,
+    ...modulesByName,
+    ...threads,
+  }
   // Traces have to use the program's own copy of the API of OpenTelemetry.
   const isOutside = (name: string, importer = '') =>
-    !isContained(name) || basename(importer) === 'open-telemetry.ts'
+    !isContained(name) || basename(importer) === 'optional-packages.ts'
   // A file without code of Myelin is minified.
   const groups = [
     { name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ },
@@ -124,13 +109,34 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
     { name: 'csv', test: /node_modules[\\/]papaparse[\\/]/ },
     { name: 'workbooks', test: /node_modules[\\/](?:read-excel-file|fflate)[\\/]/ },
   ]
-  return await bundle(input, { folder, isOutside, output: { codeSplitting: { groups } } })
+  const virtualModules = await threadCodeModules(folder)
+  const output = { codeSplitting: { groups } }
+  return await bundle(input, { folder, isOutside, virtualModules, output })
+}
+
+/** For each embedded thread, a module that exports its code as text. `folder` takes temporary files. */
+async function threadCodeModules(folder: string): Promise<ReadonlyMap<string, string>> {
+  const modules = new Map<string, string>()
+  const alone = { folder, isOutside: () => false, output: { minify: true, codeSplitting: false } }
+  for (const name of embeddedThreads) {
+    const path = resolve(root, threads[name] ?? '')
+    const paths = [...(await write({ [name]: path }, alone)).values()].flat()
+    // Neither an update nor the bill of materials would reach such a copy.
+    assert.ok(!paths.some(isThirdParty), `the thread ${name} would embed a third-party package`)
+    const code = JSON.stringify(readFileSync(join(folder, `${name}.mjs`), 'utf8'))
+    modules.set(path.replace(/\.ts$/, '-code.ts'), `export const threadCode = ${code}`)
+  }
+  return modules
+}
+
+function isThirdParty(path: string): boolean {
+  return path.includes('node_modules')
 }
 
 /** Myelin's own code stays readable in stack traces. */
 function minifyThirdParties(folder: string, chunks: Chunks): void {
   for (const [file, paths] of chunks) {
-    if (paths.length === 0 || !paths.every((path) => path.includes('node_modules'))) continue
+    if (paths.length === 0 || !paths.every(isThirdParty)) continue
     const path = join(folder, file)
     const options = {
       module: true,
@@ -157,7 +163,7 @@ export async function bundleAlone(
   const isOutside = (name: string) =>
     [...names, 'webgpu'].some((one) => `${name}/`.startsWith(`${one}/`))
   const options = { folder, isOutside, output: { minify: true } }
-  const modules = await bundle({ main }, options)
+  const modules = await bundle({ main, ...modulesByName }, options)
   const alone = { ...options, output: { minify: true, codeSplitting: false } }
   for (const name of commandThreads) await write({ [name]: threads[name] ?? '' }, alone)
   return [...modules.values(), await layPage(folder)].flat()
@@ -172,6 +178,8 @@ export interface BundleOptions {
   isOutside(name: string, importer?: string): boolean
   /** Where names are looked up; the repository by default. */
   readonly cwd?: string
+  /** By the path of a module, the code that stands in for it. */
+  readonly virtualModules?: ReadonlyMap<string, string>
   readonly plugins?: readonly Plugin[]
   readonly output?: OutputOptions
 }
@@ -196,14 +204,14 @@ async function layPage(folder: string): Promise<readonly string[]> {
 
 export async function write(
   input: Readonly<Record<string, string>>,
-  { folder, isOutside, cwd = root, plugins = [], output = {} }: BundleOptions,
+  { folder, isOutside, cwd = root, virtualModules, plugins = [], output = {} }: BundleOptions,
 ): Promise<Chunks> {
   // A minifier merges branches, and a plugin may change a source, so their maps could credit lines that never ran.
   const maps = output.minify || plugins.length > 0 ? undefined : BundleMaps.ofEnvironment()
   await using build = await rolldown({
     input,
     cwd,
-    plugins: [...plugins],
+    plugins: [...plugins, virtualModules && virtualPlugin(virtualModules)],
     platform: 'node',
     resolve: {
       conditionNames: [condition, 'import', 'node'],
@@ -230,6 +238,10 @@ export async function write(
   for (const { fileName, code } of chunks) writeFileSync(join(folder, fileName), inAscii(code))
   if (maps !== undefined) for (const chunk of chunks) moveMap(chunk, folder, maps)
   return new Map(chunks.map(({ fileName, moduleIds }) => [fileName, moduleIds]))
+}
+
+function virtualPlugin(modules: ReadonlyMap<string, string>): Plugin {
+  return { name: 'virtual-modules', load: (path) => modules.get(path) }
 }
 
 function moveMap({ fileName, code, map }: OutputChunk, folder: string, maps: BundleMaps): void {

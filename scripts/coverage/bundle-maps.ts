@@ -11,7 +11,7 @@ export interface MappedFile {
   readonly map: SourceMapPayload
   /** The code that the map describes. */
   readonly mapped: string
-  /** The code that runs. It may have changed within lines, and gained lines at its top. */
+  /** The code that runs. It may have changed within lines. */
   readonly code: string
 }
 
@@ -40,11 +40,6 @@ export class BundleMaps {
     renameSync(`${path}.${process.pid}`, path)
   }
 
-  keepRewritten(name: string, before: string, code: string): void {
-    const file = readMapped(this.#pathOf(name, before.length))
-    if (file !== undefined) this.keep(name, { ...file, code })
-  }
-
   /** In the order of their offsets. A line that the bundler has dropped or not mapped is not among them. */
   linesOf(name: string, length: number): readonly BundledLine[] {
     const path = this.#pathOf(name, length)
@@ -68,8 +63,7 @@ function bundledLines({ map, mapped, code }: MappedFile): readonly BundledLine[]
   const [mappedRows, rows] = [mapped.split('\n'), code.split('\n')]
   const leftmost = new Map<string, BundledLine & { column: number; isIntact: boolean }>()
   let rowOffset = 0
-  for (const [number, text] of rows.entries()) {
-    const row = number - (rows.length - mappedRows.length)
+  for (const [row, text] of rows.entries()) {
     const mappedText = mappedRows[row] ?? ''
     for (const { index } of mappedText.matchAll(/\w+|\S/g)) {
       const entry = sourceMap.findEntry(row, index)

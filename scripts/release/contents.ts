@@ -24,8 +24,16 @@ export const commandThreads: readonly string[] = [
   'token-thread',
 ]
 
-/** These need no optional package and no module of the program, so they also run in a user's bundle. */
+/**
+ * These need no optional package and no module of the program, so they also run in a user's bundle. Each has a module
+ * `NAME-code.ts` beside it.
+ */
 export const embeddedThreads: readonly string[] = ['audit-thread', 'mix-thread', 'token-thread']
+
+/** Modules that are imported by their file names, so that a user's bundler leaves them out. */
+export const modulesByName: Readonly<Record<string, string>> = {
+  'a2a-sdk-entry': 'features/a2a/src/feature/a2a-sdk-entry.ts',
+}
 
 /** Packages of which files are read as they are, with these files, since not all of them are JavaScript. */
 export const copiedPackages: Readonly<Record<string, readonly string[]>> = {

@@ -72,13 +72,11 @@ test('a bundle does not count as in memory', () => {
   assert.notEqual(measure(source).sources[0]?.memory.size, 0)
 })
 
-test('a rewritten copy of a bundle counts only when the maps know of the change', () => {
+test('a rewritten copy of a bundle does not count', () => {
   const code = readFileSync(bundle, 'utf8')
   const [copy, rewritten] = [join(folder, 'program.mjs'), `import "node:os";\n${code}`]
   writeFileSync(copy, rewritten)
   assert.equal(measure(copy).sources[0]?.all.size, 0)
-  maps.keepRewritten('program.mjs', code, rewritten)
-  assert.deepEqual(missedIn(measure(copy)), linesWith(/missed|source only/))
 })
 
 test('a filled compile cache changes no figure', () => {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { ownVersion } from '@myelin/base'
+import { optionalParts } from '@myelin/base/optional'
 import { runTool, skipWithoutTool } from '@myelin/testkit'
 import { tarGzip, zip } from '../../../scripts/release/archive.ts'
 import {
@@ -53,12 +54,28 @@ test('a release has every package that the sources look up by name', () => {
   const names = [
     ...found(/import\.meta\.resolve\('([^']+)'\)/g),
     ...found(/createRequire\(import\.meta\.url\)\('([^']+)'\)/g),
-    ...found(/import\('(@cedar-policy\/[^/']+|@opentelemetry\/[^']+)/g),
+    ...found(/specifier = '(@cedar-policy\/[^/']+|node-seal)/g),
     ...found(/'(@opentelemetry\/[^']+)'/g),
   ]
   assert.ok(names.length > 4)
   assert.deepEqual(
     names.filter((name) => ![...packagesByName, ...importedPackages].includes(name)),
+    [],
+  )
+})
+
+test('optional packages are imported only where a bundler accepts that they are absent', () => {
+  const names = Object.values(optionalParts).flatMap((part) => Object.keys(part))
+  const specifier = `'(?:${names.join('|')})['/]`
+  const importers = (pattern: string): string[] =>
+    [...sources]
+      .filter(([, text]) => new RegExp(pattern, 'm').test(text))
+      .map(([path]) => path.replaceAll('\\', '/'))
+  assert.deepEqual(importers(`(?<!typeof )\\bimport\\(\\s*${specifier}`), [])
+  // Only `withSdk` and the entry point for A2A lead to those that import its SDK.
+  const statically = importers(`^(?:import|export) (?!type )[^'=(]+ from ${specifier}`)
+  assert.deepEqual(
+    statically.filter((path) => !path.startsWith('features/a2a/')),
     [],
   )
 })

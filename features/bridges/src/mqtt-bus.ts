@@ -13,6 +13,7 @@ import { answerMs, crossingMax, keptMs, listenMs, passingSessionMs, receiveMax }
 import { readCertificates } from './mqtt-certificates.ts'
 import { dialMqtt, type MqttConnection, type MqttDial } from './mqtt-connection.ts'
 import { MqttInbox } from './mqtt-inbox.ts'
+import { importMqtt } from './optional-packages.ts'
 
 const errorProperty = 'error'
 /** The user property with the id of the peer that has written a message. */
@@ -31,10 +32,8 @@ interface MqttOptions extends BrokerOptions {
 /** Throws `GATEWAY_BRIDGE` if the package is missing or the broker does not answer. */
 export async function mqttBus(options: MqttOptions): Promise<Bus> {
   const bus = new MqttBus(options)
-  const client = await importOptional(
-    'mqtt',
-    () => import('mqtt'),
-    (message, { cause }) => bridgeError(message, cause),
+  const client = await importOptional('mqtt', importMqtt, (message, { cause }) =>
+    bridgeError(message, cause),
   )
   await bus.open(client)
   return bus

@@ -12,6 +12,7 @@ import type { Bus, BusMessage } from './bus.ts'
 import { bridgeError } from './crossing.ts'
 import { answerMs, pingMs } from './limits.ts'
 import { NatsServerConnection } from './nats-connection.ts'
+import { importNats } from './optional-packages.ts'
 
 /** The headers with which services of NATS report errors. */
 const errorHeader = 'Nats-Service-Error'
@@ -20,10 +21,8 @@ const agentHeader = 'Myelin-Agent'
 
 /** Throws `GATEWAY_BRIDGE` if the package is missing or the server does not answer. */
 export async function natsBus(options: BrokerOptions): Promise<Bus> {
-  const client = await importOptional(
-    'nats',
-    () => import('@nats-io/transport-node'),
-    (message, { cause }) => bridgeError(message, cause),
+  const client = await importOptional('nats', importNats, (message, { cause }) =>
+    bridgeError(message, cause),
   )
   const bus = new NatsBus(client, options)
   await bus.open(options)

@@ -12,6 +12,7 @@ import {
   parquetPieceBytes,
   parquetPieceCells,
 } from './limits.ts'
+import { importParquet } from './optional-packages.ts'
 import { boundedSnappy, compressors } from './parquet-codecs.ts'
 import { demandDistinct, refusal } from './refusal.ts'
 import {
@@ -45,7 +46,7 @@ interface Source {
 export async function openParquetTable(
   stored: TableFile,
   options: TableOptions,
-  load = (): Promise<Parquet> => import('hyparquet'),
+  load: () => Promise<Parquet> = importParquet,
 ): Promise<Table> {
   const { name, size } = stored
   const parquet = await importOptional('parquet', load, (message, { cause }) =>

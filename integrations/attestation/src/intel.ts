@@ -16,6 +16,7 @@ import {
   refuse,
 } from './evidence.ts'
 import { certificatesMax } from './limits.ts'
+import { importQuoteVerifier } from './optional-packages.ts'
 
 type Library = typeof import('@phala/dcap-qvl')
 
@@ -29,7 +30,7 @@ const faults: readonly (readonly [RegExp, EvidenceFault])[] = [
 export async function readIntel(
   { report, collateral }: Evidence,
   { atMs = Date.now(), roots }: EvidencePolicy,
-  load: () => Promise<Library> = () => import('@phala/dcap-qvl'),
+  load: () => Promise<Library> = importQuoteVerifier,
 ): Promise<EvidenceVerdict> {
   // The library has cryptography of its own.
   refuseInFipsMode('the verifier of Intel SGX and TDX')

@@ -1,6 +1,7 @@
 // The operations of BBS, as the thread runs them. Input that the library throws on is invalid, and no error.
 
 import { importOptional } from '@myelin/base/optional'
+import { importBbs } from './optional-packages.ts'
 
 export type BbsSuite = 'BLS12-381-SHA-256' | 'BLS12-381-SHAKE-256'
 
@@ -40,8 +41,7 @@ export type BbsTasks = BbsLibrary & { load(input: undefined): Promise<void> }
 
 /** Throws `BASE_PACKAGE` if it is not installed. */
 export function loadLibrary(): Promise<BbsLibrary> {
-  // @ts-expect-error The package has no types.
-  return importOptional('credentials', () => import('@digitalbazaar/bbs-signatures'))
+  return importOptional('credentials', importBbs) as Promise<BbsLibrary>
 }
 
 export const tasks: BbsTasks = {

@@ -3,6 +3,7 @@
 
 import { MyelinError } from '@myelin/base'
 import { importOptional } from '@myelin/base/optional'
+import { type Clients, importClient } from './optional-packages.ts'
 
 /** The codes of `EngineError`. */
 export type EngineErrorCode =
@@ -28,13 +29,10 @@ export class EngineError extends MyelinError<EngineErrorCode> {}
 /**
  * Loads the client library of an engine. Throws `ENGINE_PACKAGE` with the command that installs it.
  */
-export async function loadClient<Client>(
-  load: () => Promise<Client>,
-  part: 'nats' | 'redis',
-): Promise<Client> {
+export async function loadClient<Part extends keyof Clients>(part: Part): Promise<Clients[Part]> {
   return await importOptional(
     part,
-    load,
+    importClient[part],
     (...details) => new EngineError('ENGINE_PACKAGE', ...details),
   )
 }

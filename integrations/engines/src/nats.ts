@@ -34,7 +34,7 @@ export interface NatsOptions {
  * `ENGINE_OPTION` or `ENGINE_UNREACHABLE`.
  */
 export async function nats(options: NatsOptions): Promise<MailEngine> {
-  const client = await loadClient(() => import('@nats-io/transport-node'), 'nats')
+  const client = await loadClient('nats')
   const url = options.url.includes('://') ? options.url : `nats://${options.url}`
   const address = await readBrokerAddress(url)
   const { user, password, replicas = address.replicas } = options

@@ -2,11 +2,13 @@
 // key, so it may stay in a key provider. QUIC alone needs the secret key itself, for its
 // certificate.
 
-import { publicKeyFromRaw } from '@libp2p/crypto/keys'
 import type { Ed25519PrivateKey, Ed25519PublicKey } from '@libp2p/interface'
 import { concatBytes } from '@myelin/base'
 import { AgentKeys, type ProvidedAgentKeys } from '@myelin/identity'
 import { Libp2pError } from './errors.ts'
+import { libp2pModules } from './optional-packages.ts'
+
+const { publicKeyFromRaw } = libp2pModules().keys
 
 export function libp2pKeyOf(keys: AgentKeys | ProvidedAgentKeys): Ed25519PrivateKey {
   const publicKey = publicKeyFromRaw(keys.publicKey) as Ed25519PublicKey

@@ -1,8 +1,10 @@
 // Limits how many circuits each client of a relay may have open. libp2p itself limits only their
 // time and bytes.
 
-import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { PeerId, Stream } from '@libp2p/interface'
+import { libp2pModules } from './optional-packages.ts'
+
+const { RELAY_V2_HOP_CODEC } = libp2pModules().relay
 
 /**
  * Decides about each circuit that a peer asks for; true refuses it. A circuit is the stream on

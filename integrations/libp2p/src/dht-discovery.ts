@@ -5,8 +5,6 @@
 import { type Clock, describeError, sleep } from '@myelin/base'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import type { Discovery, DiscoveryHost } from '@myelin/mesh'
-import { CID } from 'multiformats/cid'
-import { create } from 'multiformats/hashes/digest'
 import { agentRecordKey, decodeAgentRecord } from './agent-records.ts'
 import {
   dhtAnswerMs,
@@ -16,7 +14,11 @@ import {
   dhtSightingMs,
   foundMax,
 } from './limits.ts'
+import { libp2pModules } from './optional-packages.ts'
 import type { Swarm } from './swarm.ts'
+
+const { CID } = libp2pModules().cid
+const { create } = libp2pModules().digest
 
 // The multicodec codes of raw bytes and of SHA-256.
 const rawCode = 0x55
@@ -52,7 +54,7 @@ interface Search {
   readonly node: DhtNode
   readonly clock: Clock
   readonly host: DiscoveryHost
-  readonly place: CID | undefined
+  readonly place: InstanceType<typeof CID> | undefined
   readonly signal: AbortSignal
 }
 

@@ -10,7 +10,6 @@
 // protects the choice between this handshake and the plain one, so leave `/noise` out if a
 // connection must never fall back to it.
 
-import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import type {
   Connection,
   ConnectionEncrypter,
@@ -22,13 +21,16 @@ import type {
   SecuredConnection,
   StreamMuxerFactory,
 } from '@libp2p/interface'
-import { peerIdFromPublicKey } from '@libp2p/peer-id'
-import { lpStream } from '@libp2p/utils'
 import { concatBytes, emptyBytes, type Random, utf8Encode } from '@myelin/base'
 import { HandshakeState, X25519KeyPair } from '@myelin/crypto'
 import { Libp2pError } from './errors.ts'
 import { decodeNoisePayload, encodeNoisePayload } from './noise-payload.ts'
+import { libp2pModules } from './optional-packages.ts'
 import { decodeU16, encodeU16, SealedStream } from './sealed-stream.ts'
+
+const { publicKeyFromProtobuf, publicKeyToProtobuf } = libp2pModules().keys
+const { peerIdFromPublicKey } = libp2pModules().peerId
+const { lpStream } = libp2pModules().utils
 
 /** The protocol ids of the handshake, the preferred one first. */
 export const hybridNoiseProtocols = [

@@ -18,6 +18,7 @@
  */
 
 import { loadLibp2p } from './errors.ts'
+import { preloadLibp2p } from './optional-packages.ts'
 import type { P2PConfig } from './p2p-config.ts'
 import type { P2PNode, P2PNodeParts } from './p2p-node.ts'
 
@@ -36,6 +37,7 @@ export async function openP2PNode(
   parts: P2PNodeParts,
   config?: Partial<P2PConfig>,
 ): Promise<P2PNode> {
-  const { startP2PNode } = await loadLibp2p(() => import('./p2p-node.ts'))
+  await loadLibp2p(preloadLibp2p)
+  const { startP2PNode } = await import('./p2p-node.ts')
   return await startP2PNode(parts, config)
 }

@@ -2,7 +2,9 @@
 // they have tried (AutoNAT).
 
 import type { AddressManager } from '@libp2p/interface-internal'
-import { isPrivate } from '@libp2p/utils'
+import { libp2pModules } from './optional-packages.ts'
+
+const { isPrivate } = libp2pModules().utils
 
 /** How this node is reachable from outside. */
 export interface NatStatus {

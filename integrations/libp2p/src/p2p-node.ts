@@ -4,7 +4,6 @@
 
 import type { Connection } from '@libp2p/interface'
 import type { SingleKadDHT } from '@libp2p/kad-dht'
-import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { describeError, type Logger, silentLogger, type Timer } from '@myelin/base'
 import { is } from '@myelin/base/options'
@@ -15,10 +14,13 @@ import { dhtDiscovery } from './dht-discovery.ts'
 import { checkOptions, Libp2pError } from './errors.ts'
 import { bootstrapRetryMs, lookupPausesMs, peersWanted } from './limits.ts'
 import type { NatStatus } from './nat-status.ts'
+import { libp2pModules } from './optional-packages.ts'
 import { checkP2PConfig, type P2PConfig } from './p2p-config.ts'
 import { askQuantumKey, showQuantumKey } from './quantum-identity.ts'
 import { libp2pTransport } from './session-transport.ts'
 import { createSwarm, type Swarm, type SwarmParts } from './swarm.ts'
+
+const { peerIdFromString } = libp2pModules().peerId
 
 /** What a node needs beside its settings. */
 export interface P2PNodeParts extends SwarmParts {

@@ -2,10 +2,12 @@
 // connection as soon as there is a direct one, and loses what is under way in it. This version
 // keeps it open until its sessions have moved.
 
-import { dcutr } from '@libp2p/dcutr'
 import type { Connection } from '@libp2p/interface'
 import type { Registrar } from '@libp2p/interface-internal'
+import { libp2pModules } from './optional-packages.ts'
 import { sessionProtocol } from './session-stream.ts'
+
+const { dcutr } = libp2pModules().dcutr
 
 type Components = Parameters<ReturnType<typeof dcutr>>[0]
 

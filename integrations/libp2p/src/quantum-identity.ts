@@ -8,7 +8,6 @@
 // Each part of the answer follows its length, in the format of libp2p.
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
-import { lpStream } from '@libp2p/utils'
 import { type Clock, concatBytes, describeError, utf8Encode } from '@myelin/base'
 import { verifyMlDsa87 } from '@myelin/crypto'
 import {
@@ -22,6 +21,9 @@ import {
 import { Libp2pError } from './errors.ts'
 import { transcriptOf } from './hybrid-noise.ts'
 import { dhtAnswerMs, quantumAnswerBytesMax } from './limits.ts'
+import { libp2pModules } from './optional-packages.ts'
+
+const { lpStream } = libp2pModules().utils
 
 export const quantumIdentityProtocol = '/myelin/ml-dsa-87/1'
 const domain = utf8Encode('myelin ml-dsa-87 1')

@@ -2,11 +2,14 @@
 // big-endian, as in plain libp2p Noise.
 
 import type { AbortOptions, MessageStream, StreamCloseEvent } from '@libp2p/interface'
-import { AbstractMessageStream, LengthPrefixedDecoder, type SendResult } from '@libp2p/utils'
+import type { SendResult } from '@libp2p/utils'
 import { emptyBytes } from '@myelin/base'
 import type { TransportCiphers } from '@myelin/crypto'
 import { Libp2pError } from './errors.ts'
 import { unreadBytesMax } from './limits.ts'
+import { libp2pModules } from './optional-packages.ts'
+
+const { AbstractMessageStream, LengthPrefixedDecoder } = libp2pModules().utils
 
 const lengthBytes = 2
 const tagBytes = 16

@@ -1,20 +1,13 @@
 // Assembles the libp2p node: how connections are made, and which services run over them.
 
-import { autoNATv2 } from '@libp2p/autonat-v2'
-import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
-import { type GossipSub, gossipsub } from '@libp2p/gossipsub'
-import { type Identify, identify, identifyPush } from '@libp2p/identify'
+import type { GossipSub } from '@libp2p/gossipsub'
+import type { Identify } from '@libp2p/identify'
 import type { ConnectionGater, Libp2p, PeerId } from '@libp2p/interface'
-import { type KadDHT, kadDHT, passthroughMapper } from '@libp2p/kad-dht'
-import { mdns } from '@libp2p/mdns'
-import { noise } from '@libp2p/noise'
-import { type Ping, ping } from '@libp2p/ping'
-import { tcp } from '@libp2p/tcp'
-import { webSockets } from '@libp2p/websockets'
-import { yamux } from '@libp2p/yamux'
+import type { KadDHT } from '@libp2p/kad-dht'
+import type { Ping } from '@libp2p/ping'
 import { type Clock, ownVersion, type Random } from '@myelin/base'
 import type { AgentKeys, ProvidedAgentKeys } from '@myelin/identity'
-import { createLibp2p, type Libp2pOptions } from 'libp2p'
+import type { Libp2pOptions } from 'libp2p'
 import { libp2pKeyOf } from './agent-key.ts'
 import { recordRules } from './agent-records.ts'
 import { calmWalk } from './calm-walk.ts'
@@ -23,8 +16,22 @@ import { loadLibp2p } from './errors.ts'
 import { hybridNoise, hybridNoiseProtocols } from './hybrid-noise.ts'
 import { callsOfHostPerSecondMax, handshakesPendingMax } from './limits.ts'
 import { type AddressView, addressView } from './nat-status.ts'
+import { importQuic, importUpnp, libp2pModules } from './optional-packages.ts'
 import type { P2PConfig, RelayLimits } from './p2p-config.ts'
 import { patientDcutr } from './patient-dcutr.ts'
+
+const { autoNATv2 } = libp2pModules().autoNat
+const { circuitRelayServer, circuitRelayTransport } = libp2pModules().relay
+const { gossipsub } = libp2pModules().gossipsub
+const { identify, identifyPush } = libp2pModules().identify
+const { kadDHT, passthroughMapper } = libp2pModules().dht
+const { mdns } = libp2pModules().mdns
+const { noise } = libp2pModules().noise
+const { ping } = libp2pModules().ping
+const { tcp } = libp2pModules().tcp
+const { webSockets } = libp2pModules().webSockets
+const { yamux } = libp2pModules().yamux
+const { createLibp2p } = libp2pModules().core
 
 /** Matches an address with a definite IP address and port, not 0.0.0.0, :: or port 0. */
 const namedPlace = /^\/ip[46]\/(?!0\.0\.0\.0\/|::\/)[^/]+\/(?:tcp|udp)\/(?!0(?:\/|$))/
@@ -114,12 +121,12 @@ async function transportsOf(config: P2PConfig, parts: SwarmParts) {
     return circuitRelayTransport()(components)
   })
   if (!config.listenAddresses.some((address) => address.includes('/quic-v1'))) return all
-  const { quic } = await loadLibp2p(() => import('@chainsafe/libp2p-quic'), 'quic')
+  const { quic } = await loadLibp2p(importQuic, 'quic')
   return [...all, quic()]
 }
 
 async function loadUpnp() {
-  const { uPnPNAT } = await loadLibp2p(() => import('@libp2p/upnp-nat'), 'upnp')
+  const { uPnPNAT } = await loadLibp2p(importUpnp, 'upnp')
   // Otherwise the port is announced only after several other nodes have tried it, which a small
   // swarm does not have.
   return uPnPNAT({ autoConfirmAddress: true })

@@ -6,7 +6,10 @@ import { systemRandom } from '@myelin/base/system'
 import { AgentKeys, createPeerRecord } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
 import { VirtualClock } from '@myelin/testkit'
-import { dhtDiscovery } from '../src/dht-discovery.ts'
+import { preloadLibp2p } from '../src/optional-packages.ts'
+
+await preloadLibp2p()
+const { dhtDiscovery } = await import('../src/dht-discovery.ts')
 
 const [keys, others] = [AgentKeys.generate(systemRandom), AgentKeys.generate(systemRandom)]
 const hourMs = 3_600_000

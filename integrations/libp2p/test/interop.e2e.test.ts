@@ -8,9 +8,12 @@ import { AgentKeys, createPeerRecord } from '@myelin/identity'
 import { openP2PNode } from '@myelin/libp2p'
 import { eventually, verifies } from '@myelin/testkit'
 import { agentRecordKey } from '../src/agent-records.ts'
-import { hybridNoise } from '../src/hybrid-noise.ts'
+import { preloadLibp2p } from '../src/optional-packages.ts'
 import { addressOf, openNode } from './nodes.ts'
 import { stockNode } from './stock-node.ts'
+
+await preloadLibp2p()
+const { hybridNoise } = await import('../src/hybrid-noise.ts')
 
 verifies('R261')
 

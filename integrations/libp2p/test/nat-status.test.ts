@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { multiaddr } from '@multiformats/multiaddr'
-import { addressView } from '../src/nat-status.ts'
+import { preloadLibp2p } from '../src/optional-packages.ts'
+
+await preloadLibp2p()
+const { addressView } = await import('../src/nat-status.ts')
 
 function statusOf(...known: readonly (readonly [address: string, verified: boolean])[]) {
   const addresses = known.map(([text, verified]) => ({ multiaddr: multiaddr(text), verified }))

@@ -8,7 +8,10 @@ import { AgentKeys, MemoryKey } from '@myelin/identity'
 import { der, encodeCertificate, encodeName } from '@myelin/identity/x509'
 import { decodePeerKey, peerOfCertificate } from '@myelin/libp2p'
 import fc from 'fast-check'
-import { libp2pKeyOf } from '../src/agent-key.ts'
+import { preloadLibp2p } from '../src/optional-packages.ts'
+
+await preloadLibp2p()
+const { libp2pKeyOf } = await import('../src/agent-key.ts')
 
 const nowMs = systemClock.wallMs()
 const agent = AgentKeys.generate(systemRandom)

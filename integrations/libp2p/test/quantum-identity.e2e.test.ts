@@ -4,9 +4,12 @@ import { systemClock as clock, systemRandom as random } from '@myelin/base/syste
 import { AgentKeys, MemoryKey } from '@myelin/identity'
 import { openP2PNode } from '@myelin/libp2p'
 import { verifies } from '@myelin/testkit'
-import { quantumIdentityProtocol, quantumRecordKey } from '../src/quantum-identity.ts'
+import { preloadLibp2p } from '../src/optional-packages.ts'
 import { addressOf, openNode } from './nodes.ts'
 import { stockNode } from './stock-node.ts'
+
+await preloadLibp2p()
+const { quantumIdentityProtocol, quantumRecordKey } = await import('../src/quantum-identity.ts')
 
 const listenAddresses = ['/ip4/127.0.0.1/tcp/0']
 

@@ -6,10 +6,13 @@ import { systemClock as clock, systemRandom as random } from '@myelin/base/syste
 import { AgentKeys } from '@myelin/identity'
 import { openP2PNode, type P2PNode, type RelayLimits } from '@myelin/libp2p'
 import { eventually, verifies } from '@myelin/testkit'
+import { preloadLibp2p } from '../src/optional-packages.ts'
 import { relayDefaults } from '../src/p2p-config.ts'
-import { closingLate } from '../src/patient-dcutr.ts'
 import { sessionAddress } from '../src/session-transport.ts'
 import { addressOf, openNode } from './nodes.ts'
+
+await preloadLibp2p()
+const { closingLate } = await import('../src/patient-dcutr.ts')
 
 verifies('R278', 'R279')
 

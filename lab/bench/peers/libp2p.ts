@@ -8,8 +8,11 @@ import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { systemRandom } from '@myelin/base/system'
 import { createLibp2p } from 'libp2p'
-import { hybridNoise } from '../../../integrations/libp2p/src/hybrid-noise.ts'
+import { preloadLibp2p } from '../../../integrations/libp2p/src/optional-packages.ts'
 import { ignore, type Kind, type Link } from './link.ts'
+
+await preloadLibp2p()
+const { hybridNoise } = await import('../../../integrations/libp2p/src/hybrid-noise.ts')
 
 type Encrypter = (components: never) => ConnectionEncrypter
 

@@ -7,6 +7,7 @@ import type { NodeError } from '@myelin/feature'
 import type { AuditBatch, AuditStore } from '@myelin/guard/audit'
 import { auditError } from './audit-database.ts'
 import type { AuditAnswer, AuditQuestion, AuditQuestions } from './audit-messages.ts'
+import { threadCode } from './audit-thread-code.ts'
 
 type Asked = PromiseWithResolvers<unknown>
 
@@ -34,7 +35,8 @@ export class SqliteAuditStore implements AuditStore {
   /** Opens the log at `path`, or creates it. Rejects with `NODE_AUDIT`. */
   static async open(path: string): Promise<SqliteAuditStore> {
     const options = { workerData: path, name: 'myelin-audit' }
-    const worker = startThread('audit-thread', import.meta.url, options)
+    const from = { url: import.meta.url, code: threadCode }
+    const worker = startThread('audit-thread', from, options)
     const opened = Promise.withResolvers<unknown>()
     const asked: Asked[] = [opened]
     worker.on('message', (answer: AuditAnswer) => {

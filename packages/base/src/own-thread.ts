@@ -9,10 +9,10 @@ import { fileURLToPath } from 'node:url'
 import { Worker, type WorkerOptions } from 'node:worker_threads'
 import { BaseError } from './errors.ts'
 
-/** What the build of the package passes in place of the URL. */
+/** A thread that also runs where its file is absent, if the build has embedded its code. */
 interface EmbeddedThread {
   readonly url: string | undefined
-  readonly code?: string
+  readonly code?: string | undefined
 }
 
 /**

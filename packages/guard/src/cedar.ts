@@ -61,7 +61,7 @@ export type LoadCedar = () => Promise<typeof Cedar>
  */
 export async function cedarEngine(
   policies: string,
-  load: LoadCedar = () => import('@cedar-policy/cedar-wasm/nodejs'),
+  load: LoadCedar = importCedar,
 ): Promise<PolicyEngine> {
   const cedar = await importOptional(
     'cedar',
@@ -114,4 +114,9 @@ function callOf(request: AccessRequest): Call {
       now: { __extn: { fn: 'datetime', arg: new Date(nowMs).toISOString() } },
     },
   }
+}
+
+/** It loads WebAssembly from its own folder, so the parameter hides it from bundlers. */
+function importCedar(specifier = '@cedar-policy/cedar-wasm/nodejs'): Promise<typeof Cedar> {
+  return import(/* webpackIgnore: true */ /* @vite-ignore */ specifier)
 }

@@ -150,7 +150,9 @@ export function benchNames(folder: string): string[] {
 
 async function load(name: string): Promise<RunnableBench> {
   const url = pathToFileURL(join(benchFolder, `${name}${suffix}`)).href
-  const module = (await import(url)) as { readonly bench: RunnableBench }
+  const module = (await import(/* webpackIgnore: true */ /* @vite-ignore */ url)) as {
+    readonly bench: RunnableBench
+  }
   return module.bench
 }
 

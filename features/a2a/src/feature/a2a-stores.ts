@@ -24,7 +24,7 @@ export function a2aDuties(home: string | undefined): AllDuties {
     end: async () => {
       if (home === undefined || !existsSync(join(home, 'a2a.sqlite'))) return
       // This throws while a server has the tasks.
-      const { TaskDatabase } = await withSdk(() => import('../tasks/task-database.ts'))
+      const { TaskDatabase } = await withSdk()
       new TaskDatabase(join(home, 'a2a.sqlite'))[Symbol.dispose]()
     },
   }

@@ -8,7 +8,7 @@ import type { Framed } from './seal-form.ts'
 /** Throws `BASE_PACKAGE` without `node-seal`. */
 export function importSeal(): Promise<{ initialize(): Promise<MainModule> }> {
   // The default build throws for a product with zeros, and a model may have those.
-  return importOptional('inference', () => import('node-seal/allows'))
+  return importOptional('inference', importSealBuild)
 }
 
 interface Saved {
@@ -92,4 +92,11 @@ export class Scheme {
     }
     return true
   }
+}
+
+/** It loads WebAssembly from its own folder, so the parameter hides it from bundlers. */
+function importSealBuild(
+  specifier = 'node-seal/allows',
+): Promise<typeof import('node-seal/allows')> {
+  return import(/* webpackIgnore: true */ /* @vite-ignore */ specifier)
 }

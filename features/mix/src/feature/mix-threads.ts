@@ -8,6 +8,7 @@ import { wipe } from '@myelin/crypto'
 import { mailKeyId, mailKeyIdBytes } from '@myelin/identity'
 import { mixPacketBytes } from '../packet.ts'
 import type { MixThreadOrder, MixThreadStart } from './mix-thread.ts'
+import { threadCode } from './mix-thread-code.ts'
 import { batchBytes, batchPacketsMax, type Opening, PacketBatch } from './packet-batch.ts'
 
 /** Batches that wait for one thread: at most 8 MB, and a tenth of a second of its work. */
@@ -87,7 +88,8 @@ export class MixThreads implements Disposable {
 
   #start(): Thread {
     const { seed, opened, failed } = this.#parts
-    const worker = startThread('mix-thread', import.meta.url, {
+    const from = { url: import.meta.url, code: threadCode }
+    const worker = startThread('mix-thread', from, {
       workerData: { seed, memory: this.#memory } satisfies MixThreadStart,
       name: 'myelin-mix',
     })

@@ -28,7 +28,7 @@ export function scoreTasks() {
 
   async function load() {
     if (loaded !== undefined) return loaded
-    const o1 = await importOptional('scores', () => import('o1js'))
+    const o1 = await importOptional('scores', importO1)
     o1.setBackend('native')
     loaded = { o1, circuit: circuitOf(o1) }
     return loaded
@@ -109,4 +109,9 @@ export function scoreTasks() {
       return (await o1.verify(whole, verificationKey).catch(() => false)) ? whole : undefined
     },
   }
+}
+
+/** It loads an add-on from its own folder, so the parameter hides it from bundlers. */
+function importO1(specifier = 'o1js'): Promise<typeof O1> {
+  return import(/* webpackIgnore: true */ /* @vite-ignore */ specifier)
 }

@@ -67,8 +67,7 @@ export class NatsLink implements AsyncDisposable {
 
   /** It does not connect yet. Throws `ENGINE_PACKAGE`. */
   static async load(address: StoreAddress, parts: NatsLinkParts): Promise<NatsLink> {
-    const load = () => import('@nats-io/transport-node')
-    return new NatsLink(await loadClient(load, 'nats'), address, parts)
+    return new NatsLink(await loadClient('nats'), address, parts)
   }
 
   get replicatesSafely(): boolean {

@@ -12,8 +12,7 @@ import { writeNats } from './write.ts'
 
 /** Throws `ENGINE_PACKAGE` if the client is missing. It connects with the first question. */
 export async function natsValues(address: StoreAddress, clock: Clock): Promise<KeyValues> {
-  const load = () => import('@nats-io/transport-node')
-  const client = await loadClient(load, 'nats')
+  const client = await loadClient('nats')
   return new NatsValues(new NatsBucket(client, address, clock))
 }
 

@@ -81,7 +81,7 @@ export class RedisConnection implements Disposable {
 
   /** Throws `ENGINE_PACKAGE`, or the error of the socket or the login. */
   static async open(options: ConnectionOptions): Promise<RedisConnection> {
-    const library = await loadClient(() => import('@redis/client'), 'redis')
+    const library = await loadClient('redis')
     options.signal.throwIfAborted()
     const connection = new RedisConnection(library, options)
     await connection.inTime(connection.#client.connect()).catch((error: Error) => {

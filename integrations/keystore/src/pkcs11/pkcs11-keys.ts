@@ -30,6 +30,7 @@ import type {
   TokenFault,
   TokenQuestion,
 } from './token-calls.ts'
+import { threadCode } from './token-thread-code.ts'
 
 /** Options of `pkcs11Keys`. */
 export interface Pkcs11Options {
@@ -84,7 +85,8 @@ class Pkcs11Keys implements KeyProvider {
 
   constructor(options: Pkcs11Options) {
     this.#options = options
-    this.#worker = startThread('token-thread', import.meta.url, { name: 'pkcs11' })
+    const from = { url: import.meta.url, code: threadCode }
+    this.#worker = startThread('token-thread', from, { name: 'pkcs11' })
     this.#worker.on('message', (answer: TokenAnswer) => this.#settle(answer))
     this.#worker.on('error', (error) => this.#end(error))
     this.#worker.on('exit', () => this.#end(undefined))

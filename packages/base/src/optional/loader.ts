@@ -14,6 +14,12 @@ export type PartRefusal = (
  * Checks the versions of the part's packages, and then calls `load`, which imports them. Throws
  * `BASE_PACKAGE` by default, with the command that installs the part. `from` is the URL of the
  * importing module, for a workspace that has the packages in its own `node_modules`.
+ *
+ * Users bundle Myelin without these packages, so each import has one of two forms:
+ * - It is awaited inside `try`, with the comment `turbopackOptional`. Bundlers then include the
+ *   package if it is installed, and accept that it is absent.
+ * - Its specifier is a parameter, with the comments `webpackIgnore` and `@vite-ignore`. Bundlers
+ *   cannot follow that. This is for packages that load add-ons or WebAssembly from their folders.
  */
 export async function importOptional<Module>(
   wanted: PartName | { readonly part: PartName; readonly from: string },

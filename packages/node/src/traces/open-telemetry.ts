@@ -6,6 +6,7 @@ import { type Clock, describeError, type Logger, noTracer, type Tracer } from '@
 import { importOptional } from '@myelin/base/optional'
 import { NodeError } from '@myelin/feature'
 import type { Context, SpanKind, TraceAPI } from '@opentelemetry/api'
+import { importTracesApi, importTracesSdk } from './optional-packages.ts'
 import { SpanQueue } from './span-queue.ts'
 
 export interface TracesParts {
@@ -24,9 +25,10 @@ export interface OpenedTracer extends AsyncDisposable {
 /** Throws `NODE_CONFIGURATION` if there is a URL but the packages are missing. */
 export async function openTracer(parts: TracesParts): Promise<OpenedTracer> {
   const { url } = parts
-  const loadApi = () => import('@opentelemetry/api')
   // The SDK of the program may have any version, because only the API is called.
-  const api = await (url === undefined ? loadApi().catch(() => undefined) : loadTraces(loadApi))
+  const api = await (url === undefined
+    ? importTracesApi().catch(() => undefined)
+    : loadTraces(importTracesApi))
   if (api === undefined) return { tracer: noTracer, [Symbol.asyncDispose]: async () => {} }
   const provider = url === undefined ? undefined : await openProvider(url, parts)
   return {
@@ -36,15 +38,9 @@ export async function openTracer(parts: TracesParts): Promise<OpenedTracer> {
 }
 
 async function openProvider(url: string, { name, clock, logger }: TracesParts) {
-  const [{ TracerProvider }, { OTLPTraceExporter }, resources] = await loadTraces(() =>
-    Promise.all([
-      import('@opentelemetry/sdk-trace'),
-      import('@opentelemetry/exporter-trace-otlp-http'),
-      import('@opentelemetry/resources'),
-    ]),
-  )
-  const queue = { exporter: new OTLPTraceExporter({ url }), collector: new URL(url).host }
-  return new TracerProvider({
+  const { trace, exporter, resources } = await loadTraces(importTracesSdk)
+  const queue = { exporter: new exporter.OTLPTraceExporter({ url }), collector: new URL(url).host }
+  return new trace.TracerProvider({
     resource: resources.resourceFromAttributes({ 'service.name': name }),
     spanProcessors: [new SpanQueue({ ...queue, clock, logger })],
   })

@@ -45,7 +45,9 @@ async function open(parts: WorkerStart): Promise<NodeAgent> {
   const store = memoryStore()
   for (const [key, bytes] of documents) await store.put(key, bytes)
   for (const pin of (await PostQuantumPins.open(store)).list()) given.set(pin.agent, pin)
-  const { setup } = (await import(module)) as AgentWorkerModule
+  const { setup } = (await import(
+    /* webpackIgnore: true */ /* @vite-ignore */ module
+  )) as AgentWorkerModule
   return await createAgent({
     ...configuration,
     policy,

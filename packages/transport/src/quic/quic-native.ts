@@ -69,7 +69,8 @@ export async function loadQuic(
 ): Promise<NativeQuic> {
   const load = async (): Promise<NativeQuic> => {
     // The package only exports its libp2p part. The native file is in the same folder.
-    const native: NativeQuic = await import(new URL('napi.js', resolve(packageName)).href)
+    const url = new URL('napi.js', resolve(packageName)).href
+    const native: NativeQuic = await import(/* webpackIgnore: true */ /* @vite-ignore */ url)
     for (const name of ['QuinnConfig', 'Client', 'Server'] as const)
       assert(typeof native[name] === 'function', `${packageName} has no ${name}`)
     return native

@@ -27,7 +27,7 @@ export const a2aClean = defineA2a({
     const path = join(a2aHome(host, { home: options.home, environment }), 'a2a.sqlite')
     let tasks = 0
     if (existsSync(path)) {
-      const { TaskDatabase } = await withSdk(() => import('../../tasks/task-database.ts'))
+      const { TaskDatabase } = await withSdk()
       using database = new TaskDatabase(path)
       tasks = database.clean(new Date(Date.now() - olderThanMs).toISOString())
     }

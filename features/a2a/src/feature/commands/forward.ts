@@ -24,7 +24,7 @@ export const a2aForward = defineA2a({
     if (url === null || !['http:', 'https:'].includes(url.protocol))
       throw usageError('URL must begin with https:// or http://')
     await context.host.runService(context, async (agent) => {
-      const { RemoteAgent } = await withSdk(() => import('../../remote-agent.ts'))
+      const { RemoteAgent } = await withSdk()
       const { forwardRequests } = await import('../../forward-requests.ts')
       const { systemClock: clock } = await import('@myelin/base/system')
       const token = environment[tokenVariable] || undefined

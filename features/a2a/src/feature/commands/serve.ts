@@ -74,7 +74,7 @@ export const a2aServe = defineA2a({
         'name an assistant or a peer, or a --queue; usage: myelin a2a serve ASSISTANT… [options]',
       )
     const port = numberOption('port', options.port, { min: 0, max: 65_535 }) ?? 4100
-    const { openA2aServer } = await withSdk(() => import('../a2a-server.ts'))
+    const { openA2aServer } = await withSdk()
     const request = { ...options, port, assistants, environment, output }
     await using server = await openA2aServer(host, request)
     output.record({ event: 'ready', url: server.url, agents: server.cards }, () =>

@@ -21,7 +21,7 @@ let gpu: GPU | undefined
 
 /** Opens the fastest adapter, even if it is software. Throws if there is none. */
 export async function openGpuDevice(): Promise<GpuDevice> {
-  const { create } = await importOptional('gpu', () => import('webgpu'))
+  const { create } = await importOptional('gpu', importWebGpu)
   gpu ??= create([])
   const adapter = await gpu.requestAdapter({ powerPreference: 'high-performance' })
   if (adapter === null) throw failure('WebGPU finds no adapter; check the driver of the GPU')
@@ -153,4 +153,9 @@ function gridOf({ kernel, grid: [x, y = 1, z = 1] }: Step): [number, number, num
 
 function failure(message: string, cause?: unknown): LearningError {
   return new LearningError('LEARNING_GPU_FAILED', message, { cause })
+}
+
+/** It loads an add-on from its own folder, so the parameter hides it from bundlers. */
+function importWebGpu(specifier = 'webgpu'): Promise<typeof import('webgpu')> {
+  return import(/* webpackIgnore: true */ /* @vite-ignore */ specifier)
 }

@@ -1,0 +1,30 @@
+// The only imports of this workspace's optional packages. `importOptional` says why they have this form.
+// biome-ignore-all lint/complexity/noUselessCatch: bundlers accept an absent package only inside `try`
+
+export interface TracesSdk {
+  readonly trace: typeof import('@opentelemetry/sdk-trace')
+  readonly exporter: typeof import('@opentelemetry/exporter-trace-otlp-http')
+  readonly resources: typeof import('@opentelemetry/resources')
+}
+
+export async function importTracesApi(): Promise<typeof import('@opentelemetry/api')> {
+  try {
+    return await import(/* turbopackOptional: true */ '@opentelemetry/api')
+  } catch (error) {
+    throw error
+  }
+}
+
+export async function importTracesSdk(): Promise<TracesSdk> {
+  try {
+    return {
+      trace: await import(/* turbopackOptional: true */ '@opentelemetry/sdk-trace'),
+      exporter: await import(
+        /* turbopackOptional: true */ '@opentelemetry/exporter-trace-otlp-http'
+      ),
+      resources: await import(/* turbopackOptional: true */ '@opentelemetry/resources'),
+    }
+  } catch (error) {
+    throw error
+  }
+}
