@@ -14,6 +14,11 @@ test('TCP lends one buffer to all receivers that borrow', async () => {
   await Promise.all([1, 2].map(() => transfer(tcp(), '/ip4/127.0.0.1/tcp/0')))
 })
 
+test('TCP lends it to the side that has dialled, from the first chunk on', async () => {
+  const isFirstLent = await transfer(tcp(), '/ip4/127.0.0.1/tcp/0', 'dialler')
+  assert.ok(isFirstLent)
+})
+
 test('shared memory lends one buffer to all receivers that borrow', {
   skip: !shm.isAvailable() && 'no shared memory here',
 }, async () => {
@@ -21,12 +26,18 @@ test('shared memory lends one buffer to all receivers that borrow', {
   await Promise.all(['a', 'b'].map((name) => transfer(shm(), shmAddress(join(folder.path, name)))))
 })
 
-async function transfer(transport: StreamTransport, address: string) {
+/** Resolves to whether the first chunk was lent. */
+async function transfer(
+  transport: StreamTransport,
+  address: string,
+  receiver: 'dialler' | 'listener' = 'listener',
+): Promise<boolean> {
   const sent = randomBytes(4_000_000)
   const hash = createHash('sha256')
   const kept: Uint8Array[] = []
   const closed = Promise.withResolvers()
   const counts = { bytes: 0, chunks: 0, lent: 0, inPause: 0 }
+  let isFirstLent: boolean | undefined
   const receive = (far: ByteStream) => {
     let isPaused = false
     const pause = () => {
@@ -46,6 +57,7 @@ async function transfer(transport: StreamTransport, address: string) {
         else kept.push(chunk)
         counts.bytes += chunk.length
         if (chunk.buffer === readBuffer().buffer) counts.lent += 1
+        isFirstLent ??= counts.lent > 0
         if (isPaused) counts.inPause += 1
         // The first pause comes with the chunk after which a socket changes to the shared buffer.
         if (counts.bytes >= readBytesMax && counts.chunks++ % 4 === 0) pause()
@@ -55,15 +67,19 @@ async function transfer(transport: StreamTransport, address: string) {
       closed: closed.resolve,
     })
   }
-  await using listener = await transport.listen(address, receive)
-  const near = await transport.dial(listener.addresses[0] as string)
-  near.attach({ data() {}, drain() {}, end() {}, closed() {} })
-  near.write(sent)
-  near.end()
+  const send = (near: ByteStream) => {
+    near.attach({ data() {}, drain() {}, end() {}, closed() {} })
+    near.write(sent)
+    near.end()
+  }
+  const [onAccepted, onDialled] = receiver === 'listener' ? [receive, send] : [send, receive]
+  await using listener = await transport.listen(address, onAccepted)
+  onDialled(await transport.dial(listener.addresses[0] as string))
   assert.equal(await closed.promise, undefined)
   assert.deepEqual(
     hash.update(Buffer.concat(kept)).digest(),
     createHash('sha256').update(sent).digest(),
   )
   assert.deepEqual([counts.lent > 0, counts.inPause], [true, 0])
+  return isFirstLent === true
 }

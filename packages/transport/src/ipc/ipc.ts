@@ -3,7 +3,7 @@
 // socket file. On Windows the pipe has the default access list of libuv, with which its user,
 // administrators and the system can write.
 
-import { connect, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { silentLogger } from '@myelin/base'
 import { addressError, ipcAddress, ipcPath, pipePath, unnamedAddress } from '../address.ts'
 import { integerOption } from '../errors.ts'
@@ -38,7 +38,7 @@ export function ipc(options: IpcOptions = {}): StreamTransport {
       return dialNet({
         what: `cannot dial ${address}`,
         signal,
-        open: () => connect({ ...socketOptions, path: shortUnixPath(path, platform) }),
+        open: () => NetStream.connect({ ...socketOptions, path: shortUnixPath(path, platform) }),
         wrap: (socket) => ipcStream(socket, unnamedAddress, ipcAddress(pathOf(address))),
       })
     },

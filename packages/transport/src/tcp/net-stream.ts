@@ -7,7 +7,7 @@
 // §3.10.5). Unix sockets have no reset, so the other side sends an empty write: it fails with EPIPE
 // if the peer has closed, and does nothing if the peer has only ended its side.
 
-import type { Socket } from 'node:net'
+import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { emptyBytes } from '@myelin/base'
 import { attachedTwiceError, transportErrorOf } from '../errors.ts'
 import { readBytesMax, streamTurnMsMax } from '../limits.ts'
@@ -32,6 +32,8 @@ export interface NetStreamNames {
 }
 
 const streams = new WeakMap<Socket, NetStream>()
+/** Those that `NetStream.connect` has opened. */
+const dialledSockets = new WeakSet<Socket>()
 
 export class NetStream implements ByteStream {
   static readonly #listeners = Object.entries({
@@ -63,6 +65,22 @@ export class NetStream implements ByteStream {
   #isTurnOver = false
   /** Bytes that a borrowing receiver has got in new memory. Quiet streams are not switched. */
   #borrowedBytes = 0
+
+  /**
+   * Opens a socket for a stream, with the option `onread` of node:net. Until it has a stream, such
+   * as while a proxy answers, it emits `data` like any other.
+   */
+  static connect(options: NetConnectOpts): Socket {
+    const callback = (bytes: number): boolean => {
+      const stream = streams.get(socket)
+      return stream === undefined
+        ? socket.push(readBuffer().slice(0, bytes))
+        : stream.#onRead(bytes)
+    }
+    const socket = connect({ ...options, onread: { buffer: readBuffer(), callback } })
+    dialledSockets.add(socket)
+    return socket
+  }
 
   /** Takes ownership of the socket, and handles all its errors from then on. */
   constructor(socket: Socket, names: NetStreamNames) {
@@ -158,7 +176,7 @@ export class NetStream implements ByteStream {
     // TLS can deliver from within a write, while another stream uses the buffer.
     if (this.#handlers?.borrowsChunks !== true || 'encrypted' in this.#socket) return
     this.#borrowedBytes += bytes
-    if (this.#borrowedBytes >= readBytesMax)
+    if (this.#borrowedBytes >= readBytesMax && !dialledSockets.has(this.#socket))
       setOnRead(this.#socket, readBuffer(), (read) => this.#onRead(read))
   }
 

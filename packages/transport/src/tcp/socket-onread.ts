@@ -1,6 +1,6 @@
-// Turns on the option `onread` of node:net for a socket that is open already. Node.js offers it only
-// to `connect` and not for accepted sockets, so this sets the fields that the option sets. On a
-// runtime without them, the socket goes on emitting `data`.
+// Turns on the option `onread` of node:net for an accepted or inherited socket. Node.js offers it
+// only for dialling, where `NetStream.connect` uses it, so this sets the fields that the option
+// sets. On a runtime without them, the socket goes on emitting `data`.
 
 import type { Socket } from 'node:net'
 

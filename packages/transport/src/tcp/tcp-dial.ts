@@ -4,7 +4,7 @@
 // A proxy from the environment is asked only when the direct attempt has failed or is slow. That
 // attempt goes on meanwhile, so a dead proxy costs a reachable peer nothing.
 
-import { connect, isIP, type LookupFunction, type Socket } from 'node:net'
+import { connect, isIP, type LookupFunction, type NetConnectOpts, type Socket } from 'node:net'
 import { tcpAddress } from '../address.ts'
 import type { TcpEndpoint } from '../address-place.ts'
 import { integerOption, systemCode, TransportError, timeoutError } from '../errors.ts'
@@ -43,6 +43,8 @@ export interface TcpDial<Outcome> {
   readonly address: string
   readonly endpoint: TcpEndpoint
   readonly signal: AbortSignal | undefined
+  /** Opens the socket instead of `connect` of node:net. */
+  readonly open?: (options: NetConnectOpts) => Socket
   /** Makes the further handshakes. It may run twice: directly, and through the proxy. */
   wrap(socket: Socket, route: Route, signal: AbortSignal): Outcome | Promise<Outcome>
 }
@@ -86,14 +88,14 @@ export function tcpDialler(
 }
 
 function dialDirectly<Outcome>(dial: Dialling<Outcome>): Promise<Outcome> {
-  const { what, signal, lookup, wrap, rethrow } = dial
+  const { what, signal, lookup, open = connect, wrap, rethrow } = dial
   const { host, port, family } = dial.endpoint
   const resolver = lookup === undefined ? {} : { lookup }
   return dialNet({
     what,
     signal,
     open: () =>
-      connect({ ...tcpSocketOptions, ...resolver, host, port, family, autoSelectFamily: true }),
+      open({ ...tcpSocketOptions, ...resolver, host, port, family, autoSelectFamily: true }),
     wrap: (raw) => {
       endIfMoved(raw)
       return wrap(raw, { raw }, signal)

@@ -49,7 +49,7 @@ export function tcp(options: TcpOptions = {}): StreamTransport {
     handles: (address) => tcpEndpoint(address).ok,
     dial: async (address, { signal }: DialOptions = {}) => {
       const endpoint = endpointOf(address, tcpEndpoint)
-      return dialTcp({ address, endpoint, signal, wrap: tcpStream })
+      return dialTcp({ address, endpoint, signal, open: NetStream.connect, wrap: tcpStream })
     },
     listen: async (address, onStream): Promise<Listener> => {
       const endpoint = endpointOf(address, tcpEndpoint)
