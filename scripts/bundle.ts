@@ -159,14 +159,13 @@ export async function bundleAlone(
   folder: string,
   names: readonly string[],
 ): Promise<readonly string[]> {
-  // The add-on of webgpu is not part of the executable, so its loader would be of no use there.
-  const isOutside = (name: string) =>
-    [...names, 'webgpu'].some((one) => `${name}/`.startsWith(`${one}/`))
+  const isOutside = (name: string) => names.some((one) => `${name}/`.startsWith(`${one}/`))
   const options = { folder, isOutside, output: { minify: true } }
-  const modules = await bundle({ main, ...modulesByName }, options)
+  const modules = [...(await bundle({ main, ...modulesByName }, options)).values()]
   const alone = { ...options, output: { minify: true, codeSplitting: false } }
-  for (const name of commandThreads) await write({ [name]: threads[name] ?? '' }, alone)
-  return [...modules.values(), await layPage(folder)].flat()
+  for (const name of commandThreads)
+    modules.push(...(await write({ [name]: threads[name] ?? '' }, alone)).values())
+  return [...modules, await layPage(folder)].flat()
 }
 
 /** By the name of each file, the paths of the modules that went into it. */
