@@ -93,6 +93,22 @@ test('a transfer replaces the probes of a member, and its silence afterwards is 
   assert.equal(stateOf(ben), 'suspect')
 })
 
+test('an answer that comes after its probe has ended counts for nothing', async () => {
+  let bytes = 0
+  const { clock, sent, membership, hear, nowMs } = scene({ progress: () => bytes })
+  hear(ben, presence(ben, nowMs))
+  const pings = () =>
+    sent.flatMap(({ message }) => {
+      const decoded = decodeMessage(message)
+      return decoded.ok && decoded.value.kind === 'ping' ? [decoded.value.number] : []
+    })
+  while (pings().length === 0) await clock.advance(100)
+  bytes += 100_000
+  await clock.advance(1600)
+  membership.receive(ben.agent, encodeMessage('ack', { number: pings()[0] ?? 0 }))
+  assert.equal(membership.member(ben.agent)?.roundTripMs, undefined)
+})
+
 test('old words are no news, and after a day nobody can repeat them', () => {
   const { clock, hear, stateOf, nowMs } = scene()
   const [hello, goodbye] = [presence(ben, nowMs), presence(ben, nowMs + 1, { isLeaving: true })]

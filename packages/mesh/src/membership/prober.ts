@@ -134,6 +134,8 @@ export class Prober {
 
   #begin(): void {
     const { clock, options, health, table, say } = this.#parts
+    // A late answer must not revive the last probe if this period has none.
+    this.#probe = undefined
     const target = this.#next()
     if (target === undefined || this.#hasTransferred(target)) {
       this.#isAsleep = table.living === 0
