@@ -24,7 +24,7 @@ import { endAbandoned } from './abandoned.ts'
 import type { PeerTarget } from './address-book.ts'
 import { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
-import { holeTransportName, isIndirect } from './detours.ts'
+import { isShortCut } from './detours.ts'
 import { Dialer, type LinkOptions } from './dialer.ts'
 import { endUnhealthy, leave, retire } from './handover.ts'
 import type { HealthFault } from './health.ts'
@@ -244,11 +244,12 @@ export class Connections {
       // in this one.
       this.links.add(link)
       this.pool.opened()
-      // A session through a hole replaces all detours. The one in use is the oldest, and goes last,
-      // so that new messages wait for it.
-      const isShortCut = session.transport === holeTransportName
-      for (const other of isShortCut ? this.links.all(agent).reverse() : this.links.all(agent)) {
-        const isReplaced = other.isReplaced || (isShortCut && isIndirect(other.session))
+      // A direct session replaces all detours. The one in use is the oldest, and goes last, so that
+      // new messages wait for it.
+      const all = this.links.all(agent)
+      const isShorter = all.some((other) => isShortCut(session, other.session))
+      for (const other of isShorter ? all.toReversed() : all) {
+        const isReplaced = other.isReplaced || isShortCut(session, other.session)
         if (isReplaced && !other.isRetiring) this.#handOver(other)
       }
       endAbandoned(link, this.links.all(agent), environment.clock)
