@@ -60,7 +60,7 @@ export const lossLoggedMs = 10_000
 
 /** How long a request may take, in ms. */
 export const answerMs = 60_000
-/** Bytes of messages under way that the slowest link carries in half of that time. */
+/** Bytes of messages in flight that the slowest link carries in half of that time. */
 export const promptBytesMax = 30_000
 /** The body of an HTTP request. */
 export const bodyBytesMax = 16 * mib

@@ -21,7 +21,7 @@ export function explained(error: unknown, view: FaultView, effect?: string): unk
   return new ConsensusError(code, `${cause}${doubtOf(effect)}`, { kind, cause: error.cause })
 }
 
-/** For a call that was under way when its agent was removed. */
+/** For a call that was in progress when its agent was removed. */
 export function withDoubt({ message, kind }: NodeError, effect: string | undefined): NodeError {
   return new NodeError('NODE_CLUSTER', `${message}${doubtOf(effect)}`, { kind })
 }

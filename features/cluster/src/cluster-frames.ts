@@ -34,7 +34,7 @@ export interface ClusterFramesParts {
 const messageBytesMax = 2 * mib
 /**
  * A stream has one large message, or a small one with a snapshot. That of Raft can exceed its limit by
- * what was under way, or because an earlier version has filled the cluster.
+ * what was in progress, or because an earlier version has filled the cluster.
  */
 const streamBytesMax = 2 * snapshotBytesMax
 

@@ -13,7 +13,7 @@ export interface Carriage {
   readonly isOrdered?: boolean
   /** It carries proposals, so it is less urgent than heartbeats and votes. */
   readonly isProposal?: boolean
-  /** A large frame is dropped while one with the same name is waiting or under way. */
+  /** A large frame is dropped while one with the same name is waiting or in flight. */
   readonly name?: string | undefined
   /** The same for a while afterwards, because its protocol repeats it without waiting for an answer. */
   readonly isRepeated?: boolean

@@ -35,7 +35,7 @@ export const newcomerAskMs = 250
 /** How long a member gets to take over the lead, in ms. */
 export const transferMs = 10_000
 
-/** Bytes of large frames that wait for one member. Raft has at most half as many under way. */
+/** Bytes of large frames that wait for one member. Raft has at most half as many in progress. */
 export const laneBytesMax = 144 * mib
 
 /** How long after a large frame heartbeats and votes still get the highest priority, in ms. */

@@ -1,4 +1,4 @@
-// Knows with which members data of the cluster is under way on a far or slow link. The sender learns
+// Knows with which members data of the cluster is in flight on a far or slow link. The sender learns
 // it from its session, and tells the receiver. Traffic of other features never counts as a transfer.
 
 import type { Clock, Timer } from '@myelin/base'
@@ -113,7 +113,7 @@ export class MemberTransfers implements MemberLinks, Disposable {
     return sending
   }
 
-  /** One confirmation is under way at a time, and the frames that are sent meanwhile share the next. */
+  /** One confirmation is in progress at a time, and the frames that are sent meanwhile share the next. */
   #flush(to: string, sending: Sending): Promise<void> {
     sending.nextFlush ??= sending.flushing.then(() => {
       sending.nextFlush = undefined

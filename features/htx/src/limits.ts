@@ -6,7 +6,7 @@ export const ticketsSeenMax = 100_000
 export const htxFrameBytesMax: number = 2 ** 24 - 1
 /** What is sent in one frame. */
 export const htxChunkBytes = 65_536
-/** Bytes that may be under way on a stream, and on a connection (HTX 1.1 §5.4). */
+/** Bytes that may be in flight on a stream, and on a connection (HTX 1.1 §5.4). */
 export const htxWindowBytes = 65_535
 /** A window that grows beyond this is a fault, as in HTTP/2. */
 export const htxWindowBytesMax: number = 2 ** 31 - 1

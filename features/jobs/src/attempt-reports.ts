@@ -1,5 +1,5 @@
 // Tells the backend of a job what one attempt has done, one report after the other. On a far link, full
-// batches of parts are pipelined behind the report that is under way.
+// batches of parts are pipelined behind the report that is in flight.
 //
 // An attempt yields its parts from the last checkpoint on. As long as they equal those that earlier
 // attempts have stored, they are left out, so readers see them once. The first that differs replaces the rest.
@@ -54,7 +54,7 @@ export class AttemptReports {
   readonly #unsent: Uint8Array[] = []
   #unsentBytes = 0
   readonly #pipelined: Pipelined[] = []
-  /** The first unsent parts, which are in reports under way. */
+  /** The first unsent parts, which are in reports in flight. */
   readonly #flying = { parts: 0, bytes: 0 }
   /** Set when a pipelined report was refused. So are all that follow it. */
   #isPipelineBroken = false

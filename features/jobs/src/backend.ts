@@ -226,7 +226,7 @@ export const outcomes = [
 ] as const
 export type Outcome = (typeof outcomes)[number]
 
-/** What an attempt has done since its last report. Only a pipeline has several under way. */
+/** What an attempt has done since its last report. Only a pipeline has several in progress. */
 export interface Report {
   /** Counts the reports of an attempt from 1. One that comes again is confirmed, and changes nothing. */
   readonly serial: number
@@ -268,7 +268,7 @@ export interface Lease extends Assignment {
   /** Rejects with `JOB_LOST` or `JOB_CANCELLED` if the job is no longer this attempt's. */
   report(report: Report): Promise<void>
   /**
-   * Sends a report while earlier ones are under way, or returns undefined if it cannot now. Unless it
+   * Sends a report while earlier ones are in flight, or returns undefined if it cannot now. Unless it
    * resolves with true, the report has to be repeated in its turn.
    */
   pipeline?(report: Report): Promise<boolean> | undefined

@@ -186,7 +186,7 @@ export const sweptMax = 1000
 export const frameBytesMax = 16 * mib
 /** A stream gets no further jobs and pages while so many bytes wait for its peer. */
 export const rpcBytesMax = 8 * mib
-/** Calls of one stream that are under way. */
+/** Calls of one stream that are in flight. */
 export const rpcCallsMax = 200_000
 /** A peer that has not read its answers after so many further calls loses its stream. */
 export const unreadAnswersMax = 100_000

@@ -1,5 +1,5 @@
 // Replaces a relayed connection with a direct one (DCUtR). libp2p's own version closes the relayed
-// connection as soon as there is a direct one, and loses what is under way in it. This version
+// connection as soon as there is a direct one, and loses what is in progress in it. This version
 // keeps it open until its sessions have moved.
 
 import type { Connection } from '@libp2p/interface'

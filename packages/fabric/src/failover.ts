@@ -48,7 +48,7 @@ export class Failover {
   readonly #clock: Clock
   /** Peers that could not be reached. They have no load, and would otherwise attract every request. */
   readonly #avoided = new RecentMap<AgentId, { untilMs: number }>(failoverAvoidedMax)
-  /** The repeatable requests that are under way. */
+  /** The repeatable requests that are in flight. */
   readonly #repeatable = new Set<{ readonly peer: AgentId; readonly stop: AbortController }>()
 
   constructor(fabric: Fabric, clock: Clock) {

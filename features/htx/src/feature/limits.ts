@@ -12,7 +12,7 @@ export const udpMsMax = 2_000
 export const udpBrokenMs = 300_000
 /** Sites of which something is remembered. */
 export const sitesMax = 256
-/** What may be under way in HTX, in bytes. The session above has a limit of its own. */
+/** What may be in progress in HTX, in bytes. The session above has a limit of its own. */
 export const windowBytes: number = 2 ** 21
 /** The same for HTTP/2 below it, once a visitor has turned out to be an agent. */
 export const agentWindowBytes: number = 2 ** 22
@@ -26,7 +26,7 @@ export const unreadBytesMax: number = 2 ** 23
 export const earlyBytesMax = 16_384
 /** Buffers for frames that are kept for the next ones. */
 export const spareBuffersMax = 48
-/** Requests of one visitor at once. Each may have the usual 64 KiB under way. */
+/** Requests of one visitor at once. Each may have the usual 64 KiB in progress. */
 export const visitorStreamsMax = 100
 /** An agent's request and its form are shorter, with all that proxies add, in bytes. */
 export const requestBytesMax = 8_192

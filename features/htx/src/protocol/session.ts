@@ -27,7 +27,7 @@ let scratch: Uint8Array | undefined
 export interface HtxConfig extends HtxHandshakeConfig {
   /** `myelin` by default. */
   readonly profile?: HtxProfileName | undefined
-  /** Bytes that the other side may have under way; 65,535 by default, and at least. */
+  /** Bytes that the other side may have in flight; 65,535 by default, and at least. */
   readonly windowBytes?: number | undefined
   /** The content of a frame of the other side; 16,777,215 bytes by default. */
   readonly frameBytesMax?: number | undefined

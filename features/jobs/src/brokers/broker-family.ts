@@ -86,7 +86,7 @@ export class BrokerFamily {
     if (isCleaningUp(entry)) await this.#cancelAll(entry.journal?.children ?? [])
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when nothing is in progress. */
   async idle(): Promise<void> {
     while (this.#following.size > 0) await Promise.allSettled(this.#following.values())
   }

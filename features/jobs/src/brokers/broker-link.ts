@@ -11,7 +11,7 @@ import type { QueueKey } from './queue-key.ts'
 export interface BrokerLinkParts {
   readonly clock: Clock
   readonly logger: Logger
-  /** Whether a call is long because a large value is under way. */
+  /** Whether a call is long because a large value is in progress. */
   isTransferring(): boolean
 }
 

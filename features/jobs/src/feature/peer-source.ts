@@ -24,7 +24,7 @@ export interface PeerSourceParts {
   readonly search: { mayCall(): boolean; ended(): void } | undefined
 }
 
-/** The longest pauses between calls, in ms: with jobs under way, to a keeper, to any peer, and after a refusal. */
+/** The longest pauses between calls, in ms: with jobs in flight, to a keeper, to any peer, and after a refusal. */
 const pausesMs = { holding: 250, keeper: 2000, peer: 30_000, refused: 60_000 }
 
 export class PeerSource implements JobSource {
@@ -201,7 +201,7 @@ export class PeerSource implements JobSource {
 
   #expire(isDurable: boolean): void {
     this.#expiry = undefined
-    // A greeting that is under way has named the attempt, and the keeper would wait for it for ever.
+    // A greeting that is in progress has named the attempt, and the keeper would wait for it for ever.
     const dropped = () => this.#rpc?.close(jobError('JOB_UNREACHABLE', 'the lease has ended'))
     this.#holds.expire({ clock: this.#parts.host.clock, isDurable, dropped })
   }

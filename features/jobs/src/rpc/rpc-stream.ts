@@ -40,7 +40,7 @@ export interface ByteStream extends AsyncIterable<Uint8Array> {
   stop(): void
 }
 
-/** A call of the peer that is under way. */
+/** A call of the peer that is in progress. */
 export interface Answering {
   /** Set this to learn that the caller no longer waits. */
   abandoned: (() => void) | undefined

@@ -75,7 +75,7 @@ export class ModelStep {
     return this.#timesMs.toSorted((a, b) => a - b)[this.#timesMs.length >> 1] ?? 0
   }
 
-  /** Gives a worker its task, also one that comes while the step is under way. */
+  /** Gives a worker its task, also one that comes while the step is in progress. */
   include(member: Member): void {
     if (this.#turns.has(member.agent)) return
     const { coordinator, roster, clock, task, weightsFor } = this.#parts

@@ -104,7 +104,7 @@ export class RemoteStage implements Stage {
     const question = { layer: this.#options.layer, weights: none, biases: none }
     const { weights, biases } = (await this.#send('weight-sync', question)) as WeightSync
     this.#known = { weights, biases }
-    // What was sent while the question was under way is not in these weights.
+    // What was sent while the question was in flight is not in these weights.
     this.#sent = this.#sent.slice(this.#sent.findIndex(({ payload }) => payload === question) + 1)
     return { weights: weights.slice(), biases: biases.slice() }
   }
@@ -179,7 +179,7 @@ export class RemoteStage implements Stage {
     )
   }
 
-  /** Every message that is under way notices the loss of a server, of which the first counts. */
+  /** Every message that is in flight notices the loss of a server, of which the first counts. */
   #lost(turn: number, error: unknown): void {
     if (turn !== this.#turn || this.#failure !== undefined) return
     const { servers, signal, layer } = this.#options

@@ -22,7 +22,7 @@ import {
 } from '@myelin/crypto/wasm'
 
 const vectorBytes = 16
-/** So many sums are under way at once, which hides the time that an addition takes. */
+/** So many sums are in progress at once, which hides the time that an addition takes. */
 const vectorsPerBlock = 8
 /** Rows of dense matrices have a multiple of this. */
 export const blockBytes = vectorsPerBlock * vectorBytes

@@ -12,7 +12,7 @@ const wanted = ['jsonrpc', 'id', 'method']
 export class Envelope {
   /** The wanted members of the outermost object that have ended. One that is too long is null. */
   readonly fields: Fields = {}
-  /** The start of the member under way, without the spaces around its parts. */
+  /** The start of the member in progress, without the spaces around its parts. */
   readonly #member = Buffer.alloc(memberBytesMax)
   #memberBytes = 0
   #depth = 0

@@ -95,7 +95,7 @@ export class HttpSession {
     await Promise.race([opening.catch(() => {}), delay(eventRetryMs)])
   }
 
-  /** Ends all but the calls that are under way. */
+  /** Ends all but the calls that are in flight. */
   retire(): void {
     this.#closing.abort()
   }

@@ -11,7 +11,7 @@ import type { Member } from '../member.ts'
 import { quorumAdvice } from '../refusal.ts'
 
 interface Finding {
-  /** Undefined while the probe is under way. */
+  /** Undefined while the probe is in progress. */
   readonly answers: boolean | undefined
   readonly warning?: { readonly says: string; readonly mend: string }
 }

@@ -125,7 +125,7 @@ export class Exchange implements AsyncDisposable {
     return comparing
   }
 
-  /** A comparison that is under way may have had its last answer. */
+  /** A comparison that is in progress may have had its last answer. */
   #compareAfresh(peer: AgentId): void {
     const running = this.#comparing.get(peer)
     if (running === undefined) return void this.compare(peer)

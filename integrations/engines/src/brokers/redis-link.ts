@@ -78,7 +78,7 @@ export class RedisLink implements Disposable {
     return this.#current !== undefined
   }
 
-  /** Whether a large value is under way, so that a long call is no sign of a silent server. */
+  /** Whether a large value is in progress, so that a long call is no sign of a silent server. */
   get isTransferring(): boolean {
     return this.#current?.session.isTransferring ?? false
   }

@@ -10,7 +10,7 @@ export const natsCodes = {
   messageMissing: 10037,
   streamMissing: 10059,
   wrongLastSequence: 10071,
-  /** From 2.11 on, a replicated stream says this while another write of the subject is under way. */
+  /** From 2.11 on, a replicated stream says this while another write of the subject is in progress. */
   subjectInUse: 10164,
   deleteFailed: [10043, 10057],
   consumerExists: [10013, 10100, 10148],

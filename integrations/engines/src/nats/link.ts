@@ -74,7 +74,7 @@ export class NatsLink implements AsyncDisposable {
     return this.#server.replicatesSafely
   }
 
-  /** Whether a large value is under way, so that a long call is no sign of a silent server. */
+  /** Whether a large value is in progress, so that a long call is no sign of a silent server. */
   get isTransferring(): boolean {
     return this.#server.traffic?.isTransferring() ?? false
   }

@@ -68,7 +68,7 @@ export class Confirmations {
     )
   }
 
-  /** A `WAIT` that is under way may have begun before the caller's write. */
+  /** A `WAIT` that is in progress may have begun before the caller's write. */
   #nextWait(): Promise<void> {
     if (this.#next !== undefined) return this.#next
     this.#next = this.#waitMutex.run(() => {

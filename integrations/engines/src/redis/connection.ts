@@ -39,7 +39,7 @@ interface Channel {
 export class RedisConnection implements Disposable {
   readonly trips: RoundTrips = new RoundTrips()
   readonly #client: RedisClientType
-  /** The client does not count a listener whose subscription is under way, and would unsubscribe its channel. */
+  /** The client does not count a listener whose subscription is in progress, and would unsubscribe its channel. */
   readonly #channels = new Map<string, Channel>()
   readonly #options: ConnectionOptions
   readonly #socket = new AbortController()

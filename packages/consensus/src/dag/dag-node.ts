@@ -126,7 +126,7 @@ export class DagNode {
     this.#catchUp.askAll()
   }
 
-  /** The vertex of this member that is under way for the next version of a key. */
+  /** The vertex of this member that is in progress for the next version of a key. */
   claimed(key: string): Vertex | undefined {
     return this.#own.at({ key, version: this.#decisions.versionOf(key) + 1 })
   }

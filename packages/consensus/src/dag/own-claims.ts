@@ -1,4 +1,4 @@
-// The claims of this member that are under way. It learns how each has ended, even if it was away while the key went on to later
+// The claims of this member that are in progress. It learns how each has ended, even if it was away while the key went on to later
 // versions: whoever builds on a vertex names it, and others keep the certificates of older versions for some time.
 
 import type { NodeId } from '../raft/membership.ts'

@@ -72,7 +72,7 @@ export class Agreement {
     return slot?.decided === undefined ? undefined : slot.batches.get(slot.decided)
   }
 
-  /** Whether something is under way that has not taken effect. */
+  /** Whether something is in progress that has not taken effect. */
   isOpen(executed: number): boolean {
     for (const sequence of this.#slots.keys()) if (sequence > executed) return true
     return false

@@ -16,13 +16,13 @@ export const batchRequestsLimit = 65_536
 /** Sequence numbers in the window, whatever the options say. */
 export const windowLimit = 65_536
 
-/** Requests of one client that are under way or remembered with their results. */
+/** Requests of one client that are in flight or remembered with their results. */
 export const requestsPerClientMax = 64
 
 /** Commands in one request. */
 export const bundledMax = 512
 
-/** Requests that a member has under way. What it proposes meanwhile goes into the next ones. */
+/** Requests that a member has in flight. What it proposes meanwhile goes into the next ones. */
 export const requestsOpenMax = 8
 
 /** Votes for different checkpoints that are kept of each member. */
@@ -56,7 +56,7 @@ export const busyPatience = 8
 /** Bytes of waiting requests for which a primary gets one tick more, and the most that they add. */
 export const travelBytesPerTick = 4 * kib
 export const travelTicksMax = 300
-/** How many times as long they wait besides, while data is under way on a slow link. */
+/** How many times as long they wait besides, while data is in flight on a slow link. */
 export const postponeFactor = 4
 /** Ticks for which a state that is on its way keeps a member from asking another one. */
 export const stateWaitTicksMax = 6000

@@ -8,7 +8,7 @@ export interface PbftOptions {
   readonly checkpointEvery: number
   /** Sequence numbers after the last stable checkpoint that can be in use. */
   readonly window: number
-  /** Batches that a primary has under way. Requests that come meanwhile form the next batch. */
+  /** Batches that a primary has in flight. Requests that come meanwhile form the next batch. */
   readonly openMax: number
   readonly batchRequestsMax: number
   /** Bytes of all commands of a batch. */

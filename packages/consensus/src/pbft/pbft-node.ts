@@ -182,7 +182,7 @@ export class PbftNode {
     return this.propose(encodeMembersCommand(members))
   }
 
-  /** `transferring` are the members to or from which data is under way on a slow link. */
+  /** `transferring` are the members to or from which data is in flight on a slow link. */
   tick(transferring: readonly NodeId[] = []): void {
     this.#ticks += 1
     this.#counts.clear()

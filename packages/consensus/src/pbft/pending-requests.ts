@@ -19,7 +19,7 @@ interface Pending {
   isProposed: boolean
   /** When the others get it again. The time between doubles. */
   repeatAt: number
-  /** Ticks that have not counted, because data was under way. */
+  /** Ticks that have not counted, because data was in flight. */
   postponed: number
 }
 
@@ -63,7 +63,7 @@ export class PendingRequests {
     )
   }
 
-  /** A client that has too many requests under way loses its oldest. */
+  /** A client that has too many requests in flight loses its oldest. */
   add(request: Request, tick: number, repeatTicks: number): void {
     const name = nameOf(request)
     if (this.#pending.has(name)) return
@@ -114,7 +114,7 @@ export class PendingRequests {
     }
   }
 
-  /** Marks what is under way in a batch. */
+  /** Marks what is in progress in a batch. */
   propose(batch: Batch): void {
     for (const request of batch) {
       const pending = this.#pending.get(nameOf(request))

@@ -79,11 +79,11 @@ interface Proposal {
   readonly command: Uint8Array
   readonly resolve: (result: Uint8Array) => void
   readonly reject: (error: Error) => void
-  /** Undefined before it is under way. */
+  /** Undefined before it is in progress. */
   bundle?: Bundle
 }
 
-/** Commands that are under way in one request. */
+/** Commands that are in progress in one request. */
 interface Bundle {
   readonly number: number
   readonly proposals: readonly Proposal[]
@@ -116,7 +116,7 @@ export class PbftReplica implements AsyncDisposable {
   readonly #node: PbftNode
   readonly #driver: Driver<PbftReady>
   readonly #commandBytesMax: number
-  /** Proposals under way, by the number of their request. */
+  /** Proposals in progress, by the number of their request. */
   readonly #open = new Map<number, Bundle>()
   /** Proposals that begin when earlier ones have ended. */
   readonly #queue = new Set<Proposal>()

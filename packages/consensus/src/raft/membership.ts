@@ -9,7 +9,7 @@ export type NodeId = string
 
 export interface Membership {
   readonly voters: readonly NodeId[]
-  /** The voters before the change. Empty unless a change is under way. */
+  /** The voters before the change. Empty unless a change is in progress. */
   readonly outgoing: readonly NodeId[]
   /** Nodes that get the log and do not vote. */
   readonly learners: readonly NodeId[]

@@ -50,7 +50,7 @@ export class Driver<Ready> {
   readonly timeoutMs: number
   /** Why the replica takes no further part. */
   stopped: ConsensusError | undefined
-  /** The voters with which data was under way at the last tick, and when there last was one. */
+  /** The voters with which data was in flight at the last tick, and when there last was one. */
   transferring: readonly NodeId[] = []
   transferMs = Number.NEGATIVE_INFINITY
   readonly #parts: DriverParts<Ready>

@@ -132,7 +132,7 @@ export class Replica implements AsyncDisposable {
 
   /**
    * Resolves when the change is committed and all members have agreed to it. It waits for a change
-   * that is under way. Rejects with `CONSENSUS_REFUSED` if no voter would be left.
+   * that is in progress. Rejects with `CONSENSUS_REFUSED` if no voter would be left.
    */
   async changeMembers(
     changes: readonly MemberChange[],

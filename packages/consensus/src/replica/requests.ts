@@ -52,7 +52,7 @@ export class Requests {
   /** Reads that wait until the state machine has come so far. */
   #readsDue: { readonly index: number; readonly id: string }[] = []
   #ticks = 0
-  /** When data was last under way to or from the leader. */
+  /** When data was last in flight to or from the leader. */
   #transferTick = Number.NEGATIVE_INFINITY
   /** The term whose leader was asked for everything that waits. */
   #askedTerm = 0
@@ -159,7 +159,7 @@ export class Requests {
     if (isRead || this.#window.add(waiting)) this.#ask(waiting, 0)
     driver.pump()
     try {
-      // The other members may have as much under way.
+      // The other members may have as much in progress.
       const ms = this.#window.travelMs * node.members.voters.length
       const grace = { ms, holds: () => node.leader !== undefined }
       return await driver.inTime(promise, { signal, grace, message: () => lateness(node) })

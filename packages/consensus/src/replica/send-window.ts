@@ -1,4 +1,4 @@
-// How much a member has under way. It holds back further proposals, so that a burst fills neither the
+// How much a member has in progress. It holds back further proposals, so that a burst fills neither the
 // links nor the log, and small ones such as the renewal of a lock pass the large ones that wait.
 
 import { largeProposalBytes, proposalBytesMin, slowLinkBytesPerMs, windowBytes } from '../limits.ts'

@@ -4,7 +4,7 @@
 // When a new session replaces an old one, new messages wait for the new session, and the request
 // `handover` follows everything that was sent in the old one. Its answer says that the peer has
 // received everything, so the new session may begin: nothing is lost or reordered. The peer does
-// the same in its direction. When both have finished and nothing is under way, the side that
+// the same in its direction. When both have finished and nothing is in progress, the side that
 // dialled the old session ends it (docs/reference/session-protocol.md §8).
 
 import { withDeadline } from '@myelin/base'
@@ -63,7 +63,7 @@ export interface ConnectionParts {
   readonly ownAddresses: () => readonly string[]
   /** Called when a session with the peer has begun or ended. */
   changed(agent: AgentId): void
-  /** Whether the peer has to be reached although nothing is under way. */
+  /** Whether the peer has to be reached although nothing is in progress. */
   isNeeded(agent: AgentId): boolean
   isListening(link: Link): boolean
   sessionEnded(link: Link): void

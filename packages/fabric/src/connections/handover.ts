@@ -41,7 +41,7 @@ export async function leave(old: Link, clock: Clock, stallMs: number): Promise<v
     .finally(() => timer.cancel())
 }
 
-/** Ends a session that both sides have left, once nothing is under way in it. */
+/** Ends a session that both sides have left, once nothing is in progress in it. */
 export function retire(link: Link): void {
   const { session, isLeft, isLeftByPeer, isQuiet } = link
   if (session.isInitiator && session.isOpen && isLeft && isLeftByPeer && isQuiet)

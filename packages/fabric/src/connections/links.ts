@@ -80,7 +80,7 @@ export class Link {
     return this.session.deliveredBytes + this.session.stats.bytesReceived
   }
 
-  /** Whether nothing is under way in either direction. */
+  /** Whether nothing is in progress in either direction. */
   get isQuiet(): boolean {
     const { streamsOpen, requestsPending, queuedBytes, heldBytes } = this.session.stats
     const isUsed = streamsOpen > 0 || requestsPending > 0 || this.datagramUses > 0

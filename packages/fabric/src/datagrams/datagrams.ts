@@ -44,7 +44,7 @@ import { isMulticastAddress, toldRoutes } from './told-routes.ts'
 
 const openerLabel = 'myelin datagrams of the opener'
 const accepterLabel = 'myelin datagrams of the accepter'
-/** The number of early control messages that are kept while a request is under way. */
+/** The number of early control messages that are kept while a request is in flight. */
 const earlyMax = 16
 
 interface Open {
@@ -63,7 +63,7 @@ export class Datagrams {
   readonly #countOf = new Map<AgentId, number>()
   readonly #sharedRate: TokenBucket
   /**
-   * Requests under way by session, with control messages that arrived early and fit nothing yet.
+   * Requests in flight by session, with control messages that arrived early and fit nothing yet.
    */
   readonly #early = new Map<Session, { waiting: number; said: DatagramControl[] }>()
   /** The number of datagrams that belonged to no channel. */

@@ -67,7 +67,7 @@ export const fullProbeMs = 200
 /** What every path carries (RFC 9000 §14.1), and what is left after headers and tag. */
 export const packetBytesMax = 1_200
 export const segmentBytesMax = packetBytesMax - 35 - 17
-/** Segments that may be under way or unread: 2.3 MB. */
+/** Segments that may be in progress or unread: 2.3 MB. */
 export const windowSegments = 2_048
 /** The silence after which the peer is pinged. This also keeps the mappings of routers. */
 export const keepAliveMs = 1_500

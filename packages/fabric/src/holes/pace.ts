@@ -1,6 +1,6 @@
 // Congestion control for streams through holes. It follows the model of BBR (Cardwell et al., "BBR:
 // Congestion-Based Congestion Control", 2016): send at the highest rate at which data was delivered
-// lately, and keep no more under way than twice what the path holds. Single losses do not slow it,
+// lately, and keep no more in progress than twice what the path holds. Single losses do not slow it,
 // because radio links lose packets without being full. Heavy loss does. Pure.
 
 import { segmentBytesMax } from './limits.ts'
@@ -53,7 +53,7 @@ export class Pace {
     return Math.min(...this.#shortest, this.tripMs)
   }
 
-  /** The bytes that may be under way. */
+  /** The bytes that may be in flight. */
   get windowBytes(): number {
     const gain = this.#isStarting ? startGain : 2
     return Math.max(windowBytesMin, gain * this.#highestRate * (this.shortestTripMs + burstMs))

@@ -26,7 +26,7 @@ export class SegmentSender implements Disposable {
   readonly #pace = new Pace()
   /** What was written. An empty piece ends the stream. */
   readonly #waiting: Uint8Array[] = []
-  /** Segments that are under way, by their order, the oldest first. */
+  /** Segments that are in progress, by their order, the oldest first. */
   readonly #flying = new Map<number, Flight>()
   readonly #lost = new Set<Segment>()
   #flyingBytes = 0
@@ -58,7 +58,7 @@ export class SegmentSender implements Disposable {
     return this.#pace.tripMs
   }
 
-  /** How long the stream has not advanced although data is under way. */
+  /** How long the stream has not advanced although data is in flight. */
   get stalledMs(): number {
     return this.#ack.next < this.#nextSegment ? this.#clock.monotonicMs() - this.#missingSinceMs : 0
   }

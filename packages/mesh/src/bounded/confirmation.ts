@@ -14,7 +14,7 @@ export interface ConfirmationParts {
   confirmed(): number
 }
 
-/** Calls `done` when no probe is under way, or when some have answered and the others are slow. */
+/** Calls `done` when no probe is in flight, or when some have answered and the others are slow. */
 export function confirm(
   unconfirmed: readonly Presence[],
   { clock, probes, slowMs, wanted, confirmed }: ConfirmationParts,

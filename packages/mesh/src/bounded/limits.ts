@@ -39,11 +39,11 @@ export const seedCallsOfRound = 16
 
 /** The pauses between the first rounds, in ms, while many may be joining at the same time. */
 export const firstRoundsMs: readonly number[] = [5000, 20_000, 80_000, 320_000]
-/** Lookups for stale buckets in one round, and publications under way. */
+/** Lookups for stale buckets in one round, and publications in progress. */
 export const explorationsOfRoundMax = 3
 export const publicationsAtOnceMax = 3
 
-/** Keys whose providers are remembered, and lookups for callers that are under way. */
+/** Keys whose providers are remembered, and lookups for callers that are in progress. */
 export const searchesMax = 256
 export const searchesAtOnceMax = 8
 export const searchesWaitingMax = 4096

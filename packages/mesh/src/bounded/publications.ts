@@ -47,7 +47,7 @@ export class Publications {
     this.#parts = parts
   }
 
-  /** Whether the first lookup of the own id is under way. Until its end, the table is nearly empty. */
+  /** Whether the first lookup of the own id is in progress. Until its end, the table is nearly empty. */
   get isJoining(): boolean {
     return this.#isPlacing && this.#nearest.length === 0
   }

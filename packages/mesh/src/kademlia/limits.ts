@@ -8,7 +8,7 @@ export const bucketSize = 8
 export const contactsInAnswer = 6
 /** A lookup ends when so many members nearest to its key have answered. They all store a record. */
 export const replication = 4
-/** Requests of one lookup under way, if a caller waits for it, and in all. */
+/** Requests of one lookup in flight, if a caller waits for it, and in all. */
 export const alpha = 3
 export const requestsOfLookupMax = 48
 

@@ -30,7 +30,7 @@ export const revokedAgentsForm: DocumentForm<AgentId, string> = {
 }
 
 export interface RevokedAgents extends Disposable {
-  /** Resolves when no write is under way. One that has failed is repeated later. */
+  /** Resolves when no write is in progress. One that has failed is repeated later. */
   settled(): Promise<void>
   /** Resolves when it is on disk whether this agent is revoked. Rejects if that cannot be written. */
   keep(agent: AgentId): Promise<void>

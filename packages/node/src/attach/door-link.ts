@@ -1,5 +1,5 @@
 // One connection to the door, from the side of the program (docs/reference/sdk-protocol.md). It never
-// repeats a frame: what is under way when the connection ends fails with `NODE_DOOR_CLOSED`.
+// repeats a frame: what is in flight when the connection ends fails with `NODE_DOOR_CLOSED`.
 
 import { type ErrorKind, MyelinError, type Timer } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'

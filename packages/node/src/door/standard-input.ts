@@ -8,7 +8,7 @@ import type { ReadWaiting } from './door-frame.ts'
 
 /**
  * Undefined unless the stream is the standard input, and that is a pipe or socket outside Windows.
- * Only those are read in this thread, so that no other read can be under way.
+ * Only those are read in this thread, so that no other read can be in progress.
  */
 export function directReadOf({ transport }: ByteStream): ReadWaiting | undefined {
   if (transport !== 'stdio' || process.platform === 'win32') return undefined

@@ -11,7 +11,7 @@ export interface SourceParts {
   canCall(agent: AgentId): boolean
 }
 
-/** Returns this agent's own search for the papers of an author, while it is under way. */
+/** Returns this agent's own search for the papers of an author, while it is in progress. */
 export type Fetching = (agent: AgentId) => Promise<unknown> | undefined
 
 const askedMax = 4

@@ -155,7 +155,7 @@ export class Outgoing {
     const { sender, lifecycle, takesNotes } = this.#parts
     if ((note === requestNotes.cancel && sender.scheduler.withdraw(id)) || !takesNotes) return
     const send = () => lifecycle.control(encodeFrame.requestNote(note, id, value))
-    // A request of the first packet is under way before this side has sent its settings.
+    // A request of the first packet is in flight before this side has sent its settings.
     if (lifecycle.isConfirmed) send()
     else lifecycle.confirmed.then(send, () => {})
   }

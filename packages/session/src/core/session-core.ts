@@ -100,7 +100,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
   }
 
   /**
-   * Returns what is needed to create the session's parts again, if nothing is under way and nothing
+   * Returns what is needed to create the session's parts again, if nothing is in flight and nothing
    * was for a while; otherwise undefined. The secrets are written to `secrets`, and this object
    * cannot be used any more.
    */

@@ -29,7 +29,7 @@ import type { RestingNumbers } from './resting-numbers.ts'
 
 /** The object that the application has. Handlers get it, and messages are answered through it. */
 export interface SessionOwner extends Session, MessageOwner {
-  /** Packs the working parts away if nothing is under way. */
+  /** Packs the working parts away if nothing is in flight. */
   rest(): void
   /** Called when the session has ended. */
   over(): void

@@ -123,7 +123,7 @@ function until<Call, Answer extends Value>(
     .map((one) => (one.answered && one.answered.at > end ? { ...one, answered: undefined } : one))
 }
 
-/** Calls that were under way at the start may have taken effect before it. */
+/** Calls that were in flight at the start may have taken effect before it. */
 function since<Call, Answer extends Value>(
   history: History<Call, Answer>,
   start: number,

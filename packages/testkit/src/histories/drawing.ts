@@ -4,7 +4,7 @@ import type { Model, Operation, Value } from './history.ts'
 
 /**
  * Returns one line for each operation, in the order of their calls. The bars show which of them were
- * under way at the same time, but not how long they took.
+ * in progress at the same time, but not how long they took.
  */
 export function drawHistory<Call, Answer extends Value>(
   model: Pick<Model<never, Call, Answer>, 'describe'>,

@@ -1,5 +1,5 @@
 // A machine of a simulation, with the ports that its programs get. A crash affects all of them at
-// once: timers never fire, connections break, and writes under way are lost. After the next boot
+// once: timers never fire, connections break, and writes in progress are lost. After the next boot
 // the programs find what was durable.
 
 import type { Clock, Random, Store, Timer } from '@myelin/base'

@@ -1,5 +1,5 @@
 // A simulated disk that distinguishes what was written from what is durable. A write becomes
-// durable after a while, and only then does `put` resolve. In a crash each write under way is
+// durable after a while, and only then does `put` resolve. In a crash each write in progress is
 // either lost or kept completely, as with an atomic rename.
 
 import type { Store } from '@myelin/base'
@@ -53,7 +53,7 @@ export class SimulatedStore implements Store {
     )
   }
 
-  /** Decides for each write under way whether it reached the disk. */
+  /** Decides for each write in progress whether it reached the disk. */
   crash(): void {
     for (const write of this.#pending) if (this.#random.chance(0.5)) this.#apply(write)
     this.#pending.clear()

@@ -159,7 +159,7 @@ interface LineParts {
 }
 
 /**
- * One direction of the connection. Only one segment at a time is under way, which keeps the order.
+ * One direction of the connection. Only one segment at a time is in progress, which keeps the order.
  */
 class Line {
   readonly from: SimulatedMachine

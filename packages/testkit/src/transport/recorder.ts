@@ -94,7 +94,7 @@ export class StreamRecorder implements ByteStreamHandlers {
 }
 
 /**
- * Waits for some turns of the event loop, so that everything under way in this process has
+ * Waits for some turns of the event loop, so that everything in progress in this process has
  * happened.
  */
 export async function turns(count: number): Promise<void> {

@@ -152,7 +152,7 @@ class Attempt:
         if self._aborted is not None:
             return
         if isinstance(reason, AgentGone):
-            # A report that is under way can learn of the end before the worker does.
+            # A report that is in flight can learn of the end before the worker does.
             reason = MyelinError("JOB_CLOSED", "its worker has stopped", "usage")
         self._aborted = reason
         self._steps.set_signals(reason)

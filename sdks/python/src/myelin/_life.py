@@ -86,7 +86,7 @@ class Life:
 
     async def start(self) -> None:
         self._leave_dead_loop()
-        # A start that is under way serves this caller too, unless it fails.
+        # A start that is in progress serves this caller too, unless it fails.
         while busy := _pending(self._opening) or _pending(self._closing):
             await asyncio.wait({busy})
         if self._link is not None and self._link.is_open:

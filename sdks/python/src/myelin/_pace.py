@@ -1,4 +1,4 @@
-"""Finds the moments at which a handler has run as far as it can, and no answer of the agent is under way."""
+"""Finds the moments at which a handler has run as far as it can, and no answer of the agent is in flight."""
 
 from __future__ import annotations
 

@@ -35,7 +35,7 @@ const walked = new RecentMap<string, string[]>(256)
 export class ProjectReader implements Disposable {
   readonly #machine: string
   readonly #clock: Clock
-  /** The walks that are under way. */
+  /** The walks that are in progress. */
   readonly #walks = new Map<string, Promise<string[] | undefined>>()
   readonly #closing = new AbortController()
 

@@ -21,7 +21,7 @@ export interface SiteAuthorityParts extends Holder {
   /** Asks the authority; over HTTPS by default. */
   readonly exchange?: AcmeExchange | undefined
   readonly random: Random
-  /** Ends what is under way. */
+  /** Ends what is in progress. */
   readonly signal: AbortSignal
 }
 

@@ -22,7 +22,7 @@ export const chromiumSettings = {
   maxHeaderListSize: [6, 262_144],
 } as const
 
-/** What may be under way on a connection of Chromium, in bytes. */
+/** What may be in progress on a connection of Chromium, in bytes. */
 export const chromiumWindowBytes = 15_728_640
 
 /** Names in lower case. The address comes before them. */

@@ -6,7 +6,7 @@ import { type Clock, describeError, withDeadline } from '@myelin/base'
 export interface Reading<Value> {
   readonly value?: Value
   readonly says?: string
-  /** Whether the read that will replace the value has been under way for long. */
+  /** Whether the read that will replace the value has been in progress for long. */
   readonly isLate?: boolean
 }
 
@@ -32,7 +32,7 @@ export class Readings {
     this.#clock = clock
   }
 
-  /** Reads unless a read is under way, or the last one was for this version. Without a version, it reads each time. */
+  /** Reads unless a read is in progress, or the last one was for this version. Without a version, it reads each time. */
   async of<Value>(
     name: string,
     version: string | undefined,

@@ -39,7 +39,7 @@ export interface SiteActivity {
 }
 
 export interface Activity {
-  /** The round that is under way. */
+  /** The round that is in progress. */
   current?: { readonly round: number; readonly sinceMs: number } | undefined
   rounds: { readonly round: number; tookMs?: number; lossSum?: number; losses?: number }[]
   sites: SiteActivity[]

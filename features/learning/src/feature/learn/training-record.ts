@@ -36,7 +36,7 @@ export interface TrainingWorker {
   state: 'idle' | 'busy' | 'away' | 'sent away'
   /** Progress of its task, from 0 to 1. */
   progress: number
-  /** Set while its weights are under way. `progress` is then that of the transfer. */
+  /** Set while its weights are in progress. `progress` is then that of the transfer. */
   transfer?: 'down' | 'up' | undefined
   /** How many of its updates have counted. */
   updates: number
@@ -261,7 +261,7 @@ export async function recoverResults(home: string, record: TrainingRecord): Prom
     addResult(record, { round, metrics: { accuracy }, bytes, endedMs: record.updatedMs })
 }
 
-/** After a restart, the round that was under way is repeated. */
+/** After a restart, the round that was in progress is repeated. */
 function addResult(record: TrainingRecord, result: MeasuredRound): void {
   record.results = [...record.results.filter(({ round }) => round < result.round), result]
 }

@@ -28,7 +28,7 @@ export class ArrivingFile implements AsyncDisposable {
   #buffer: Uint8Array
   #held = 0
   #handle: UnnamedFile | undefined
-  /** The writes that are under way, the oldest first. Each gives its buffer back. */
+  /** The writes that are in progress, the oldest first. Each gives its buffer back. */
   readonly #writes: Promise<Uint8Array>[] = []
 
   /** Without `disk`, it lies in memory. */

@@ -94,7 +94,7 @@ export class FileStream implements Disposable {
     progress(file.length)
   }
 
-  /** Ends a stream that is under way, so that both sides fail. */
+  /** Ends a stream that is in progress, so that both sides fail. */
   [Symbol.dispose](): void {
     if (!this.#isFinished) this.#stream.reset()
     this.#stream.stop()

@@ -58,7 +58,7 @@ export class Prio3Gpu implements Prio3Engine, Disposable {
     return runOnCpu(program)
   }
 
-  /** Releases the GPU. Programs that are under way or come later run on the processor. */
+  /** Releases the GPU. Programs that are in progress or come later run on the processor. */
   [Symbol.dispose](): void {
     this.#isOff = true
     this.#device?.then((device) => device[Symbol.dispose]()).catch(() => {})
