@@ -56,8 +56,10 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     useMeshKey: async (text) => (await import('./agent/user-mesh-key.ts')).useMeshKey(text),
     createAgent: async (options) =>
       await (await import('./agent/task-agent.ts')).createTaskAgent(options, environment),
-    keepHeapRoomy: async (memoryBytesMax?: number) =>
-      (await import('@myelin/node')).keepHeapRoomy(memoryBytesMax),
+    keepHeapRoomy: async (memoryBytesMax) =>
+      (await import('./agent/process-tuning.ts')).keepHeapRoomyIfAllowed(memoryBytesMax),
+    tuneProcess: async (options) =>
+      (await import('./agent/process-tuning.ts')).tuneProcess(await settingsOf(options)),
     shareProgress: async (topics, status) =>
       await (await import('@myelin/node')).shareProgress(topics, status),
     serveDashboard: async (home) =>

@@ -10,7 +10,7 @@ import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 const watch = import.meta.resolve('@myelin/fixtures/command/collector-watch')
 
 for (const isOn of [true, false])
-  test(`"up" and "door" set ${isOn ? 'flags' : 'no flag'} if the file says ${isOn}`, {
+  test(`"up", "door" and "file send" set ${isOn ? 'flags' : 'no flag'} if the file says ${isOn}`, {
     tags: ['slow'],
   }, async () => {
     using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-'))
@@ -26,4 +26,8 @@ for (const isOn of [true, false])
     await using daemon = startMyelin(['up'], options)
     await daemon.line(/agent-started/)
     assert.equal(daemon.lines.some(hasFlag), isOn)
+
+    const sent = await runMyelin(['file', 'send', 'absent', 'myelin.toml'], options)
+    assert.match(sent.stderr, /absent/)
+    assert.equal(hasFlag(sent.stderr), isOn, sent.stderr)
   })

@@ -20,8 +20,8 @@ import type { ShareMethods } from '../control-calls.ts'
 export interface SharesCommandHost extends CommandHost, ServiceHost<object> {
   /** The control socket of the agent that the command line means, whether it runs or not. */
   socketOf(choice: AgentChoice): Promise<string>
-  /** Without it, every few MiB that pass this process cause a full garbage collection. */
-  keepHeapRoomy(): Promise<Disposable>
+  /** Without it, every few MiB that pass this process cause a full garbage collection. It follows that agent's settings. */
+  tuneProcess(choice: AgentChoice): Promise<Disposable>
   /** The methods of an agent that `runService` has started. */
   callsOf<Methods extends MethodTypes<Methods>>(agent: object): Promise<AgentCalls<Methods>>
 }

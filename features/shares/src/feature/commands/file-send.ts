@@ -70,8 +70,8 @@ export const fileSend = define({
     if (exclude?.some((pattern) => /^!?\.?\/*$/.test(pattern)))
       throw usageError("--exclude needs a pattern for names in the folder, such as '*.log'")
     const params = { ...remote, path: pathOf(operands.path), links, ...(exclude && { exclude }) }
-    using _room = await host.keepHeapRoomy()
     const choice = asCaller(options)
+    using _tuned = await host.tuneProcess(choice)
     let hasDaemon = false
     async function* attempt(): AsyncGenerator<Step> {
       // An agent that is restarting must find its home free.

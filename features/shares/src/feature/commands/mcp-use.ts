@@ -29,7 +29,7 @@ export const mcpUse = define({
     let remote = remoteOf(operands.share)
     const choice = asCaller(options)
     const socket = await host.socketOf(choice)
-    using _room = await host.keepHeapRoomy()
+    using _tuned = await host.tuneProcess(choice)
     let own: Promise<ShareAgent> | undefined
     let watch: Disposable | undefined
     let [hasDaemon, hasConnected] = [false, false]
