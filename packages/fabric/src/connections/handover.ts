@@ -1,6 +1,6 @@
 // The end of a session that another one replaces.
 
-import { type Clock, emptyBytes, type Timer } from '@myelin/base'
+import { type Clock, emptyBytes, sleep, type Timer } from '@myelin/base'
 import { setProgressTimer } from '@myelin/base/progress'
 import type { SessionError } from '@myelin/session'
 import { handoverTypeName } from '@myelin/wire'
@@ -14,6 +14,8 @@ import type { Link } from './links.ts'
  */
 export async function leave(old: Link, clock: Clock, stallMs: number): Promise<void> {
   const { session } = old
+  // Messages that still wait for this session come before the request. They are sent in the turn in which it gets ready.
+  if (old.after !== undefined) await old.after.then(() => sleep(clock, 0))
   let timer: Timer
   const patience = new AbortController()
   const wait = (): void => {
