@@ -92,6 +92,9 @@ for (const manager of ['npm', 'pnpm']) {
     await run(project, manager, 'remove', '@opentelemetry/sdk-trace-base')
     await run(project, bin('myelin'), 'install', 'traces')
     assert.equal(await trace(), 'traced')
+    // These packages are in CommonJS, and get chunks of their own.
+    const flags = [...asModule, banner, '--splitting']
+    assert.equal(await runBundled(project, 'collector', flags, String(await freePort())), 'traced')
   })
 }
 
@@ -122,6 +125,7 @@ async function runBundled(
   project: string,
   name: string,
   flags: readonly string[],
+  ...words: string[]
 ): Promise<string> {
   const out = mkdtempSync(join(folder, 'bundle-'))
   await run(
@@ -133,7 +137,12 @@ async function runBundled(
     `--outdir=${out}`,
     ...flags,
   )
-  return await run(out, 'node', `${name}.${flags.includes('--format=esm') ? 'mjs' : 'js'}`)
+  return await run(
+    out,
+    'node',
+    `${name}.${flags.includes('--format=esm') ? 'mjs' : 'js'}`,
+    ...words,
+  )
 }
 
 async function run(cwd: string, program: string, ...words: string[]): Promise<string> {

@@ -21,6 +21,14 @@ test('a missing package is told from a broken one, and both name the command', a
   assert.equal(await importOptional('mqtt', async () => 1), 1)
 })
 
+test('a package in CommonJS has its named exports, also in a bundle that gives it only a default one', async () => {
+  const exports = { connect() {} }
+  const loaded = await importOptional('mqtt', async () => ({ default: exports }))
+  assert.deepEqual(loaded, { connect: exports.connect, default: exports })
+  const whole = { default: exports, other: 1 }
+  assert.equal(await importOptional('mqtt', async () => whole), whole)
+})
+
 test('a version is accepted as the ranges of npm would accept it', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-versions-'))
   const inner = join(folder.path, 'node_modules/myelin')

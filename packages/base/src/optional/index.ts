@@ -1,5 +1,5 @@
 // The optional parts of Myelin, and their loader. A plain agent loads none of it.
 
-export { importOptional } from './loader.ts'
+export { importOptional, withNamedExports } from './loader.ts'
 export { optionalParts, type PartName } from './parts.ts'
 export { installedVersion, versionConflicts } from './versions.ts'

@@ -35,7 +35,7 @@ export async function importOptional<Module>(
     throw refuse(`${fact}; to replace it, ${command}`, { kind: 'usage' })
   }
   try {
-    return await load()
+    return withNamedExports(await load())
   } catch (cause) {
     const { code, message = String(cause) } = Object(cause) as NodeJS.ErrnoException
     const absent = /MODULE_NOT_FOUND$/.test(String(code))
@@ -47,4 +47,13 @@ export async function importOptional<Module>(
         : `this needs the package ${absent};`
     throw refuse(`${fact} ${command}`, { kind: 'usage', cause })
   }
+}
+
+/**
+ * A bundler that splits its output gives a package in CommonJS only a default export. This adds the named ones, as Node.js
+ * does. `importOptional` applies it, unless `load` returns several modules.
+ */
+export function withNamedExports<Module>(module: Module): Module {
+  if (Object.keys(Object(module)).join() !== 'default') return module
+  return { ...(module as { readonly default: object }).default, ...module }
 }

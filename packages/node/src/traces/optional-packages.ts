@@ -1,6 +1,8 @@
 // The only imports of this workspace's optional packages. `importOptional` says why they have this form.
 // biome-ignore-all lint/complexity/noUselessCatch: bundlers accept an absent package only inside `try`
 
+import { withNamedExports } from '@myelin/base/optional'
+
 export interface TracesSdk {
   readonly trace: typeof import('@opentelemetry/sdk-trace')
   readonly exporter: typeof import('@opentelemetry/exporter-trace-otlp-http')
@@ -18,11 +20,15 @@ export async function importTracesApi(): Promise<typeof import('@opentelemetry/a
 export async function importTracesSdk(): Promise<TracesSdk> {
   try {
     return {
-      trace: await import(/* turbopackOptional: true */ '@opentelemetry/sdk-trace'),
-      exporter: await import(
-        /* turbopackOptional: true */ '@opentelemetry/exporter-trace-otlp-http'
+      trace: withNamedExports(
+        await import(/* turbopackOptional: true */ '@opentelemetry/sdk-trace'),
       ),
-      resources: await import(/* turbopackOptional: true */ '@opentelemetry/resources'),
+      exporter: withNamedExports(
+        await import(/* turbopackOptional: true */ '@opentelemetry/exporter-trace-otlp-http'),
+      ),
+      resources: withNamedExports(
+        await import(/* turbopackOptional: true */ '@opentelemetry/resources'),
+      ),
     }
   } catch (error) {
     throw error
