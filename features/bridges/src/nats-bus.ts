@@ -3,7 +3,12 @@
 import { describeError } from '@myelin/base'
 import { importOptional } from '@myelin/base/optional'
 import { systemClock } from '@myelin/base/system'
-import { type NatsClient, NatsDialer, readBrokerAddress } from '@myelin/engines/brokers'
+import {
+  importClient,
+  type NatsClient,
+  NatsDialer,
+  readBrokerAddress,
+} from '@myelin/engines/brokers'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Msg, MsgHdrs } from '@nats-io/transport-node'
@@ -12,7 +17,6 @@ import type { Bus, BusMessage } from './bus.ts'
 import { bridgeError } from './crossing.ts'
 import { answerMs, pingMs } from './limits.ts'
 import { NatsServerConnection } from './nats-connection.ts'
-import { importNats } from './optional-packages.ts'
 
 /** The headers with which services of NATS report errors. */
 const errorHeader = 'Nats-Service-Error'
@@ -21,7 +25,7 @@ const agentHeader = 'Myelin-Agent'
 
 /** Throws `GATEWAY_BRIDGE` if the package is missing or the server does not answer. */
 export async function natsBus(options: BrokerOptions): Promise<Bus> {
-  const client = await importOptional('nats', importNats, (message, { cause }) =>
+  const client = await importOptional('nats', importClient.nats, (message, { cause }) =>
     bridgeError(message, cause),
   )
   const bus = new NatsBus(client, options)

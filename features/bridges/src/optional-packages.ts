@@ -8,11 +8,3 @@ export async function importMqtt(): Promise<typeof import('mqtt')> {
     throw error
   }
 }
-
-export async function importNats(): Promise<typeof import('@nats-io/transport-node')> {
-  try {
-    return await import(/* turbopackOptional: true */ '@nats-io/transport-node')
-  } catch (error) {
-    throw error
-  }
-}

@@ -13,4 +13,5 @@ export {
   streamSubject,
 } from '../nats/jetstream-api.ts'
 export { NatsLink, type NatsMessage, type NatsRequest } from '../nats/link.ts'
+export { importClient } from '../optional-packages.ts'
 export { RedisLink } from './redis-link.ts'
