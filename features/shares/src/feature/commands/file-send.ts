@@ -49,7 +49,7 @@ export const fileSend = define({
     },
     'timeout-ms': {
       ...timeoutOption['timeout-ms'],
-      describes: `How long to try again after a break (default: ${resumeMs}).`,
+      describes: `How long to try again after a disconnect (default: ${resumeMs}).`,
     },
     ...agentOptions,
   },
@@ -70,6 +70,7 @@ export const fileSend = define({
     if (exclude?.some((pattern) => /^!?\.?\/*$/.test(pattern)))
       throw usageError("--exclude needs a pattern for names in the folder, such as '*.log'")
     const params = { ...remote, path: pathOf(operands.path), links, ...(exclude && { exclude }) }
+    const timeoutMs = timeoutOf(options) ?? resumeMs
     const choice = asCaller(options)
     using _tuned = await host.tuneProcess(choice)
     let hasDaemon = false
@@ -93,7 +94,6 @@ export const fileSend = define({
         if (mustMove && step.event === 'sending') return
       }
     }
-    const timeoutMs = timeoutOf(options) ?? resumeMs
     const sent = await resuming(attempt, { output, signal, timeoutMs })
     output.result(sent, () => [
       ...sent.skipped.map(({ path, reason }) => `left out ${printableReason(path)}: ${reason}`),
