@@ -56,7 +56,7 @@ function certificateHealth(certificate: X509Certificate, { acme, nowMs }: SiteFa
   if (trouble === undefined && leftMs > (acme ? Math.min(warningMs, quarterMs) : warningMs))
     return { ...line, state: 'ok', says: `the certificate of the site is valid until ${time}` }
   const mend = acme
-    ? (trouble?.mend ?? 'wait; an order is under way, or will be when the authority allows')
+    ? (trouble?.mend ?? 'wait; an order is in progress, or will be when the authority allows')
     : 'replace the files tls.certificateFile and tls.keyFile, or set htx.acme'
   const says = `the certificate of the site ${leftMs <= 0 ? 'expired' : 'expires'} at ${time}${trouble ? `, and its renewal fails: ${trouble.says}` : ''}`
   return { ...line, state: leftMs <= 0 ? 'fault' : 'warning', says, mend }

@@ -197,7 +197,7 @@ export class RpcStream {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     if (signal?.aborted) return Promise.reject(signal.reason)
     if (this.#open.size >= rpcCallsMax) {
-      const message = `${rpcCallsMax} calls to ${this.#peer} are under way; wait for some of them`
+      const message = `${rpcCallsMax} calls to ${this.#peer} are in flight; wait for some of them`
       return Promise.reject(jobError('JOB_FULL', message))
     }
     do this.#lastCall = (this.#lastCall + 1) >>> 0

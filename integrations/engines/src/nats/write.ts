@@ -104,7 +104,7 @@ class Writing {
           if (answer.headers?.hasError) this.#open -= 1
           const { seq } = server.read<{ readonly seq?: number }>(answer)
           // Some versions answer so while the first copy is not stored yet.
-          if (!seq) throw new Trouble('unsure', 'an earlier copy of the write is under way')
+          if (!seq) throw new Trouble('unsure', 'an earlier copy of the write is in flight')
           return seq
         } catch (error) {
           const isFailed =

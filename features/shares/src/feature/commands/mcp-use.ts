@@ -20,7 +20,7 @@ export const mcpUse = define({
   summary: 'Use the MCP server that a peer shares, as a local one.',
   details: [
     'Give this command to any MCP client as a stdio server. Clients pass few variables and choose their own folder, so name the agent of a folder with --home and an absolute path.',
-    'After a break, open calls fail and are not repeated. The next call connects again, and waits up to 10 s for an agent or a share that is away.',
+    'After a disconnect, open calls fail and are not repeated. The next call connects again, and waits up to 10 s for an agent or a share that is away.',
   ],
   options: agentOptions,
   operands: { share: { describes: 'PEER/NAME, as "myelin offers PEER" lists it.' } },

@@ -65,7 +65,7 @@ function absenceFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
   const { endedMs, calledMs, retryMs } = machine.contact
   const since = (atMs: number | undefined): Cell =>
     atMs === undefined ? 'none since this agent started' : { atMs }
-  const unplanned = fabric.isKept(machine.id) ? 'under way' : 'when a session is needed'
+  const unplanned = fabric.isKept(machine.id) ? 'in progress' : 'when a session is needed'
   const next = retryMs === undefined ? unplanned : { atMs: retryMs }
   const untilMs = access.guard.restraints.get(machine.id)?.untilMs
   const blockEnd = untilMs === undefined ? 'when you trust it again' : { atMs: untilMs }
