@@ -72,7 +72,9 @@ async function receivers(stack: AsyncDisposableStack): Promise<Record<string, un
     [at('assistants.team()')]: await methodsOf('assistants', 'feature/team/team', 'Team'),
     [at('network.htx')]: await methodsOf('htx', 'feature/htx-keys', 'HtxKeys'),
     [at('network.mix')]: await methodsOf('mix', 'feature/agent-mix', 'AgentMix'),
-    [at('network.libp2p')]: await methodsOf('libp2p', 'p2p-node', 'P2PNode'),
+    [at('network.libp2p')]: await (await inside('libp2p', 'optional-packages'))
+      .preloadLibp2p()
+      .then(() => methodsOf('libp2p', 'p2p-node', 'P2PNode')),
     [at('network.nnp')]: nnpEndpoint({ admission: { watch: () => {} }, own: { watch: () => {} } }),
     [at('network.credentials.visit()')]: visitOver({ peer: {} }, host),
     [at('security.certificates.verifier')]: await methodsOf(
