@@ -331,7 +331,11 @@ export class LastingSession implements SessionOwner, Phase, Beating {
 
   rest(): void {
     const resting = this.#core?.rest(this.#trafficSecrets)
-    if (resting === undefined) return
+    if (resting === undefined) {
+      // Otherwise it would stay awake until its next beat. One that something keeps open needs no timer.
+      if (this.isOpen && this.#core?.wasUsedLately) this.#environment.heartbeat.woke(this)
+      return
+    }
     this.#core = undefined
     if (this.#peer !== undefined && this.#names.length > transcriptBytes) {
       this.#peerOfOthers = new WeakRef(this.#peer)

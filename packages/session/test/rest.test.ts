@@ -16,7 +16,7 @@ import {
 import { directionSlots } from '../src/records/record-cipher.ts'
 import { connect, type Party, party, until } from './pair.ts'
 
-/** Longer than a session takes to rest, unless it was busy when it was asked: then it is asked after its next heartbeat. */
+/** Longer than a session takes to rest, unless something kept it busy for long: then it is asked after its next heartbeat. */
 const longMs = 2 * restDelayMs + quietMs
 
 /** Two parties with one clock that stands still, and a look at how many sessions are awake. */
@@ -35,6 +35,18 @@ async function scene(options: Parameters<typeof party>[0] = {}) {
 }
 
 const texts = ({ messages }: Party) => messages.map(({ payload }) => utf8Decode(payload))
+
+test('a session that was in use when it was asked to rest does not wait for its heartbeat', async () => {
+  const { clock, near, awake } = await scene({ heartbeatIntervalMs: 3_600_000 })
+  for (let ms = 0; ms < 2 * longMs; ms += quietMs / 2) {
+    await near.ping()
+    await clock.advance(quietMs / 2)
+  }
+  assert.equal(awake(), 2)
+  await clock.advance(longMs)
+  assert.equal(awake(), 0)
+  await near.close()
+})
 
 test('a session rests after some quiet seconds, and wakes for a message on both sides', async () => {
   const { alice, bob, near, far, awake, rest } = await scene()

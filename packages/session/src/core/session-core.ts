@@ -10,7 +10,7 @@ import { Lanes, RoamingStream } from '#platform'
 import type { Phase } from '../connection.ts'
 import type { SessionError } from '../errors.ts'
 import type { EarlyData } from '../handshake/early-data.ts'
-import { outageMs, quietMs, streamWindowBytes } from '../limits.ts'
+import { outageMs, quietMs, restDelayMs, streamWindowBytes } from '../limits.ts'
 import type { Lease } from '../messages/retention.ts'
 import { AdaptiveWindow } from '../messages/window.ts'
 import type { SessionStats } from '../session.ts'
@@ -131,10 +131,19 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
   }
 
   /** Lanes have their own keys and streams, so a session with lanes does not rest. */
+  /** Whether it may be able to rest soon, because its last record is recent. */
+  get wasUsedLately(): boolean {
+    return this.#unusedMs < restDelayMs
+  }
+
+  get #unusedMs(): number {
+    const { environment, writer } = this.#parts
+    return environment.clock.monotonicMs() - Math.max(this.liveness.lastHeardMs, writer.lastWriteMs)
+  }
+
   get #isQuiet(): boolean {
-    const { environment, connection, writer, sender, receiver, requests } = this.#parts
-    const usedMs = Math.max(this.liveness.lastHeardMs, writer.lastWriteMs)
-    const isUsed = !this.#isNapping && environment.clock.monotonicMs() - usedMs < quietMs
+    const { connection, writer, sender, receiver, requests } = this.#parts
+    const isUsed = !this.#isNapping && this.#unusedMs < quietMs
     return (
       !isUsed &&
       this.lifecycle.isOpen &&
