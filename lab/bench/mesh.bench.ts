@@ -43,7 +43,8 @@ const quick = {
     startMs: 100,
     formMsMax: 120_000,
     settleMs: { full: 3_000, bounded: 1_000 },
-    idleMs: { full: 4_000, bounded: 1_000 },
+    // Members with the full view compare their lists every 30 s on average, which is a third of their idle traffic.
+    idleMs: { full: 30_000, bounded: 1_000 },
     requests: 3,
     sessions: { peers: 2, messages: 1, restMs: 0 },
   },
