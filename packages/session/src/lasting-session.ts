@@ -29,6 +29,7 @@ import { KeySlots } from './records/key-slots.ts'
 import { secretBytes } from './records/traffic-secrets.ts'
 import type { SendOptions, SessionStats } from './session.ts'
 import type { Admitted, SessionEnvironment, SessionHandlers } from './session-options.ts'
+import { type Terms, termsOf } from './shared-terms.ts'
 import type { SessionStream } from './streams/session-stream.ts'
 
 const transcriptBytes = 32
@@ -48,13 +49,6 @@ export interface SessionParameters {
   readonly isInitiator: boolean
   readonly admission: Admitted
   readonly handlers: SessionHandlers
-}
-
-/** What many sessions have in common. */
-interface Terms {
-  readonly agreement: Agreement
-  readonly pattern: HandshakePattern
-  readonly isInitiator: boolean
 }
 
 interface Standing extends Pick<Admitted, 'roles' | 'capabilities' | 'expiresMs'> {
@@ -421,22 +415,6 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   closed(error?: Error): void {
     this.#awake().closed(error)
   }
-}
-
-/** There are as many entries as there are different agreements. */
-const allTerms = new Map<string, Terms>()
-
-function termsOf({ agreement, pattern }: Established, isInitiator: boolean): Terms {
-  // A scheme belongs to one agent.
-  if (agreement.scheme !== undefined) return { agreement, pattern, isInitiator }
-  const { version, suite, compression, isForward, extensions } = agreement
-  const key = [version, suite, compression, isForward, pattern, isInitiator, extensions].join()
-  let terms = allTerms.get(key)
-  if (terms === undefined) {
-    terms = { agreement, pattern, isInitiator }
-    allTerms.set(key, terms)
-  }
-  return terms
 }
 
 function peerOf(record: string): PeerRecord {
