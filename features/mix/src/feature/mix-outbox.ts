@@ -41,6 +41,8 @@ export class MixOutbox implements Disposable {
   /** The mixes of the next loop. They are drawn in advance, because its turn does not wait. */
   #next: readonly RelayAgent[] | undefined
   #probing: Promise<void> | undefined
+  /** Whether an attempt over far links went unanswered since the last probe. */
+  #hasMissed = false
   #isOver = false
 
   constructor(parts: MixOutboxParts) {
@@ -99,9 +101,14 @@ export class MixOutbox implements Disposable {
     await Promise.all(loops)
   }
 
-  /** Call this with the mixes of packets that got no answer. Cover traffic has loops enough to find the reason. */
+  /**
+   * Call this with the mixes of packets that got no answer. Cover traffic has loops enough to find the reason.
+   * On far links, one missing answer is usually a stall, which loops would prolong, so only the second causes a probe.
+   */
   suspect(mixes: readonly AgentId[]): void {
     if (this.#parts.coverMs > 0 || this.#isOver) return
+    this.#hasMissed = !this.#hasMissed && this.#parts.isAnyFar(mixes)
+    if (this.#hasMissed) return
     this.#probing ??= this.probe([...new Set(mixes)])
       .catch(() => {})
       .finally(() => {
