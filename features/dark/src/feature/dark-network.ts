@@ -20,6 +20,7 @@ export interface DarkNetworkParts {
   readonly random: Random
   readonly logger: Logger
   readonly rotateMs: number
+  readonly idleMs: number
   readonly delayMs: number
   agent(): RelayHost
 }

@@ -19,6 +19,7 @@ import { encodeDescriptor } from '../descriptor.ts'
 import { attendanceText } from '../meeting-place.ts'
 import { WorkLevel } from '../work-level.ts'
 import type { DescriptorDirectory } from './descriptor-directory.ts'
+import { DescriptorReplicas } from './descriptor-replicas.ts'
 
 export interface DarkServiceParts {
   readonly clock: Clock
@@ -27,6 +28,7 @@ export interface DarkServiceParts {
   readonly circuits: Pick<Circuits, 'build'>
   readonly directory: DescriptorDirectory
   readonly rotateMs: number
+  readonly idleMs: number
   /** The private and the public key of the domain. The seed belongs to the caller, who wipes it at the end. */
   readonly seed: Uint8Array
   readonly publicKey: Uint8Array
@@ -56,6 +58,7 @@ interface Point {
   readonly key: Ed25519KeyPair
   circuit: OnionCircuit
   sinceMs: number
+  keptAliveMs: number
 }
 
 const pointsWanted = 3
@@ -65,11 +68,11 @@ const triedMax = 9
 const answeringMax = 32
 /** How often the domain looks whether something has to be renewed. */
 const lookMs = 15_000
+/** Each keep-alive fills a cell on every hop. */
+const keepAliveMsMax = 60_000
 const retryMs = 2_000
 /** A descriptor lives for three hours. */
 const renewMs = 3_600_000
-/** How often a descriptor is sent again if a member has not taken it. Some never will. */
-const repeatsMax = 3
 const nothing = new Uint8Array(0)
 const cheapFaults: readonly string[] = ['call_malformed', 'call_work', 'call_repeated']
 const busy = { ok: false, fault: 'call_busy' } as const
@@ -80,9 +83,12 @@ export class DarkService implements Disposable {
   readonly #level: WorkLevel
   readonly #points = new Map<AgentId, Point>()
   readonly #refused = new Map<string, number>()
+  readonly #replicas = new DescriptorReplicas()
   /** The newest first. Callers may still have the descriptor with the one before. */
   #sealKeys: readonly XWingKeyPair[]
-  #published = { atMs: Number.NEGATIVE_INFINITY, keepers: '', stored: 0, repeats: 0 }
+  #publishedMs = Number.NEGATIVE_INFINITY
+  /** As of the last publication. Members still have the descriptor before while the next is sent. */
+  #keepers = 0
   #isStale = true
   /** In a small mesh there are fewer agents for introduction points. */
   #wanted = pointsWanted
@@ -101,7 +107,7 @@ export class DarkService implements Disposable {
   get state(): DarkServiceState {
     return {
       points: this.#points.size,
-      keepers: this.#published.stored,
+      keepers: this.#keepers,
       workBits: this.#level.bits,
       answered: this.#answered,
       refused: Object.fromEntries(this.#refused),
@@ -134,7 +140,7 @@ export class DarkService implements Disposable {
       .catch((error) => this.#log('dark-domain-unreachable', error))
       .finally(() => {
         this.#working = undefined
-        const isWhole = this.#points.size >= this.#wanted && this.#published.stored > 0
+        const isWhole = this.#points.size >= this.#wanted && this.#keepers > 0
         this.#lookLater(isWhole && !this.#isStale ? lookMs : retryMs)
       })
     return this.#working
@@ -149,13 +155,21 @@ export class DarkService implements Disposable {
   async #maintain(): Promise<void> {
     const { clock, rotateMs } = this.#parts
     for (const point of this.#points.values()) {
-      // It also tells the agents on the route that it is in use.
-      point.circuit.send({ kind: 'drop', data: nothing })
+      this.#keepAlive(point)
       if (clock.monotonicMs() - point.sinceMs >= rotateMs) await this.#reroute(point)
     }
     await this.#fill()
     if (this.#level.rest()) this.#isStale = true
     if (this.#points.size > 0) await this.#publish()
+  }
+
+  /** A route on which nothing travels is ended. */
+  #keepAlive(point: Point): void {
+    const { clock, idleMs } = this.#parts
+    const nowMs = clock.monotonicMs()
+    if (nowMs - point.keptAliveMs < Math.min(keepAliveMsMax, idleMs / 3)) return
+    point.keptAliveMs = nowMs
+    point.circuit.send({ kind: 'drop', data: nothing })
   }
 
   async #fill(): Promise<void> {
@@ -173,7 +187,7 @@ export class DarkService implements Disposable {
     try {
       const circuit = await this.#attend(relay, key)
       const sinceMs = this.#parts.clock.monotonicMs()
-      const point = { relay, key, circuit, sinceMs }
+      const point = { relay, key, circuit, sinceMs, keptAliveMs: sinceMs }
       this.#points.set(relay.agent, point)
       this.#isStale = true
       void this.#listen(point, circuit)
@@ -278,34 +292,31 @@ export class DarkService implements Disposable {
   async #publish(): Promise<void> {
     const { clock, random, directory, seed, publicKey, callerKeys } = this.#parts
     const nowMs = clock.wallMs()
+    using open = new DisposableStack()
     const days = periodsAround(nowMs).map((period) => {
-      return { period, day: openDayKey(seed, publicKey, period) }
+      const day = open.use(openDayKey(seed, publicKey, period))
+      return { period, day, keepers: directory.keepersOf(day.publicKey) }
     })
-    const members = days.flatMap(({ day }) => directory.keepersOf(day.publicKey))
-    const keepers = members.join()
-    const { atMs, keepers: before, stored: lately, repeats } = this.#published
-    const isOld = clock.monotonicMs() - atMs >= renewMs
-    const isRepeat = !isOld && !this.#isStale && lately > 0 && keepers === before
-    if (isRepeat && (lately === members.length || repeats === repeatsMax)) return
-    if (isOld) this.#sealKeys = [this.#newSealKey(), ...this.#sealKeys.slice(0, 1)]
+    if (clock.monotonicMs() - this.#publishedMs >= renewMs) {
+      this.#sealKeys = [this.#newSealKey(), ...this.#sealKeys.slice(0, 1)]
+      this.#isStale = true
+    }
+    if (this.#isStale) this.#publishedMs = clock.monotonicMs()
+    this.#replicas.plan(days, this.#isStale)
     this.#isStale = false
     const points = [...this.#points.values()].map(({ relay, key }) => {
       return { agent: publicKeyOf(relay.agent), key: key.publicKey }
     })
     const { publicKey: sealKey } = this.#sealKeys[0] as XWingKeyPair
     const said = { sealKey, points, workBits: this.#level.bits, callerKeys: callerKeys() }
-    let stored = 0
     for (const { period, day } of days) {
-      const bytes = encodeDescriptor({ ...said, publicKey, day, period, nowMs, random })
-      stored += await directory.store(day.publicKey, bytes)
-      day[Symbol.dispose]()
+      let bytes: Uint8Array | undefined
+      await this.#replicas.send(period, (keeper) => {
+        bytes ??= encodeDescriptor({ ...said, publicKey, day, period, nowMs, random })
+        return directory.storeAt(keeper, bytes)
+      })
     }
-    this.#published = {
-      atMs: clock.monotonicMs(),
-      keepers,
-      stored,
-      repeats: isRepeat ? repeats + 1 : 0,
-    }
+    this.#keepers = this.#replicas.count
   }
 
   #newSealKey(): XWingKeyPair {

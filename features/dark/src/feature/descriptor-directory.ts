@@ -39,10 +39,18 @@ export class DescriptorDirectory {
     return keepersFirst(key, members).slice(0, keepersMax).map(agentIdOf)
   }
 
-  /** Resolves to the number of members that keep the descriptor now. */
-  async store(key: Uint8Array, bytes: Uint8Array): Promise<number> {
-    const stored = this.keepersOf(key).map((agent) => this.#storeAt(agent, bytes))
-    return (await Promise.all(stored)).filter(Boolean).length
+  /** Resolves to whether the member keeps the descriptor now. */
+  async storeAt(agent: AgentId, bytes: Uint8Array): Promise<boolean> {
+    try {
+      using circuit = await this.#openTo(agent)
+      for (const data of splitDescriptor(bytes, circuit.route.dataBytes))
+        circuit.send({ kind: 'store', data })
+      await circuit.expect('done')
+      return true
+    } catch (error) {
+      this.#failed('dark-descriptor-not-stored', agent, error)
+      return false
+    }
   }
 
   /**
@@ -67,19 +75,6 @@ export class DescriptorDirectory {
       }
     }
     return { ok: false, fault }
-  }
-
-  async #storeAt(agent: AgentId, bytes: Uint8Array): Promise<boolean> {
-    try {
-      using circuit = await this.#openTo(agent)
-      for (const data of splitDescriptor(bytes, circuit.route.dataBytes))
-        circuit.send({ kind: 'store', data })
-      await circuit.expect('done')
-      return true
-    } catch (error) {
-      this.#failed('dark-descriptor-not-stored', agent, error)
-      return false
-    }
   }
 
   async #fetchFrom(agent: AgentId, key: Uint8Array): Promise<Uint8Array | undefined> {

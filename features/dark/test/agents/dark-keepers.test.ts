@@ -1,7 +1,9 @@
-// A member of the mesh misses the latest descriptor of a domain. In simulated time.
+// What a domain sends to stay reachable, also if a member misses its latest descriptor. In simulated time.
 
-import { test } from 'node:test'
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
 import { hiddenSwarm, type Name, names } from '@myelin/fixtures/agents/hidden-swarm'
+import { OnionCircuit } from '../../../onion/src/feature/onion-circuit.ts'
 import { periodOverlapMs } from '../../src/limits.ts'
 
 const slow = { tags: ['slow'] }
@@ -45,4 +47,35 @@ test('a domain sends its descriptor again to a member that has missed it', slow,
     await simulation.advance(20_000)
     await call(address)
   }
+})
+
+/** The cells of a kind that agents begin from now on. */
+function cellsOf(t: TestContext, kind: string): () => number {
+  const { mock } = t.mock.method(OnionCircuit.prototype, 'send')
+  return () => mock.calls.filter((call) => call.arguments[0].kind === kind).length
+}
+
+test('members that have the descriptor are not sent it again', slow, async (t) => {
+  const { simulation, office, missing } = await withOffice()
+  const stores = cellsOf(t, 'store')
+  const repeats: number[] = []
+  for (const name of keepers) {
+    const before = stores()
+    await missing(name, () => office.invite(`guest-${name}`))
+    const toAll = stores() - before
+    await simulation.advance(20_000)
+    repeats.push((stores() - before - toAll) / toAll)
+  }
+  // A descriptor has four keepers.
+  assert.equal(Math.max(...repeats), 1 / 4)
+})
+
+test('an idle domain keeps its routes with one cell a minute on each', slow, async (t) => {
+  const { simulation, office, complete, call } = await withOffice()
+  const address = await complete(office.invite('ann'), 'the invitation')
+  const [keepAlives, attends] = [cellsOf(t, 'drop'), cellsOf(t, 'attend')]
+  await simulation.advance(8 * 60_000)
+  assert.ok(keepAlives() <= 8 * 3, `${keepAlives()} cells for three introduction points`)
+  assert.equal(attends(), 0, 'no route has ended')
+  await call(address)
 })
