@@ -79,8 +79,9 @@ export const transfers: Transfers = [
       const [ann, bob] = await scene.agents(['ann', 'bob'], { mesh: { isOn: true } })
       await scene.carry(async (payload, receive) => {
         bob.mesh?.subscribe('news', (message) => receive(message.payload as Uint8Array))
+        await scene.until(() => ann.mesh?.subscribes(bob.id, 'news'))
         for (const part of split(payload, 200_000))
-          await scene.until(() => ann.mesh?.publish('news', part, 'data'))
+          assert.equal(await ann.mesh?.publish('news', part, 'data'), 1)
       })
     },
   },

@@ -241,7 +241,10 @@ export class AgentMesh implements AsyncDisposable {
     return multicast(this.#parts.agent.fabric, to, type, payload, this.isBounded)
   }
 
-  /** Sends a message to the subscribers of a topic. */
+  /**
+   * Sends a message to the subscribers of a topic. Returns the number of members that it was sent
+   * to at once. Even after 0, a subscriber that appears within three seconds may get it.
+   */
   publish(topic: string, payload: unknown, type?: string): Promise<number> {
     return this.#gossip.publish(topic, payload, type)
   }
