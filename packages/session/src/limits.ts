@@ -77,7 +77,15 @@ export const localTripMsMax = 15
 export const sendWindowBytesNear = mib
 export const sendWindowBytesFar = 64 * kib
 export const sendWindowBytesMin = 16 * kib
-export const sendWindowBytesPadded = 3 * recordBytesMax
+/**
+ * On a padded transport, each marker and its pong fill a cell. So markers are a record apart, and two
+ * once the path delivers this many bytes in a second.
+ */
+export const paddedPieceBytesMin = recordBytesMax
+export const paddedPieceBytesMax = 2 * recordBytesMax
+export const paddedLongPieceRate = 10_000
+/** The smallest credit of a padded transport: one piece is confirmed while the next ones travel. */
+export const dataWindowBytesPadded = 3 * paddedPieceBytesMax
 /** It is far above the usual credit, so that a fast path carries few markers. */
 export const sendWindowBytesMax = 64 * mib
 /** The delay that a session's own data may add to a round trip. A longer round trip may double. */

@@ -6,7 +6,13 @@ import { test } from 'node:test'
 import { acceptSession, dialSession } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
 import type { ByteStream } from '@myelin/transport'
-import { acknowledgeMs, firstPings, quietMs } from '../src/limits.ts'
+import {
+  acknowledgeMs,
+  firstPings,
+  quietMs,
+  recordBytesMax,
+  roundTripSpanMs,
+} from '../src/limits.ts'
 import { RoundTrips } from '../src/messages/round-trips.ts'
 import { SendWindow } from '../src/messages/send-window.ts'
 import { RecordBuffers } from '../src/records/record-buffers.ts'
@@ -51,6 +57,29 @@ test('a pong takes a planned acknowledgement along', async () => {
   await clock.advance(acknowledgeMs)
   assert.equal(far.stats.bytesSent, bytesSent)
   await near.close()
+})
+
+/** The step between markers on a padded transport, after the first 64 KiB were confirmed at this rate. */
+async function paddedPieceAt(kbit: number): Promise<number> {
+  const clock = new VirtualClock()
+  let nonce: Uint8Array = new Uint8Array()
+  const control = (frame: Uint8Array) => {
+    nonce = frame.subarray(1)
+  }
+  const writer = { bytes: 65_536, offset: 0, control, seal: () => true, endRecord() {} }
+  const counts = { dataBytes: () => 0, receivedBytes: () => 0, marked() {} }
+  const roundTrips = new RoundTrips(clock, roundTripSpanMs)
+  roundTrips.add(2000)
+  const window = new SendWindow({ writer, roundTrips, isPadded: true, ...counts })
+  window.mark()
+  await clock.advance((8 * writer.bytes) / kbit)
+  assert.ok(window.pongReceived(nonce))
+  return window.pieceBytes
+}
+
+test('markers on a padded transport are two records apart, and one on a very slow path', async () => {
+  assert.equal(await paddedPieceAt(256), 2 * recordBytesMax)
+  assert.equal(await paddedPieceAt(20), recordBytesMax)
 })
 
 for (const [isPadded, pings] of [

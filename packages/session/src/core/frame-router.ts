@@ -234,12 +234,13 @@ export class FrameRouter implements FrameSink {
   }
 
   pingReceived(nonce: Uint8Array): void {
-    const { connection, lifecycle, writer, session } = this.#parts
+    const { connection, lifecycle, writer, receiver, session } = this.#parts
     // A peer that pings endlessly, or without reading, gets few answers. A correct peer never has
     // more pings in flight.
     if (writer.isBlocked) this.#blockedPings += 1
     if (!this.#reader.countPing() || this.#blockedPings > pingsMax) return
     lifecycle.control(encodeFrame.pong(nonce))
+    receiver.answersPing()
     if (connection.stream instanceof RoamingStream) connection.stream.acknowledgeIfPlanned()
     session.napOn()
   }

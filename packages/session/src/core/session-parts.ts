@@ -3,7 +3,12 @@
 import { tunnelTarget } from '@myelin/transport'
 import { encodeFrame } from '@myelin/wire'
 import type { Connection } from '../connection.ts'
-import { dataWindowBytesMin, retainedWindowsMax, roundTripSpanMs } from '../limits.ts'
+import {
+  dataWindowBytesMin,
+  dataWindowBytesPadded,
+  retainedWindowsMax,
+  roundTripSpanMs,
+} from '../limits.ts'
 import type { MessageOwner } from '../messages/incoming.ts'
 import { Receiver } from '../messages/receiver.ts'
 import type { Transfer } from '../messages/request-progress.ts'
@@ -20,6 +25,7 @@ import { RecordWriter } from '../records/record-writer.ts'
 import type { TrafficSecrets } from '../records/traffic-secrets.ts'
 import type { Session } from '../session.ts'
 import type { SessionEnvironment, SessionHandlers } from '../session-options.ts'
+import { firstSettings } from '../session-settings.ts'
 import { type StreamSession, StreamTable } from '../streams/stream-table.ts'
 import type { LifecycleParts } from './lifecycle.ts'
 import { Lifecycle } from './lifecycle.ts'
@@ -92,7 +98,11 @@ export function assemble<Core extends CoreCallbacks>(
   const isLimited = bandwidth !== undefined && !tunnelTarget(connection.stream.remoteAddress).ok
   const limited = isLimited ? { of: bandwidth, resume: () => session.pump() } : undefined
   const roundTrips = new RoundTrips(clock, roundTripSpanMs)
-  const windowBytesMin = Math.min(dataWindowBytesMin, dataWindowBytes)
+  const { isPadded } = connection.stream
+  const windowBytesMin = Math.min(
+    isPadded ? dataWindowBytesPadded : dataWindowBytesMin,
+    dataWindowBytes,
+  )
   const window = new AdaptiveWindow(roundTrips, windowBytesMin, dataWindowBytes)
   if (counts !== undefined) window.bytes = counts.windowBytes
   const announce = (limit: number): void => {
@@ -107,7 +117,7 @@ export function assemble<Core extends CoreCallbacks>(
   const sendWindow = new SendWindow({
     writer,
     roundTrips,
-    isPadded: connection.stream.isPadded,
+    isPadded,
     dataBytes: (): number => sender.sentBytes,
     receivedBytes: (): number => connection.receivedBytes,
     marked: (): void => session.path.start(),
@@ -133,6 +143,8 @@ export function assemble<Core extends CoreCallbacks>(
     sender,
     receiver: new Receiver({
       window,
+      firstCreditBytes: firstSettings(environment).dataMax,
+      isPadded,
       heldBytesMax: dataWindowBytes,
       messageBytesMax,
       counts,

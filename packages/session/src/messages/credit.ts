@@ -65,6 +65,7 @@ export class SendCredit {
 export class ReceiveCredit {
   readonly #window: AdaptiveWindow
   readonly #heldBytesMax: number | undefined
+  readonly #stepBytesMin: number
   #granted: number
   #received = 0
   #released = 0
@@ -72,7 +73,9 @@ export class ReceiveCredit {
   /** The state at the time of the last grant. */
   #progressThen = 0
 
-  constructor(window: AdaptiveWindow, heldBytesMax?: number) {
+  /** Announcements wait for `stepBytesMin`, but for no more than half of the window. */
+  constructor(window: AdaptiveWindow, heldBytesMax?: number, stepBytesMin = 0) {
+    this.#stepBytesMin = stepBytesMin
     this.#window = window
     this.#heldBytesMax = heldBytesMax
     this.#granted = window.bytes
@@ -117,8 +120,18 @@ export class ReceiveCredit {
    * quarter of the window at a time keeps them rare.
    */
   grant(): number {
+    const { bytes } = this.#window
+    const stepBytes = Math.max(bytes / 4, Math.min(bytes / 2, this.#stepBytesMin))
+    return this.#limit() - this.#granted < stepBytes ? 0 : this.#raise()
+  }
+
+  /** Returns the new limit however little it has grown, or 0 if it has not or nothing has arrived. */
+  grantNow(): number {
+    return this.#received > 0 && this.#limit() > this.#granted ? this.#raise() : 0
+  }
+
+  #raise(): number {
     const window = this.#window
-    if (this.#limit() - this.#granted < window.bytes / 4) return 0
     const progress = this.#heldBytesMax === undefined ? this.#released : this.#received
     if (progress > this.#progressThen) {
       window.taken(progress - this.#progressThen)

@@ -3,6 +3,7 @@
 
 import { messageCreditBytes, messagePartHeaderBytes } from '@myelin/wire'
 import type { SessionErrorCode } from '../errors.ts'
+import { paddedPieceBytesMax } from '../limits.ts'
 import { ReceiveCredit } from './credit.ts'
 import { type Assembled, Reassembly, type ReassemblyFault } from './reassembly.ts'
 import type { AdaptiveWindow } from './window.ts'
@@ -13,6 +14,10 @@ export interface ReceiverOptions {
   /** Limits the bytes that have arrived and were not released. */
   readonly heldBytesMax: number
   readonly messageBytesMax: number
+  /** What the settings of this side have granted. */
+  readonly firstCreditBytes: number
+  /** On a padded transport, credit travels with pongs, because it would fill a cell of its own. */
+  readonly isPadded?: boolean | undefined
   /** The counters of a session that has rested. */
   readonly counts?: ReceiverCounts | undefined
   /** Tells the peer a new limit for all data. */
@@ -43,11 +48,15 @@ export class Receiver {
     const { window, heldBytesMax, counts } = options
     this.messagesReceived = counts?.messagesReceived ?? 0
     this.#firstByte = counts?.receivedBytes ?? 0
-    // The credit begins with the present size of the window.
+    // The credit begins with the present size of the window, so that is set to what the peer was told.
     const windowBytes = window.bytes
-    this.#granted = counts?.creditBytes ?? windowBytes
+    this.#granted = counts?.creditBytes ?? options.firstCreditBytes
     window.bytes = this.#granted
-    this.#credit = new ReceiveCredit(window, heldBytesMax)
+    this.#credit = new ReceiveCredit(
+      window,
+      heldBytesMax,
+      options.isPadded ? paddedPieceBytesMax : 0,
+    )
     window.bytes = windowBytes
     this.#reassembly = new Reassembly(options.messageBytesMax)
   }
@@ -145,6 +154,11 @@ export class Receiver {
     this.#announce(this.#credit.extend(costBytes - outcome.costBytes))
     this.messagesReceived += 1
     return outcome
+  }
+
+  /** Called when a pong leaves. */
+  answersPing(): void {
+    if (this.#options.isPadded) this.#announce(this.#credit.grantNow())
   }
 
   clear(): void {

@@ -50,6 +50,7 @@ export class SendWindow {
   readonly #markers: Marker[] = []
   /** Undefined until the first marker has returned. */
   #bytes: number | undefined
+  #paddedPieceBytes = limits.paddedPieceBytesMin
   #markedBytes = 0
   /** Below this position, the window is open and no marker is due. */
   #checkBytes = 0
@@ -68,14 +69,13 @@ export class SendWindow {
 
   get bytes(): number {
     const first = this.#isFar ? limits.sendWindowBytesFar : limits.sendWindowBytesNear
-    return Math.max(this.#bytes ?? first, this.#parts.isPadded ? limits.sendWindowBytesPadded : 0)
+    const bytesMin = this.#parts.isPadded ? 3 * this.#paddedPieceBytes : 0
+    return Math.max(this.#bytes ?? first, bytesMin)
   }
 
   /** The distance between markers, and the most that one turn of a stream or large message writes. */
   get pieceBytes(): number {
-    const bytesMin = this.#parts.isPadded
-      ? limits.sendWindowBytesPadded / 3
-      : limits.sendWindowBytesMin / 2
+    const bytesMin = this.#parts.isPadded ? this.#paddedPieceBytes : limits.sendWindowBytesMin / 2
     return Math.max(bytesMin, Math.floor(this.bytes / markersPerWindow))
   }
 
@@ -206,6 +206,8 @@ export class SendWindow {
     const { nowMs } = roundTrips
     const delayMs = nowMs - marker.sentMs
     if (delayMs < (roundTrips.shortestMs ?? 0)) roundTrips.add(delayMs)
+    const isSlow = 1000 * marker.flightBytes < limits.paddedLongPieceRate * delayMs
+    this.#paddedPieceBytes = isSlow ? limits.paddedPieceBytesMin : limits.paddedPieceBytesMax
     if (delayMs < this.#targetMs || nowMs > (this.#competition?.untilMs ?? 0))
       this.#competition = undefined
     const pongMs = this.#isMutual(marker) ? limits.queueDelayMs : 0
