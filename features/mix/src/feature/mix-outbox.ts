@@ -19,6 +19,8 @@ const wayMs = 5000
 const slowPacketMs = 250
 /** The delays of a loop take longer than so many means once in two million times. */
 const loopMeans = 20
+/** How long a missing answer on a far link waits for a second one. */
+const missMemoryMs = 300_000
 /** Loops through each mix that is probed, and in all. */
 const [probesEach, probesMax] = [6, 96]
 
@@ -41,8 +43,8 @@ export class MixOutbox implements Disposable {
   /** The mixes of the next loop. They are drawn in advance, because its turn does not wait. */
   #next: readonly RelayAgent[] | undefined
   #probing: Promise<void> | undefined
-  /** Whether an attempt over far links went unanswered since the last probe. */
-  #hasMissed = false
+  /** When an attempt over far links went unanswered and caused no probe. */
+  #missedMs = Number.NEGATIVE_INFINITY
   #isOver = false
 
   constructor(parts: MixOutboxParts) {
@@ -107,8 +109,7 @@ export class MixOutbox implements Disposable {
    */
   suspect(mixes: readonly AgentId[]): void {
     if (this.#parts.coverMs > 0 || this.#isOver) return
-    this.#hasMissed = !this.#hasMissed && this.#parts.isAnyFar(mixes)
-    if (this.#hasMissed) return
+    if (this.#parts.isAnyFar(mixes) && !this.#isSecondMiss()) return
     this.#probing ??= this.probe([...new Set(mixes)])
       .catch(() => {})
       .finally(() => {
@@ -119,6 +120,13 @@ export class MixOutbox implements Disposable {
   [Symbol.dispose](): void {
     this.#isOver = true
     this.#sender[Symbol.dispose]()
+  }
+
+  /** Attempts that waited at the same time count as one. */
+  #isSecondMiss(): boolean {
+    const nowMs = this.#parts.clock.monotonicMs()
+    if (nowMs - this.#missedMs > missMemoryMs + 2 * this.answerMs) this.#missedMs = nowMs
+    return nowMs - this.#missedMs >= this.answerMs
   }
 
   #cover(): Uint8Array | undefined {
