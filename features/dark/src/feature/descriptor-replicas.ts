@@ -11,11 +11,12 @@ interface Replica {
   readonly period: number
   readonly keeper: AgentId
   isStored: boolean
+  /** The rounds in which all keepers failed count as one. */
   attempts: number
 }
 
-/** How often a descriptor is sent to a member that does not take it. Some never will. */
-const attemptsMax = 4
+/** How often a descriptor is sent again to a member that has not taken it. Some never will. */
+const repeatsMax = 3
 
 export class DescriptorReplicas {
   #replicas: readonly Replica[] = []
@@ -37,14 +38,16 @@ export class DescriptorReplicas {
     )
   }
 
-  /** Calls `store` for each keeper that lacks the descriptor. While all do, the attempts have no limit. */
+  /** Calls `store` for each keeper that lacks the descriptor. While all do, there is no limit. */
   async send(period: number, store: (keeper: AgentId) => Promise<boolean>): Promise<void> {
     const all = this.#replicas.filter((one) => one.period === period)
-    const limit = all.some(({ isStored }) => isStored) ? attemptsMax : Number.POSITIVE_INFINITY
-    const lacking = all.filter(({ isStored, attempts }) => !isStored && attempts < limit)
+    const isRepeat = all.some(({ isStored }) => isStored)
+    const lacking = all.filter(
+      ({ isStored, attempts }) => !isStored && (!isRepeat || attempts <= repeatsMax),
+    )
     await Promise.all(
       lacking.map(async (replica) => {
-        replica.attempts += 1
+        replica.attempts = isRepeat ? replica.attempts + 1 : 1
         replica.isStored = await store(replica.keeper)
       }),
     )

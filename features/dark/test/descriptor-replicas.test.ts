@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { AgentId } from '@myelin/identity'
+import { DescriptorReplicas } from '../src/feature/descriptor-replicas.ts'
+
+const [ann, bob] = ['ann', 'bob'] as AgentId[] as [AgentId, AgentId]
+
+/** Returns those that were sent the descriptor. Only `taking` take it. */
+async function round(replicas: DescriptorReplicas, keepers: AgentId[], taking: AgentId[]) {
+  const asked: AgentId[] = []
+  replicas.plan([{ period: 1, keepers }], false)
+  await replicas.send(1, async (keeper) => asked.push(keeper) > 0 && taking.includes(keeper))
+  return asked
+}
+
+test('an outage does not use up the three repeats of a keeper', async () => {
+  const replicas = new DescriptorReplicas()
+  for (let i = 0; i < 6; i += 1) assert.deepEqual(await round(replicas, [ann, bob], []), [ann, bob])
+  await round(replicas, [ann, bob], [ann])
+  for (const asked of [[bob], [bob], [bob], []])
+    assert.deepEqual(await round(replicas, [ann, bob], [ann]), asked)
+  assert.equal(replicas.count, 1)
+})
+
+test('a keeper that was away gets the descriptor again, and the others do not', async () => {
+  const replicas = new DescriptorReplicas()
+  await round(replicas, [ann, bob], [ann, bob])
+  assert.deepEqual(await round(replicas, [ann], [ann]), [])
+  assert.deepEqual(await round(replicas, [ann, bob], [ann, bob]), [bob])
+  assert.equal(replicas.count, 2)
+})
