@@ -60,7 +60,7 @@ test('a pong takes a planned acknowledgement along', async () => {
 })
 
 /** The step between markers on a padded transport, after the first 64 KiB were confirmed at this rate. */
-async function paddedPieceAt(kbit: number): Promise<number> {
+async function paddedPieceAt(kbit: number, writingMs = 0): Promise<number> {
   const clock = new VirtualClock()
   let nonce: Uint8Array = new Uint8Array()
   const control = (frame: Uint8Array) => {
@@ -71,6 +71,7 @@ async function paddedPieceAt(kbit: number): Promise<number> {
   const roundTrips = new RoundTrips(clock, roundTripSpanMs)
   roundTrips.add(2000)
   const window = new SendWindow({ writer, roundTrips, isPadded: true, ...counts })
+  await clock.advance(writingMs)
   window.mark()
   await clock.advance((8 * writer.bytes) / kbit)
   assert.ok(window.pongReceived(nonce))
@@ -80,6 +81,7 @@ async function paddedPieceAt(kbit: number): Promise<number> {
 test('markers on a padded transport are two records apart, and one on a very slow path', async () => {
   assert.equal(await paddedPieceAt(256), 2 * recordBytesMax)
   assert.equal(await paddedPieceAt(20), recordBytesMax)
+  assert.equal(await paddedPieceAt(256, 120_000), recordBytesMax, 'a trickle proves no rate')
 })
 
 for (const [isPadded, pings] of [

@@ -43,6 +43,11 @@ const starvedTrips = 3
 /** Each flow keeps this much beyond the target, so that flows with a common queue share the path (as in FAST TCP). */
 const fairShareBytes = 4096
 
+/** In bytes per ms. Bytes that were written slowly prove only that slow rate. */
+function rateOf({ flightBytes, writingMs }: Marker, delayMs: number): number {
+  return flightBytes / Math.max(1, delayMs, writingMs)
+}
+
 export class SendWindow {
   /** What the peer is known to have received. */
   confirmed: SendPosition = { bytes: 0, dataBytes: 0 }
@@ -206,7 +211,7 @@ export class SendWindow {
     const { nowMs } = roundTrips
     const delayMs = nowMs - marker.sentMs
     if (delayMs < (roundTrips.shortestMs ?? 0)) roundTrips.add(delayMs)
-    const isSlow = 1000 * marker.flightBytes < limits.paddedLongPieceRate * delayMs
+    const isSlow = 1000 * rateOf(marker, delayMs) < limits.paddedLongPieceRate
     this.#paddedPieceBytes = isSlow ? limits.paddedPieceBytesMin : limits.paddedPieceBytesMax
     if (delayMs < this.#targetMs || nowMs > (this.#competition?.untilMs ?? 0))
       this.#competition = undefined
@@ -222,11 +227,10 @@ export class SendWindow {
     return this.#parts.receivedBytes() - receivedBytes > flightBytes / 4
   }
 
-  /** Bytes that were written slowly prove only that slow rate. */
   #grow(marker: Marker, delayMs: number, targetMs: number): void {
     const { bytes, confirmed } = this
     this.#starvedSinceMs = undefined
-    const rate = marker.flightBytes / Math.max(1, delayMs, marker.writingMs)
+    const rate = rateOf(marker, delayMs)
     const startBytes = this.#isStarting && this.#isFull ? marker.bytes - confirmed.bytes : 0
     const wanted = Math.max(bytes + startBytes, rate * targetMs + fairShareBytes)
     this.#bytes = Math.min(wanted, limits.sendWindowBytesMax)
