@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { eventsDescriptor } from './events.ts'
 
 const isWindows = process.platform === 'win32'
@@ -49,7 +49,10 @@ export class Child {
         this.#output = (this.#output + text).slice(-outputCharactersMax)
       })
     const input = this.#process.stdio[eventsDescriptor] as Readable
-    createInterface({ input }).on('line', (line) => options.onEventLine?.(line))
+    createInterface({ input }).on('line', async (line) => {
+      await pipesRead()
+      options.onEventLine?.(line)
+    })
     this.ended = this.#end()
   }
 
@@ -82,6 +85,7 @@ export class Child {
     const [code, signal] = await once(this.#process, 'exit').catch((error) => [String(error)])
     this.stop()
     await Promise.race([closed, sleep(drainMs, undefined, { ref: false })])
+    await pipesRead()
     for (const stream of this.#process.stdio) stream?.destroy()
     running.delete(this)
     this.removeFolder()
@@ -93,6 +97,12 @@ export class Child {
 export function stopChildren(): void {
   for (const child of running) child.stop()
   for (const child of running) child.removeFolder()
+}
+
+/** Pipes are read in any order, so an event could overtake what was printed before it. A whole turn reads them all. */
+async function pipesRead(): Promise<void> {
+  await setImmediate()
+  await setImmediate()
 }
 
 /** Some lead process groups of their own, as browsers do. */

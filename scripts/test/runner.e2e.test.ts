@@ -5,8 +5,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { after, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { eventually, runTool } from '@myelin/testkit'
 import { limitsMs, runBatch } from './batch.ts'
+import { Child } from './child.ts'
 import type { Citation, TestResult } from './events.ts'
 import { Pace } from './pace.ts'
 import { provedRows } from './proofs.ts'
@@ -179,6 +181,24 @@ test('a failure is shown with its error and what was printed', async () => {
   assert.equal(code, 1)
   assert.ok(stdout.includes(`${basename(file)} › breaks\n    Error: the cause`), stdout)
   assert.match(stdout, /a hint/)
+})
+
+test('an event does not overtake what was printed before it, although the runner is busy', async () => {
+  const written = join(folder, 'written')
+  const program = `fs.writeSync(3, 'began\\n'); fs.writeSync(1, 'a hint'); fs.writeSync(3, 'failed\\n'); fs.writeFileSync(process.argv[1], '')`
+  let output = ''
+  const child = new Child([process.execPath, '-e', program, written], {
+    onEventLine: () => {
+      output += child.takeOutput()
+    },
+  })
+  // After a whole turn, this thread waits for both pipes. They fill while it reads neither.
+  await setImmediate()
+  await setImmediate()
+  const pause = new Int32Array(new SharedArrayBuffer(4))
+  for (let i = 0; i < 1000 && !existsSync(written); i += 1) Atomics.wait(pause, 0, 0, 20)
+  await child.ended
+  assert.equal(output, 'a hint')
 })
 
 /** A test that fails in these of its runs, counted from 1. */
