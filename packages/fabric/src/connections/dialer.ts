@@ -130,17 +130,25 @@ export class Dialer {
     return dialing
   }
 
-  /** A peer that many call at once refuses some before their handshake. They call again at random times. */
+  /**
+   * A peer that many call at once refuses some before their handshake, and a handshake that was delayed
+   * looks like a wrong clock. Such callers try again at random times.
+   */
   async #dialPatiently(agent: AgentId, options: AttemptOptions): Promise<Link> {
-    const { clock, random } = this.#parts.environment
+    const { clock, random, timestampWindowMs } = this.#parts.environment
     const untilMs = clock.monotonicMs() + busyRetryMs
     for (let attempt = 1; ; attempt += 1) {
+      const lateMs = clock.monotonicMs() + timestampWindowMs / 2
       try {
         return await this.#dial(agent, options)
       } catch (error) {
         const { code, isUnauthenticated } = error as SessionError
-        if (code !== 'SESSION_BUSY' || !isUnauthenticated || clock.monotonicMs() > untilMs)
-          throw error
+        const nowMs = clock.monotonicMs()
+        const isBusy = code === 'SESSION_BUSY' && isUnauthenticated
+        // If only the answer was late, the peer may have handled the early message.
+        const mayRepeat = isUnauthenticated || options.early === undefined
+        const isLate = code === 'SESSION_TIMESTAMP' && nowMs > lateMs && mayRepeat
+        if (!(isBusy || isLate) || nowMs > untilMs) throw error
       }
       await sleep(clock, backoffMs(attempt, random, busyBackoff), this.#signalOf(options))
     }

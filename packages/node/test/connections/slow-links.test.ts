@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { narrow, noise } from '@myelin/fixtures/networks/virtual-hosts'
-import { loadConfiguration, localControl } from '@myelin/node'
+import { createAgent, loadConfiguration, localControl } from '@myelin/node'
 import { distantAgents, poor, pour } from './distant-agents.ts'
 
 const timeout = { code: 'SESSION_REQUEST_TIMEOUT' }
@@ -256,4 +256,33 @@ test('the control method counts no subscriber whose link is dead', async (t) => 
   network.stall(600_000)
   const { delivered, failed } = await publish()
   assert.deepEqual([delivered, failed.map(({ agent }) => agent)], [0, [bob.id]])
+})
+
+for (const [late, stallAtMs] of [
+  ['hello', 290],
+  ['answer', 400],
+] as const)
+  test(`a handshake whose ${late} is delayed by a stall is repeated`, async (t) => {
+    const { network, clock, alice, bob } = await distantAgents(t, poor)
+    // Alice has one address, so no second attempt goes to another.
+    await network.run(bob.disconnect(alice.id))
+    await clock.advance(1000)
+    const before = network.connections
+    clock.setTimer(stallAtMs, () => network.stall(7000))
+    assert.equal((await network.run(bob.request(alice.id, 'json', 1))).payload, 1)
+    assert.equal(network.connections - before, 2)
+  })
+
+test('a wrong clock is reported after one handshake', async (t) => {
+  const { network, clock, alice } = await distantAgents(t, poor)
+  const ahead = new Proxy(clock, {
+    get: (_, name) =>
+      name === 'wallMs' ? () => clock.wallMs() + 8000 : Reflect.get(clock, name).bind(clock),
+  })
+  const cem = await createAgent({ transports: [network.transportOf('192.0.2.4')], clock: ahead })
+  t.after(() => network.run(cem.close()))
+  const before = network.connections
+  const joining = network.run(cem.join(await alice.invite()))
+  await assert.rejects(joining, { code: 'SESSION_TIMESTAMP' })
+  assert.equal(network.connections - before, 1)
 })
