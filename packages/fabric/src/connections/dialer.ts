@@ -46,6 +46,9 @@ interface AttemptOptions extends LinkOptions {
 
 type Dialing = PromiseWithResolvers<Link> & Pick<AttemptOptions, 'addresses'>
 
+/** Called for each failed handshake, with its own duration, which leaves out the wait for other addresses. */
+type Refused = (error: SessionError, handshakeMs: number) => void
+
 export interface DialerParts {
   readonly guard: Pick<Guard, 'admitsAddress'>
   readonly environment: SessionEnvironment
@@ -138,17 +141,16 @@ export class Dialer {
     const { clock, random, timestampWindowMs } = this.#parts.environment
     const untilMs = clock.monotonicMs() + busyRetryMs
     for (let attempt = 1; ; attempt += 1) {
-      const lateMs = clock.monotonicMs() + timestampWindowMs / 2
+      let isLate = false
+      const refused: Refused = ({ code }, handshakeMs) => {
+        isLate ||= code === 'SESSION_TIMESTAMP' && handshakeMs > timestampWindowMs / 2
+      }
       try {
-        return await this.#dial(agent, options)
+        return await this.#dial(agent, options, refused)
       } catch (error) {
         const { code, isUnauthenticated } = error as SessionError
-        const nowMs = clock.monotonicMs()
         const isBusy = code === 'SESSION_BUSY' && isUnauthenticated
-        // If only the answer was late, the peer may have handled the early message.
-        const mayRepeat = isUnauthenticated || options.early === undefined
-        const isLate = code === 'SESSION_TIMESTAMP' && nowMs > lateMs && mayRepeat
-        if (!(isBusy || isLate) || nowMs > untilMs) throw error
+        if (!(isBusy || isLate) || clock.monotonicMs() > untilMs) throw error
       }
       await sleep(clock, backoffMs(attempt, random, busyBackoff), this.#signalOf(options))
     }
@@ -159,7 +161,7 @@ export class Dialer {
   }
 
   /** Dials all addresses and takes the first that answers and accepts this agent. */
-  async #dial(agent: AgentId, options: AttemptOptions): Promise<Link> {
+  async #dial(agent: AgentId, options: AttemptOptions, refused: Refused): Promise<Link> {
     const { book, tell, transport, environment } = this.#parts
     const known = options.addresses ?? book.get(agent)?.addresses ?? []
     if (known.length === 0) {
@@ -184,10 +186,12 @@ export class Dialer {
     for (;;) {
       const answer = await firstAnswer([...left], calling)
       if (answer === undefined) break
+      const startMs = environment.clock.monotonicMs()
       try {
         return await this.#enter(agent, answer, { ...options, signal })
       } catch (error) {
         if (signal.aborted) throw signal.reason
+        refused(error as SessionError, environment.clock.monotonicMs() - startMs)
         refusal ??= { address: answer.address, error }
         failed(answer.address, error)
       }

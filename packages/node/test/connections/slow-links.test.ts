@@ -258,9 +258,10 @@ test('the control method counts no subscriber whose link is dead', async (t) => 
   assert.deepEqual([delivered, failed.map(({ agent }) => agent)], [0, [bob.id]])
 })
 
-for (const [late, stallAtMs] of [
-  ['hello', 290],
-  ['answer', 400],
+for (const [late, stallAtMs, options] of [
+  ['hello', 290, {}],
+  ['answer', 400, {}],
+  ['answer to a repeatable call', 400, { isRepeatable: true }],
 ] as const)
   test(`a handshake whose ${late} is delayed by a stall is repeated`, async (t) => {
     const { network, clock, alice, bob } = await distantAgents(t, poor)
@@ -269,20 +270,26 @@ for (const [late, stallAtMs] of [
     await clock.advance(1000)
     const before = network.connections
     clock.setTimer(stallAtMs, () => network.stall(7000))
-    assert.equal((await network.run(bob.request(alice.id, 'json', 1))).payload, 1)
+    assert.equal((await network.run(bob.request(alice.id, 'json', 1, options))).payload, 1)
     assert.equal(network.connections - before, 2)
   })
 
-test('a wrong clock is reported after one handshake', async (t) => {
-  const { network, clock, alice } = await distantAgents(t, poor)
+test('a wrong clock is reported after one handshake, also beside a dead address', async (t) => {
+  const { network, clock, bob } = await distantAgents(t, poor)
   const ahead = new Proxy(clock, {
     get: (_, name) =>
       name === 'wallMs' ? () => clock.wallMs() + 8000 : Reflect.get(clock, name).bind(clock),
   })
-  const cem = await createAgent({ transports: [network.transportOf('192.0.2.4')], clock: ahead })
+  const transport = network.transportOf('192.0.2.4')
+  const dial: typeof transport.dial = async (address, options) => {
+    if (!address.includes('192.0.2.3')) return await transport.dial(address, options)
+    await sleep(clock, 5000, options?.signal)
+    throw new Error('no answer')
+  }
+  const cem = await createAgent({ transports: [{ ...transport, dial }], clock: ahead })
   t.after(() => network.run(cem.close()))
   const before = network.connections
-  const joining = network.run(cem.join(await alice.invite()))
+  const joining = network.run(cem.join(await bob.invite()))
   await assert.rejects(joining, { code: 'SESSION_TIMESTAMP' })
   assert.equal(network.connections - before, 1)
 })
