@@ -29,3 +29,14 @@ test('a keeper that was away gets the descriptor again, and the others do not', 
   assert.deepEqual(await round(replicas, [ann, bob], [ann, bob]), [bob])
   assert.equal(replicas.count, 2)
 })
+
+test('a keeper that fails for long is asked ever more rarely, until it has the descriptor', async () => {
+  const replicas = new DescriptorReplicas()
+  const askedIn: number[] = []
+  for (let i = 1; i <= 100; i += 1) {
+    const asked = await round(replicas, [ann, bob], i < 20 ? [ann] : [ann, bob])
+    if (asked.includes(bob)) askedIn.push(i)
+  }
+  assert.deepEqual(askedIn, [1, 2, 3, 4, 8, 16, 32])
+  assert.equal(replicas.count, 2)
+})

@@ -11,12 +11,12 @@ interface Replica {
   readonly period: number
   readonly keeper: AgentId
   isStored: boolean
-  /** The rounds in which all keepers failed count as one. */
-  attempts: number
+  /** The rounds in which it lacked the descriptor. Those in which all keepers did count as one. */
+  rounds: number
 }
 
-/** How often a descriptor is sent again to a member that has not taken it. Some never will. */
-const repeatsMax = 3
+/** After this many rounds, the pause between attempts doubles, because some members never take a descriptor. */
+const eagerRounds = 4
 
 export class DescriptorReplicas {
   #replicas: readonly Replica[] = []
@@ -33,23 +33,25 @@ export class DescriptorReplicas {
       keepers.map(
         (keeper) =>
           before.find((one) => one.period === period && one.keeper === keeper) ??
-          ({ period, keeper, isStored: false, attempts: 0 } satisfies Replica),
+          ({ period, keeper, isStored: false, rounds: 0 } satisfies Replica),
       ),
     )
   }
 
-  /** Calls `store` for each keeper that lacks the descriptor. While all do, there is no limit. */
+  /** Calls `store` for each keeper that lacks the descriptor. While all do, there is no backoff. */
   async send(period: number, store: (keeper: AgentId) => Promise<boolean>): Promise<void> {
     const all = this.#replicas.filter((one) => one.period === period)
     const isRepeat = all.some(({ isStored }) => isStored)
-    const lacking = all.filter(
-      ({ isStored, attempts }) => !isStored && (!isRepeat || attempts <= repeatsMax),
-    )
+    const lacking = all.filter(({ isStored }) => !isStored)
+    for (const replica of lacking) replica.rounds = isRepeat ? replica.rounds + 1 : 1
     await Promise.all(
-      lacking.map(async (replica) => {
-        replica.attempts = isRepeat ? replica.attempts + 1 : 1
+      lacking.filter(isDue).map(async (replica) => {
         replica.isStored = await store(replica.keeper)
       }),
     )
   }
+}
+
+function isDue({ rounds }: Replica): boolean {
+  return rounds <= eagerRounds || Number.isInteger(Math.log2(rounds))
 }
