@@ -19,7 +19,7 @@ import {
 import { join } from 'node:path'
 import type { SQLInputValue } from 'node:sqlite'
 import { pathToFileURL } from 'node:url'
-import { type DocumentReader, describeError, type SharedEntries } from '@myelin/base'
+import { type DocumentReader, describeError, Mutex, type SharedEntries } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { Database, type Row, requireInPlace, syncInThread } from '@myelin/storage'
 import { HomeEntries } from './home-entries.ts'
@@ -44,7 +44,8 @@ export class HomeDatabase {
    * the disk is read-only.
    */
   readonly #log: number | undefined
-  #syncing: Promise<void> = Promise.resolve()
+  readonly #syncs = new Mutex()
+  /** Writes share a sync until it begins. */
   #nextSync: Promise<void> | undefined
   /** After a failed sync, pages may be in memory only. */
   #isSuspect = false
@@ -105,7 +106,7 @@ export class HomeDatabase {
     if (this.#isClosed) return
     this.#isClosed = true
     await this.#nextSync?.catch(() => {})
-    await this.#syncing.catch(() => {})
+    await this.#syncs.settled()
     this.#database[Symbol.dispose]()
     if (this.#log !== undefined) closeSync(this.#log)
   }
@@ -155,16 +156,12 @@ export class HomeDatabase {
   }
 
   #durable(): Promise<void> {
-    this.#nextSync ??= this.#syncing
-      .catch(() => {})
-      .then(() => {
-        const next = this.#nextSync as Promise<void>
-        this.#nextSync = undefined
-        this.#syncing = next
-        return this.#sync().catch((cause) => {
-          throw this.#refusal(cause)
-        })
+    this.#nextSync ??= this.#syncs.run(() => {
+      this.#nextSync = undefined
+      return this.#sync().catch((cause) => {
+        throw this.#refusal(cause)
       })
+    })
     return this.#nextSync
   }
 
