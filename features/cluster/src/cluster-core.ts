@@ -203,10 +203,10 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     isMember: (from) => replica.status.members.includes(from),
     versions: () => replica.status,
     get status() {
-      const { view, primary, executed } = replica.status
+      const { view, primary, executed, members } = replica.status
       const role = primary === id ? 'leader' : 'follower'
       const numbers = { term: view, committed: executed, applied: executed, matches: new Map() }
-      const who = { role, leader: primary, members: membershipOf(replica.status.members) } as const
+      const who = { role, leader: primary, members: membershipOf(members) } as const
       const { liars, failure } = replica
       const last = { term: 0, index: executed }
       return {

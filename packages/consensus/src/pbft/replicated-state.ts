@@ -29,6 +29,8 @@ import { agreedVersion, versionOf } from './versions.ts'
 interface ClientHistory {
   /** Requests up to this number are too old to take effect. */
   floor: number
+  /** The highest number so far. Each status asks for it, so it is not searched for. */
+  last: number
   /** By number, in ascending order. */
   results: Map<number, Uint8Array>
 }
@@ -74,8 +76,7 @@ export class ReplicatedState {
 
   /** The latest number of a client. */
   lastNumberOf(client: NodeId): number {
-    const history = this.#clients.get(client)
-    return Math.max(history?.floor ?? 0, ...(history?.results.keys() ?? []))
+    return this.#clients.get(client)?.last ?? 0
   }
 
   /** The latest version of the state machine that the members agree on. */
@@ -139,6 +140,7 @@ export class ReplicatedState {
       history.results = new Map()
       for (let left = reader.u16(); left > 0 && reader.isValid; left -= 1)
         history.results.set(reader.u53(), reader.bytes32(resultBytesMax).slice())
+      history.last = Math.max(history.floor, ...history.results.keys())
     }
     this.#machine.restore(reader.rest())
     this.executed = sequence
@@ -204,7 +206,8 @@ export class ReplicatedState {
 
   #welcome(clients: readonly NodeId[]): void {
     for (const client of clients)
-      if (!this.#clients.has(client)) this.#clients.set(client, { floor: 0, results: new Map() })
+      if (!this.#clients.has(client))
+        this.#clients.set(client, { floor: 0, last: 0, results: new Map() })
   }
 
   get #hasChanges(): boolean {
@@ -229,11 +232,12 @@ export class ReplicatedState {
 
   #remember(client: NodeId, number: number, result: Uint8Array): void {
     const history = this.#clients.get(client) as ClientHistory
-    const last = this.lastNumberOf(client)
+    const { last } = history
     const isLast = number > last
     if (versionOf(number) > versionOf(last)) this.#version = undefined
     history.results.set(number, shortenResults(result))
-    if (!isLast) history.results = new Map([...history.results].sort(([a], [b]) => a - b))
+    if (isLast) history.last = number
+    else history.results = new Map([...history.results].sort(([a], [b]) => a - b))
     if (history.results.size <= requestsPerClientMax) return
     const [oldest] = history.results.keys()
     history.floor = oldest as number
