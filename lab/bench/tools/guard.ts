@@ -1,5 +1,6 @@
 // Compares the speed of this tree with that of an earlier commit: both run the same bench in turns, and what has become slower
-// by more than the turns of one tree differ among themselves is named. Figures depend on the machine, so nothing fails.
+// by more than the turns of one tree differ among themselves is named. Figures depend on the machine, so a slower one
+// does not fail the command. It fails if the trees have no figure in common.
 //
 //   npm run lab -- bench-guard --against COMMIT     the newest tag by default
 //     --bench NAME    session by default; its contests of before are those that are compared
@@ -57,7 +58,16 @@ try {
     console.log(`${verdict.padEnd(8)}${metric}: ${figures} ${unit}`)
   }
   const slower = rows.filter(({ verdict }) => verdict === 'slower')
-  console.log(`${slower.length} of ${rows.length} figures are slower than at ${against}`)
+  for (const [metric, unit] of units) {
+    const [now, before] = [ours.get(metric), theirs.get(metric)]
+    if (now && before) continue
+    const figure = median(now ?? before ?? []).toPrecision(4)
+    console.log(`only ${now ? 'here' : `at ${against}`}: ${metric}: ${figure} ${unit}`)
+  }
+  if (rows.length === 0) {
+    console.error(`bench: nothing was compared, because no figure has the same name at ${against}`)
+    process.exitCode = 1
+  } else console.log(`${slower.length} of ${rows.length} figures are slower than at ${against}`)
 } finally {
   git('worktree', 'remove', '--force', earlier)
 }
