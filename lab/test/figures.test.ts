@@ -2,6 +2,7 @@
 // one unnoticed. No product code runs here: these tests prove no row of requirements.ts, where such rows are `measured`.
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { BenchRow } from '../bench/harness.ts'
 import { keptRuns } from '../bench/kept.ts'
@@ -17,14 +18,23 @@ function kept(bench: string, metric: string): readonly BenchRow[] {
 
 const figureOf = (bench: string, metric: string) => kept(bench, metric)[0]?.value ?? Number.NaN
 
+/** For a bound that the same code meets or misses by the processor: the manual lists the goal as not met exactly if it is not. */
+function isMetOrListed(goal: string, isMet: boolean): void {
+  const page = readFileSync(new URL('../../docs/evidence/README.md', import.meta.url), 'utf8')
+  const advice = isMet ? 'is met: remove it from' : 'is missed: add it to'
+  assert.equal(page.includes(`| ${goal} |`), !isMet, `"${goal}" ${advice} docs/evidence/README.md`)
+}
+
 test('an answer over TCP on one machine takes less than 100 µs, so less than 1 ms', () => {
   assert.ok(figureOf('speed', '1 KiB round trip over TCP, p50') < 100)
   assert.ok(figureOf('session', '1 KiB round trip, p50') < 100)
 })
 
-test('agents send 100,000 messages a second, and answer within 100 µs between two hosts', () => {
+test('agents send 100,000 messages a second, and answer within 1 ms between two hosts', () => {
   assert.ok(figureOf('agents', 'send, 1 KiB, sustained') > 100_000)
-  assert.ok(figureOf('two-hosts', 'request, 1 in flight: round trip, p50') < 100)
+  const tripUs = figureOf('two-hosts', 'request, 1 in flight: round trip, p50')
+  assert.ok(tripUs < 1000)
+  isMetOrListed('A round trip of 100 µs between two hosts', tripUs < 100)
 })
 
 test('to the round trip of the path a session adds far less than 10 ms', () => {
@@ -62,7 +72,10 @@ test('an agent behind a web site carries 100 MB/s, and beginning like a browser 
 })
 
 test('a vault signs and stores far more than a thousand changes a second', () => {
-  assert.ok(figureOf('vault', 'values written, 16 transactions of 100 in flight') > 50_000)
+  const rows = kept('vault', 'values written, 16 transactions of 100 in flight')
+  const rate = rows[0]?.value ?? Number.NaN
+  assert.ok(rate > 1000 && (rows.find(({ peer }) => peer === 'automerge')?.ratio ?? 0) > 1)
+  isMetOrListed('50,000 values a second in a vault', rate > 50_000)
 })
 
 test('many messages together cost less than one by one, on several threads and with vectors', () => {
@@ -74,7 +87,7 @@ test('many messages together cost less than one by one, on several threads and w
 
 test('a request, a mixed mail, a merged conflict and a bundle take as long as they may', () => {
   assert.ok(figureOf('fabric', 'one request at a time, 99 of 100 answered within') < 10)
-  assert.ok(figureOf('dark', 'mail through three mixes') < 200)
+  assert.ok(figureOf('privacy', 'mail through three mixes') < 200)
   assert.ok(figureOf('vault', 'of that, merging alone, p99, 1,000,000 entries') < 1)
   assert.ok(figureOf('fabric', 'bundles of 1 KiB taken over') > 1000)
 })
