@@ -460,7 +460,8 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 100 µs (HW)',
     status: 'measured',
     bench: 'two-hosts',
-    lacks: 'The hosts are network namespaces of one machine, so no physical link adds its delay.',
+    lacks:
+      'Missed on the processor of the kept run. The hosts are network namespaces of one machine, so no physical link adds its delay.',
   },
   R058: {
     document: '000',
@@ -513,7 +514,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 1 KB per connection [own state, excluding kernel socket]',
     status: 'planned',
     lacks:
-      'Met by a resting bare session only. A whole agent takes about 7 kB of heap and 2 kB of buffers for each peer.',
+      'Met by a resting bare session only. A whole agent takes about ten times as much for each peer (docs/evidence/networks.md).',
   },
   R064: {
     document: '000',
@@ -1485,7 +1486,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: 'benches (HW)',
     status: 'measured',
     bench: 'overhead',
-    lacks: 'The handshake and the share of encryption miss their goals.',
+    lacks: 'The share of encryption misses its goal.',
   },
   R197: {
     document: '002',
