@@ -12,6 +12,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { tools } from '../lab/tools.ts'
+import { checkOrigins } from './docs/bench-origins.ts'
 import { checkBenchTables } from './docs/bench-pages.ts'
 import { checkCommentCitations } from './docs/comment-citations.ts'
 import { headingsOf } from './docs/headings.ts'
@@ -61,6 +62,9 @@ const faults = [
   ...checkMarkedNames(root),
   ...checkLayerDiagram(),
   ...checkBenchTables(pages, process.argv.includes('--write')),
+  ...checkOrigins(
+    new Map(pages.map((page) => [page.replaceAll('\\', '/'), readFileSync(page, 'utf8')])),
+  ),
   ...checkCitations(),
   ...checkWording(pages.filter((page) => page !== 'CHANGELOG.md')),
   ...checkThreats(),

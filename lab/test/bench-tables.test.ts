@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { checkOrigins } from '../../scripts/docs/bench-origins.ts'
 import { withTables } from '../../scripts/docs/bench-tables.ts'
 import type { BenchDocument, BenchRow } from '../bench/harness.ts'
 import { notRenewed } from '../bench/kept.ts'
@@ -96,4 +97,23 @@ test('rows that a partial run has not renewed stay, under their own commit or an
     /600\/s[\s\S]*Commit 01234567[\s\S]*\| send \|[\s\S]*Unknown commit.*\n.*not recorded/,
   )
   assert.ok(!page.includes('400/s'))
+})
+
+const faultsOf = (pages: Record<string, string>) => [
+  ...checkOrigins(new Map(Object.entries(pages))),
+]
+
+test('a table from uncommitted changes, an unknown commit or no run is a fault', () => {
+  const { commit, ...unknown } = run
+  assert.deepEqual(faultsOf({ 'a.md': written('', run) }), [])
+  for (const runs of [[{ ...run, commit: `${commit}-dirty` }], [unknown], []])
+    assert.match(faultsOf({ 'a.md': written('', ...runs) }).join(), /^a\.md .* no committed code/)
+})
+
+test('only the README and the performance page have to share one commit', () => {
+  const [one, other] = [written('', run), written('', { ...run, commit: 'fedcba9876543210' })]
+  const page = 'docs/evidence/performance.md'
+  assert.deepEqual(faultsOf({ 'README.md': one, [page]: one + one, 'a.md': one + other }), [])
+  assert.match(faultsOf({ [page]: one + other }).join(), /mix the commits 01234567, fedcba98/)
+  assert.match(faultsOf({ 'README.md': one, [page]: other }).join(), /mix the commits/)
 })
