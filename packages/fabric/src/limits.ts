@@ -188,6 +188,9 @@ export const pacedSessionsMax = 256
 /** How long a caller tries again while its peer has too many handshakes, and the pauses in between. */
 export const busyRetryMs = 20_000
 export const busyBackoff = { firstMs: 150, maxMs: 3_000, jitter: 2 / 3 } as const
+/** How long it tries again once a handshake was too late for its timestamp, and the longest pause then. */
+export const lateRetryMs = 60_000
+export const latePauseMsMax = 20_000
 
 /** The default time limit of a request, in ms, which is also that of a session. */
 export const requestTimeoutMs = 60_000

@@ -1,7 +1,7 @@
 // Opens sessions: one attempt at a time for each peer, over the address that answers first. After
 // repeated failures the circuit breaker stops attempts for a while.
 
-import { backoffMs, describeError, MyelinError, sleep } from '@myelin/base'
+import { type BackoffOptions, backoffMs, describeError, MyelinError, sleep } from '@myelin/base'
 import type { Guard } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -14,7 +14,7 @@ import {
 } from '@myelin/session'
 import { type StreamTransport, tunnelTarget } from '@myelin/transport'
 import { FabricError } from '../errors.ts'
-import { busyBackoff, busyRetryMs } from '../limits.ts'
+import { busyBackoff, busyRetryMs, latePauseMsMax, lateRetryMs } from '../limits.ts'
 import type { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { Circuits } from './circuits.ts'
@@ -135,24 +135,30 @@ export class Dialer {
 
   /**
    * A peer that many call at once refuses some before their handshake, and a handshake that was delayed
-   * looks like a wrong clock. Such callers try again at random times.
+   * looks like a wrong clock. Such callers try again at random times. The delay may be that of the
+   * peer's accept queue, which prompt retries would keep full, so the pauses begin with its length.
    */
   async #dialPatiently(agent: AgentId, options: AttemptOptions): Promise<Link> {
     const { clock, random, timestampWindowMs } = this.#parts.environment
-    const untilMs = clock.monotonicMs() + busyRetryMs
+    const startMs = clock.monotonicMs()
+    let backoff: BackoffOptions = busyBackoff
+    let retryMs = busyRetryMs
     for (let attempt = 1; ; attempt += 1) {
       let isLate = false
       const refused: Refused = ({ code }, handshakeMs) => {
-        isLate ||= code === 'SESSION_TIMESTAMP' && handshakeMs > timestampWindowMs / 2
+        if (code !== 'SESSION_TIMESTAMP' || handshakeMs <= timestampWindowMs / 2) return
+        isLate = true
+        backoff = { firstMs: handshakeMs, maxMs: latePauseMsMax }
+        retryMs = lateRetryMs
       }
       try {
         return await this.#dial(agent, options, refused)
       } catch (error) {
         const { code, isUnauthenticated } = error as SessionError
         const isBusy = code === 'SESSION_BUSY' && isUnauthenticated
-        if (!(isBusy || isLate) || clock.monotonicMs() > untilMs) throw error
+        if (!(isBusy || isLate) || clock.monotonicMs() - startMs > retryMs) throw error
       }
-      await sleep(clock, backoffMs(attempt, random, busyBackoff), this.#signalOf(options))
+      await sleep(clock, backoffMs(attempt, random, backoff), this.#signalOf(options))
     }
   }
 

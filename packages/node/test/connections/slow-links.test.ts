@@ -4,8 +4,16 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { narrow, noise } from '@myelin/fixtures/networks/virtual-hosts'
-import { createAgent, loadConfiguration, localControl } from '@myelin/node'
-import { distantAgents, poor, pour } from './distant-agents.ts'
+import { VirtualNetwork } from '@myelin/fixtures/networks/virtual-network'
+import {
+  type CreateAgentOptions,
+  createAgent,
+  loadConfiguration,
+  localControl,
+  type NodeAgent,
+} from '@myelin/node'
+import { SeededRandom } from '@myelin/testkit'
+import { distantAgents, office, poor, pour } from './distant-agents.ts'
 
 const timeout = { code: 'SESSION_REQUEST_TIMEOUT' }
 const never = () => new Promise<never>(() => {})
@@ -292,4 +300,40 @@ test('a wrong clock is reported after one handshake, also beside a dead address'
   const joining = network.run(cem.join(await bob.invite()))
   await assert.rejects(joining, { code: 'SESSION_TIMESTAMP' })
   assert.equal(network.connections - before, 1)
+})
+
+test('callers let the accept queue of a slow peer drain', { tags: ['slow'] }, async (t) => {
+  const network = new VirtualNetwork(office)
+  const { clock } = network
+  const random = new SeededRandom(1)
+  // Without this limit, the last in the queue would give up before their first refusal.
+  const session = { handshakeTimeoutMs: 30_000 }
+  const start = async (options: CreateAgentOptions) => {
+    const agent = await createAgent({ clock, random, session, ...options })
+    t.after(() => network.run(agent.close({ drainMs: 0 })))
+    return agent
+  }
+  let [acceptMs, freeMs] = [0, 0]
+  const transport = network.transportOf('192.0.2.1')
+  const listen: typeof transport.listen = (address, accept) =>
+    transport.listen(address, (stream) => {
+      freeMs = Math.max(freeMs, clock.monotonicMs()) + acceptMs
+      clock.setTimer(freeMs - clock.monotonicMs(), () => accept(stream))
+    })
+  const hub = await start({
+    listen: ['/ip4/192.0.2.1/tcp/4001'],
+    transports: [{ ...transport, listen }],
+  })
+  hub.handle('json', ({ payload }) => payload)
+  const workers: NodeAgent[] = []
+  for (let at = 0; at < 30; at += 1) {
+    const worker = await start({ transports: [network.transportOf(`192.0.2.${at + 2}`)] })
+    await network.run(worker.join(await hub.invite()))
+    await network.run(worker.disconnect(hub.id))
+    workers.push(worker)
+  }
+  // The hellos of the last 20 are too old at their turn, and stay so if they all queue again at once.
+  acceptMs = 450
+  const answers = workers.map(async (one, at) => (await one.request(hub.id, 'json', at)).payload)
+  assert.deepEqual(await network.run(Promise.all(answers)), [...workers.keys()])
 })
