@@ -55,6 +55,21 @@ test('a Redis that confirms jobs before they are on disk is refused', { skip }, 
   await assert.rejects(runAt(t, server.url), { code: 'JOB_STORE', message: /appendfsync always/ })
 })
 
+test('a NATS that does not return the check value is not blamed on the key', {
+  skip,
+}, async (t) => {
+  await using server = await natsServer()
+  const { submitter, space, settings } = await brokerScene(t, server.url)
+  const parts = { clock: systemClock, logger: silentLogger, reset: () => {} }
+  await using link = await NatsLink.load(await readBrokerAddress(settings.at), parts)
+  const streams = new NatsStreams(link, space)
+  const [name, subjects] = [streams.nameOf('STATE'), [`${streams.prefix}.state.>`]]
+  // Such a stream drops what no consumer waits for.
+  await link.ensureStream({ name, subjects, retention: 'interest' })
+  const expected = { code: 'JOB_UNREACHABLE', message: /does not return the check value/ }
+  await assert.rejects(submitter.jobs.submit('echo', 1, { timeoutMs: 2000 }), expected)
+})
+
 test('a full Redis takes no new jobs, and finishes those that it has', { skip }, async (t) => {
   await using server = await redisServer([...synced, '--maxmemory', '3mb'])
   const { jobs } = (await brokerScene(t, server.url)).submitter

@@ -121,6 +121,11 @@ export class BrokerLink {
     const mark = this.key.nameOf('the key')
     try {
       const greeting = await broker.greet(mark)
+      // This may pass, since replicas may not have agreed yet on the mark of another agent.
+      if (greeting.mark === undefined) {
+        const message = `${broker.title} does not return the check value of the key that it has stored; if this lasts, it drops data, or its files are damaged or from a newer server`
+        throw jobError('JOB_UNREACHABLE', message)
+      }
       if (greeting.mark !== mark) {
         const message = `the jobs in ${broker.title} are sealed with another key; give all agents the same jobs.keyFile, or add another /NAME to the address`
         throw jobError('JOB_FORBIDDEN', message)

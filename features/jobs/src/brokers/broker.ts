@@ -128,8 +128,8 @@ export interface Listening extends Disposable {
 }
 
 export interface Greeting {
-  /** The stored mark of the key. */
-  readonly mark: string
+  /** The stored mark of the key, or undefined if the broker does not return it. */
+  readonly mark: string | undefined
   /** Changes when the broker has lost its data. */
   readonly storeId: string | undefined
   /** Rises when the broker lacks changes that it has confirmed to this agent. */

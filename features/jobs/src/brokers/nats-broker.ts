@@ -77,7 +77,7 @@ export class NatsBroker implements Broker {
     const known = await streams.last('STATE', 'state.key')
     if (known === undefined) await streams.put({ subject: 'state.key', body: utf8Encode(mark) }, 0)
     const stored = known ?? (await streams.last('STATE', 'state.key'))
-    return { mark: String(stored?.body), storeId: stored && String(stored.timeMs) }
+    return { mark: stored?.body.toString(), storeId: stored && String(stored.timeMs) }
   }
 
   async time(): Promise<number> {

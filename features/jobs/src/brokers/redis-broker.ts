@@ -46,7 +46,8 @@ export class RedisBroker implements Broker {
     if (known === null) await this.#send('SET', key, mark, 'NX')
     const storeId = await this.#link.storeId(`${this.#prefix}store`).catch(asJobError)
     const { rollbacks } = this.#link
-    return { mark: String(known ?? (await this.#send('GET', key))), storeId, rollbacks }
+    const stored = known ?? (await this.#send<Buffer | null>('GET', key))
+    return { mark: stored?.toString(), storeId, rollbacks }
   }
 
   async time(): Promise<number> {
