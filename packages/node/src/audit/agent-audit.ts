@@ -22,6 +22,7 @@ import type { AgentId, SigningKey } from '@myelin/identity'
 import { attributeOf, decodeCertificate } from '@myelin/identity/x509'
 import type { Admission, Candidate } from '@myelin/session'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { isLocked, tryLock } from '../home/try-lock.ts'
 import {
   type AuditAnchors,
   type AuditHost,
@@ -31,8 +32,9 @@ import {
 } from './late-audit.ts'
 
 const hourMs = 3_600_000
-/** A command that opens the home for one call has the log for about a second, or longer on a busy machine. */
+/** How long a start waits for the log: for any process, and for a command that opens the home for one call. */
 const inUseWaitMs = 5000
+const commandWaitMs = 120_000
 const inUseLookMs = 250
 
 interface CertificateNames {
@@ -96,15 +98,25 @@ export async function openAgentAudit(parts: AgentAuditParts): Promise<Auditing |
 
 /** The other process runs in real time, whatever clock this agent has. */
 async function openWhenFree(parts: AgentAuditParts): Promise<AgentAudit> {
+  const file = auditFileOf(parts.configuration)
   for (let waitedMs = 0; ; waitedMs += inUseLookMs) {
+    // A command releases its lock after the log, so this comes before the attempt.
+    const isLast =
+      waitedMs >= commandWaitMs ||
+      (waitedMs >= inUseWaitMs && (file === undefined || !isLocked(commandLockOf(file))))
     try {
       return await openAudit(parts)
     } catch (error) {
-      if (!parts.waitsForAudit || !isAuditInUse(error) || waitedMs >= inUseWaitMs) throw error
+      if (!parts.waitsForAudit || !isAuditInUse(error) || isLast) throw error
     }
     if (waitedMs === 0) parts.logger.log('info', 'audit-in-use', { waitMs: inUseWaitMs })
     await sleep(systemClock, inUseLookMs)
   }
+}
+
+/** This lock shows that the writer of a log is a command, which ends by itself. */
+function commandLockOf(file: string): string {
+  return `${file}.command`
 }
 
 async function openAudit(parts: AgentAuditParts): Promise<AgentAudit> {
@@ -145,7 +157,9 @@ async function openAudit(parts: AgentAuditParts): Promise<AgentAudit> {
       audit?.tellLost()
     },
   })
+  const isCommand = file !== undefined && !parts.waitsForAudit
   audit = new AgentAudit(parts, log, store)
+  if (isCommand) audit.commandLock = tryLock(commandLockOf(file)).lock
   if (configuration.audit.rekorUrl === undefined) return audit
   try {
     audit.anchors = await (await import('./anchor-keeper.ts')).keepAnchored(parts, log, {
@@ -162,6 +176,7 @@ async function openAudit(parts: AgentAuditParts): Promise<AgentAudit> {
 export class AgentAudit implements Auditing, AsyncDisposable {
   readonly log: AuditLog
   anchors: AuditAnchors | undefined
+  commandLock: Disposable | undefined
   readonly #parts: AgentAuditParts
   readonly #store: AuditStore
   #lost = 0
@@ -208,9 +223,9 @@ export class AgentAudit implements Auditing, AsyncDisposable {
 
   close(): Promise<void> {
     this.#timer?.cancel()
-    this.#closed ??= Promise.all([this.anchors?.close(), this.log.close()]).then(() =>
-      this.#store[Symbol.asyncDispose](),
-    )
+    this.#closed ??= Promise.all([this.anchors?.close(), this.log.close()])
+      .then(() => this.#store[Symbol.asyncDispose]())
+      .finally(() => this.commandLock?.[Symbol.dispose]())
     return this.#closed
   }
 

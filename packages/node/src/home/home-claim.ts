@@ -2,13 +2,11 @@
 // process gets only some of the messages. Both continue, because a program may do this on purpose:
 // each store that allows only one writer has a lock of its own.
 
-import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Logger } from '@myelin/base'
-import { lockBeside, lockDatabase } from '@myelin/storage'
+import { lockDatabase } from '@myelin/storage'
 import { homeDatabaseName } from './home-database.ts'
-
-const sqliteBusy = 5
+import { isLocked, tryLock } from './try-lock.ts'
 
 /**
  * The first process holds one lock, and the next holds another, by which the first learns of it. They
@@ -31,11 +29,7 @@ export class HomeClaim implements Disposable {
   /** Whether another process runs this agent at the moment. */
   isShared(): boolean {
     if (this.#isDisposed) return false
-    if (this.#isHeldByOther()) return true
-    if (!existsSync(`${this.#secondPath}.lock`)) return false
-    const probe = attempt(lockBeside, this.#secondPath)
-    probe.lock?.[Symbol.dispose]()
-    return probe.isBusy
+    return this.#isHeldByOther() || isLocked(this.#secondPath)
   }
 
   [Symbol.dispose](): void {
@@ -47,25 +41,14 @@ export class HomeClaim implements Disposable {
   /** Takes the first lock if it is free, as it is when its holder has ended. */
   #isHeldByOther(): boolean {
     if (this.#first !== undefined) return false
-    const { lock, isBusy } = attempt(lockDatabase, this.#firstPath)
+    const { lock, isBusy } = tryLock(this.#firstPath, lockDatabase)
     this.#first = lock
-    if (isBusy) this.#second ??= attempt(lockBeside, this.#secondPath).lock
+    if (isBusy) this.#second ??= tryLock(this.#secondPath).lock
     else {
       this.#second?.[Symbol.dispose]()
       this.#second = undefined
     }
     return isBusy
-  }
-}
-
-function attempt(
-  take: typeof lockBeside,
-  path: string,
-): { readonly lock?: Disposable; readonly isBusy: boolean } {
-  try {
-    return { lock: take(path, (cause) => cause as Error), isBusy: false }
-  } catch (cause) {
-    return { isBusy: (cause as { readonly errcode?: number }).errcode === sqliteBusy }
   }
 }
 

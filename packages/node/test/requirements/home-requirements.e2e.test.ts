@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Logger, silentLogger } from '@myelin/base'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import {
@@ -211,6 +212,19 @@ test('beside a program that has the audit log, a command removes a peer and talk
   await command.trust.remove(peer.id)
   program.trust.refresh()
   assert.equal(program.trust.get(peer.id), undefined)
+})
+
+test('an agent waits for the audit log of a slow command, and not for that of an agent', async () => {
+  const [ofCommand, ofAgent] = [1, 2].map(() => place('audit.mode = "required"').home)
+  await using command = await createAgentForOneCall({ home: ofCommand, logger: silentLogger })
+  await using _running = await createAgent({ home: ofAgent, logger: silentLogger })
+  const starting = createAgent({ home: ofCommand, logger: silentLogger })
+  const refused = createAgent({ home: ofAgent, logger: silentLogger })
+  await assert.rejects(refused, { code: 'NODE_AUDIT', message: /another process/ })
+  await Promise.race([starting, sleep(2000)])
+  await command.close()
+  await using agent = await starting
+  assert.ok(agent.security.auditLog)
 })
 
 test('an agent starts although a command has its audit log for a moment', async () => {
