@@ -42,4 +42,8 @@ export interface MailEngine extends AsyncDisposable {
   tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void>
   /** Finds the newest peer record of an agent; undefined where there is none. */
   findRecord(agent: AgentId): Promise<Uint8Array | undefined>
+  /** Stores the newest certificate of an agent, for those that have no session with it. */
+  tellCertificate?(agent: AgentId, encoded: Uint8Array): Promise<void>
+  /** Finds the newest certificate of an agent, unverified; undefined where there is none. */
+  findCertificate?(agent: AgentId): Promise<Uint8Array | undefined>
 }

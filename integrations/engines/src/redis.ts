@@ -133,19 +133,34 @@ class RedisEngine implements MailEngine {
     }
   }
 
-  async tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void> {
-    const [key, ms] = [this.#keyOf('record', agent), String(limits.engineMailMs)]
-    await this.#link.send(['SET', key, Buffer.from(encoded), 'PX', ms]).catch(asOutage)
+  tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void> {
+    return this.#put(this.#keyOf('record', agent), encoded)
   }
 
-  async findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
-    const words = ['GET', this.#keyOf('record', agent)]
-    const found = await this.#link.send<Buffer | null>(words).catch(asOutage)
-    return found === null ? undefined : new Uint8Array(found)
+  findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
+    return this.#find(this.#keyOf('record', agent))
+  }
+
+  tellCertificate(agent: AgentId, encoded: Uint8Array): Promise<void> {
+    return this.#put(this.#keyOf('certificate', agent), encoded)
+  }
+
+  findCertificate(agent: AgentId): Promise<Uint8Array | undefined> {
+    return this.#find(this.#keyOf('certificate', agent))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#link[Symbol.dispose]()
+  }
+
+  async #put(key: string, encoded: Uint8Array): Promise<void> {
+    const ms = String(limits.engineMailMs)
+    await this.#link.send(['SET', key, Buffer.from(encoded), 'PX', ms]).catch(asOutage)
+  }
+
+  async #find(key: string): Promise<Uint8Array | undefined> {
+    const found = await this.#link.send<Buffer | null>(['GET', key]).catch(asOutage)
+    return found === null ? undefined : new Uint8Array(found)
   }
 
   async #keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
@@ -214,7 +229,7 @@ class RedisEngine implements MailEngine {
   }
 
   /** Only the first hash tag of a key counts, which in a cluster is the prefix. */
-  #keyOf(kind: 'mail' | 'had' | 'record', agent: AgentId): string {
+  #keyOf(kind: 'mail' | 'had' | 'record' | 'certificate', agent: AgentId): string {
     return `${this.#prefix}:${kind}:{${agent}}`
   }
 }

@@ -14,7 +14,7 @@ import { natsCodes } from './faults.ts'
 import { streamSubject } from './jetstream-api.ts'
 import { NatsLink, type NatsRequest } from './link.ts'
 import { MailConsumer } from './mail-consumer.ts'
-import { makeStreams, recordStream } from './mail-streams.ts'
+import { certificateSubject, makeStreams, recordStream, recordSubject } from './mail-streams.ts'
 
 const retryMs = limits.enginePauseMs / 2
 /** How often the streams are checked while all is well, in ms, so that warnings stay true. */
@@ -116,19 +116,20 @@ export class NatsEngine implements MailEngine {
     }
   }
 
-  async tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void> {
-    await this.#publish({ subject: `myelin.record.${agent}`, body: encoded })
+  tellRecord(agent: AgentId, encoded: Uint8Array): Promise<void> {
+    return this.#publish({ subject: recordSubject(agent), body: encoded })
   }
 
-  async findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
-    const request = {
-      subject: streamSubject('MSG.GET', recordStream),
-      body: { last_by_subj: `myelin.record.${agent}` },
-    }
-    const found = await this.#link
-      .call<{ readonly message: { readonly data?: string } }>(request, natsCodes.messageMissing)
-      .catch(() => undefined)
-    return found && new Uint8Array(Buffer.from(found.message.data ?? '', 'base64'))
+  findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
+    return this.#findLast(recordSubject(agent))
+  }
+
+  tellCertificate(agent: AgentId, encoded: Uint8Array): Promise<void> {
+    return this.#publish({ subject: certificateSubject(agent), body: encoded })
+  }
+
+  findCertificate(agent: AgentId): Promise<Uint8Array | undefined> {
+    return this.#findLast(certificateSubject(agent))
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -136,6 +137,17 @@ export class NatsEngine implements MailEngine {
     this.#nextCheck?.cancel()
     this.#set(false)
     await this.#link[Symbol.asyncDispose]()
+  }
+
+  async #findLast(subject: string): Promise<Uint8Array | undefined> {
+    const request = {
+      subject: streamSubject('MSG.GET', recordStream),
+      body: { last_by_subj: subject },
+    }
+    const found = await this.#link
+      .call<{ readonly message: { readonly data?: string } }>(request, natsCodes.messageMissing)
+      .catch(() => undefined)
+    return found && new Uint8Array(Buffer.from(found.message.data ?? '', 'base64'))
   }
 
   /** Repeats while a cluster elects a leader. The server knows a parcel by its id. */

@@ -1,12 +1,22 @@
 // The streams of mail in NATS: one for all parcels, with a subject for each recipient, and one for
-// the newest record of each agent.
+// the newest record and certificate of each agent.
 
+import type { AgentId } from '@myelin/identity'
 import * as limits from '../limits.ts'
 import { nanosPerMs } from './jetstream-api.ts'
 import type { NatsLink } from './link.ts'
 
 export const mailStream = 'MYELIN_MAIL'
 export const recordStream = 'MYELIN_RECORDS'
+
+export function recordSubject(agent: AgentId): string {
+  return `myelin.record.${agent}`
+}
+
+/** It has no further dot, so that the stream of every version takes it. */
+export function certificateSubject(agent: AgentId): string {
+  return `${recordSubject(agent)}-certificate`
+}
 
 /** Creates those that are missing, and returns when the stream of mail was made. */
 export async function makeStreams(link: NatsLink): Promise<string> {

@@ -3,20 +3,30 @@
 // once.
 
 import { readFile } from 'node:fs/promises'
-import { type Clock, describeError, type Logger, sleep, type Timer } from '@myelin/base'
+import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
 import { EngineError, engineKeepers, type MailEngine, openEngine } from '@myelin/engines'
-import { type RecordBook, type SealedPathParts, sealedPath } from '@myelin/fabric'
+import {
+  type MailKeeper,
+  type MailKeepers,
+  type RecordBook,
+  type SealedPathParts,
+  sealedPath,
+} from '@myelin/fabric'
 import { type HealthLine, NodeError } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { type Credentials, decodeCredentials } from '@myelin/session'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
+import { EnginePublication } from './engine-publication.ts'
 
 const retryMs = 5_000
-/** How often the agent checks whether others have its newest record. */
-const recordLookMs = 600_000
+/** How often the agent checks whether it has a newer one. A certificate may last only minutes. */
+const recordCheckMs = 600_000
+const certificateCheckMs = 5_000
 
 export interface AgentEngineParts
   extends Pick<SealedPathParts, 'signer' | 'random' | 'recordOf' | 'refusalOf'> {
-  readonly agent: Pick<AgentCore, 'fabric' | 'record'>
+  readonly agent: Pick<AgentCore, 'certificates' | 'fabric' | 'record'>
   readonly configuration: Configuration
   readonly records: RecordBook
   readonly clock: Clock
@@ -27,6 +37,8 @@ export interface AgentEngineParts
 
 export interface AgentEngine extends AsyncDisposable {
   health(): HealthLine
+  /** Returns what an agent has left at the broker, unverified. Undefined if the broker does not answer. */
+  credentialsOf(agent: AgentId): Promise<Credentials | undefined>
 }
 
 /**
@@ -67,6 +79,12 @@ export async function openAgentEngine(parts: AgentEngineParts): Promise<AgentEng
   })
   return {
     health: () => healthOf(engine === undefined ? failure : engine.trouble, engine?.warning),
+    async credentialsOf(agent) {
+      if (engine?.isOpen !== true) return undefined
+      const encoded = await engine.findCertificate?.(agent).catch(() => undefined)
+      const decoded = encoded && decodeCredentials(encoded)
+      return decoded?.ok ? decoded.value : undefined
+    },
     [Symbol.asyncDispose]: async () => {
       stop.abort(new Error('the agent is closed'))
       await seeking
@@ -97,55 +115,63 @@ async function passwordOf(path: string | undefined): Promise<string | undefined>
 
 /** Sends and receives mail over the broker, until disposed. */
 function useEngine(engine: MailEngine, parts: AgentEngineParts): AsyncDisposable {
-  const { agent, records, take } = parts
+  const { agent, records, take, clock, logger } = parts
+  const { id } = agent.fabric
   const used = new AsyncDisposableStack()
   used.use(engine)
-  const keepers = engineKeepers(engine, records, parts.clock)
+  used.use(warnOfLoss(engine, logger))
+  const certificate = used.use(
+    new EnginePublication({
+      engine,
+      clock,
+      logger,
+      checkMs: certificateCheckMs,
+      current: () => agent.certificates.credentials?.encoded,
+      publish: async (encoded) => await engine.tellCertificate?.(id, encoded),
+    }),
+  )
+  const keepers = after(certificate, engineKeepers(engine, records, clock))
   used.use(agent.fabric.mailbox.addPath(sealedPath({ ...parts, name: 'relay', keepers })))
   used.use(
-    engine.fetch(agent.fabric.id, async (sealed) =>
+    engine.fetch(id, async (sealed) =>
       (await take(sealed)) === 'mail_no_room' ? 'later' : 'done',
     ),
   )
-  used.use(tellRecord(engine, parts))
+  used.use(
+    new EnginePublication({
+      engine,
+      clock,
+      logger,
+      checkMs: recordCheckMs,
+      current: () => agent.record().encoded,
+      publish: (encoded) => engine.tellRecord(id, encoded),
+    }),
+  )
   return used
 }
 
-/**
- * Leaves this agent's peer record for agents that have not met it: each new record, and the last
- * one again if the broker may have lost it.
- */
-function tellRecord(engine: MailEngine, { agent, clock, logger }: AgentEngineParts): Disposable {
-  let told: Uint8Array | undefined
-  let timer: Timer | undefined
-  const look = () => {
-    timer?.cancel()
-    timer = clock.setTimer(recordLookMs, look)
-    const { encoded } = agent.record()
-    if (encoded === told) return
-    engine.tellRecord(agent.fabric.id, encoded).then(
-      () => {
-        told = encoded
-      },
-      (error) => logger.log('debug', 'engine-delayed', { reason: describeError(error) }),
-    )
+/** A recipient deletes the mail of a stranger whose certificate it cannot find, so that goes first. */
+function after(certificate: EnginePublication, keepers: MailKeepers): MailKeepers {
+  const delayed = (keeper: MailKeeper): MailKeeper => ({
+    ...keeper,
+    keep: (...words) => certificate.flush().then(() => keeper.keep(...words)),
+  })
+  return {
+    ...keepers,
+    of(agent) {
+      const found = keepers.of(agent)
+      return { ...found, open: found.open.map(delayed) }
+    },
   }
+}
+
+function warnOfLoss(engine: MailEngine, logger: Logger): Disposable {
   let { storeId } = engine
-  const watching = engine.watch(() => {
+  return engine.watch(() => {
     if (storeId !== undefined && storeId !== engine.storeId) {
       const reason = `${engine.name} has lost its mail; senders repeat what has no receipt yet`
       logger.log('warn', 'engine-emptied', { reason })
     }
     storeId = engine.storeId
-    if (!engine.isOpen) return
-    told = undefined
-    look()
   })
-  look()
-  return {
-    [Symbol.dispose]: () => {
-      watching[Symbol.dispose]()
-      timer?.cancel()
-    },
-  }
 }

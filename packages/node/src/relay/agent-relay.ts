@@ -33,10 +33,12 @@ import { peerRoomOf } from '../admission/peer-room.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import { serveCertificates } from '../mesh/certificate-question.ts'
+import type { AgentEngine } from './agent-engine.ts'
 import { RecipientCheck } from './recipient-check.ts'
 import {
   askRelay,
   type IntakeSetup,
+  learnCertificate,
   openIntake,
   type RelayHost,
   take,
@@ -107,7 +109,9 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const records = new RecordBook(store, clock, (record) => agent.access.judge.accepts(record))
   records.spare(peerRoomOf({ fabric: agent.fabric, trust: home.trust, configuration }))
   await using opened = new AsyncDisposableStack()
-  const intake = opened.use(await openIntake(parts))
+  let engine: AgentEngine | undefined
+  const askBroker = (id: AgentId) => learnCertificate(agent, id, () => engine?.credentialsOf(id))
+  const intake = opened.use(await openIntake({ ...parts, askBroker }))
   registerRelayTypes(agent.fabric)
   opened.use(learnRecords(agent.fabric, records))
   opened.use(fetchFromRelays(agent.fabric, (sealed, relay) => takeKept(sealed, relay, intake)))
@@ -134,6 +138,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
       .get(id)
       ?.addresses.flatMap((text) => parseRelayAddress(text)?.relay ?? [])
     for (const relay of new Set([...(theirs ?? []), ...ids])) await askRelay(agent, relay, id)
+    await askBroker(id)
     await agent.mesh?.introduce(id)
   })
   const path = sealedPath({
@@ -148,7 +153,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   opened.use(agent.fabric.mailbox.addPath(path))
   const brokers =
     configuration.relay.engine === undefined ? undefined : await import('./agent-engine.ts')
-  const engine = await brokers?.openAgentEngine({
+  engine = await brokers?.openAgentEngine({
     ...parts,
     records,
     signer: home.keys,

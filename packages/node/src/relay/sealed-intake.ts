@@ -8,6 +8,7 @@ import {
 } from '@myelin/fabric'
 import { isLapse, type Judgement } from '@myelin/guard'
 import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
+import type { Credentials } from '@myelin/session'
 import type { AgentCore } from '../core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { askForCertificate } from '../mesh/certificate-question.ts'
@@ -37,16 +38,31 @@ export interface IntakeSetup {
   readonly clock: Clock
 }
 
-interface IntakeParts extends IntakeSetup {
+interface IntakeSources extends IntakeSetup {
+  /** Learns the certificate that an agent has left at this agent's broker, if it needs that. */
+  askBroker(about: AgentId): Promise<void>
+}
+
+interface IntakeParts extends IntakeSources {
   /** Called for a parcel that lacks only a good certificate of its sender. */
   defer(sender: AgentId, sealed: Uint8Array): Promise<void>
 }
 
 /** The relay has seen the newest certificate of the agent that left mail there. */
-export async function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promise<void> {
-  const { judge } = agent.access
+export function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promise<void> {
+  return learnCertificate(agent, about, () =>
+    askForCertificate(agent.fabric, 'relay-certificate', { peer, about }),
+  )
+}
+
+/** Calls `find` only if a certificate can reverse the refusal of an agent. */
+export async function learnCertificate(
+  { access: { judge } }: RelayHost,
+  about: AgentId,
+  find: () => Promise<Credentials | undefined> | undefined,
+): Promise<void> {
   if (!isUnproved(judge.of(about))) return
-  const credentials = await askForCertificate(agent.fabric, 'relay-certificate', { peer, about })
+  const credentials = await find()
   if (credentials !== undefined) judge.learnCredentials(about, credentials)
 }
 
@@ -56,7 +72,7 @@ function isUnproved(judgement: Judgement): boolean {
 }
 
 /** Few agents ever defer a parcel, so that code is loaded with the first one. */
-export async function openIntake(parts: IntakeSetup): Promise<IntakeParts & AsyncDisposable> {
+export async function openIntake(parts: IntakeSources): Promise<IntakeParts & AsyncDisposable> {
   const { agent, mailStore: store, clock } = parts
   let deferred: Promise<DeferredParcels> | undefined
   const retake = async (sealed: Uint8Array): Promise<boolean> => {
@@ -114,7 +130,7 @@ export async function take(
     bringer,
     isMixed = false,
   }: { readonly bringer?: AgentId | undefined; readonly isMixed?: boolean },
-  { agent, mailKeys: keys, clock, defer }: IntakeParts,
+  { agent, mailKeys: keys, clock, defer, askBroker }: IntakeParts,
 ): Promise<string | undefined> {
   const { securityLog } = agent
   const { mailbox, id: self } = agent.fabric
@@ -151,6 +167,7 @@ export async function take(
     // If we have not met an agent, or not recently, others have its record and certificate.
     await agent.mesh?.introduce(stranger)
     if (bringer !== undefined) await askRelay(agent, bringer, stranger)
+    else if (!isMixed) await askBroker(stranger)
     taken = await attempt(true)
   }
   if (taken.ok) return undefined
