@@ -98,17 +98,17 @@ export async function openAgentAudit(parts: AgentAuditParts): Promise<Auditing |
 
 /** The other process runs in real time, whatever clock this agent has. */
 async function openWhenFree(parts: AgentAuditParts): Promise<AgentAudit> {
-  const file = auditFileOf(parts.configuration)
+  const file = parts.waitsForAudit ? auditFileOf(parts.configuration) : undefined
+  let limitMs = inUseWaitMs
   for (let waitedMs = 0; ; waitedMs += inUseLookMs) {
-    // A command releases its lock after the log, so this comes before the attempt.
-    const isLast =
-      waitedMs >= commandWaitMs ||
-      (waitedMs >= inUseWaitMs && (file === undefined || !isLocked(commandLockOf(file))))
-    try {
-      return await openAudit(parts)
-    } catch (error) {
-      if (!parts.waitsForAudit || !isAuditInUse(error) || isLast) throw error
-    }
+    if (file !== undefined && waitedMs < commandWaitMs && isLocked(commandLockOf(file)))
+      limitMs = waitedMs + inUseWaitMs
+    else
+      try {
+        return await openAudit(parts)
+      } catch (error) {
+        if (!parts.waitsForAudit || !isAuditInUse(error) || waitedMs >= limitMs) throw error
+      }
     if (waitedMs === 0) parts.logger.log('info', 'audit-in-use', { waitMs: inUseWaitMs })
     await sleep(systemClock, inUseLookMs)
   }

@@ -214,7 +214,9 @@ test('beside a program that has the audit log, a command removes a peer and talk
   assert.equal(program.trust.get(peer.id), undefined)
 })
 
-test('an agent waits for the audit log of a slow command, and not for that of an agent', async () => {
+test('an agent waits for the audit log of a slow command, and not for that of an agent', {
+  tags: ['slow'],
+}, async () => {
   const [ofCommand, ofAgent] = [1, 2].map(() => place('audit.mode = "required"').home)
   await using command = await createAgentForOneCall({ home: ofCommand, logger: silentLogger })
   await using _running = await createAgent({ home: ofAgent, logger: silentLogger })
