@@ -18,3 +18,4 @@ export {
   restoreHold,
   restoreHoldsName,
 } from './restore-holds.ts'
+export { isLocked, tryLock } from './try-lock.ts'

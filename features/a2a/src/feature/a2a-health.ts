@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
-import { Database, lockBeside } from '@myelin/storage'
+import { Database, isLocked } from '@myelin/storage'
 import { countTokens } from './caller-tokens.ts'
 
 /** `TaskState` of the protocol: submitted and working; input and authentication required. */
@@ -46,18 +46,6 @@ function countTasks(path: string): Record<'working' | 'waiting' | 'damaged', num
     working: count('task', `state IN (${workingStates})`),
     waiting: count('task', `state IN (${waitingStates})`),
     damaged: count('damaged_task', 'true'),
-  }
-}
-
-/** A server that starts at this moment waits for the lock. */
-function isLocked(path: string): boolean {
-  const inUse = new Error('in use')
-  try {
-    lockBeside(path, () => inUse)[Symbol.dispose]()
-    return false
-  } catch (error) {
-    if (error === inUse) return true
-    throw error
   }
 }
 

@@ -21,8 +21,8 @@ import {
 import type { AgentId, SigningKey } from '@myelin/identity'
 import { attributeOf, decodeCertificate } from '@myelin/identity/x509'
 import type { Admission, Candidate } from '@myelin/session'
+import { isLocked, tryLock } from '@myelin/storage'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { isLocked, tryLock } from '../home/try-lock.ts'
 import {
   type AuditAnchors,
   type AuditHost,
@@ -101,15 +101,16 @@ async function openWhenFree(parts: AgentAuditParts): Promise<AgentAudit> {
   const file = parts.waitsForAudit ? auditFileOf(parts.configuration) : undefined
   let limitMs = inUseWaitMs
   for (let waitedMs = 0; ; waitedMs += inUseLookMs) {
-    if (file !== undefined && waitedMs < commandWaitMs && isLocked(commandLockOf(file)))
-      limitMs = waitedMs + inUseWaitMs
+    const hasCommand = file && waitedMs < commandWaitMs && isLocked(commandLockOf(file))
+    if (hasCommand) limitMs = waitedMs + inUseWaitMs
     else
       try {
         return await openAudit(parts)
       } catch (error) {
         if (!parts.waitsForAudit || !isAuditInUse(error) || waitedMs >= limitMs) throw error
       }
-    if (waitedMs === 0) parts.logger.log('info', 'audit-in-use', { waitMs: inUseWaitMs })
+    const waitMs = hasCommand ? commandWaitMs : inUseWaitMs
+    if (waitedMs === 0) parts.logger.log('info', 'audit-in-use', { waitMs })
     await sleep(systemClock, inUseLookMs)
   }
 }
@@ -159,7 +160,7 @@ async function openAudit(parts: AgentAuditParts): Promise<AgentAudit> {
   })
   const isCommand = file !== undefined && !parts.waitsForAudit
   audit = new AgentAudit(parts, log, store)
-  if (isCommand) audit.commandLock = tryLock(commandLockOf(file)).lock
+  if (isCommand) audit.commandLock = tryLock(commandLockOf(file), { waitMs: inUseLookMs }).lock
   if (configuration.audit.rekorUrl === undefined) return audit
   try {
     audit.anchors = await (await import('./anchor-keeper.ts')).keepAnchored(parts, log, {

@@ -4,9 +4,8 @@
 
 import { join, resolve } from 'node:path'
 import type { Logger } from '@myelin/base'
-import { lockDatabase } from '@myelin/storage'
+import { isLocked, lockDatabase, tryLock } from '@myelin/storage'
 import { homeDatabaseName } from './home-database.ts'
-import { isLocked, tryLock } from './try-lock.ts'
 
 /**
  * The first process holds one lock, and the next holds another, by which the first learns of it. They
@@ -41,7 +40,7 @@ export class HomeClaim implements Disposable {
   /** Takes the first lock if it is free, as it is when its holder has ended. */
   #isHeldByOther(): boolean {
     if (this.#first !== undefined) return false
-    const { lock, isBusy } = tryLock(this.#firstPath, lockDatabase)
+    const { lock, isBusy } = tryLock(this.#firstPath, { take: lockDatabase })
     this.#first = lock
     if (isBusy) this.#second ??= tryLock(this.#secondPath).lock
     else {
