@@ -44,6 +44,6 @@ export interface MailEngine extends AsyncDisposable {
   findRecord(agent: AgentId): Promise<Uint8Array | undefined>
   /** Stores the newest certificate of an agent, for those that have no session with it. */
   tellCertificate?(agent: AgentId, encoded: Uint8Array): Promise<void>
-  /** Finds the newest certificate of an agent, unverified; undefined where there is none. */
+  /** Finds the newest certificate of an agent, unverified; undefined where there is none. Rejects without an answer. */
   findCertificate?(agent: AgentId): Promise<Uint8Array | undefined>
 }

@@ -121,7 +121,7 @@ export class NatsEngine implements MailEngine {
   }
 
   findRecord(agent: AgentId): Promise<Uint8Array | undefined> {
-    return this.#findLast(recordSubject(agent))
+    return this.#findLast(recordSubject(agent)).catch(() => undefined)
   }
 
   tellCertificate(agent: AgentId, encoded: Uint8Array): Promise<void> {
@@ -144,9 +144,10 @@ export class NatsEngine implements MailEngine {
       subject: streamSubject('MSG.GET', recordStream),
       body: { last_by_subj: subject },
     }
-    const found = await this.#link
-      .call<{ readonly message: { readonly data?: string } }>(request, natsCodes.messageMissing)
-      .catch(() => undefined)
+    const found = await this.#link.call<{ readonly message: { readonly data?: string } }>(
+      request,
+      natsCodes.messageMissing,
+    )
     return found && new Uint8Array(Buffer.from(found.message.data ?? '', 'base64'))
   }
 

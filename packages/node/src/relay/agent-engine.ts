@@ -26,7 +26,7 @@ const certificateCheckMs = 5_000
 
 export interface AgentEngineParts
   extends Pick<SealedPathParts, 'signer' | 'random' | 'recordOf' | 'refusalOf'> {
-  readonly agent: Pick<AgentCore, 'certificates' | 'fabric' | 'record'>
+  readonly agent: Pick<AgentCore, 'access' | 'certificates' | 'fabric' | 'record'>
   readonly configuration: Configuration
   readonly records: RecordBook
   readonly clock: Clock
@@ -37,7 +37,7 @@ export interface AgentEngineParts
 
 export interface AgentEngine extends AsyncDisposable {
   health(): HealthLine
-  /** Returns what an agent has left at the broker, unverified. Undefined if the broker does not answer. */
+  /** Returns what an agent has left at the broker, unverified. Rejects if the broker does not answer. */
   credentialsOf(agent: AgentId): Promise<Credentials | undefined>
 }
 
@@ -80,8 +80,8 @@ export async function openAgentEngine(parts: AgentEngineParts): Promise<AgentEng
   return {
     health: () => healthOf(engine === undefined ? failure : engine.trouble, engine?.warning),
     async credentialsOf(agent) {
-      if (engine?.isOpen !== true) return undefined
-      const encoded = await engine.findCertificate?.(agent).catch(() => undefined)
+      if (engine?.isOpen !== true) throw new Error('there is no connection to the broker')
+      const encoded = await engine.findCertificate?.(agent)
       const decoded = encoded && decodeCredentials(encoded)
       return decoded?.ok ? decoded.value : undefined
     },
@@ -126,7 +126,9 @@ function useEngine(engine: MailEngine, parts: AgentEngineParts): AsyncDisposable
       clock,
       logger,
       checkMs: certificateCheckMs,
-      current: () => agent.certificates.credentials?.encoded,
+      // A restored copy would replace the newer certificate of an original that still runs.
+      current: () =>
+        agent.access.judge.isHeld ? undefined : agent.certificates.credentials?.encoded,
       publish: async (encoded) => await engine.tellCertificate?.(id, encoded),
     }),
   )

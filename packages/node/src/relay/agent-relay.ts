@@ -37,6 +37,7 @@ import type { AgentEngine } from './agent-engine.ts'
 import { RecipientCheck } from './recipient-check.ts'
 import {
   askRelay,
+  type CertificateSearch,
   type IntakeSetup,
   learnCertificate,
   openIntake,
@@ -109,19 +110,29 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const records = new RecordBook(store, clock, (record) => agent.access.judge.accepts(record))
   records.spare(peerRoomOf({ fabric: agent.fabric, trust: home.trust, configuration }))
   await using opened = new AsyncDisposableStack()
+  const relays = ownRelays(configuration)
+  const ids = relays.map((relay) => relay.agent)
   let engine: AgentEngine | undefined
-  const askBroker = (id: AgentId) => learnCertificate(agent, id, () => engine?.credentialsOf(id))
-  const intake = opened.use(await openIntake({ ...parts, askBroker }))
+  const askBroker: CertificateSearch = async (id) => {
+    if (configuration.relay.engine === undefined) return false
+    const broker = engine
+    return !broker || (await learnCertificate(agent, id, () => broker.credentialsOf(id)))
+  }
+  const askKeepers = async (id: AgentId, theirs: readonly AgentId[] = []): Promise<boolean> => {
+    const undecided: boolean[] = []
+    for (const relay of new Set([...theirs, ...ids]))
+      undecided.push(await askRelay(agent, relay, id))
+    return (await askBroker(id)) || undecided.includes(true)
+  }
+  const intake = opened.use(await openIntake(parts, askKeepers))
   registerRelayTypes(agent.fabric)
   opened.use(learnRecords(agent.fabric, records))
   opened.use(fetchFromRelays(agent.fabric, (sealed, relay) => takeKept(sealed, relay, intake)))
-  const relays = ownRelays(configuration)
   for (const { agent: relay, address } of relays) {
     await trustRelay(agent, relay, clock)
     agent.fabric.learn({ agent: relay, addresses: [address] })
     opened.use(agent.fabric.keep(relay))
   }
-  const ids = relays.map((relay) => relay.agent)
   const { judge } = agent.access
   const recordOf = (id: AgentId) => (judge.isHeld || judge.isShut(id) ? undefined : records.get(id))
   const recipients = (search: (id: AgentId) => Promise<unknown>): RecipientCheck => {
@@ -137,8 +148,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     const theirs = records
       .get(id)
       ?.addresses.flatMap((text) => parseRelayAddress(text)?.relay ?? [])
-    for (const relay of new Set([...(theirs ?? []), ...ids])) await askRelay(agent, relay, id)
-    await askBroker(id)
+    await askKeepers(id, theirs)
     await agent.mesh?.introduce(id)
   })
   const path = sealedPath({
@@ -159,7 +169,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     signer: home.keys,
     recordOf,
     refusalOf,
-    take: (sealed) => take(sealed, {}, intake),
+    take: (sealed) => take(sealed, { search: askBroker }, intake),
   })
   opened.use(engine)
   const service = configuration.relay.isOn ? openService(parts) : undefined

@@ -1,6 +1,7 @@
-// Parcels of trusted senders whose certificates are not known here, or not valid by this clock. A
-// keeper deletes what is refused, and one that is told to wait holds up the mail of all senders. So
-// the recipient stores such a parcel itself, still sealed, and takes it when the sender is admitted.
+// Parcels of trusted senders whose certificates are not known here, or not valid by this clock, and
+// of any sender whose certificate cannot be read or checked at the moment. A keeper deletes what is
+// refused, and one that is told to wait holds up the mail of all senders. So the recipient stores
+// such a parcel itself, still sealed, and takes it when the sender is admitted.
 //
 //   deferred/SENDER/HASH   the parcel in base64
 

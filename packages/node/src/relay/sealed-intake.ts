@@ -38,32 +38,41 @@ export interface IntakeSetup {
   readonly clock: Clock
 }
 
-interface IntakeSources extends IntakeSetup {
-  /** Learns the certificate that an agent has left at this agent's broker, if it needs that. */
-  askBroker(about: AgentId): Promise<void>
+/** Learns the certificate of an agent. Resolves with true if it may have a valid one that cannot be read or checked now. */
+export type CertificateSearch = (about: AgentId) => Promise<boolean>
+
+interface Origin {
+  readonly bringer?: AgentId | undefined
+  readonly isMixed?: boolean
+  /** For a parcel without a bringer. */
+  readonly search?: CertificateSearch
 }
 
-interface IntakeParts extends IntakeSources {
+interface IntakeParts extends IntakeSetup {
   /** Called for a parcel that lacks only a good certificate of its sender. */
   defer(sender: AgentId, sealed: Uint8Array): Promise<void>
 }
 
 /** The relay has seen the newest certificate of the agent that left mail there. */
-export function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promise<void> {
+export function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promise<boolean> {
   return learnCertificate(agent, about, () =>
     askForCertificate(agent.fabric, 'relay-certificate', { peer, about }),
   )
 }
 
-/** Calls `find` only if a certificate can reverse the refusal of an agent. */
+/** A `CertificateSearch` that calls `find` only if a certificate can reverse a refusal. */
 export async function learnCertificate(
-  { access: { judge } }: RelayHost,
+  { access: { judge }, certificates }: RelayHost,
   about: AgentId,
-  find: () => Promise<Credentials | undefined> | undefined,
-): Promise<void> {
-  if (!isUnproved(judge.of(about))) return
-  const credentials = await find()
-  if (credentials !== undefined) judge.learnCredentials(about, credentials)
+  find: () => Promise<Credentials | undefined>,
+): Promise<boolean> {
+  if (!isUnproved(judge.of(about))) return false
+  const credentials = await find().catch(() => 'unanswered' as const)
+  if (credentials === 'unanswered') return true
+  if (credentials === undefined || judge.learnCredentials(about, credentials)) return false
+  // The check has begun to fetch the lists that it lacks.
+  const judged = certificates.peers?.judge(about, credentials)
+  return judged?.isValid === false && judged.refusal.reason === 'revocation_unknown'
 }
 
 /** Whether a certificate or a key that becomes known can reverse a refusal. */
@@ -72,7 +81,10 @@ function isUnproved(judgement: Judgement): boolean {
 }
 
 /** Few agents ever defer a parcel, so that code is loaded with the first one. */
-export async function openIntake(parts: IntakeSources): Promise<IntakeParts & AsyncDisposable> {
+export async function openIntake(
+  parts: IntakeSetup,
+  search: CertificateSearch,
+): Promise<IntakeParts & AsyncDisposable> {
   const { agent, mailStore: store, clock } = parts
   let deferred: Promise<DeferredParcels> | undefined
   const retake = async (sealed: Uint8Array): Promise<boolean> => {
@@ -80,7 +92,7 @@ export async function openIntake(parts: IntakeSources): Promise<IntakeParts & As
     const defer = async (): Promise<void> => {
       isDeferred = true
     }
-    return (await take(sealed, {}, { ...parts, defer })) !== 'mail_no_room' && !isDeferred
+    return (await take(sealed, { search }, { ...parts, defer })) !== 'mail_no_room' && !isDeferred
   }
   const open = async (): Promise<DeferredParcels> => {
     const { DeferredParcels } = await import('./deferred-parcels.ts')
@@ -126,11 +138,8 @@ function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost
 
 export async function take(
   sealed: Uint8Array,
-  {
-    bringer,
-    isMixed = false,
-  }: { readonly bringer?: AgentId | undefined; readonly isMixed?: boolean },
-  { agent, mailKeys: keys, clock, defer, askBroker }: IntakeParts,
+  { bringer, isMixed = false, search }: Origin,
+  { agent, mailKeys: keys, clock, defer }: IntakeParts,
 ): Promise<string | undefined> {
   const { securityLog } = agent
   const { mailbox, id: self } = agent.fabric
@@ -163,19 +172,20 @@ export async function take(
       },
     })
   let taken = await attempt(false)
+  let isUndecided = false
   if (stranger !== undefined) {
     // If we have not met an agent, or not recently, others have its record and certificate.
     await agent.mesh?.introduce(stranger)
-    if (bringer !== undefined) await askRelay(agent, bringer, stranger)
-    else if (!isMixed) await askBroker(stranger)
+    if (bringer !== undefined) isUndecided = await askRelay(agent, bringer, stranger)
+    else if (search !== undefined) isUndecided = await search(stranger)
     taken = await attempt(true)
   }
   if (taken.ok) return undefined
   // Keepers of every version bring a parcel again after this fault, and delete it after any other.
   if (taken.fault === 'mail_stranger' && hasOwnLapse(agent)) return 'mail_no_room'
   // Receipts for mail from mixes have to take mixes, which a stored parcel would not show.
-  if (taken.fault === 'mail_stranger' && !isMixed && stranger && lacksCertificate(agent, stranger))
-    await defer(stranger, sealed)
+  if (taken.fault === 'mail_stranger' && !isMixed && stranger !== undefined)
+    if (isUndecided || lacksCertificate(agent, stranger)) await defer(stranger, sealed)
   if (!innocent.has(taken.fault)) {
     const [kind, severity] = ['relay-mail-invalid', 'warning'] as const
     securityLog.record({ kind, severity, agent: bringer, detail: taken.fault })
