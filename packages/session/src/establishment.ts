@@ -103,7 +103,9 @@ export class Establishment implements Phase {
       this.#resolve = resolve
       this.#reject = reject
     })
-    this.#timer = environment.clock.setTimer(environment.handshakeTimeoutMs, () => {
+    const { handshakeTimeoutMs, paddedHandshakeTimeoutMs = handshakeTimeoutMs } = environment
+    const timeoutMs = stream.isPadded ? paddedHandshakeTimeoutMs : handshakeTimeoutMs
+    this.#timer = environment.clock.setTimer(timeoutMs, () => {
       this.#refuse(refusal('SESSION_HANDSHAKE_TIMEOUT', { kind: 'recoverable' }))
     })
     const payloadBytesMax = start.isInitiator ? handshakeBytesMax : helloBytesMax

@@ -116,6 +116,8 @@ export interface SessionEnvironment {
   readonly timestampWindowMs: number
   /** How long a handshake may take, in ms. */
   readonly handshakeTimeoutMs: number
+  /** The same on a padded stream, which crosses the several links of an onion route. */
+  readonly paddedHandshakeTimeoutMs?: number | undefined
   /** How often quiet sessions ping, in ms. */
   readonly heartbeatIntervalMs: number
   /** Silent intervals after which a session ends. */

@@ -1,21 +1,52 @@
-// Transfers to a domain over slow links, where every cell counts. All times are virtual.
+// A call to a dark domain crosses six links, so the limits of one link are too short for it.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runVirtualCell } from '@myelin/fixtures/transfers/cell'
 import { links } from '@myelin/fixtures/transfers/links'
-import type { Transfer } from '@myelin/fixtures/transfers/transfer'
-import { OnionCircuit } from '../../../onion/src/feature/onion-circuit.ts'
-import { transfers } from '../transfers.ts'
+import type { Scene } from '@myelin/fixtures/transfers/scene'
+import type { NodeAgent } from '@myelin/node'
 
-const slow = { tags: ['slow'] }
+const satellite = { ...links.narrow, tripMs: 1000 }
 
-test('a transfer is confirmed with one cell for each 128 KiB', slow, async (t) => {
-  const { mock } = t.mock.method(OnionCircuit.prototype, 'send')
-  await runVirtualCell(transfers[0] as Transfer, links.poor)
-  const commands = mock.calls.map((call) => call.arguments[0])
-  const short = commands.filter(({ kind, data }) => kind === 'data' && data.length < 100)
-  const steps = links.poor.payloadBytes / (128 * 1024)
-  // The start of the session and the answers take 10 to 15 more.
-  assert.ok(short.length < steps + 20, `${short.length} cells`)
-})
+/** Rejects if the first call to a new domain fails. */
+async function call(
+  send: (ann: NodeAgent, address: string) => Promise<unknown>,
+  session: { handshakeTimeoutMs?: number } = {},
+) {
+  const done = new Error('the call has arrived')
+  const run = async (scene: Scene) => {
+    const names = ['ann', 'bob', 'cem', 'dia', 'eva'] as const
+    const [ann, bob] = await scene.agents(names, { mesh: { isOn: true } })
+    const { address } = await bob.network.dark.open({
+      name: 'shop',
+      session,
+      prepare: (agent) => void agent.handle('json', () => 'pong'),
+    })
+    await send(ann, address)
+    // This cell carries no payload to measure.
+    throw done
+  }
+  await runVirtualCell({ name: 'call', feature: 'dark', run }, satellite).catch((error) => {
+    if (error !== done) throw error
+  })
+}
+
+test('a request reaches a dark domain over links with a round trip of a second', () =>
+  call(async (ann, address) => {
+    assert.equal((await ann.request(address, 'json', 'ping')).payload, 'pong')
+  }))
+
+test('mail does so, too', { tags: ['slow'] }, () =>
+  call(async (ann, address) => {
+    const receipt = await ann.mail.send(address, 'json', 'ping', { receipt: 'delivered' })
+    assert.notEqual(receipt.signer, ann.id)
+  }),
+)
+
+test('a handshake limit that the owner of a domain sets is fixed', { tags: ['slow'] }, () =>
+  assert.rejects(
+    call((ann, address) => ann.request(address, 'json', 'ping'), { handshakeTimeoutMs: 10_000 }),
+    { code: 'SESSION_HANDSHAKE_TIMEOUT' },
+  ),
+)

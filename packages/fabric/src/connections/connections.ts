@@ -18,6 +18,7 @@ import type {
   SessionHandlers,
 } from '@myelin/session'
 import type { StreamTransport } from '@myelin/transport'
+import { isDarkPeer, onionAddress } from '@myelin/transport/hidden-address'
 import { FabricError } from '../errors.ts'
 import * as limits from '../limits.ts'
 import { endAbandoned } from './abandoned.ts'
@@ -96,6 +97,9 @@ export class Connections {
     this.keeper = new Keeper({
       connect: (agent, signal) => this.link(agent, { signal }, true),
       isOpen: (agent) => links.get(agent) !== undefined,
+      isHidden: (agent) =>
+        isDarkPeer({ known: (id) => book.get(id) }, agent) ||
+        book.get(agent)?.addresses[0] === onionAddress(agent),
       clock,
       random,
       tell,

@@ -14,7 +14,7 @@ import {
 } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
-import { connectAttemptMs, keptPeersMax, stableSessionMs } from '../limits.ts'
+import { connectAttemptMs, hiddenAttemptMs, keptPeersMax, stableSessionMs } from '../limits.ts'
 import type { PeerEvent } from './peer-info.ts'
 
 /** Options of `keep`. */
@@ -27,6 +27,8 @@ export interface KeepOptions {
 export interface KeeperParts {
   connect(peer: AgentId, signal: AbortSignal): Promise<unknown>
   isOpen(peer: AgentId): boolean
+  /** Whether the peer is called over onion routes, which take longer to build. */
+  isHidden?(peer: AgentId): boolean
   readonly clock: Clock
   readonly random: Random
   tell(event: PeerEvent): void
@@ -152,11 +154,12 @@ export class Keeper {
   }
 
   async #connect(peer: AgentId, signal: AbortSignal): Promise<void> {
-    const { connect, clock } = this.#parts
+    const { connect, clock, isHidden } = this.#parts
+    const timeoutMs = isHidden?.(peer) ? hiddenAttemptMs : connectAttemptMs
     const stop = new AbortController()
     const work = connect(peer, AbortSignal.any([signal, stop.signal]))
     try {
-      await withDeadline(work, { clock, timeoutMs: connectAttemptMs, signal, what: 'the attempt' })
+      await withDeadline(work, { clock, timeoutMs, signal, what: 'the attempt' })
     } catch (error) {
       if (error instanceof BaseError) stop.abort(error)
       throw error

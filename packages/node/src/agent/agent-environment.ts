@@ -15,6 +15,7 @@ import {
 import type { PeerJudge } from '../admission/peer-judge.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { explicitValue } from '../configuration/defaults.ts'
 import type { Home } from '../home/home.ts'
 import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { CreateAgentOptions } from './create-options.ts'
@@ -23,6 +24,8 @@ import type { OwnRecord } from './own-record.ts'
 /** The time that one record may take of a limited bandwidth, and the shortest records. */
 const recordSeconds = 0.02
 const recordBytesMin = 16 * kib
+/** Each flight to a dark domain crosses six links, and one to an onion route's end four. */
+const onionHandshakeMs = 40_000
 
 export interface EnvironmentParts {
   readonly configuration: Configuration
@@ -86,6 +89,7 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
     resumptions: session.resumption ? resumptionsOf(home, judge, clock) : undefined,
     timestampWindowMs: session.timestampWindowMs,
     handshakeTimeoutMs: session.handshakeTimeoutMs,
+    paddedHandshakeTimeoutMs: explicitValue(session, 'handshakeTimeoutMs') ?? onionHandshakeMs,
     heartbeatIntervalMs: session.heartbeatIntervalMs,
     compressionThresholdBytes: compression.thresholdBytes,
     messageBytesMax: limits.messageBytesMax,

@@ -82,7 +82,7 @@ interface Draft extends DeclaredSettings {
   readonly faults: FaultList
 }
 
-const groupsWithDeadlines = ['delivery', 'pool', 'request', 'shutdown'] as const
+const groupsWithDeadlines = ['delivery', 'pool', 'request', 'shutdown', 'session'] as const
 const defaultOrigin: Origin = { kind: 'default', name: '' }
 
 const configurationSourcesRules: OptionRules<ConfigurationSources> = {

@@ -52,7 +52,7 @@ export const limitsSettings = group('Limits on what peers can make this agent ho
 
 export const sessionSettings = group('The encrypted session between two agents.', {
   handshakeTimeoutMs: integer(
-    'Time limit of a handshake.',
+    'Time limit of a handshake. Unless you set it, onion routes get 40 s.',
     milliseconds(10 * second, 100, 10 * 60 * second),
   ),
   timestampWindowMs: integer(
