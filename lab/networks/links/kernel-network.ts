@@ -8,7 +8,8 @@ import { networkInterfaces } from 'node:os'
 import { systemClock } from '@myelin/base/system'
 import type { Link } from '@myelin/fixtures/transfers/links'
 import type { Network } from '@myelin/fixtures/transfers/scene'
-import { type StreamTransport, TransportError, tcp } from '@myelin/transport'
+import { dialWithDeadline, type StreamTransport, TransportError, tcp } from '@myelin/transport'
+import { dialOptions } from '../../../packages/node/src/configuration/dial-options.ts'
 import { tcpSocketOptions } from '../../../packages/transport/src/tcp/net-listener.ts'
 import { NetStream } from '../../../packages/transport/src/tcp/net-stream.ts'
 import { endsOf } from '../../../packages/transport/src/tcp/tcp-socket.ts'
@@ -80,6 +81,12 @@ class KernelNetwork implements Network {
       })
       return new NetStream(socket, { transport: 'tcp', canReset: true, ...endsOf(socket, '') })
     }
-    return { ...tcp(), dial }
+    // Without the limit of an agent's own transport, a dial to a host that drops packets takes two minutes.
+    const limit = { clock: this.clock, timeoutMs: dialOptions({}).dialTimeoutMs }
+    const unlimited = { ...tcp(), dial }
+    return {
+      ...unlimited,
+      dial: (address, options) => dialWithDeadline(unlimited, address, { ...options, ...limit }),
+    }
   }
 }
