@@ -161,8 +161,9 @@ export const solitary: readonly string[] = [
   'packages/testkit/test/eventually.test.ts',
 ]
 
-/** They start so many daemons that any other file beside them makes both miss their deadlines. */
+/** They start so many processes that any other file beside them makes both miss their deadlines. */
 export const exclusive: readonly string[] = [
+  'apps/cli/test/coverage.e2e.test.ts',
   'apps/cli/test/duties.e2e.test.ts',
   'features/threshold/test/second-day.e2e.test.ts',
 ]
