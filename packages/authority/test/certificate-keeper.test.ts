@@ -8,6 +8,7 @@ import {
   type EnrolmentRemote,
   type HeldCertificate,
 } from '@myelin/authority'
+import type { Clock } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import {
   agentRequest,
@@ -82,6 +83,27 @@ test('a certificate of four minutes is renewed after about two, although it is b
   assert.equal(held.length, 1)
   await pass(clock, 60_000, 10_000)
   await eventually(() => held.length === 2)
+})
+
+test('an agent whose clock is far ahead keeps its certificate valid without flooding the authority', async () => {
+  const clock = new VirtualClock()
+  using authority = await testAuthority({ clock })
+  const ahead: Clock = {
+    wallMs: () => clock.wallMs() + dayMs,
+    monotonicMs: () => clock.monotonicMs(),
+    setTimer: clock.setTimer.bind(clock),
+    defer: clock.defer.bind(clock),
+  }
+  const remote = direct(authority, 'agent', 600_000)
+  const held: HeldCertificate[] = []
+  const events = { certificateChanged: (next: HeldCertificate) => void held.push(next) }
+  const parts = { ...keeperParts(clock), clock: ahead, remote, events }
+  await using keeper = await CertificateKeeper.open(parts)
+  await keeper.enrol('token')
+  await pass(clock, 900_000, 10_000)
+  assert(clock.wallMs() < (keeper.current?.certificate.notAfterMs ?? 0))
+  // One from the enrolment, one at once, and then at most one in each fifth of the lifetime.
+  assert(held.length <= 2 + 900 / 120, `${held.length} certificates`)
 })
 
 for (const [profile, days, periodDays] of [

@@ -285,6 +285,7 @@ export class CertificateKeeper implements AsyncDisposable {
         trust: latest.trust,
       }))
       this.#log.log('info', 'certificate-renewed', { ends: iso(renewed.certificate.notAfterMs) })
+      this.#pauseIfDue(this.#state ?? state)
     } catch (error) {
       if (this.#closing.signal.aborted) return
       this.#tell(() => this.#options.events?.renewalFailed?.(held, error))
@@ -292,6 +293,15 @@ export class CertificateKeeper implements AsyncDisposable {
     } finally {
       this.#isRenewing = false
     }
+  }
+
+  /** By a clock that is far ahead, each new certificate is due at once, and renewals would never stop. */
+  #pauseIfDue(state: HeldState): void {
+    const { certificate } = state.held
+    const dueMs = renewalMs(certificate, 0)
+    const pauseMs = Math.min((dueMs - issuedMsOf(certificate)) / 2, retryMsMax)
+    if (isTrusted(state) && dueMs - this.#options.clock.wallMs() < pauseMs)
+      this.#after(pauseMs, () => this.#schedule(this.#renewalMs(state)))
   }
 
   #retry(certificate: Certificate, error: unknown): void {
@@ -361,11 +371,16 @@ export class CertificateKeeper implements AsyncDisposable {
 
 /**
  * Returns the time of renewal: half of the lifetime, up to a tenth of it earlier or later. `part`
- * is from 0 to 1. A certificate is backdated, and a short one would be due at once if that counted.
+ * is from 0 to 1.
  */
-export function renewalMs({ notBeforeMs, notAfterMs }: Certificate, part: number): number {
-  const issuedMs = notAfterMs - notBeforeMs > clockSkewMs ? notBeforeMs + clockSkewMs : notBeforeMs
-  return issuedMs + (notAfterMs - issuedMs) * (0.5 + (2 * part - 1) * renewalJitter)
+export function renewalMs(certificate: Certificate, part: number): number {
+  const issuedMs = issuedMsOf(certificate)
+  return issuedMs + (certificate.notAfterMs - issuedMs) * (0.5 + (2 * part - 1) * renewalJitter)
+}
+
+/** A certificate is backdated, and a short one would be due at once if that counted. */
+function issuedMsOf({ notBeforeMs, notAfterMs }: Certificate): number {
+  return notAfterMs - notBeforeMs > clockSkewMs ? notBeforeMs + clockSkewMs : notBeforeMs
 }
 
 function isTrusted({ held, trust }: HeldState): boolean {
