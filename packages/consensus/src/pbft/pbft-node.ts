@@ -190,6 +190,8 @@ export class PbftNode {
     // Without the state of the epoch, this member cannot tell who is to blame.
     if (this.executed < this.#current.epoch.start) this.#pending.restart(this.#ticks)
     this.#pending.postpone(transferring.length > 0)
+    // A transfer that moves shows that the member is there, although it may delay its reports.
+    for (const member of transferring) this.#heardTicks.set(member, this.#ticks)
     const { oldest } = this.#pending
     const isLate = oldest !== undefined && this.#ticks - oldest > this.#patienceTicks()
     if (this.#current.agreement.isActive && isLate) this.#current.views.start(this.#view + 1)
