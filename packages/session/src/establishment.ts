@@ -2,11 +2,11 @@
 // tells a refused peer the reason, and gives up when the time is over. Each attempt has exactly one
 // outcome.
 
-import { describeError, hexEncode, type Timer } from '@myelin/base'
+import { describeError, type Timer } from '@myelin/base'
 import { concealFields, wipe } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { encodePacket, type PacketFault } from '@myelin/wire'
-import { beginProof, Mover, RoamingStream } from '#platform'
+import { beginProof, RoamingStream } from '#platform'
 import { Connection, type Phase } from './connection.ts'
 import { ownRefusal, refusal, SessionError, type SessionErrorCode } from './errors.ts'
 import { decodeAlert, encodeAlert } from './handshake/alert.ts'
@@ -16,7 +16,7 @@ import type { Unproved } from './handshake/proof-parts.ts'
 import type { AwaitingConfirmation, AwaitingResumption } from './handshake/resumed-handshake.ts'
 import { LastingSession } from './lasting-session.ts'
 import { handshakeBytesMax, helloBytesMax } from './limits.ts'
-import { addressCheck, admissionAt } from './move-admission.ts'
+import { beginRoaming, takeMove } from './move-admission.ts'
 import type { AwaitingProof } from './post-quantum/proof.ts'
 import { moveIdOf } from './roaming/move-secret.ts'
 import type { Redial } from './roaming/mover.ts'
@@ -137,33 +137,24 @@ export class Establishment implements Phase {
     const moveId = this.#isGreeted || this.#isInitiator ? undefined : moveIdOf(payload)
     const code = this.#isGreeted ? undefined : this.#greet()
     if (code !== undefined) this.#refuse(refusal(code, { kind: 'recoverable' }))
-    else if (moveId !== undefined) void this.#move(moveId, payload)
+    else if (moveId !== undefined) this.#move(moveId, payload)
     else this.#take(state.receive(payload, this.#environment.clock.wallMs()))
   }
 
-  /** The peer of an open session comes from another address, so it is judged again. */
-  async #move(id: Uint8Array, request: Uint8Array): Promise<void> {
+  #move(id: Uint8Array, request: Uint8Array): void {
     this.#state = undefined
-    const { stream } = this.#connection
-    const mover = this.#environment.movers.get(hexEncode(id))
-    const continueOn = stream instanceof RoamingStream && mover?.take(request, this.#channelBinding)
-    if (!continueOn || mover === undefined) {
-      this.#refuse(refusal('SESSION_HANDSHAKE_DECRYPT', { detail: 'no such session can move' }))
-      return
-    }
-    const { session } = mover
-    const deciding = admissionAt(this.#environment, session, stream.remoteAddress)
-    const admission = await deciding.catch(() => undefined)
-    const isWanted = admission?.isAdmitted === true && !this.#isSettled
-    if (isWanted && continueOn(stream.line)) {
-      this.#settle()
-      this.#resolve(session)
-      return
-    }
-    const code = admission?.isAdmitted === false ? admission.code : 'SESSION_GOING_AWAY'
-    // The peer has left the old connection, and makes no second attempt.
-    session.expel(code, 'it could not move to another connection')
-    this.#refuse(refusal(code))
+    void takeMove(this.#environment, {
+      id,
+      request,
+      stream: this.#connection.stream,
+      channelBinding: this.#channelBinding,
+      isOver: () => this.#isSettled,
+      refuse: (error) => this.#refuse(error),
+      moved: (session) => {
+        this.#settle()
+        this.#resolve(session)
+      },
+    })
   }
 
   /** Called when the first message has arrived. The following ones may be longer. */
@@ -372,14 +363,7 @@ export class Establishment implements Phase {
 
   #finish(session: LastingSession): void {
     if (!this.#settle()) return
-    const { stream } = this.#connection
-    if (stream instanceof RoamingStream) {
-      const { clock, logger, movers } = this.#environment
-      const isAdmittedAt = addressCheck(this.#environment, session)
-      const parts = { clock, logger, movers, session, stream, isAdmittedAt, redial: this.#redial }
-      const canMove = session.isOpen && session.agreement.extensions?.includes('roaming')
-      stream.begin(canMove ? new Mover(parts) : undefined)
-    }
+    beginRoaming(this.#environment, session, this.#connection.stream, this.#redial)
     const established = this.#established as Established
     if (established.resumption !== undefined)
       this.#environment.resumptions?.keep(established, established.resumption, this.#isInitiator)
