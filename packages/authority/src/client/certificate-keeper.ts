@@ -5,7 +5,6 @@
 
 import type { Attester } from '@myelin/attestation'
 import {
-  backoffMs,
   type Clock,
   describeError,
   type Logger,
@@ -20,17 +19,7 @@ import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/opti
 import { type KeyAlgorithm, keyAlgorithms, MemoryKey } from '@myelin/identity'
 import { type AgentBindingSigner, type Certificate, decodeCertificate } from '@myelin/identity/x509'
 import { bundlePath, listUrlsOf } from '../authority-urls.ts'
-import {
-  activatePart,
-  clockLookMsMax,
-  clockLookPart,
-  clockSkewMs,
-  lapsedRetryMsMax,
-  renewalJitter,
-  replaceMsMax,
-  retryMsMax,
-  retryMsMin,
-} from '../limits.ts'
+import { activatePart, replaceMsMax } from '../limits.ts'
 import {
   certificateFingerprint,
   decodeTrustBundle,
@@ -50,6 +39,7 @@ import {
   saveHeld,
   type Trust,
 } from './held-certificate.ts'
+import { clockLookMs, lapsedRetryMs, renewalMs, renewalPauseMs, retryMs } from './renewal-times.ts'
 import { ResourceFeed } from './resource-feed.ts'
 
 /** Called when something has changed. Errors that they throw are logged. */
@@ -100,8 +90,6 @@ const keeperRules: OptionRules<KeeperOptions> = {
   remote: is.object,
   followsLists: is.flag,
 }
-
-const lapsedBackoff = { firstMs: retryMsMin, maxMs: lapsedRetryMsMax, jitter: 0.5 }
 
 /** Holds and renews the certificate of an agent. */
 export class CertificateKeeper implements AsyncDisposable {
@@ -252,16 +240,10 @@ export class CertificateKeeper implements AsyncDisposable {
   #schedule(atMs: number): void {
     const { clock } = this.#options
     const leftMs = Math.max(0, atMs - clock.wallMs())
-    this.#after(Math.min(leftMs, this.#lookMs()), () => {
+    this.#after(Math.min(leftMs, clockLookMs(this.current?.certificate)), () => {
       if (clock.wallMs() < atMs) this.#schedule(atMs)
       else this.#renewing = this.#renew()
     })
-  }
-
-  #lookMs(): number {
-    const { notBeforeMs = 0, notAfterMs = 0 } = this.#state?.held.certificate ?? {}
-    const partMs = (notAfterMs - notBeforeMs) * clockLookPart
-    return Math.min(Math.max(partMs, retryMsMin), clockLookMsMax)
   }
 
   #after(waitMs: number, next: () => void): void {
@@ -295,12 +277,9 @@ export class CertificateKeeper implements AsyncDisposable {
     }
   }
 
-  /** By a clock that is far ahead, each new certificate is due at once, and renewals would never stop. */
   #pauseIfDue(state: HeldState): void {
-    const { certificate } = state.held
-    const dueMs = renewalMs(certificate, 0)
-    const pauseMs = Math.min((dueMs - issuedMsOf(certificate)) / 2, retryMsMax)
-    if (isTrusted(state) && dueMs - this.#options.clock.wallMs() < pauseMs)
+    const pauseMs = renewalPauseMs(state.held.certificate, this.#options.clock.wallMs())
+    if (pauseMs !== undefined && isTrusted(state))
       this.#after(pauseMs, () => this.#schedule(this.#renewalMs(state)))
   }
 
@@ -316,10 +295,10 @@ export class CertificateKeeper implements AsyncDisposable {
     if (!hasLapsed || said !== this.#lapse.said)
       this.#log.log(isLate ? 'error' : 'warn', event, fields)
     this.#lapse = { said, failures: hasLapsed ? this.#lapse.failures + 1 : 0 }
-    const retryMs = hasLapsed
-      ? backoffMs(this.#lapse.failures, this.#options.random, lapsedBackoff)
-      : Math.min(Math.max(leftMs / 10, retryMsMin), retryMsMax)
-    this.#after(retryMs, () => {
+    const waitMs = hasLapsed
+      ? lapsedRetryMs(this.#lapse.failures, this.#options.random)
+      : retryMs(leftMs)
+    this.#after(waitMs, () => {
       this.#renewing = this.#renew()
     })
   }
@@ -367,20 +346,6 @@ export class CertificateKeeper implements AsyncDisposable {
       this.#log.log('error', 'event-handler-failed', { error: describeError(error) })
     }
   }
-}
-
-/**
- * Returns the time of renewal: half of the lifetime, up to a tenth of it earlier or later. `part`
- * is from 0 to 1.
- */
-export function renewalMs(certificate: Certificate, part: number): number {
-  const issuedMs = issuedMsOf(certificate)
-  return issuedMs + (certificate.notAfterMs - issuedMs) * (0.5 + (2 * part - 1) * renewalJitter)
-}
-
-/** A certificate is backdated, and a short one would be due at once if that counted. */
-function issuedMsOf({ notBeforeMs, notAfterMs }: Certificate): number {
-  return notAfterMs - notBeforeMs > clockSkewMs ? notBeforeMs + clockSkewMs : notBeforeMs
 }
 
 function isTrusted({ held, trust }: HeldState): boolean {
