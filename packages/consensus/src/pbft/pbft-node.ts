@@ -7,7 +7,8 @@ import type { NodeId } from '../raft/membership.ts'
 import type { StateMachine } from '../replica/ports.ts'
 import { type EpochState, EpochStates } from './epoch-states.ts'
 import { epochIn, firstViewOf } from './epochs.ts'
-import { busyPatience, heardTicks, messagesPerTickMax } from './limits.ts'
+import { FailureDetector } from './failure-detector.ts'
+import { messagesPerTickMax } from './limits.ts'
 import { encodeMembersCommand } from './members-command.ts'
 import type {
   Certificate,
@@ -59,10 +60,8 @@ export class PbftNode {
   readonly #evidence = new Map<NodeId, Evidence>()
   /** Costly messages of this tick, by kind and member. */
   readonly #counts = new Map<string, number>()
-  readonly #heardTicks = new Map<NodeId, number>()
+  readonly #detector: FailureDetector
   #ticks = 0
-  /** The last batch that has taken effect, and when it did. */
-  #progress = { executed: 0, tick: 0 }
   #number = 0
   #numbersUpTo = 0
 
@@ -72,6 +71,7 @@ export class PbftNode {
     this.#options = { ...pbftDefaults, ...options }
     checkPbftOptions(this.#options)
     this.#out = new Output(id, members)
+    this.#detector = new FailureDetector(id, this.#pending)
     this.#state = new ReplicatedState(machine, members, clients)
     this.#epochs = new EpochStates({
       ...parts,
@@ -148,8 +148,7 @@ export class PbftNode {
 
   /** Whether a member has spoken lately, as even an idle one does. */
   hears(member: NodeId): boolean {
-    const tick = this.#heardTicks.get(member)
-    return member === this.id || (tick !== undefined && this.#ticks - tick < heardTicks)
+    return this.#detector.hears(member, this.#ticks)
   }
 
   /** The members against which there is proof. */
@@ -191,30 +190,18 @@ export class PbftNode {
     if (this.executed < this.#current.epoch.start) this.#pending.restart(this.#ticks)
     this.#pending.postpone(transferring.length > 0)
     // A transfer that moves shows that the member is there, although it may delay its reports.
-    for (const member of transferring) this.#heardTicks.set(member, this.#ticks)
-    const { oldest } = this.#pending
-    const isLate = oldest !== undefined && this.#ticks - oldest > this.#patienceTicks()
+    for (const member of transferring) this.#detector.heard(member, this.#ticks)
+    const { primary, executed } = this
+    const { patienceTicks } = this.#current.views
+    const isLate = this.#detector.isLate(this.#ticks, { primary, executed, patienceTicks })
     if (this.#current.agreement.isActive && isLate) this.#current.views.start(this.#view + 1)
     else this.#current.views.tick()
     this.#current.catchUp.tick(this.#ticks, transferring)
   }
 
-  /**
-   * A busy primary that goes on deciding gets longer for each request, since another one would only have more to
-   * do. It does not get forever, as it may pass over the requests of one client.
-   */
-  #patienceTicks(): number {
-    const { patienceTicks } = this.#current.views
-    if (this.executed > this.#progress.executed)
-      this.#progress = { executed: this.executed, tick: this.#ticks }
-    const isBusy = this.#ticks - this.#progress.tick <= patienceTicks
-    const isThere = this.primary !== undefined && this.hears(this.primary)
-    return patienceTicks * (isBusy ? busyPatience : 1) + (isThere ? this.#pending.travelTicks : 0)
-  }
-
   /** Takes a message from the session with a member or client. */
   step(from: NodeId, message: PbftMessage): PbftFault | undefined {
-    if (this.members.includes(from)) this.#heardTicks.set(from, this.#ticks)
+    if (this.members.includes(from)) this.#detector.heard(from, this.#ticks)
     const fault = from === this.id ? 'pbft_sender_unknown' : this.#take(from, message)
     if (fault !== undefined) this.#faults.set(fault, (this.#faults.get(fault) ?? 0) + 1)
     return fault

@@ -1,0 +1,47 @@
+// Notes which members have spoken, and judges whether the primary lets a request wait for too long.
+
+import type { NodeId } from '../raft/membership.ts'
+import { busyPatience, heardTicks } from './limits.ts'
+import type { PendingRequests } from './pending-requests.ts'
+
+export interface ViewProgress {
+  /** Undefined while the members replace the primary. */
+  readonly primary: NodeId | undefined
+  readonly executed: number
+  readonly patienceTicks: number
+}
+
+export class FailureDetector {
+  readonly #id: NodeId
+  readonly #pending: PendingRequests
+  readonly #heardTicks = new Map<NodeId, number>()
+  /** The last batch that has taken effect, and when it did. */
+  #progress = { executed: 0, tick: 0 }
+
+  constructor(id: NodeId, pending: PendingRequests) {
+    this.#id = id
+    this.#pending = pending
+  }
+
+  heard(member: NodeId, tick: number): void {
+    this.#heardTicks.set(member, tick)
+  }
+
+  hears(member: NodeId, tick: number): boolean {
+    const last = this.#heardTicks.get(member)
+    return member === this.#id || (last !== undefined && tick - last < heardTicks)
+  }
+
+  /**
+   * A busy primary that goes on deciding gets longer for each request, since another one would only have more to
+   * do. It does not get forever, as it may pass over the requests of one client.
+   */
+  isLate(tick: number, { primary, executed, patienceTicks }: ViewProgress): boolean {
+    const { oldest, travelTicks } = this.#pending
+    if (oldest === undefined) return false
+    if (executed > this.#progress.executed) this.#progress = { executed, tick }
+    const isBusy = tick - this.#progress.tick <= patienceTicks
+    const isThere = primary !== undefined && this.hears(primary, tick)
+    return tick - oldest > patienceTicks * (isBusy ? busyPatience : 1) + (isThere ? travelTicks : 0)
+  }
+}
