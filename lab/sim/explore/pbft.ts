@@ -89,13 +89,23 @@ class Machine implements Running<Input, Disk, Letter> {
   }
 
   take(input: Input): readonly Letter[] {
+    if (input.kind === 'letter') this.node.step(input.letter.from, input.letter.message)
+    const sent = input.kind === 'letter' ? this.#settle() : this.#losePatience()
+    return sent.filter(({ to, message }) => honest.includes(to) && carried.has(message.kind))
+  }
+
+  /** The liar shares each suspicion, so any member can give up the view without the others. */
+  #losePatience(): readonly Letter[] {
     const { node } = this
-    if (input.kind === 'letter') node.step(input.letter.from, input.letter.message)
-    else {
-      const { view } = node
-      while (node.view === view) node.tick()
+    const { view } = node
+    const sent: Letter[] = []
+    while (node.view === view) {
+      if (sent.some(({ message }) => message.kind === 'suspect'))
+        node.step(liar, { kind: 'suspect', view })
+      else node.tick()
+      sent.push(...this.#settle())
     }
-    return this.#settle()
+    return sent
   }
 
   #settle(): readonly Letter[] {
@@ -106,8 +116,7 @@ class Machine implements Running<Input, Disk, Letter> {
       const ready = node.ready()
       node.saved(ready)
       for (const { to, message } of [...ready.messages, ...ready.afterSave])
-        if (honest.includes(to) && to !== from && carried.has(message.kind))
-          sent.push({ from, to, message })
+        if (to !== from) sent.push({ from, to, message })
     }
     return sent
   }

@@ -44,6 +44,7 @@ const messageKinds = [
   'ask-state',
   'state',
   'succession',
+  'suspect',
 ] as const satisfies PbftMessage['kind'][]
 
 const recordKinds = [
@@ -97,6 +98,8 @@ export function encodePbftMessage(message: PbftMessage): Uint8Array {
         return writer.u53(message.sequence).bytes32(message.state)
       case 'succession':
         return writeSuccession(writer, message.succession)
+      case 'suspect':
+        return writer.u53(message.view)
     }
   })
 }
@@ -148,6 +151,8 @@ function readMessage(reader: ByteReader, kind: PbftMessage['kind']): PbftMessage
       return { kind, sequence: reader.u53(), state: readState(reader) }
     case 'succession':
       return { kind, succession: readSuccession(reader) }
+    case 'suspect':
+      return { kind, view: reader.u53() }
   }
 }
 

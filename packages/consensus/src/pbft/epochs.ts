@@ -29,6 +29,7 @@ export function epochIn(message: PbftMessage): number | undefined {
     case 'propose':
     case 'commit':
     case 'status':
+    case 'suspect':
       return epochOf(message.view)
     case 'prepare':
     case 'checkpoint':

@@ -15,6 +15,7 @@ export class FailureDetector {
   readonly #id: NodeId
   readonly #pending: PendingRequests
   readonly #heardTicks = new Map<NodeId, number>()
+  readonly #transferTicks = new Map<NodeId, number>()
   /** The last batch that has taken effect, and when it did. */
   #progress = { executed: 0, tick: 0 }
 
@@ -27,9 +28,13 @@ export class FailureDetector {
     this.#heardTicks.set(member, tick)
   }
 
+  /** A transfer may delay the reports of a primary. It is no word of its replica, which may have ended. */
+  transferring(members: readonly NodeId[], tick: number): void {
+    for (const member of members) this.#transferTicks.set(member, tick)
+  }
+
   hears(member: NodeId, tick: number): boolean {
-    const last = this.#heardTicks.get(member)
-    return member === this.#id || (last !== undefined && tick - last < heardTicks)
+    return member === this.#id || isRecent(this.#heardTicks.get(member), tick)
   }
 
   /**
@@ -41,7 +46,13 @@ export class FailureDetector {
     if (oldest === undefined) return false
     if (executed > this.#progress.executed) this.#progress = { executed, tick }
     const isBusy = tick - this.#progress.tick <= patienceTicks
-    const isThere = primary !== undefined && this.hears(primary, tick)
+    const isThere =
+      primary !== undefined &&
+      (this.hears(primary, tick) || isRecent(this.#transferTicks.get(primary), tick))
     return tick - oldest > patienceTicks * (isBusy ? busyPatience : 1) + (isThere ? travelTicks : 0)
   }
+}
+
+function isRecent(last: number | undefined, tick: number): boolean {
+  return last !== undefined && tick - last < heardTicks
 }

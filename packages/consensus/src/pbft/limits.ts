@@ -58,6 +58,8 @@ export const travelBytesPerTick = 4 * kib
 export const travelTicksMax = 300
 /** How many times as long they wait besides, while data is in flight on a slow link. */
 export const postponeFactor = 4
+/** About what a signature with the name of its member takes in a certificate. */
+export const signedBytes = 140
 /** Ticks for which a state that is on its way keeps a member from asking another one. */
 export const stateWaitTicksMax = 6000
 /** A member that has spoken within so many ticks is there. An idle one speaks every 50. */

@@ -188,15 +188,15 @@ export class PbftNode {
     if (!this.#isMember) return
     // Without the state of the epoch, this member cannot tell who is to blame.
     if (this.executed < this.#current.epoch.start) this.#pending.restart(this.#ticks)
-    this.#pending.postpone(transferring.length > 0)
-    // A transfer that moves shows that the member is there, although it may delay its reports.
-    for (const member of transferring) this.#detector.heard(member, this.#ticks)
+    const { views, catchUp } = this.#current
+    const isTransferring = transferring.length > 0
+    this.#pending.postpone(isTransferring, views.changeBytes)
+    this.#detector.transferring(transferring, this.#ticks)
     const { primary, executed } = this
-    const { patienceTicks } = this.#current.views
+    const { patienceTicks } = views
     const isLate = this.#detector.isLate(this.#ticks, { primary, executed, patienceTicks })
-    if (this.#current.agreement.isActive && isLate) this.#current.views.start(this.#view + 1)
-    else this.#current.views.tick()
-    this.#current.catchUp.tick(this.#ticks, transferring)
+    views.tick({ isLate, isTransferring })
+    catchUp.tick(this.#ticks, transferring)
   }
 
   /** Takes a message from the session with a member or client. */
@@ -283,6 +283,8 @@ export class PbftNode {
         return this.#takeCheckpoint(from, message)
       case 'stable':
         return this.#takeStable(message)
+      case 'suspect':
+        return this.#current.views.takeSuspicion(from, message.view)
       case 'view-change':
         return this.#current.views.take(from, message.change)
       case 'new-view':

@@ -93,10 +93,13 @@ export class PendingRequests {
     for (const { request } of [...this.#pending.values()]) if (!isNew(request)) this.remove(request)
   }
 
-  /** Stops the time of the requests for one tick. A member may lie about a transfer, so their size bounds that. */
-  postpone(isTransferring: boolean): void {
+  /**
+   * Stops the time of the requests for one tick. A member may lie about a transfer, so their size bounds that,
+   * with the bytes that have to travel before them.
+   */
+  postpone(isTransferring: boolean, aheadBytes: number): void {
     const [oldest] = this.#pending.values()
-    const ticksMax = isTransferring ? postponeFactor * travelTicksOf(this.#bytes) : 0
+    const ticksMax = isTransferring ? postponedTicksMax(this.#bytes + aheadBytes) : 0
     this.isPostponed = oldest !== undefined && oldest.postponed < ticksMax
     if (!this.isPostponed) return
     for (const pending of this.#pending.values()) {
@@ -151,6 +154,11 @@ export class PendingRequests {
     }
     return repeated
   }
+}
+
+/** For how many ticks a transfer of so many bytes may stop a timer. */
+export function postponedTicksMax(bytes: number): number {
+  return postponeFactor * travelTicksOf(bytes)
 }
 
 function travelTicksOf(bytes: number): number {

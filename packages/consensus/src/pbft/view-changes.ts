@@ -1,14 +1,16 @@
 // Replaces a primary that lets requests wait (Castro and Liskov 1999, section 4.4). Of each member only its latest
-// view change is kept.
+// view change is kept. A member cannot return to a view that it has given up, so it only says that it suspects the
+// primary until f + 1 members do.
 
 import { equalBytes } from '@myelin/base'
 import type { NodeId } from '../raft/membership.ts'
 import type { Agreement } from './agreement.ts'
 import type { Epoch } from './epochs.ts'
-import { patienceDoublingsMax } from './limits.ts'
+import { patienceDoublingsMax, signedBytes } from './limits.ts'
 import type { Certificate, Digest, NewView, PbftFault, PbftRecord, ViewChange } from './messages.ts'
 import type { PbftOptions } from './options.ts'
 import type { Output } from './output.ts'
+import { postponedTicksMax } from './pending-requests.ts'
 import { planOf } from './plan.ts'
 import { honestOf, quorumOf } from './quorum.ts'
 import type { PbftSigner } from './signer.ts'
@@ -30,10 +32,15 @@ export interface ViewChangesParts {
 export class ViewChanges {
   /** How the current view began. Undefined for the first view, and before a view begins. */
   newView: NewView | undefined
+  /** About how much the latest view change has to carry over each link. 0 once requests take effect again. */
+  changeBytes = 0
   readonly #parts: ViewChangesParts
   readonly #changes = new Map<NodeId, ViewChange>()
+  /** For how many more ticks each member counts as suspecting the primary of this view. */
+  readonly #suspicions = new Map<NodeId, number>()
   #failed = 0
   #waited = 0
+  #postponed = 0
 
   constructor(parts: ViewChangesParts) {
     this.#parts = parts
@@ -47,22 +54,45 @@ export class ViewChanges {
   /** Requests take effect again. */
   progressed(): void {
     this.#failed = Math.max(0, this.#failed - 1)
+    if (this.#parts.agreement.isActive) this.changeBytes = 0
   }
 
-  tick(): void {
+  /** `isLate` says that a request has waited for too long. */
+  tick({ isLate, isTransferring }: { isLate: boolean; isTransferring: boolean }): void {
     const { agreement, members } = this.#parts
-    if (agreement.isActive) return
+    for (const [node, ticks] of this.#suspicions)
+      if (ticks > 1) this.#suspicions.set(node, ticks - 1)
+      else this.#suspicions.delete(node)
+    if (agreement.isActive) {
+      if (isLate) this.#suspect()
+      return
+    }
     // Members that have gone further have given up this view, too.
     const given = [...this.#changes.values()].filter(({ view }) => view >= agreement.view)
     if (given.length < quorumOf(members.length)) return
-    this.#waited += 1
+    if (isTransferring && this.#postponed < postponedTicksMax(this.changeBytes))
+      this.#postponed += 1
+    else this.#waited += 1
     if (this.#waited > this.patienceTicks) this.start(agreement.view + 1)
+  }
+
+  takeSuspicion(from: NodeId, view: number): PbftFault | undefined {
+    const { agreement, options } = this.#parts
+    if (view !== agreement.view || !agreement.isActive) return 'pbft_wrong_view'
+    this.#suspicions.set(from, options.patienceTicks)
+    this.#join()
+    return undefined
   }
 
   /** Gives up the current view. */
   start(view: number): void {
-    const { agreement, out } = this.#parts
+    const { agreement, members, out } = this.#parts
+    const quorum = quorumOf(members.length)
     agreement.leave(view)
+    // One view change, a new view with a quorum of them, and the votes for their batches.
+    this.changeBytes = agreement.certificates().length * quorum * signedBytes * (quorum + 2)
+    this.#postponed = 0
+    this.#suspicions.clear()
     this.newView = undefined
     this.#failed += 1
     this.#waited = 0
@@ -129,6 +159,7 @@ export class ViewChanges {
     const { agreement, epoch, signer, out, settle, entered } = this.#parts
     const plan = planOf(newView.changes, signer.digestOf([]), epoch.start)
     this.newView = newView
+    this.#suspicions.clear()
     this.#waited = 0
     out.save({ kind: 'new-view', newView })
     if (plan.stable !== undefined) settle(plan.stable)
@@ -157,12 +188,22 @@ export class ViewChanges {
     if (this.newView !== undefined) yield { kind: 'new-view', newView: this.newView }
   }
 
-  /** Follows as soon as an honest member is among those that have gone further. */
+  #suspect(): void {
+    const { agreement, id, options, out } = this.#parts
+    const leftTicks = this.#suspicions.get(id) ?? 0
+    if (leftTicks > options.patienceTicks - options.statusTicks) return
+    out.tell({ kind: 'suspect', view: agreement.view })
+    this.takeSuspicion(id, agreement.view)
+  }
+
+  /** Follows as soon as an honest member is among those that have gone further, or want to. */
   #join(): void {
     const { agreement, members } = this.#parts
     const later = [...this.#changes.values()].filter(({ view }) => view > agreement.view)
-    if (later.length >= honestOf(members.length))
-      this.start(Math.min(...later.map(({ view }) => view)))
+    const willing = new Set([...later.map(({ node }) => node), ...this.#suspicions.keys()])
+    const honest = honestOf(members.length)
+    if (later.length >= honest) this.start(Math.min(...later.map(({ view }) => view)))
+    else if (willing.size >= honest) this.start(agreement.view + 1)
   }
 
   #missing({ prepared }: ViewChange): readonly Certificate[] {

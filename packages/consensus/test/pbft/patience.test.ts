@@ -1,8 +1,14 @@
-// How long a member waits for the primary while a large request crosses slow links.
+// How long a member waits for the primary, and when it gives up a view.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TestCluster } from './cluster.ts'
+import type { PbftNode } from '../../src/index.ts'
+import { type Post, TestCluster } from './cluster.ts'
+
+const suspects = (node: PbftNode) =>
+  node.ready().messages.some(({ message }) => message.kind === 'suspect')
+const viewsOf = (cluster: TestCluster) => cluster.ids.map((id) => cluster.get(id).node.view)
+const without = (id: string) => (post: Post) => ([post.from, post.to].includes(id) ? [] : [post])
 
 test('a primary that has just taken a large request gets the time to pass it on', () => {
   const cluster = new TestCluster()
@@ -15,8 +21,56 @@ test('a primary that has just taken a large request gets the time to pass it on'
   cluster.run()
   for (let tick = 0; tick < 350; tick += 1) node.tick(['a'])
   for (let tick = 0; tick < 40; tick += 1) node.tick()
-  assert.equal(node.view, 0)
-  // One that stays silent is still replaced.
+  assert.equal(suspects(node), false)
+  // One that stays silent is still suspected.
   for (let tick = 0; tick < 40; tick += 1) node.tick()
+  assert.equal(suspects(node), true)
+})
+
+test('a member that was cut off with a request votes again when it is back', () => {
+  const cluster = new TestCluster()
+  cluster.deliver = without('b')
+  cluster.get('b').node.propose(Uint8Array.of(1))
+  cluster.run(100)
+  // The others now need its vote.
+  cluster.deliver = without('d')
+  cluster.run(100)
+  assert.deepEqual(viewsOf(cluster), [0, 0, 0, 0])
+  assert.deepEqual(cluster.get('c').journal.commands, [1])
+})
+
+test('one member cannot replace the primary, and suspicions far apart do not add up', () => {
+  const cluster = new TestCluster()
+  const { node } = cluster.get('d')
+  const suspect = { kind: 'suspect', view: 0 } as const
+  for (const from of ['b', 'b', 'x']) node.step(from, suspect)
+  cluster.run(20)
+  node.step('c', suspect)
+  assert.equal(node.step('b', { ...suspect, view: 1 }), 'pbft_wrong_view')
+  assert.equal(node.view, 0)
+  node.step('b', suspect)
   assert.equal(node.view, 1)
+})
+
+test('members of an earlier version, which ignore suspicions, follow the view change', () => {
+  const cluster = new TestCluster()
+  cluster.deliver = (post) => {
+    const isIgnored = post.message.kind === 'suspect' && [post.from, post.to].includes('d')
+    return isIgnored ? [] : without('a')(post)
+  }
+  cluster.get('b').node.propose(Uint8Array.of(1))
+  cluster.run(40)
+  assert.deepEqual(cluster.get('d').journal.commands, [1])
+})
+
+test('the view change of one member counts beside the suspicion of another', () => {
+  const cluster = new TestCluster()
+  cluster.deliver = (post) => (post.message.kind === 'suspect' ? [] : without('a')(post))
+  // Like an earlier version, d gives up the view without the others.
+  for (const from of ['a', 'b']) cluster.get('d').node.step(from, { kind: 'suspect', view: 0 })
+  cluster.run(10)
+  assert.deepEqual(viewsOf(cluster), [0, 0, 0, 1])
+  cluster.get('c').node.propose(Uint8Array.of(1))
+  cluster.run(40)
+  assert.deepEqual(cluster.get('d').journal.commands, [1])
 })

@@ -85,7 +85,7 @@ test('a new view repeats what was prepared last, and fills gaps with nothing', (
 test('a member that was restarted returns to no view that it has given up', () => {
   verifies('R093')
   const cluster = new TestCluster()
-  cluster.deliver = () => []
+  cluster.deliver = (post) => (['request', 'suspect'].includes(post.message.kind) ? [post] : [])
   cluster.get('b').node.propose(Uint8Array.of(1))
   cluster.run(40)
   assert.equal(cluster.get('b').node.view, 1)
