@@ -195,6 +195,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
           name: pbftName(message),
           isProposal: pbftName(message) !== undefined,
           isRepeated: message.kind !== 'state',
+          isPeriodic: message.kind === 'view-change' || message.kind === 'new-view',
         }),
     },
   })

@@ -4,7 +4,14 @@
 import type { Clock } from '@myelin/base'
 import { largeProposalBytes } from '@myelin/consensus'
 import type { ClusterFrames } from './cluster-frames.ts'
-import { busyLaneMs, confirmedFrameBytes, laneBytesMax, repeatBytesPerMs } from './limits.ts'
+import {
+  busyLaneMs,
+  confirmedFrameBytes,
+  laneBytesMax,
+  periodicBytesPerMs,
+  periodicRestFactor,
+  repeatBytesPerMs,
+} from './limits.ts'
 import type { MemberTransfers } from './member-transfers.ts'
 
 export interface Carriage {
@@ -17,6 +24,8 @@ export interface Carriage {
   readonly name?: string | undefined
   /** The same for a while afterwards, because its protocol repeats it without waiting for an answer. */
   readonly isRepeated?: boolean
+  /** Its protocol may repeat it for days, so it gets only a part of a slow link. */
+  readonly isPeriodic?: boolean
   /** It is large, and its turn has come. */
   begins?(): void
   /** It has not arrived. */
@@ -43,6 +52,8 @@ export class FrameLanes {
   readonly #transfers: MemberTransfers
   /** Members and names of the frames that have not arrived yet. */
   readonly #unconfirmed = new Set<string>()
+  /** Until when periodic frames are dropped, by member and name. */
+  readonly #resting = new Map<string, number>()
 
   constructor(frames: Pick<ClusterFrames, 'deliver'>, clock: Clock, transfers: MemberTransfers) {
     this.#transfers = transfers
@@ -53,6 +64,7 @@ export class FrameLanes {
   send(to: string, frame: Uint8Array, carriage: Carriage = {}): void {
     const { snapshot, isOrdered = false, isProposal = false, name } = carriage
     if (this.#unconfirmed.size > 0 && this.#unconfirmed.has(`${to} ${name}`)) return
+    if (carriage.isPeriodic === true && this.#isResting(`${to} ${name}`)) return
     const lane = this.#laneOf(to)
     const isLarge = snapshot !== undefined || frame.length > largeProposalBytes
     if (isLarge) this.#add(to, { ...carriage, frame })
@@ -64,7 +76,8 @@ export class FrameLanes {
       const handedOver = this.#frames.deliver(to, frame, {
         priority: isUrgent ? 'critical' : 'high',
       })
-      if (isFar && frame.length > confirmedFrameBytes) void this.#follow(to, name, handedOver)
+      if (isFar && frame.length > confirmedFrameBytes)
+        void this.#follow(to, { ...carriage, frame }, handedOver)
       else handedOver.catch(() => {})
     }
   }
@@ -74,10 +87,28 @@ export class FrameLanes {
     for (const { waiting } of this.#lanes.values()) waiting.length = 0
   }
 
-  async #follow(to: string, name: string | undefined, handedOver: Promise<void>): Promise<void> {
-    if (name !== undefined) this.#unconfirmed.add(`${to} ${name}`)
+  async #follow(
+    to: string,
+    { frame, name, isPeriodic }: Waiting,
+    handedOver: Promise<void>,
+  ): Promise<void> {
+    const [key, startMs] = [`${to} ${name}`, this.#clock.monotonicMs()]
+    if (name !== undefined) this.#unconfirmed.add(key)
     await this.#transfers.follow(to, handedOver)
-    this.#unconfirmed.delete(`${to} ${name}`)
+    this.#unconfirmed.delete(key)
+    if (isPeriodic !== true) return
+    const nowMs = this.#clock.monotonicMs()
+    const restMs = Math.min(
+      periodicRestFactor * (nowMs - startMs),
+      frame.length / periodicBytesPerMs,
+    )
+    this.#resting.set(key, nowMs + restMs)
+  }
+
+  #isResting(key: string): boolean {
+    const nowMs = this.#clock.monotonicMs()
+    for (const [one, untilMs] of this.#resting) if (untilMs <= nowMs) this.#resting.delete(one)
+    return this.#resting.has(key)
   }
 
   #laneOf(to: string): Lane | undefined {
@@ -105,7 +136,7 @@ export class FrameLanes {
         const { frame, snapshot, name, isRepeated } = item
         item.begins?.()
         const handedOver = this.#frames.deliver(to, frame, { snapshot })
-        void this.#follow(to, name, handedOver)
+        void this.#follow(to, item, handedOver)
         await handedOver
         const nowMs = this.#clock.monotonicMs()
         const repeatMs = isRepeated === true ? frame.length / repeatBytesPerMs : 0

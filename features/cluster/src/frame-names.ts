@@ -17,6 +17,8 @@ export function pbftName(message: PbftMessage): string | undefined {
   const { kind } = message
   if (kind === 'request') return `${message.request.client} ${message.request.number}`
   if (kind === 'propose') return `${kind} ${message.view} ${message.sequence}`
+  if (kind === 'view-change') return `${kind} ${message.change.view}`
+  if (kind === 'new-view') return `${kind} ${message.newView.view}`
   if (kind === 'executed' || kind === 'batch') return `${kind} ${message.sequence}`
   return kind === 'state' ? `${kind} ${message.sequence}` : undefined
 }

@@ -41,6 +41,10 @@ export const laneBytesMax = 144 * mib
 /** How long after a large frame heartbeats and votes still get the highest priority, in ms. */
 export const busyLaneMs = 60_000
 
+/** After a periodic frame, its link rests this many times as long as the frame took. */
+export const periodicRestFactor = 3
+/** The rest is no longer than a link of so many bytes per ms needs, since the frame may have been lost. */
+export const periodicBytesPerMs = 8
 /** A large frame of PBFT is not repeated before a link of so many bytes per ms has carried it. */
 export const repeatBytesPerMs = 128
 

@@ -22,6 +22,7 @@ export async function found(
   const status = () => (all[0] as NodeAgent).cluster.status()
   const { leader, term } = await status()
   return {
+    all,
     leader: all.find(({ id }) => id === leader) as NodeAgent,
     follower: all.find(({ id }) => id !== leader) as NodeAgent,
     async requireNoElection() {
