@@ -25,7 +25,7 @@ import { readLineage, withLineage } from './cluster-lineage.ts'
 import { clusterFault } from './cluster-members.ts'
 import type { CoreStatus } from './cluster-status.ts'
 import type { FrameLanes } from './frame-lanes.ts'
-import { pbftName, raftName } from './frame-names.ts'
+import { pbftCarriage, raftName } from './frame-names.ts'
 import { ambiguousJoinNotice } from './inviter-poll.ts'
 import { farHeartbeatMs } from './limits.ts'
 import type { MemberTransfers } from './member-transfers.ts'
@@ -190,13 +190,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
       },
     },
     transport: {
-      send: (to, message) =>
-        frames.send(to, encodeOnce(message), {
-          name: pbftName(message),
-          isProposal: pbftName(message) !== undefined,
-          isRepeated: message.kind !== 'state',
-          isPeriodic: message.kind === 'view-change' || message.kind === 'new-view',
-        }),
+      send: (to, message) => frames.send(to, encodeOnce(message), pbftCarriage(message)),
     },
   })
   const changeMutex = new Mutex()

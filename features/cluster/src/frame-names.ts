@@ -2,6 +2,7 @@
 
 import { hexEncode } from '@myelin/base'
 import { type Message, type PbftMessage, proposalGroupBytesMax } from '@myelin/consensus'
+import type { Carriage } from './frame-lanes.ts'
 
 export function raftName(message: Message): string | undefined {
   if (message.kind === 'snapshot') return message.kind
@@ -13,12 +14,18 @@ export function raftName(message: Message): string | undefined {
   return isLarge ? hexEncode(first.data.subarray(0, 16)) : undefined
 }
 
-export function pbftName(message: PbftMessage): string | undefined {
+export function pbftCarriage(message: PbftMessage): Carriage {
+  const { kind } = message
+  if (kind === 'view-change') return { name: `${kind} ${message.change.view}`, isPeriodic: true }
+  if (kind === 'new-view') return { name: `${kind} ${message.newView.view}`, isPeriodic: true }
+  const name = pbftName(message)
+  return { name, isProposal: name !== undefined, isRepeated: kind !== 'state' }
+}
+
+function pbftName(message: PbftMessage): string | undefined {
   const { kind } = message
   if (kind === 'request') return `${message.request.client} ${message.request.number}`
   if (kind === 'propose') return `${kind} ${message.view} ${message.sequence}`
-  if (kind === 'view-change') return `${kind} ${message.change.view}`
-  if (kind === 'new-view') return `${kind} ${message.newView.view}`
   if (kind === 'executed' || kind === 'batch') return `${kind} ${message.sequence}`
   return kind === 'state' ? `${kind} ${message.sequence}` : undefined
 }
