@@ -113,6 +113,7 @@ export class PendingRequests {
   restart(tick: number): void {
     for (const pending of this.#pending.values()) {
       pending.since = tick
+      pending.postponed = 0
       pending.isProposed = false
     }
   }

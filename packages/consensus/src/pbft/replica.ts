@@ -267,7 +267,7 @@ export class PbftReplica implements AsyncDisposable {
 
   /**
    * An idle member has to show its version, too, which any request does. It waits for a quorum,
-   * since a request that cannot be decided would make it give up its primary.
+   * since a request that cannot be decided would make it suspect its primary.
    */
   #showVersion(from: NodeId): void {
     if (this.#heard === undefined) return

@@ -86,11 +86,8 @@ export class ViewChanges {
 
   /** Gives up the current view. */
   start(view: number): void {
-    const { agreement, members, out } = this.#parts
-    const quorum = quorumOf(members.length)
+    const { agreement, out } = this.#parts
     agreement.leave(view)
-    // One view change, a new view with a quorum of them, and the votes for their batches.
-    this.changeBytes = agreement.certificates().length * quorum * signedBytes * (quorum + 2)
     this.#postponed = 0
     this.#suspicions.clear()
     this.newView = undefined
@@ -120,6 +117,7 @@ export class ViewChanges {
     this.#changes.set(from, change)
     if (change.stable !== undefined) settle(change.stable)
     this.#join()
+    if (!agreement.isActive) this.#estimateBytes([...this.#changes.values()])
     this.begin()
     return undefined
   }
@@ -159,6 +157,7 @@ export class ViewChanges {
     const { agreement, epoch, signer, out, settle, entered } = this.#parts
     const plan = planOf(newView.changes, signer.digestOf([]), epoch.start)
     this.newView = newView
+    this.#estimateBytes(newView.changes)
     this.#suspicions.clear()
     this.#waited = 0
     out.save({ kind: 'new-view', newView })
@@ -186,6 +185,13 @@ export class ViewChanges {
   *records(): Generator<PbftRecord> {
     yield { kind: 'view', view: this.#parts.agreement.view }
     if (this.newView !== undefined) yield { kind: 'new-view', newView: this.newView }
+  }
+
+  /** A link carries one view change, a new view with a quorum of them, and the votes for their batches. */
+  #estimateBytes(changes: readonly ViewChange[]): void {
+    const quorum = quorumOf(this.#parts.members.length)
+    const certificates = Math.max(0, ...changes.map(({ prepared }) => prepared.length))
+    this.changeBytes = certificates * quorum * signedBytes * (quorum + 2)
   }
 
   #suspect(): void {

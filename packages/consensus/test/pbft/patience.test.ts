@@ -74,3 +74,47 @@ test('the view change of one member counts beside the suspicion of another', () 
   cluster.run(40)
   assert.deepEqual(cluster.get('d').journal.commands, [1])
 })
+
+/** After 100 batches, a is gone, and d waits for a new view that is still on its way. */
+function awaitingNewView() {
+  const cluster = new TestCluster()
+  for (let turn = 0; turn < 100; turn += 1) {
+    cluster.get('b').node.propose(Uint8Array.of(1))
+    cluster.run()
+  }
+  const held: Post[] = []
+  cluster.deliver = (post) => {
+    if (post.to === 'd' && post.from !== 'a') held.push(post)
+    return post.message.kind === 'new-view' ? [] : without('a')(post)
+  }
+  cluster.get('b').node.propose(Uint8Array.of(2))
+  cluster.run(25)
+  const hand = (kind: string) => {
+    for (const { from, message } of held)
+      if (message.kind === kind) cluster.get('d').node.step(from, message)
+  }
+  const transfer = (ticks: number) => {
+    for (let tick = 0; tick < ticks; tick += 1) cluster.get('d').node.tick(['b'])
+  }
+  return { cluster, hand, transfer }
+}
+
+test('a member that restarts during a view change waits for the proofs, but not forever', () => {
+  const { cluster, hand, transfer } = awaitingNewView()
+  cluster.start('d')
+  cluster.run()
+  hand('view-change')
+  transfer(100)
+  assert.equal(cluster.get('d').node.view, 1)
+  transfer(200)
+  assert.equal(cluster.get('d').node.view, 2)
+})
+
+test('a new primary gets the time for its proofs, however long the request has waited', () => {
+  const { cluster, hand, transfer } = awaitingNewView()
+  transfer(210)
+  hand('new-view')
+  transfer(100)
+  assert.equal(cluster.get('d').node.primary, 'b')
+  assert.equal(suspects(cluster.get('d').node), false)
+})
