@@ -34,6 +34,8 @@ export class Replica implements AsyncDisposable {
   readonly #delays = new LinkDelays()
   /** A leader that has stepped down, although its data may still be arriving. */
   #resigned: NodeId | undefined
+  /** A state that differs from the saved one only by its commit index. */
+  #unsaved: Ready['hardState']
   #ticks = 0
 
   static async open(parts: ReplicaParts): Promise<Replica> {
@@ -193,7 +195,10 @@ export class Replica implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    const hardState = this.#driver.stopped === undefined ? this.#unsaved : undefined
     this.#driver.close()
+    // Without it, the local copy would lack the last entries until there is a leader again.
+    if (hardState) await this.#parts.storage.save({ hardState, entries: [] }).catch(() => {})
     await this.#parts.storage.close()
   }
 
@@ -214,6 +219,7 @@ export class Replica implements AsyncDisposable {
     const snapshot = ready.snapshot === undefined ? undefined : this.#received
     const saved = () => this.#saved(ready, snapshot)
     // A commit index alone is not saved, since a majority knows it anyway.
+    if (hardState !== undefined) this.#unsaved = ready.mustSync ? undefined : hardState
     if (ready.mustSync)
       this.#driver.afterSave(this.#parts.storage.save({ hardState, entries, snapshot }), saved)
     // Its messages can confirm what is being saved.
