@@ -51,6 +51,8 @@ export interface ClusterCore extends AsyncDisposable, FrameReceiver {
   /** The session with an agent has ended. */
   disconnected?(node: string): void
   transfer(to: string): void
+  /** After its end, PBFT gives the state machine what may have been confirmed elsewhere. */
+  executePrepared?(): void
   readonly versions: StoreMemberParts['versions']
 }
 
@@ -203,7 +205,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
       const numbers = { term: view, committed: executed, applied: executed, matches: new Map() }
       const who = { role, leader: primary, members: membershipOf(members) } as const
       const { liars, failure } = replica
-      const last = { term: 0, index: executed }
+      const last = { term: 0, index: replica.prepared }
       return {
         ...numbers,
         ...who,
@@ -217,6 +219,7 @@ export async function pbftCore(parts: ClusterCoreParts): Promise<ClusterCore> {
     commandBytesMax: replica.commandBytesMax,
     propose: (command) => replica.propose(command),
     read: () => replica.read(),
+    executePrepared: () => replica.executePrepared(),
     // A member has one wish at a time, and a later one would take its place.
     changeMembers: (changes, isWanted) =>
       changeMutex.run(() => wishFor(replica, changes, isWanted)),

@@ -72,6 +72,20 @@ export class Agreement {
     return slot?.decided === undefined ? undefined : slot.batches.get(slot.decided)
   }
 
+  /** The batch that may have taken effect elsewhere, as far as this member knows. */
+  latest(sequence: number): Batch | undefined {
+    const slot = this.#slots.get(sequence)
+    const digest = slot?.decided ?? slot?.prepared?.digest
+    return digest === undefined ? undefined : slot?.batches.get(digest)
+  }
+
+  /** Saves that a batch has taken effect, so that it does so again after a restart without a quorum. */
+  executed(sequence: number): void {
+    const { decided: digest, wasDecided } = this.#slotAt(sequence)
+    if (digest !== undefined && !wasDecided)
+      this.#parts.out.saveLater({ kind: 'decided', sequence, digest })
+  }
+
   /** Whether something is in progress that has not taken effect. */
   isOpen(executed: number): boolean {
     for (const sequence of this.#slots.keys()) if (sequence > executed) return true
@@ -243,21 +257,29 @@ export class Agreement {
     }
   }
 
-  /** What has to stay on disk. */
-  *records(): Generator<PbftRecord> {
-    for (const { sequence, batches, voted, prepared } of this.#slots.values()) {
-      if (sequence <= this.low) continue
+  /** What has to stay on disk beside the own state after the batch `saved`. */
+  *records(saved: number): Generator<PbftRecord> {
+    for (const { sequence, batches, voted, prepared, decided } of this.#slots.values()) {
+      if (sequence <= Math.min(this.low, saved)) continue
       for (const batch of batches.values()) yield { kind: 'batch', sequence, batch }
+      if (decided !== undefined) yield { kind: 'decided', sequence, digest: decided }
+      if (sequence <= this.low) continue
       if (voted !== undefined) yield { kind: 'vote', vote: voted }
       if (prepared !== undefined) yield { kind: 'prepared', certificate: prepared }
     }
   }
 
   /** Takes back what this member has saved. */
-  restore(record: Extract<PbftRecord, { readonly kind: 'batch' | 'vote' | 'prepared' }>): void {
+  restore(
+    record: Extract<PbftRecord, { readonly kind: 'batch' | 'vote' | 'prepared' | 'decided' }>,
+  ): void {
     if (record.kind === 'batch') {
       const { sequence, batch } = record
       this.#slotAt(sequence).batches.set(this.#parts.signer.digestOf(batch), batch)
+    } else if (record.kind === 'decided') {
+      const slot = this.#slotAt(record.sequence)
+      slot.decided = record.digest
+      slot.wasDecided = true
     } else if (record.kind === 'prepared') {
       const { view, sequence, digest } = record.certificate
       const slot = this.#slotAt(sequence)

@@ -62,6 +62,7 @@ export class Checkpoints {
     const digest = signer.hash(state)
     const vote = signer.vote({ kind: 'checkpoint', view: this.#view, sequence, digest })
     this.#states.set(sequence, { vote, state })
+    this.#forget()
     out.save({ kind: 'state', vote, state })
     out.promiseAll({ kind: 'checkpoint', vote })
   }
@@ -140,8 +141,9 @@ export class Checkpoints {
   }
 
   #forget(): void {
-    for (const sequence of this.#states.keys())
-      if (sequence < this.low) this.#states.delete(sequence)
+    // A member that lags keeps its last state, which may be the only one that survives.
+    const oldest = Math.min(this.low, this.saved?.vote.sequence ?? 0)
+    for (const sequence of this.#states.keys()) if (sequence < oldest) this.#states.delete(sequence)
     for (const [node, votes] of this.#votes)
       this.#votes.set(
         node,

@@ -1,6 +1,6 @@
 // The bytes of messages and records. Kinds are numbers that never change; fields.ts describes the parts.
 
-import { ByteReader, err, ok, type Result } from '@myelin/base'
+import { ByteReader, err, hexDecode, hexEncode, ok, type Result } from '@myelin/base'
 import { snapshotBytesMax } from '../limits.ts'
 import {
   bytesOf,
@@ -156,7 +156,24 @@ function readMessage(reader: ByteReader, kind: PbftMessage['kind']): PbftMessage
   }
 }
 
+type Decided = Extract<PbftRecord, { readonly kind: 'decided' }>
+
+/** Earlier versions refuse a new kind of record. They ignore a batch at 0, a sequence number that is never used. */
+function asBatch({ sequence, digest }: Decided): PbftRecord {
+  const command = hexDecode(digest) ?? new Uint8Array(0)
+  const request = { client: '', number: sequence, command, signature: new Uint8Array(0) }
+  return { kind: 'batch', sequence: 0, batch: [request] }
+}
+
+function readBatchRecord(reader: ByteReader): PbftRecord {
+  const [sequence, batch] = [reader.u53(), readBatch(reader)]
+  const [first] = batch
+  if (sequence > 0 || first === undefined) return { kind: 'batch', sequence, batch }
+  return { kind: 'decided', sequence: first.number, digest: hexEncode(first.command) }
+}
+
 export function encodePbftRecord(record: PbftRecord): Uint8Array {
+  if (record.kind === 'decided') return encodePbftRecord(asBatch(record))
   return bytesOf((writer) => {
     writer.u8(recordKinds.indexOf(record.kind))
     switch (record.kind) {
@@ -189,14 +206,14 @@ export function decodePbftRecord(bytes: Uint8Array): Result<PbftRecord, PbftCode
   return reader.isComplete ? ok(record) : err('pbft_malformed')
 }
 
-function readRecord(reader: ByteReader, kind: PbftRecord['kind']): PbftRecord {
+function readRecord(reader: ByteReader, kind: (typeof recordKinds)[number]): PbftRecord {
   switch (kind) {
     case 'view':
       return { kind, view: reader.u53() }
     case 'new-view':
       return { kind, newView: readNewView(reader) }
     case 'batch':
-      return { kind, sequence: reader.u53(), batch: readBatch(reader) }
+      return readBatchRecord(reader)
     case 'vote':
       return { kind, vote: readVote(reader) }
     case 'prepared':

@@ -126,6 +126,8 @@ export type PbftRecord =
   | { readonly kind: 'batch'; readonly sequence: number; readonly batch: Batch }
   | { readonly kind: 'vote'; readonly vote: Vote }
   | { readonly kind: 'prepared'; readonly certificate: Certificate }
+  /** The batch has taken effect here. No message depends on this record, so it may follow later. */
+  | { readonly kind: 'decided'; readonly sequence: number; readonly digest: Digest }
   | { readonly kind: 'state'; readonly vote: Vote; readonly state: Uint8Array }
   | { readonly kind: 'stable'; readonly certificate: Certificate }
   /** Its own requests may have numbers up to this one. */

@@ -39,6 +39,8 @@ export class Output {
   /** Who gets what is for all. */
   members: readonly NodeId[]
   #records: PbftRecord[] = []
+  /** Records that wait for the next write, or for `flush`. */
+  #deferred: PbftRecord[] = []
   #messages: Outgoing[] = []
   #afterSave: Outgoing[] = []
   #executed: Execution[] = []
@@ -56,7 +58,17 @@ export class Output {
   }
 
   save(record: PbftRecord): void {
+    this.flush()
     this.#records.push(record)
+  }
+
+  /** For a record that is not worth a write of its own. */
+  saveLater(record: PbftRecord): void {
+    this.#deferred.push(record)
+  }
+
+  flush(): void {
+    if (this.#deferred.length > 0) this.#records.push(...this.#deferred.splice(0))
   }
 
   send(to: NodeId, message: PbftMessage): void {
@@ -91,6 +103,7 @@ export class Output {
   }
 
   take(): PbftReady {
+    if (this.#records.length > 0) this.flush()
     const ready = {
       records: this.#records,
       messages: this.#messages,

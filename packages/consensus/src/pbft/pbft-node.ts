@@ -125,6 +125,13 @@ export class PbftNode {
     return this.#state.executed
   }
 
+  /** The same with the batches after it that are prepared here. Other members may have confirmed them. */
+  get prepared(): number {
+    let sequence = this.executed
+    while (this.#current.agreement.latest(sequence + 1) !== undefined) sequence += 1
+    return sequence
+  }
+
   /** The sequence number of the last stable checkpoint. */
   get stable(): number {
     return this.#current.checkpoints.low
@@ -185,6 +192,7 @@ export class PbftNode {
   tick(transferring: readonly NodeId[] = []): void {
     this.#ticks += 1
     this.#counts.clear()
+    this.#out.flush()
     if (!this.#isMember) return
     // Without the state of the epoch, this member cannot tell who is to blame.
     if (this.executed < this.#current.epoch.start) this.#pending.restart(this.#ticks)
@@ -220,13 +228,28 @@ export class PbftNode {
     for (const { to, message } of afterSave) if (to === this.id) this.#take(to, message)
   }
 
+  /** Makes ready what would have been saved with the next tick. */
+  flush(): void {
+    this.#out.flush()
+  }
+
+  /** Lets the prepared batches take effect. The node must take no further part afterwards. */
+  executePrepared(): void {
+    const { agreement } = this.#current
+    while (!this.#epochs.isOver) {
+      const batch = agreement.latest(this.executed + 1)
+      if (batch === undefined) return
+      this.#state.execute(batch)
+    }
+  }
+
   /** All that has to stay on disk. It replaces what was saved before. */
   *records(): Generator<PbftRecord> {
     yield { kind: 'numbers', upTo: this.#numbersUpTo }
     yield* this.#epochs.records()
     yield* this.#current.checkpoints.records()
     yield* this.#current.views.records()
-    yield* this.#current.agreement.records()
+    yield* this.#current.agreement.records(this.#current.checkpoints.saved?.vote.sequence ?? 0)
   }
 
   #restore(records: Iterable<PbftRecord>): void {
@@ -249,6 +272,7 @@ export class PbftNode {
     // Own votes come first: the view must not begin with others.
     if (begun?.kind === 'new-view' && begun.newView.view >= this.#view)
       this.#current.views.enter(begun.newView)
+    this.#execute()
     if (this.#isMember) this.#current.catchUp.report(this.#ticks)
   }
 
@@ -356,6 +380,7 @@ export class PbftNode {
       for (const result of this.#state.execute(batch)) this.#out.answer(result)
       for (const request of batch) this.#pending.remove(request)
       this.#out.executed({ sequence, batch })
+      this.#current.agreement.executed(sequence)
       if (sequence % this.#options.checkpointEvery === 0 || this.#epochs.isOver)
         this.#current.checkpoints.record(sequence, this.#state.encode())
     }

@@ -255,8 +255,27 @@ export class PbftReplica implements AsyncDisposable {
     return fault
   }
 
+  /** The sequence number of the last batch that has taken effect here, or is prepared and may have elsewhere. */
+  get prepared(): number {
+    return this.#node.prepared
+  }
+
+  /** Gives the state machine of a closed replica the prepared batches too, for a new cluster that goes on from it. */
+  executePrepared(): void {
+    assert(this.#driver.stopped !== undefined, 'only a closed replica may act without a quorum')
+    this.#node.executePrepared()
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    const isRunning = this.#driver.stopped === undefined
     this.#driver.close()
+    if (isRunning) {
+      this.#node.flush()
+      // Nothing was promised with these records, and the others repeat them.
+      await this.#journal
+        .save(this.#node.ready().records, () => this.#node.records())
+        ?.catch(() => {})
+    }
     await this.#journal.close()
   }
 

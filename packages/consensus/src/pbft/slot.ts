@@ -19,6 +19,8 @@ export class Slot {
   prepared: Certificate | undefined
   /** The batch that takes effect. */
   decided: Digest | undefined
+  /** Whether the disk had that at the start. */
+  wasDecided = false
   readonly batches = new Map<Digest, Batch>()
   readonly votes = new Map<NodeId, Vote>()
   readonly commits = new Map<NodeId, Place>()

@@ -40,7 +40,7 @@ function conversation() {
 test('all messages and records survive the wire and the disk', () => {
   const { messages, records } = conversation()
   assert.equal(new Set(messages.map(({ kind }) => kind)).size, 17)
-  assert.equal(new Set(records.map(({ kind }) => kind)).size, 9)
+  assert.equal(new Set(records.map(({ kind }) => kind)).size, 10)
   for (const message of messages)
     assert.deepEqual(decodePbftMessage(encodePbftMessage(message)), { ok: true, value: message })
   for (const record of records)
