@@ -49,10 +49,13 @@ export function clusterHealth(view: ClusterView): readonly HealthLine[] {
   return tolerates === 'lies' ? [...lines, liarsLine(status)] : lines
 }
 
-function quorumLine({ status, unreachable, leaderlessMs, isStarting }: ClusterView): HealthLine {
+function quorumLine(view: ClusterView): HealthLine {
+  const { status, unreachable, unheard, leaderlessMs, isStarting } = view
   const { members, tolerates, leader } = status
   const voters = members.voters.length
-  const reachable = members.voters.filter((one) => !unreachable.includes(one)).length
+  // A leader of Raft has heard a majority. That of PBFT is known before anyone has spoken.
+  const missing = tolerates === 'lies' ? [...unreachable, ...unheard] : unreachable
+  const reachable = members.voters.filter((one) => !missing.includes(one)).length
   const line = { check: 'quorum', figures: { voters, reachable } }
   const needed = quorumFor(tolerates, voters)
   const isLed = leader !== undefined

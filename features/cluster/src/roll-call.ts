@@ -35,6 +35,8 @@ export interface RollCallParts {
 
 export interface Attendance {
   readonly unreachable: readonly string[]
+  /** Members that have not spoken since this agent expects them. They count as unreachable only after a while. */
+  readonly unheard: readonly string[]
   /** Members that answer, and yet do not count: in another cluster, stopped, or without their log. */
   readonly foreign: readonly string[]
   readonly stopped: readonly string[]
@@ -74,7 +76,9 @@ export class RollCall implements Disposable {
 
   /** A frame of this cluster has come. */
   heard(from: string): void {
-    if (this.#expectedMs.has(from)) this.#heardMs.set(from, this.#parts.clock.monotonicMs())
+    const { clock, status } = this.#parts
+    if (this.#expectedMs.has(from) || this.#others(status()).includes(from))
+      this.#heardMs.set(from, clock.monotonicMs())
   }
 
   /** Takes a question or an answer. Returns false for any other frame. */
@@ -136,6 +140,7 @@ export class RollCall implements Disposable {
     const hasMet = tolerates === 'crashes' && this.#ledMs !== undefined
     return {
       unreachable,
+      unheard: this.#others(status).filter((one) => !this.#heardMs.has(one)),
       foreign,
       stopped,
       recovering: saying(({ isRecovering }) => isRecovering),

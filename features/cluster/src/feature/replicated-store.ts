@@ -23,7 +23,7 @@ import { pbftCore, raftCore } from '../cluster-core.ts'
 import { ClusterFrames, type ClusterFramesParts } from '../cluster-frames.ts'
 import { clusterHealth } from '../cluster-health.ts'
 import { ClusterIdentity } from '../cluster-identity.ts'
-import { clusterFault } from '../cluster-members.ts'
+import { clusterFault, quorumFor } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { FrameLanes } from '../frame-lanes.ts'
 import { MemberTransfers, type MemberTransfersParts } from '../member-transfers.ts'
@@ -174,6 +174,7 @@ export async function openReplicatedStore(
       recovered: async () => {
         const disk = folder === undefined ? files : new ReplicaFiles(folder)
         const saved = await disk.load().finally(() => disk.close())
+        replica.executePrepared?.()
         const isReplayed = kind.tolerates === 'crashes' && saved !== undefined
         const from = { store: isReplayed ? replayedStore(saved) : store, wallMs: clock.wallMs() }
         return recoveredReplica({ ...from, id: agent.id, last: replica.status.last.index })
@@ -182,10 +183,16 @@ export async function openReplicatedStore(
     health: () => clusterHealth({ ...own.view, supersededBy: notes.kind.supersededBy }),
     status: async () => {
       const { last: _last, failure, leader, ...status } = replica.status
-      const { unreachable, isRemoved, foreign } = roll.attendance
+      const { unreachable, unheard, isRemoved, foreign } = roll.attendance
       const { supersededBy } = notes.kind
       const isOut = isRemoved || isOver() || failure !== undefined
-      const isGone = isOut || unreachable.includes(leader ?? '')
+      // The view on the disk of PBFT names a leader, whether or not anyone else runs.
+      const { voters } = status.members
+      const isUnmet =
+        kind.tolerates === 'lies' &&
+        (unheard.includes(leader ?? '') ||
+          voters.length - unheard.length < quorumFor('lies', voters.length))
+      const isGone = isOut || isUnmet || unreachable.includes(leader ?? '')
       return {
         ...status,
         leader: isGone ? undefined : leader,

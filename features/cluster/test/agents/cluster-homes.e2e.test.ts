@@ -90,3 +90,36 @@ test('members that know each other by certificate alone meet after a restart', s
   await using again = await createAgent({ name: 'ann', store, certificates })
   assert.equal((await again.connect(ben.agent.id)).name, 'ben')
 })
+
+test(
+  'a Byzantine member that restarts without a quorum has its values, and says how it stands',
+  slow,
+  async (t) => {
+    const names = ['ann', 'bob', 'cem', 'dan']
+    const { at, stop, start, ids } = await homesOf(t, names)
+    await Promise.all(names.map((name) => at(name).cluster.start(ids, { tolerates: 'lies' })))
+    for (const key of ['a', 'b', 'c']) await at('ann').cluster.put(key, value)
+    const { committed } = await at('ann').cluster.status()
+    await stop(...names)
+    await start('ann')
+    const { cluster, features } = at('ann')
+    assert.deepEqual((await cluster.get('c', { isLocal: true }))?.value, value)
+    const status = await cluster.status()
+    assert.ok(status.committed >= committed)
+    assert.equal(status.leader, undefined)
+    const quorum = (await features.health()).find(({ check }) => check === 'quorum')
+    assert.deepEqual(quorum?.figures, { voters: 4, reachable: 1 })
+    assert.ok((await cluster.recover()).entries >= committed)
+    assert.deepEqual(await cluster.list(''), ['a', 'b', 'c'])
+  },
+)
+
+test('so has a member of Raft its last value', slow, async (t) => {
+  const names = ['ann', 'bob', 'cem']
+  const { at, stop, start, ids } = await homesOf(t, names)
+  await Promise.all(names.map((name) => at(name).cluster.start(ids)))
+  await at('ann').cluster.put('key', value)
+  await stop(...names)
+  await start('ann')
+  assert.deepEqual((await at('ann').cluster.get('key', { isLocal: true }))?.value, value)
+})
