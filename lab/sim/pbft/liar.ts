@@ -35,6 +35,10 @@ export class PbftLiar {
   readonly #lieChance: number
   readonly #heard: PbftMessage[] = []
   readonly #lateMs: number
+  /** It says that it suspects each primary, so an honest member that does so too gives up its view alone. */
+  readonly #isSuspicious: boolean
+  /** What it repeats to each sender with its next tick. */
+  readonly #suspicions = new Map<string, readonly [PbftMessage, number]>()
   /** What was said in place of a message: mostly the same to all, or nobody would believe it. */
   readonly #said = new WeakMap<PbftMessage, readonly PbftMessage[]>()
 
@@ -53,6 +57,7 @@ export class PbftLiar {
     // Shortly before the others lose their patience.
     const patienceMs = (options.patienceTicks ?? 20) * tickMs
     this.#lateMs = this.#random.pick([0, 0, 0, 0.9 * patienceMs])
+    this.#isSuspicious = this.#random.chance(0.5)
     this.#tick()
   }
 
@@ -60,6 +65,8 @@ export class PbftLiar {
     const random = this.#random
     if (this.#heard.length < rememberedMax) this.#heard.push(message)
     else this.#heard[random.between(0, rememberedMax - 1)] = message
+    if (this.#isSuspicious && message.kind === 'suspect')
+      this.#suspicions.set(from, [message, side])
     // The twins know different requests, and so propose different batches.
     if (message.kind === 'request')
       for (const twin of this.#twins) if (random.chance(0.6)) twin.step(from, message)
@@ -74,6 +81,8 @@ export class PbftLiar {
       if (random.chance(wishChance))
         twin.proposeMembers(this.#parts.names.filter(() => random.chance(0.7)))
     }
+    for (const [to, [message, side]] of this.#suspicions) this.#parts.post(to, message, side)
+    this.#suspicions.clear()
     this.#pump()
     this.#parts.simulation.schedule(tickMs, () => this.#tick())
   }
