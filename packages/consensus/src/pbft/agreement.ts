@@ -75,8 +75,11 @@ export class Agreement {
   /** The batch that may have taken effect elsewhere, as far as this member knows. */
   latest(sequence: number): Batch | undefined {
     const slot = this.#slots.get(sequence)
-    const digest = slot?.decided ?? slot?.prepared?.digest
-    return digest === undefined ? undefined : slot?.batches.get(digest)
+    if (slot === undefined || slot.decided !== undefined) return this.decided(sequence)
+    const digest = slot.prepared?.digest
+    // A later view may have put another batch in its place.
+    const isReplaced = [...slot.executions.values()].some((other) => other !== digest)
+    return digest === undefined || isReplaced ? undefined : slot.batches.get(digest)
   }
 
   /** Saves that a batch has taken effect, so that it does so again after a restart without a quorum. */
@@ -227,12 +230,18 @@ export class Agreement {
     for (const slot of this.#slots.values()) slot.prune()
   }
 
-  /** Moves the window to a stable checkpoint. Some older batches stay for members that lag behind. */
-  settle(low: number): void {
+  /**
+   * Moves the window to a stable checkpoint. Some older batches stay for members that lag behind. If this one
+   * lags, so do those that it has executed since its own state after the batch `saved`.
+   */
+  settle(low: number, saved: number): void {
+    let executed = saved
+    while (this.decided(executed + 1) !== undefined) executed += 1
     this.low = low
     this.#next = Math.max(this.#next, low + 1)
     for (const sequence of this.#slots.keys())
-      if (sequence <= this.#oldest) this.#slots.delete(sequence)
+      if (sequence <= this.#oldest && (sequence <= saved || sequence > executed))
+        this.#slots.delete(sequence)
   }
 
   /** Repeats what this member has said in this view, for one that has executed less. */

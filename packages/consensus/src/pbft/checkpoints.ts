@@ -56,6 +56,11 @@ export class Checkpoints {
     return [...this.#states.values()].at(-1)
   }
 
+  /** Its sequence number, or 0. */
+  get savedSequence(): number {
+    return this.saved?.vote.sequence ?? 0
+  }
+
   /** Saves the own state, and tells its hash when it is on disk. */
   record(sequence: number, state: Uint8Array): void {
     const { signer, out } = this.#parts
@@ -142,7 +147,7 @@ export class Checkpoints {
 
   #forget(): void {
     // A member that lags keeps its last state, which may be the only one that survives.
-    const oldest = Math.min(this.low, this.saved?.vote.sequence ?? 0)
+    const oldest = Math.min(this.low, this.savedSequence)
     for (const sequence of this.#states.keys()) if (sequence < oldest) this.#states.delete(sequence)
     for (const [node, votes] of this.#votes)
       this.#votes.set(

@@ -249,7 +249,7 @@ export class PbftNode {
     yield* this.#epochs.records()
     yield* this.#current.checkpoints.records()
     yield* this.#current.views.records()
-    yield* this.#current.agreement.records(this.#current.checkpoints.saved?.vote.sequence ?? 0)
+    yield* this.#current.agreement.records(this.#current.checkpoints.savedSequence)
   }
 
   #restore(records: Iterable<PbftRecord>): void {
@@ -267,7 +267,8 @@ export class PbftNode {
       } else this.#current.agreement.restore(record)
     }
     this.#number = this.#numbersUpTo
-    this.#current.agreement.settle(this.#current.checkpoints.low)
+    const { low, savedSequence } = this.#current.checkpoints
+    this.#current.agreement.settle(low, savedSequence)
     if (this.#view === firstViewOf(this.#current.epoch)) this.#current.agreement.isActive = true
     // Own votes come first: the view must not begin with others.
     if (begun?.kind === 'new-view' && begun.newView.view >= this.#view)
@@ -417,7 +418,7 @@ export class PbftNode {
   #settle(certificate: Certificate): void {
     if (certificate.sequence <= this.stable) return
     this.#current.checkpoints.settle(certificate)
-    this.#current.agreement.settle(certificate.sequence)
+    this.#current.agreement.settle(certificate.sequence, this.#current.checkpoints.savedSequence)
   }
 
   #takeState(from: NodeId, { sequence, state }: PbftMessageOf<'state'>): PbftFault | undefined {

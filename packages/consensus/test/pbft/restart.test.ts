@@ -47,11 +47,35 @@ test('a member that knows of a later checkpoint keeps its own until it has that 
   const cluster = new TestCluster(4, { checkpointEvery: 4, window: 8 })
   decide(cluster, [1, 2, 3, 4, 5])
   cluster.deliver = (post) => (post.to === 'd' && post.message.kind !== 'checkpoint' ? [] : [post])
-  decide(cluster, [6, 7, 8])
-  assert.equal(cluster.get('d').node.stable, 8)
+  const later = [6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]
+  decide(cluster, later)
+  assert.equal(cluster.get('d').node.stable, 16)
   cluster.start('d', [...cluster.get('d').node.records()])
   assert.deepEqual(cluster.get('d').journal.commands, [1, 2, 3, 4, 5])
   cluster.deliver = (post) => [post]
   cluster.run(60)
-  assert.deepEqual(cluster.get('d').journal.commands, [1, 2, 3, 4, 5, 6, 7, 8])
+  assert.deepEqual(cluster.get('d').journal.commands, [1, 2, 3, 4, 5, ...later])
+})
+
+test('a prepared batch does not count once a survivor has executed another in its place', () => {
+  const cluster = new TestCluster()
+  // Only the primary prepares its own request, and is then cut off.
+  cluster.deliver = (post) => {
+    const { kind } = post.message
+    return kind === 'propose' || (kind === 'prepare' && post.to === 'a') ? [post] : []
+  }
+  const { node } = cluster.get('a')
+  node.propose(Uint8Array.of(1))
+  cluster.run()
+  assert.equal(node.prepared, 1)
+  cluster.deliver = (post) => {
+    const isOld = post.message.kind === 'prepare' && post.message.vote.view === 0
+    return isOld || [post.from, post.to].includes('a') ? [] : [post]
+  }
+  decide(cluster, [2])
+  cluster.run(40)
+  assert.deepEqual(cluster.get('b').journal.commands, [2])
+  cluster.deliver = (post) => (['ab', 'ba'].includes(post.from + post.to) ? [post] : [])
+  cluster.run(10)
+  assert.deepEqual([node.prepared, cluster.get('b').node.prepared], [0, 1])
 })
