@@ -49,13 +49,29 @@ export function clusterHealth(view: ClusterView): readonly HealthLine[] {
   return tolerates === 'lies' ? [...lines, liarsLine(status)] : lines
 }
 
+/** Raft elects its leader with a majority. PBFT names one from its view, whether or not any other member runs. */
+export function isLeaderBacked(status: CoreStatus, attendance: Attendance): boolean {
+  const { tolerates, members, leader = '' } = status
+  if (tolerates === 'crashes') return true
+  const reachable = reachableVoters(status, attendance)
+  return (
+    reachable.includes(leader) && reachable.length >= quorumFor(tolerates, members.voters.length)
+  )
+}
+
+function reachableVoters(
+  { members, tolerates }: CoreStatus,
+  { unreachable, unheard }: Attendance,
+): readonly string[] {
+  const missing = tolerates === 'lies' ? [...unreachable, ...unheard] : unreachable
+  return members.voters.filter((one) => !missing.includes(one))
+}
+
 function quorumLine(view: ClusterView): HealthLine {
-  const { status, unreachable, unheard, leaderlessMs, isStarting } = view
+  const { status, leaderlessMs, isStarting } = view
   const { members, tolerates, leader } = status
   const voters = members.voters.length
-  // A leader of Raft has heard a majority. That of PBFT is known before anyone has spoken.
-  const missing = tolerates === 'lies' ? [...unreachable, ...unheard] : unreachable
-  const reachable = members.voters.filter((one) => !missing.includes(one)).length
+  const reachable = reachableVoters(status, view).length
   const line = { check: 'quorum', figures: { voters, reachable } }
   const needed = quorumFor(tolerates, voters)
   const isLed = leader !== undefined

@@ -48,8 +48,6 @@ export interface ClusterStore extends OpenFeed, AsyncDisposable {
   do(request: StoreRequest): Promise<StoreResult>
   /** Resolves when a lock can be asked for without delay, with the time that it can have at most. */
   prepareLock?(ttlMs: number): Promise<number>
-  /** What tells an open decision from an earlier one with the same id. */
-  revisionOf?(id: string): number | undefined
   changeMembers(changes: readonly MemberChange[]): Promise<unknown>
   /** Resolves when the member leads. */
   transfer(to: string): Promise<void>

@@ -83,7 +83,7 @@ export class Cluster implements FeatureDuties {
     this.#parts = parts
     const own = { ...parts, id: parts.fabric.id }
     this.#life = new ClusterLife(parts, {
-      changed: (event) => this.#changed(event),
+      changed: (event, of) => this.#changed(event, of),
       isWatched: () => parts.listeners.watchers.size > 0,
     })
     this.#news = new ClusterNews(own)
@@ -335,13 +335,12 @@ export class Cluster implements FeatureDuties {
     return await (await this.#cluster).do(request)
   }
 
-  #changed(event: StoreEvent): void {
+  #changed(event: StoreEvent, of: number | undefined): void {
     this.#locks.changed(event)
     this.#agreed.changed(event)
     if (!isAboutQueue(event)) this.#news.tell(event)
     if (event.kind !== 'decision') return
     const { id } = event
-    const of = this.#store?.revisionOf?.(id)
     const vote = {
       op: 'vote',
       id,

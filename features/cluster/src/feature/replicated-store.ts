@@ -21,9 +21,9 @@ import { AgentKeys, type ProvidedAgentKeys } from '@myelin/identity'
 import { Attendant } from '../cluster-attendant.ts'
 import { pbftCore, raftCore } from '../cluster-core.ts'
 import { ClusterFrames, type ClusterFramesParts } from '../cluster-frames.ts'
-import { clusterHealth } from '../cluster-health.ts'
+import { clusterHealth, isLeaderBacked } from '../cluster-health.ts'
 import { ClusterIdentity } from '../cluster-identity.ts'
-import { clusterFault, quorumFor } from '../cluster-members.ts'
+import { clusterFault } from '../cluster-members.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { FrameLanes } from '../frame-lanes.ts'
 import { MemberTransfers, type MemberTransfersParts } from '../member-transfers.ts'
@@ -40,7 +40,8 @@ export interface ReplicatedStoreParts extends ClusterFramesParts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  changed(event: StoreEvent): void
+  /** `of` is the revision of the proposal that a decision is about. */
+  changed(event: StoreEvent, of?: number): void
   isWatched(): boolean
   /** The agents that may be in a cluster with this one. */
   peers(): readonly string[]
@@ -63,7 +64,11 @@ export async function openReplicatedStore(
     read: () => read(),
     requireStanding: () => own.requireStanding(),
   })
-  const store = new CoordinationStore((event) => parts.changed(event), feed)
+  const store: CoordinationStore = new CoordinationStore((event) => {
+    if (event.kind !== 'decision') parts.changed(event)
+    // A recovery executes the last batches in the closed store, and then drops open decisions.
+    else if (!closing.signal.aborted) parts.changed(event, store.revisionOf(event.id))
+  }, feed)
   const frames = new ClusterFrames(parts)
   const files =
     folder === undefined
@@ -183,16 +188,12 @@ export async function openReplicatedStore(
     health: () => clusterHealth({ ...own.view, supersededBy: notes.kind.supersededBy }),
     status: async () => {
       const { last: _last, failure, leader, ...status } = replica.status
-      const { unreachable, unheard, isRemoved, foreign } = roll.attendance
+      const { attendance } = roll
+      const { unreachable, isRemoved, foreign } = attendance
       const { supersededBy } = notes.kind
       const isOut = isRemoved || isOver() || failure !== undefined
-      // The view on the disk of PBFT names a leader, whether or not anyone else runs.
-      const { voters } = status.members
-      const isUnmet =
-        kind.tolerates === 'lies' &&
-        (unheard.includes(leader ?? '') ||
-          voters.length - unheard.length < quorumFor('lies', voters.length))
-      const isGone = isOut || isUnmet || unreachable.includes(leader ?? '')
+      const isGone =
+        isOut || unreachable.includes(leader ?? '') || !isLeaderBacked(replica.status, attendance)
       return {
         ...status,
         leader: isGone ? undefined : leader,
@@ -224,7 +225,6 @@ export async function openReplicatedStore(
       await own.asMember(() => member.prepare())
       return kind.tolerates === 'lies' ? Math.min(ttlMs, termMsMax) : ttlMs
     },
-    revisionOf: (id) => store.revisionOf(id),
     changeMembers: (wanted) => own.asMember(() => changes.change(wanted), 'the change'),
     transfer: (to) => own.asMember(() => changes.transfer(to)),
     [Symbol.asyncDispose]: async () => {

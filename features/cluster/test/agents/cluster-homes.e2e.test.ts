@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
+import { StoreMember } from '@myelin/consensus'
 import { homesOf } from '@myelin/fixtures/agents/home-scene'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { createAgent } from '@myelin/node'
@@ -122,4 +123,22 @@ test('so has a member of Raft its last value', slow, async (t) => {
   await stop(...names)
   await start('ann')
   assert.deepEqual((await at('ann').cluster.get('key', { isLocal: true }))?.value, value)
+})
+
+test('a vote after a restart names the proposal that was judged', slow, async (t) => {
+  const names = ['ann', 'bob', 'cem', 'dan']
+  const { at, stop, start, ids } = await homesOf(t, names)
+  await Promise.all(names.map((name) => at(name).cluster.start(ids, { tolerates: 'lies' })))
+  at('bob')
+    .cluster.propose('plan', value, { timeoutMs: 60_000 })
+    .catch(() => {})
+  await eventually(async () => (await at('ann').cluster.decisions()).size > 0)
+  await stop('ann')
+  const requests = t.mock.method(StoreMember.prototype, 'do')
+  await start('ann')
+  at('ann').cluster.judge('plan', () => true)
+  const vote = () =>
+    requests.mock.calls.map(({ arguments: [one] }) => one).find(({ op }) => op === 'vote')
+  await eventually(() => vote() !== undefined)
+  assert.equal(typeof (vote() as { of?: number }).of, 'number')
 })

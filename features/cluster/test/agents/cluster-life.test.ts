@@ -144,6 +144,14 @@ test(
   },
 )
 
+test('a Byzantine leader without a quorum is not named', slow, async () => {
+  const { simulation, agents, cut } = await scene(4, 'lies')
+  const [, ben, cem, dan] = agents
+  cut(cem, dan)
+  await simulation.advance(13_000)
+  assert.equal((await ben.cluster.status()).leader, undefined)
+})
+
 test('of two survivors that recover at once, one does', slow, async () => {
   const { simulation, agents, done, cut } = await scene(4, 'lies')
   const [ann, ben, cem, dan] = agents
