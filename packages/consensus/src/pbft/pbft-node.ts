@@ -17,12 +17,13 @@ import type {
   PbftMessage,
   PbftMessageOf,
   PbftRecord,
-  Request,
 } from './messages.ts'
 import { checkPbftOptions, type PbftOptions, pbftDefaults } from './options.ts'
 import { Output, type PbftReady } from './output.ts'
 import { PendingRequests } from './pending-requests.ts'
 import { ReplicatedState } from './replicated-state.ts'
+import { RequestIntake } from './request-intake.ts'
+import { recordsOf, restoreRecords } from './saved-records.ts'
 import type { PbftKeys } from './signer.ts'
 import { numbersFrom, versionOf } from './versions.ts'
 
@@ -46,15 +47,13 @@ export interface PbftParts {
   readonly options?: Partial<PbftOptions>
 }
 
-/** Own requests whose numbers are reserved with one record. */
-const numbersReserved = 10_000
-
 export class PbftNode {
   readonly id: NodeId
   readonly #options: PbftOptions
   readonly #out: Output
   readonly #state: ReplicatedState
   readonly #pending = new PendingRequests()
+  readonly #requests: RequestIntake
   readonly #epochs: EpochStates
   readonly #faults = new Map<PbftFault, number>()
   readonly #evidence = new Map<NodeId, Evidence>()
@@ -62,8 +61,6 @@ export class PbftNode {
   readonly #counts = new Map<string, number>()
   readonly #detector: FailureDetector
   #ticks = 0
-  #number = 0
-  #numbersUpTo = 0
 
   constructor(parts: PbftParts) {
     const { id, members, clients = [], machine, records, options } = parts
@@ -73,22 +70,28 @@ export class PbftNode {
     this.#out = new Output(id, members)
     this.#detector = new FailureDetector(id, this.#pending)
     this.#state = new ReplicatedState(machine, members, clients)
-    this.#epochs = new EpochStates({
-      ...parts,
-      founders: members,
+    const shared = {
       options: this.#options,
       out: this.#out,
       state: this.#state,
       pending: this.#pending,
-      refuse: (request) => this.#refuse(request),
+    }
+    this.#requests = new RequestIntake({ ...shared, id, signer: () => this.#current.signer })
+    this.#epochs = new EpochStates({
+      ...parts,
+      ...shared,
+      founders: members,
+      refuse: (request) => this.#requests.refuse(request),
       accuse: (evidence) => this.#accuse(evidence),
       proofAgainst: (node) => this.#evidence.get(node),
       settle: (certificate) => this.#settle(certificate),
       viewEntered: () => this.#pending.restart(this.#ticks),
       begun: () => this.#begun(),
     })
-    this.#restore(records)
-    this.#number = Math.max(this.#number, numbersFrom(machine.version ?? 1, parts.wallMs))
+    restoreRecords(records, { epochs: this.#epochs, requests: this.#requests, state: this.#state })
+    this.#execute()
+    if (this.#isMember) this.#current.catchUp.report(this.#ticks)
+    this.#requests.skipTo(numbersFrom(machine.version ?? 1, parts.wallMs))
   }
 
   get members(): readonly NodeId[] {
@@ -173,14 +176,7 @@ export class PbftNode {
    * it, so that none of them can keep it from taking effect.
    */
   propose(command: Uint8Array): number {
-    this.#number = Math.max(this.#number, this.#state.lastNumberOf(this.id)) + 1
-    if (this.#number > this.#numbersUpTo) {
-      this.#numbersUpTo = this.#number + numbersReserved
-      this.#out.save({ kind: 'numbers', upTo: this.#numbersUpTo })
-    }
-    const request = this.#current.signer.request(this.#number, command)
-    this.#out.promiseAll({ kind: 'request', request })
-    return this.#number
+    return this.#requests.propose(command)
   }
 
   /** Asks for other members. It is a request like any other, and takes effect when enough members want the same. */
@@ -244,37 +240,8 @@ export class PbftNode {
   }
 
   /** All that has to stay on disk. It replaces what was saved before. */
-  *records(): Generator<PbftRecord> {
-    yield { kind: 'numbers', upTo: this.#numbersUpTo }
-    yield* this.#epochs.records()
-    yield* this.#current.checkpoints.records()
-    yield* this.#current.views.records()
-    yield* this.#current.agreement.records(this.#current.checkpoints.savedSequence)
-  }
-
-  #restore(records: Iterable<PbftRecord>): void {
-    let begun: PbftRecord | undefined
-    for (const record of records) {
-      if (record.kind === 'numbers') this.#numbersUpTo = record.upTo
-      else if (record.kind === 'succession') {
-        begun = undefined
-        this.#epochs.restore(record.succession)
-      } else if (record.kind === 'view') this.#current.agreement.leave(record.view)
-      else if (record.kind === 'new-view') begun = record
-      else if (record.kind === 'state' || record.kind === 'stable') {
-        this.#current.checkpoints.restore(record)
-        if (record.kind === 'state') this.#state.restore(record.vote.sequence, record.state)
-      } else this.#current.agreement.restore(record)
-    }
-    this.#number = this.#numbersUpTo
-    const { low, savedSequence } = this.#current.checkpoints
-    this.#current.agreement.settle(low, savedSequence)
-    if (this.#view === firstViewOf(this.#current.epoch)) this.#current.agreement.isActive = true
-    // Own votes come first: the view must not begin with others.
-    if (begun?.kind === 'new-view' && begun.newView.view >= this.#view)
-      this.#current.views.enter(begun.newView)
-    this.#execute()
-    if (this.#isMember) this.#current.catchUp.report(this.#ticks)
+  records(): Generator<PbftRecord> {
+    return recordsOf(this.#epochs, this.#requests)
   }
 
   #take(from: NodeId, message: PbftMessage): PbftFault | undefined {
@@ -297,7 +264,7 @@ export class PbftNode {
     if (epoch !== number) return 'pbft_wrong_view'
     switch (message.kind) {
       case 'request':
-        return this.#takeRequest(message.request)
+        return this.#requests.take(message.request, this.#ticks)
       case 'propose':
         return this.#current.agreement.takeProposal(from, message)
       case 'prepare':
@@ -339,36 +306,6 @@ export class PbftNode {
     const count = (this.#counts.get(name) ?? 0) + 1
     this.#counts.set(name, count)
     return count > max
-  }
-
-  // Requests
-
-  #takeRequest(request: Request): PbftFault | undefined {
-    const { client, number } = request
-    const isClient = this.#state.isClient(client)
-    if (!isClient && client !== this.id) return 'pbft_client_unknown'
-    if (isClient && !this.#state.isNew(request)) {
-      const result = this.#state.resultOf(request)
-      if (result !== undefined) this.#out.answer({ client, number, result })
-      return undefined
-    }
-    // A new member keeps its requests until it has the state that says so.
-    const fault = isClient ? this.#refuse(request) : undefined
-    if (fault === undefined) this.#pending.add(request, this.#ticks, this.#options.statusTicks)
-    return fault
-  }
-
-  #mayTakeEffect(request: Pick<Request, 'client' | 'number'>): boolean {
-    const isAhead = request.client === this.id && !this.#state.isClient(this.id)
-    return isAhead || this.#state.isNew(request)
-  }
-
-  #refuse(request: Request): PbftFault | undefined {
-    if (this.#pending.has(request)) return undefined
-    if (!this.#state.isClient(request.client)) return 'pbft_client_unknown'
-    if (request.command.length > this.#options.batchBytesMax) return 'pbft_too_large'
-    if (!this.#current.signer.isRequest(request)) return 'pbft_signature_invalid'
-    return this.#state.admits(request) ? undefined : 'pbft_command_refused'
   }
 
   /** Executes what is decided, in the order of the sequence numbers, and proposes what waits. */
@@ -432,12 +369,8 @@ export class PbftNode {
     // With a vote for the right state, this member would contradict itself.
     if (isDiverged) this.#current.checkpoints.discard()
     else this.#current.checkpoints.record(sequence, state)
-    for (const { client, number } of this.#pending.requests) {
-      const result = this.#state.resultOf({ client, number })
-      if (result !== undefined) this.#out.answer({ client, number, result })
-    }
-    this.#pending.retain((request) => this.#mayTakeEffect(request))
-    this.#pending.restart(this.#ticks)
+    for (const request of this.#pending.requests) this.#requests.answer(request)
+    this.#requests.restart(this.#ticks)
     return undefined
   }
 
@@ -450,8 +383,7 @@ export class PbftNode {
 
   /** The next epoch has begun. */
   #begun(): void {
-    this.#pending.retain((request) => this.#mayTakeEffect(request))
-    this.#pending.restart(this.#ticks)
+    this.#requests.restart(this.#ticks)
     if (this.#isMember) this.#current.catchUp.report(this.#ticks)
   }
 
