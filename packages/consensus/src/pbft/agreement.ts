@@ -75,11 +75,12 @@ export class Agreement {
   /** The batch that may have taken effect elsewhere, as far as this member knows. */
   latest(sequence: number): Batch | undefined {
     const slot = this.#slots.get(sequence)
-    if (slot === undefined || slot.decided !== undefined) return this.decided(sequence)
-    const digest = slot.prepared?.digest
-    // A later view may have put another batch in its place.
-    const isReplaced = [...slot.executions.values()].some((other) => other !== digest)
-    return digest === undefined || isReplaced ? undefined : slot.batches.get(digest)
+    const digest = slot?.decided ?? slot?.prepared?.digest
+    return digest === undefined ? undefined : slot?.batches.get(digest)
+  }
+
+  isDisputed(sequence: number): boolean {
+    return this.#slots.get(sequence)?.isDisputed === true
   }
 
   /** Saves that a batch has taken effect, so that it does so again after a restart without a quorum. */

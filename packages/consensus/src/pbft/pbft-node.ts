@@ -128,10 +128,12 @@ export class PbftNode {
     return this.#state.executed
   }
 
-  /** The same with the batches after it that are prepared here. Other members may have confirmed them. */
+  /** The same with the batches after it that are prepared here and undisputed. Others may have confirmed them. */
   get prepared(): number {
     let sequence = this.executed
-    while (this.#current.agreement.latest(sequence + 1) !== undefined) sequence += 1
+    const { agreement } = this.#current
+    while (agreement.latest(sequence + 1) !== undefined && !agreement.isDisputed(sequence + 1))
+      sequence += 1
     return sequence
   }
 
@@ -229,7 +231,7 @@ export class PbftNode {
     this.#out.flush()
   }
 
-  /** Lets the prepared batches take effect. The node must take no further part afterwards. */
+  /** Lets the prepared batches take effect, disputed or not. The node must take no further part afterwards. */
   executePrepared(): void {
     const { agreement } = this.#current
     while (!this.#epochs.isOver) {

@@ -31,6 +31,12 @@ export class Slot {
     this.sequence = sequence
   }
 
+  /** A member says that it has executed another batch than the prepared one. A later view did that, or it lies. */
+  get isDisputed(): boolean {
+    const { decided, executions, prepared } = this
+    return decided === undefined && [...executions.values()].some((one) => one !== prepared?.digest)
+  }
+
   /** Votes of a quorum for the proposal. */
   certificate(quorum: number): Certificate | undefined {
     const { proposal, sequence } = this

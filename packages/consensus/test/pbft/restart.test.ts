@@ -79,3 +79,15 @@ test('a prepared batch does not count once a survivor has executed another in it
   cluster.run(10)
   assert.deepEqual([node.prepared, cluster.get('b').node.prepared], [0, 1])
 })
+
+test('a faulty member cannot talk a survivor out of a batch that others have confirmed', () => {
+  const cluster = new TestCluster()
+  cluster.deliver = (post) =>
+    post.to === 'c' && ['commit', 'executed'].includes(post.message.kind) ? [] : [post]
+  decide(cluster, [1])
+  const { node, journal } = cluster.get('c')
+  assert.deepEqual([cluster.get('b').journal.commands, journal.commands], [[1], []])
+  assert.equal(node.step('d', { kind: 'executed', sequence: 1, batch: [] }), undefined)
+  node.executePrepared()
+  assert.deepEqual(journal.commands, [1])
+})
