@@ -58,13 +58,13 @@ export {
 export { Publisher, type PublisherParts } from './gossip/publisher.ts'
 export { everybody, everybodyTag, type TopicTag, tagOf, topicId } from './gossip/topic.ts'
 export { agentKey, type Key, nameKey, prefixKey, topicKey } from './kademlia/keys.ts'
+export type { MemberState } from './member-state.ts'
 export type { Accusation } from './membership/accusation.ts'
 export { ClaimBook, type ClaimFault } from './membership/claims.ts'
 export { presenceTopicsMax } from './membership/limits.ts'
 export { Membership, type MembershipFault } from './membership/membership.ts'
 export {
   type Member,
-  type MemberState,
   type MembershipEvent,
   type MembershipEventKind,
   type MembershipOptions,

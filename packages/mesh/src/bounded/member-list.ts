@@ -4,9 +4,10 @@
 
 import { type Clock, RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { MemberState } from '../member-state.ts'
 import { membersMax } from '../membership/limits.ts'
 import { memberOf } from '../membership/member-table.ts'
-import type { Member, MemberState, MembershipEvent } from '../membership/ports.ts'
+import type { Member, MembershipEvent } from '../membership/ports.ts'
 import { type Presence, saysTheSame } from '../membership/presence.ts'
 import { failuresMax, listedMs } from './limits.ts'
 

@@ -2,9 +2,10 @@
 
 import type { Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { isLiving, type MemberState } from '../member-state.ts'
 import type { Accusation } from './accusation.ts'
 import { neighboursKeptMs } from './limits.ts'
-import type { Member, MemberState } from './ports.ts'
+import type { Member } from './ports.ts'
 import type { Presence } from './presence.ts'
 import { neighboursOf } from './rings.ts'
 import { Summary } from './summary.ts'
@@ -106,10 +107,6 @@ export class MemberTable {
     this.#living += by
     this.#isChanged = true
   }
-}
-
-export function isLiving({ state }: Entry): boolean {
-  return state === 'alive' || state === 'suspect'
 }
 
 export function memberOf(

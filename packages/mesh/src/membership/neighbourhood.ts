@@ -3,8 +3,9 @@
 
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { isLiving } from '../member-state.ts'
 import { wardsMax } from './limits.ts'
-import { type Entry, isLiving, type MemberTable } from './member-table.ts'
+import type { Entry, MemberTable } from './member-table.ts'
 import type { Presence } from './presence.ts'
 
 export interface NeighbourhoodParts {

@@ -2,15 +2,10 @@
 
 import type { Clock, Random } from '@myelin/base'
 import type { AgentId, EnvelopeSigner } from '@myelin/identity'
+import type { MemberState } from '../member-state.ts'
 import type { Position } from '../position.ts'
 import type { ClaimBook } from './claims.ts'
 import type { Presence, PresenceFields } from './presence.ts'
-
-/**
- * The state of a member. A `suspect` has not answered, and counts as `failed` if it does not refute
- * this.
- */
-export type MemberState = 'alive' | 'suspect' | 'failed' | 'left'
 
 /** A member of the mesh. */
 export interface Member {

@@ -5,6 +5,7 @@
 import type { Clock, Random, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { fraction, someOf } from '../choice.ts'
+import { isLiving } from '../member-state.ts'
 import { favoursMax, transferBytesPerMs, transferPeriodsMax } from './limits.ts'
 import type { LocalHealth } from './local-health.ts'
 import type { Entry, MemberTable } from './member-table.ts'
@@ -209,7 +210,7 @@ export class Prober {
     const { random, neighbours } = this.#parts
     for (let refills = 0; refills < 2; refills += 1) {
       for (let entry = this.#order.pop(); entry !== undefined; entry = this.#order.pop())
-        if (entry.state === 'alive' || entry.state === 'suspect') return entry
+        if (isLiving(entry)) return entry
       const all = neighbours()
       this.#order = someOf(all, all.length, random)
     }

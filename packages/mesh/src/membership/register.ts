@@ -3,11 +3,12 @@
 
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { isLiving } from '../member-state.ts'
 import type { Accusation } from './accusation.ts'
 import { type Claim, isAccusation } from './claims.ts'
 import type { Ledger } from './conduct.ts'
 import { clockSkewMs, presenceLifetimeMs } from './limits.ts'
-import { type Entry, isLiving, type MemberTable, memberOf } from './member-table.ts'
+import { type Entry, type MemberTable, memberOf } from './member-table.ts'
 import type { MembershipEvent, MembershipEventKind, MembershipOptions } from './ports.ts'
 import type { Presence } from './presence.ts'
 import { Suspicions } from './suspicions.ts'

@@ -16,8 +16,9 @@ import {
 } from '@myelin/base'
 import { verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, agentIdOf, type EnvelopeSigner, publicKeyOf } from '@myelin/identity'
+import type { MemberState } from '../member-state.ts'
 import { membersMax } from './limits.ts'
-import type { Member, MemberState } from './ports.ts'
+import type { Member } from './ports.ts'
 
 const version = 1
 const signatureBytes = 64

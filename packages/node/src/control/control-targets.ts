@@ -11,6 +11,7 @@ import {
   readAgentId,
   readAgentName,
 } from '@myelin/identity'
+import { isLiving } from '@myelin/mesh/basics'
 import { addressProblem, parseAddress, readAddress, splitPeer } from '@myelin/transport'
 import { parseSiteAddress } from '@myelin/transport/site-address'
 import type { NodeAgent } from '../agent/node-agent.ts'
@@ -95,7 +96,7 @@ function targetsOf(agent: NodeAgent): Fabric['targets'] {
 function agentNamed(agent: NodeAgent, name: string): AgentId | undefined {
   const isCurrent = (id: AgentId) =>
     agent.trust.get(id) !== undefined ||
-    agent.mesh?.member(id)?.state === 'alive' ||
+    isLiving(agent.mesh?.member(id)) ||
     agent.peers().some((peer) => peer.agent === id)
   const all = targetsOf(agent).names?.claimants(name) ?? []
   const current = all.filter(isCurrent)

@@ -27,6 +27,7 @@ import {
   tagOf,
   topicId,
 } from '@myelin/mesh'
+import { isLiving } from '@myelin/mesh/basics'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { explicitValue } from '../configuration/defaults.ts'
 import type { AgentCore } from '../core.ts'
@@ -164,7 +165,6 @@ export class AgentMesh implements AsyncDisposable {
    */
   async find(options: MeshFindOptions): Promise<Member[]> {
     const { key, matches } = searchOf(options)
-    const isLiving = ({ state }: Member) => state === 'alive' || state === 'suspect'
     const found = (await this.bounded?.living(key, options.signal)) ?? this.members()
     return found.filter((member) => isLiving(member) && matches(member))
   }

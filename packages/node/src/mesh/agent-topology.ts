@@ -18,6 +18,7 @@ import {
   type Site,
   type TopologyShape,
 } from '@myelin/mesh'
+import { isLiving } from '@myelin/mesh/basics'
 import { tunnelTarget } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
@@ -73,7 +74,7 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
   const redraw = () => {
     timer = undefined
     forwarding = undefined
-    const there = mesh.members().filter(isThere)
+    const there = mesh.members().filter(isLiving)
     const own = {
       agent: agent.fabric.id,
       name: agent.fabric.name,
@@ -120,7 +121,7 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
     next: (to, from, avoided) => {
       // A member that the table does not know yet would take its default route.
       const member = timer === undefined ? mesh.member(to) : undefined
-      const by = isThere(member) ? current().next(member) : undefined
+      const by = member && isLiving(member) ? current().next(member) : undefined
       const isUsable = by !== undefined && by !== from && !avoided?.has(by)
       return isUsable ? by : routes(from, avoided).get(to)?.by
     },
@@ -149,10 +150,6 @@ export function takeShortCut(agent: AgentCore, id: AgentId): void {
   )
   // If none answers, everything stays as it is.
   if (direct.length > 0) agent.fabric.move(id, direct).catch(() => {})
-}
-
-function isThere(member: Member | undefined): member is Member {
-  return member?.state === 'alive' || member?.state === 'suspect'
 }
 
 /** True if an agent can only be reached through others. */

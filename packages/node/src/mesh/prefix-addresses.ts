@@ -1,9 +1,10 @@
 // Makes addresses of the prefixes of hierarchical names: `acme/east` stands for the nearest member
-// below it. The choice stays while that member is alive, so that messages keep their order.
+// below it. The choice stays until that member fails or leaves, so that messages keep their order.
 
 import { RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Member } from '@myelin/mesh'
+import { isLiving } from '@myelin/mesh/basics'
 import type { AgentTopology, MemberList } from './agent-topology.ts'
 
 const prefixesMax = 1_024
@@ -26,16 +27,18 @@ export function prefixAddresses(parts: PrefixParts): (prefix: string) => AgentId
     const isBelow = (id: AgentId | undefined) => {
       const member = id && (mesh.member(id) ?? found?.find(({ agent }) => agent === id))
       return (
-        member?.state === 'alive' && member.name.startsWith(`${prefix}/`) && canCall(member.agent)
+        member !== undefined &&
+        isLiving(member) &&
+        member.name.startsWith(`${prefix}/`) &&
+        canCall(member.agent)
       )
     }
     const known = chosen.peek(prefix)
     if (isBelow(known)) return known
     chosen.delete(prefix)
     // The routes are in the order of their length.
-    const nearest = (found?.map(({ agent }) => agent) ?? [...topology.routes().keys()]).find(
-      isBelow,
-    )
+    const all = (found?.map(({ agent }) => agent) ?? [...topology.routes().keys()]).filter(isBelow)
+    const nearest = all.find((id) => mesh.member(id)?.state !== 'suspect') ?? all[0]
     return nearest && chosen.take(prefix, () => nearest)
   }
 }

@@ -13,6 +13,7 @@ import {
   type TopicTag,
   topicKey,
 } from '@myelin/mesh'
+import { isLiving } from '@myelin/mesh/basics'
 import type { BoundedView } from './bounded/bounded-view.ts'
 
 export interface TopicMembers {
@@ -35,7 +36,7 @@ export function fullTopicMembers(
   random: Random,
 ): TopicMembers {
   const reachable = (tag: TopicTag) => {
-    const living = () => membership.members().filter(({ state }) => state === 'alive')
+    const living = () => membership.members().filter(isLiving)
     const listeners = tag === everybodyTag ? living() : membership.listeners(tag)
     return listeners.filter((member) => canCall(member.agent))
   }
@@ -60,9 +61,7 @@ export function boundedTopicMembers(self: AgentId, view: BoundedView): TopicMemb
   const { membership } = view
   const { finder } = membership
   const reachable = (tag: TopicTag) =>
-    tag === everybodyTag
-      ? membership.members().filter(({ state }) => state === 'alive')
-      : finder.providers(topicKey(tag))
+    tag === everybodyTag ? membership.members().filter(isLiving) : finder.providers(topicKey(tag))
   return {
     peers: boundedGossipPeers(self, membership),
     reachable,
