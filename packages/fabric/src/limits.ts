@@ -113,7 +113,7 @@ export const closingGraceMs = 2_000
 
 /** Time for one attempt to reach a peer over all its addresses. */
 export const connectAttemptMs = 30_000
-/** The same over onion routes. A call to a dark domain takes as long as 60 round trips of one link. */
+/** The same over onion routes. A call to a dark domain takes as long as 50 round trips of one link. */
 export const hiddenAttemptMs = 120_000
 /** After a session that lasted this long, reconnecting begins with short delays again. */
 export const stableSessionMs = 10_000

@@ -46,6 +46,8 @@ const routesMax = 3
 interface Meeting {
   readonly waiting: OnionCircuit
   readonly cookie: Uint8Array
+  /** The announcements that were sent. The domain may answer any of them. */
+  readonly calls: DarkCall[]
   readonly signal: AbortSignal | undefined
   /** An agent on the route has failed, so the domain cannot come to it. */
   isLost: boolean
@@ -81,9 +83,10 @@ export class DarkCaller {
     found.catch(() => {})
     for (let routes = 1; ; routes += 1) {
       const waiting = await circuits.build({ signal, worn, isOneOfMany: true })
-      const meeting = { waiting, cookie: random.fill(new Uint8Array(32)), signal, isLost: true }
+      const cookie = random.fill(new Uint8Array(32))
+      const meeting: Meeting = { waiting, cookie, calls: [], signal, isLost: true }
       try {
-        await waiting.ask({ kind: 'meet', data: meeting.cookie }, 'done')
+        await waiting.ask({ kind: 'meet', data: cookie }, 'done')
         meeting.isLost = false
         await this.#meet(name, await found, meeting)
         return new OnionStream(waiting)
@@ -94,25 +97,44 @@ export class DarkCaller {
     }
   }
 
-  async #find(name: DarkName, turn = 0): Promise<Descriptor> {
-    const found = await this.#parts.directory.find(name, turn)
+  async #find(name: DarkName, turn = 0, signal?: AbortSignal): Promise<Descriptor> {
+    const found = await this.#parts.directory.find(name, turn, signal)
     if (found.ok) return found.value
     throw new Error(faults[found.fault])
   }
 
-  async #meet(name: DarkName, first: Descriptor, meeting: Meeting): Promise<void> {
-    const { clock, random, delayMs } = this.#parts
-    const { waiting, cookie, signal } = meeting
-    const timeoutMs = Math.min(meetingMs, answerMs + agentsBetween * delayMs)
-    const joined = waiting.wait('join')
-    joined.catch(() => {
+  /** Takes the answer also while a later announcement is in flight, because the domain's handshake limit runs. */
+  async #meet(name: DarkName, descriptor: Descriptor, meeting: Meeting): Promise<void> {
+    const { waiting, calls } = meeting
+    const joined = waiting.wait('join').catch((error: unknown) => {
       meeting.isLost = true
+      throw unanswered(error)
     })
-    const calls: DarkCall[] = []
+    const stop = new AbortController()
+    const signal = AbortSignal.any([stop.signal, ...(meeting.signal ? [meeting.signal] : [])])
+    try {
+      const announcing = this.#keepAnnouncing(name, descriptor, { ...meeting, signal }, joined)
+      join(waiting, calls, await Promise.race([joined, announcing]))
+    } finally {
+      stop.abort()
+    }
+  }
+
+  /** Rejects when the attempts are used up, or the signal aborts. */
+  async #keepAnnouncing(
+    name: DarkName,
+    first: Descriptor,
+    meeting: Meeting,
+    joined: Promise<Uint8Array>,
+  ): Promise<Uint8Array> {
+    const { clock, random, delayMs, isSuspect } = this.#parts
+    const { signal } = meeting
+    const timeoutMs = Math.min(meetingMs, answerMs + agentsBetween * delayMs)
     let [descriptor, last]: [Descriptor, unknown] = [first, new Error('the domain has no way in')]
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       signal?.throwIfAborted()
-      const { points } = descriptor
+      const healthy = descriptor.points.filter(({ agent }) => !isSuspect(agentIdOf(agent)))
+      const points = healthy.length > 0 ? healthy : descriptor.points
       const start = (random.fill(new Uint8Array(1))[0] as number) % Math.max(1, points.length)
       const point = points[(start + attempt) % points.length]
       try {
@@ -122,31 +144,24 @@ export class DarkCaller {
           descriptor.workBits,
           workLevels[Math.min(attempt, ownLevelMax)] ?? 0,
         )
-        calls.push(await this.#announce(point, { ...descriptor, workBits }, { waiting, cookie }))
+        await this.#announce(point, { ...descriptor, workBits }, meeting)
         const what = 'the answer of the domain'
-        const answer = await withDeadline(joined, { clock, timeoutMs, signal, what })
-        join(waiting, calls, answer)
-        return
+        return await withDeadline(joined, { clock, timeoutMs, signal, what })
       } catch (error) {
         last = error
-        if (meeting.isLost) break
-        await sleep(
-          clock,
-          backoffMs(attempt + 1, random, { firstMs: pauseMs, jitter: 0.25 }),
-          signal,
-        )
-        // The domain may have moved, or ask for more work.
-        descriptor = await this.#find(name, attempt + 1).catch(() => descriptor)
       }
+      await sleep(clock, backoffMs(attempt + 1, random, { firstMs: pauseMs, jitter: 0.25 }), signal)
+      // The domain may have moved, or ask for more work.
+      descriptor = await this.#find(name, attempt + 1, signal).catch(() => descriptor)
     }
-    throw new Error(`it does not answer: ${describeError(last)}`, { cause: last })
+    throw unanswered(last)
   }
 
   async #announce(
     point: IntroductionPoint,
     { sealKey, workBits }: Descriptor,
-    { waiting, cookie }: Pick<Meeting, 'waiting' | 'cookie'>,
-  ): Promise<DarkCall> {
+    { waiting, cookie, calls, signal }: Meeting,
+  ): Promise<void> {
     const { circuits, relayOf, clock, random } = this.#parts
     const last = await relayOf(agentIdOf(point.agent))
     if (last === undefined) throw new Error('an introduction point is not known')
@@ -158,14 +173,19 @@ export class DarkCaller {
       random,
       meetingAgent: publicKeyOf(waiting.last),
       nowMs: clock.wallMs(),
-      rest: () => sleep(clock, 0),
+      rest: () => sleep(clock, 0, signal),
     })
     if (call === undefined) throw new Error('the domain has an unusable key')
-    using circuit = await circuits.build({ last, isOneOfMany: true })
+    using circuit = await circuits.build({ last, signal, isOneOfMany: true })
     const data = new Uint8Array([...point.key, ...call.announcement])
+    // The domain may answer although the confirmation is late or lost.
+    calls.push(call)
     await circuit.ask({ kind: 'introduce', data }, 'done')
-    return call
   }
+}
+
+function unanswered(cause: unknown): Error {
+  return new Error(`it does not answer: ${describeError(cause)}`, { cause })
 }
 
 /** The domain has answered one of the announcements. */

@@ -2,6 +2,7 @@
 
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { isLiving } from '@myelin/mesh/basics'
 import type { Circuits } from '@myelin/onion/routes'
 import {
   offerBy,
@@ -56,12 +57,14 @@ export class DarkNetwork {
   #mesh() {
     const members = (): readonly AgentId[] => {
       const host = this.#parts.agent()
-      const alive = (host.mesh?.members() ?? []).filter(({ state }) => state === 'alive')
-      const all = [host.fabric.id, ...alive.map(({ agent }) => agent)]
+      const present = (host.mesh?.members() ?? []).filter(isLiving)
+      const all = [host.fabric.id, ...present.map(({ agent }) => agent)]
       return all.filter((agent) => offerBy(host, agent)?.onion !== false)
     }
     const find = async (agent: AgentId): Promise<RelayAgent | undefined> =>
       members().includes(agent) ? await relayOf(this.#parts.agent(), agent) : undefined
-    return { members, relayOf: find }
+    const isSuspect = (agent: AgentId): boolean =>
+      this.#parts.agent().mesh?.member(agent)?.state === 'suspect'
+    return { members, isSuspect, relayOf: find }
   }
 }

@@ -16,6 +16,7 @@ export interface DirectoryParts {
   readonly logger: Logger
   /** The members that are there, with this agent. */
   members(): readonly AgentId[]
+  isSuspect(agent: AgentId): boolean
   relayOf(agent: AgentId): Promise<RelayAgent | undefined>
 }
 
@@ -55,16 +56,19 @@ export class DescriptorDirectory {
 
   /**
    * Asks one member after another until one has a descriptor that can be read. Each `turn` begins
-   * with the next member, because one may have missed the latest descriptor.
+   * with the next member, because one may have missed the latest descriptor. Suspects come last.
    */
-  async find(name: DarkName, turn = 0): Promise<Found> {
-    const nowMs = this.#parts.clock.wallMs()
+  async find(name: DarkName, turn = 0, signal?: AbortSignal): Promise<Found> {
+    const { clock, isSuspect } = this.#parts
+    const nowMs = clock.wallMs()
     let fault: (Found & { readonly ok: false })['fault'] = 'descriptor_absent'
     for (const period of periodsAround(nowMs)) {
       const key = dayKeyOf(name.publicKey, period)
       const keepers = this.keepersOf(key)
       const start = turn % keepers.length
-      for (const agent of [...keepers.slice(start), ...keepers.slice(0, start)]) {
+      const rotated = [...keepers.slice(start), ...keepers.slice(0, start)]
+      for (const agent of rotated.sort((a, b) => Number(isSuspect(a)) - Number(isSuspect(b)))) {
+        signal?.throwIfAborted()
         const bytes = await this.#fetchFrom(agent, key)
         if (bytes === undefined) continue
         const opened = openDescriptor(bytes, name, nowMs)

@@ -154,7 +154,7 @@ export class Circuits implements Disposable {
       try {
         return this.#keep(await this.#build(relays, failed), worn)
       } catch (error) {
-        if (routes === routesTried) throw error
+        if (routes === routesTried || wish.signal?.aborted) throw error
       }
     }
   }
