@@ -16,6 +16,15 @@ jobs:
   long:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      # All stages in one job could exceed the six hours that GitHub allows.
+      matrix:
+        stages:
+          # "proved" reads the results of the two stages before it.
+          - tests lab proved
+          - dependencies planted-bugs installs future coverage
+          - mesh jobs workflows fleet links language-model split-model mail-storm storm speed
     container:
       # Debian 12, with a Python that pip may install into.
       image: python:3.11-bookworm
@@ -50,4 +59,4 @@ jobs:
         run: |
           mkdir "$MYELIN_SHARED"
           curl --fail --silent --show-error --location "$TEST_SUITES_URL" | tar -xz -C "$MYELIN_SHARED"
-      - run: .ci/long
+      - run: .ci/long programs ${{ matrix.stages }}
