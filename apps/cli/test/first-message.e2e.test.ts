@@ -153,6 +153,22 @@ test('who waits for a receipt is told so, may stop, and finds the mail in the ou
   )
 })
 
+test('a timeout says that the mail can still arrive', async () => {
+  const late = await bob.run(
+    'send',
+    'alice',
+    'data',
+    'late',
+    '--receipt',
+    'stored',
+    '--timeout-ms',
+    '1000',
+  )
+  assert.equal(late.code, 1)
+  assert.match(late.stderr, /BASE_DEADLINE.*the mail is not withdrawn/s)
+  assert.match(await ok(bob.run('outbox')), /^alice +12D3\w+ +2 +13 /m)
+})
+
 test('a token that only this machine can use says so, at both ends', async () => {
   await using running = await service()
   const local = await alice.run('invite')

@@ -42,7 +42,7 @@ export async function send(
     // A caller that stops waiting has still sent the mail.
     const answer = await within(parts, limit, () =>
       agent.send(target, type, payload.value, options),
-    )
+    ).catch(explainLateReceipt)
     return answer === undefined ? sent : { ...sent, receipt: describeReceipt(answer) }
   }
   const isMailPath = !['auto', 'direct', 'circuit'].includes(path ?? 'auto')
@@ -67,6 +67,13 @@ export async function send(
       await agent.sessions.flush(target, { priority: message.priority })
     return sent
   })
+}
+
+/** Without this hint, a timeout reads as if the mail had to be sent again. */
+function explainLateReceipt(error: unknown): never {
+  if (error instanceof MyelinError && error.code === 'BASE_DEADLINE')
+    error.message += '; the mail is not withdrawn, and can arrive until it expires'
+  throw error
 }
 
 /** With the path `circuit`, everything that follows takes an onion route. */
