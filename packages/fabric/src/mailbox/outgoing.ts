@@ -15,13 +15,13 @@ import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
 import type { PathChoice, PathWish } from './path-choice.ts'
 import type { Mail, MailStore } from './ports.ts'
-import type { Receipt } from './receipt.ts'
+import { type Receipt, reaches } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
 import { ReceiptWaits } from './receipt-waits.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
 import { type Lane, laneOf, type Recipient, releaseRecipient, waitingMails } from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
-import { SentKeys } from './sent-keys.ts'
+import { SentKeys, warnOfOtherContent } from './sent-keys.ts'
 import { Withdrawal } from './withdrawal.ts'
 
 export interface OutgoingParts {
@@ -153,12 +153,13 @@ export class OutgoingMail {
     this.requireRecipient(to)
     const recipient = this.#recipients.take(to)
     const known = key === undefined ? undefined : this.#keys.get(to, keyedId(to, key))
+    if (known !== undefined) warnOfOtherContent(known, { type, payload })
     if (known?.receipt?.level === 'failed') throw failure(known.receipt.reason)
-    if (known?.receipt !== undefined) return Promise.resolve(known.receipt)
+    if (known?.receipt !== undefined && reaches(known.receipt.level, receipt))
+      return Promise.resolve(known.receipt)
+    const level = known === undefined ? receipt : this.#keys.levelToAwait(to, known, receipt)
     const lane = laneOf(recipient, known?.priority ?? priority)
     const sequence = known?.sequence ?? this.#post(recipient, lane, { type, payload, options })
-    // For a mail that was sent before, the level that was requested then still applies.
-    const level = known?.level ?? receipt
     const durable = this.#pumpWhenDurable(recipient)
     if (level === 'none') return durable as Promise<undefined>
     return this.#waits.wait(lane, sequence, level, options)

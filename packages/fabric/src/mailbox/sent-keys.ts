@@ -3,26 +3,36 @@
 // the outbox.
 
 import { base64Decode, base64Encode, type Clock, hexEncode } from '@myelin/base'
+import { warnOnce } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
+import { FabricError } from '../errors.ts'
 import { mailKeysMax, mailTtlMsMax } from './limits.ts'
 import { type Mail, type MailStore, mailPriorities, type WantedReceipt } from './ports.ts'
 import { openReceipt, type Receipt, reaches } from './receipt.ts'
+import { mailDigest } from './receipts.ts'
+
+const fingerprintBytes = 6
+
+type Content = Pick<Mail, 'type' | 'payload'>
 
 export interface SentMail {
   readonly priority: Mail['priority']
   readonly sequence: number
   readonly level: WantedReceipt
+  /** Identifies type and payload. Keys from before 0.3.0 have none. */
+  readonly fingerprint: string | undefined
   /** The outcome, as soon as it is known. */
   readonly receipt: Receipt | undefined
 }
 
 interface SentNote {
-  /** Priority, number, requested level, end of the mail's time, time of sending, receipt. */
+  /** Priority, number, requested level, end of the mail's time, time of sending, fingerprint, receipt. */
   readonly p: number
   readonly s: number
   readonly l: WantedReceipt
   readonly e: number
   readonly at: number
+  readonly f?: string
   readonly r?: string
 }
 
@@ -44,22 +54,46 @@ export class SentKeys {
     const note = this.#notes.get(nameOf(to, id))
     if (note === undefined || (note.r === undefined && note.e <= this.#clock.wallMs()))
       return undefined
-    const encoded = note.r === undefined ? undefined : base64Decode(note.r)
-    // Whether the signer, which may be a relay, was entitled to sign was checked when the receipt
-    // arrived.
-    const receipt = encoded === undefined ? undefined : openReceipt(encoded)
     return {
       priority: mailPriorities[note.p] as Mail['priority'],
       sequence: note.s,
       level: note.l,
-      receipt: receipt?.ok === true ? receipt.value : undefined,
+      fingerprint: note.f,
+      receipt: receiptOf(note),
     }
   }
 
-  sent(to: AgentId, { id, priority, sequence, receipt: l, expiresMs: e }: Mail): void {
+  /**
+   * The level that a repeated call waits for: that of the first call, or its own if that is higher.
+   * Throws if no such receipt will come. A recipient confirms each mail as stored, but reports more
+   * only if the mail itself asks for it.
+   */
+  levelToAwait(to: AgentId, known: SentMail, wanted: WantedReceipt): WantedReceipt {
+    if (reaches(known.level, wanted)) return known.level
+    if (reaches('stored', wanted) && this.#isUnconfirmed(to, known)) return wanted
+    const message = `the mail with this idempotency key asked for the receipt "${known.level}", so there will be no receipt "${wanted}"; ask for that in the first call`
+    throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
+  }
+
+  /** Before 0.3.0, a key kept its receipt `sent` when the recipient confirmed the mail. */
+  #isUnconfirmed(to: AgentId, { priority, sequence, receipt }: SentMail): boolean {
+    if (receipt === undefined) return true
+    const [mail] = this.#store.outgoing({ to, priority }, sequence, { messagesMax: 1, bytesMax: 0 })
+    return mail?.sequence === sequence
+  }
+
+  sent(to: AgentId, mail: Mail): void {
+    const { id, priority, sequence: s, receipt: l, expiresMs: e } = mail
     this.#forgetOld()
     const at = this.#clock.wallMs()
-    this.#put(nameOf(to, id), { p: mailPriorities.indexOf(priority), s: sequence, l, e, at })
+    this.#put(nameOf(to, id), {
+      p: mailPriorities.indexOf(priority),
+      s,
+      l,
+      e,
+      at,
+      f: fingerprintOf(mail),
+    })
   }
 
   /** Whether a receipt belongs to a mail that is known by its key. */
@@ -67,11 +101,14 @@ export class SentKeys {
     return this.#notes.size > 0 && this.#notes.get(nameOf(to, id))?.s === sequence
   }
 
-  /** Stores the receipt for the sender of the mail. */
+  /** Stores the receipt for the sender of the mail. Only a receipt `sent` is ever replaced. */
   answered(to: AgentId, id: Uint8Array, receipt: Receipt): void {
     const name = nameOf(to, id)
     const note = this.#notes.get(name)
-    if (note === undefined || note.r !== undefined || note.s !== receipt.sequence) return
+    if (note === undefined || note.s !== receipt.sequence) return
+    const isFinal =
+      note.r !== undefined && (reaches(note.l, 'stored') || receiptOf(note)?.level !== 'sent')
+    if (isFinal) return
     if (receipt.level !== 'failed' && !reaches(receipt.level, note.l)) return
     this.#put(name, { ...note, r: base64Encode(receipt.encoded) })
   }
@@ -94,6 +131,26 @@ export class SentKeys {
       this.#store.note(name, undefined)
     }
   }
+}
+
+/** This is no error, because the payload of a repeated call may differ in a timestamp. */
+export function warnOfOtherContent({ fingerprint }: SentMail, content: Content): void {
+  if (fingerprint === undefined || fingerprint === fingerprintOf(content)) return
+  warnOnce(
+    'MAIL_KEY_REUSED',
+    `a mail "${content.type}" was not sent, because an earlier mail with other content has its idempotency key; give each mail its own key`,
+  )
+}
+
+function fingerprintOf(content: Content): string {
+  return base64Encode(mailDigest(content).subarray(0, fingerprintBytes))
+}
+
+/** Whether the signer, which may be a relay, was entitled to sign was checked when the receipt arrived. */
+function receiptOf({ r }: SentNote): Receipt | undefined {
+  const encoded = r === undefined ? undefined : base64Decode(r)
+  const receipt = encoded === undefined ? undefined : openReceipt(encoded)
+  return receipt?.ok === true ? receipt.value : undefined
 }
 
 function nameOf(to: AgentId, id: Uint8Array): string {

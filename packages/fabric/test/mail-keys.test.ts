@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { MailWorld } from '@myelin/fixtures/mail/mail-world'
+import type { WantedReceipt } from '../src/mailbox/ports.ts'
+
+function scene(isOpen = true) {
+  const world = new MailWorld()
+  const { alice, bob } = world
+  const way = world.way(alice, bob, 'direct', isOpen)
+  world.way(bob, alice)
+  const send = (receipt: WantedReceipt, { from = alice, text = 'tea', type = 'data' } = {}) => {
+    const call = { outcome: 'waits' }
+    from.mailbox
+      .send(bob.keys.agent, type, Buffer.from(text), { receipt, idempotencyKey: 'order 7' })
+      .then(
+        (answer) => Object.assign(call, { outcome: answer?.level ?? 'none' }),
+        (error) => Object.assign(call, { outcome: error.code }),
+      )
+    return world.settle().then(() => call)
+  }
+  return { world, alice, bob, way, send }
+}
+
+for (const [first, second] of [
+  ['none', 'delivered'],
+  ['none', 'read'],
+  ['sent', 'read'],
+  ['stored', 'delivered'],
+  ['stored', 'read'],
+  ['delivered', 'read'],
+] as const)
+  for (const isOpen of [true, false])
+    test(`a key that asked for ${first} cannot ask for ${second}, ${isOpen ? 'after' : 'before'} its mail arrives`, async () => {
+      const { world, bob, way, send } = scene(isOpen)
+      bob.handlers.set('data', () => {})
+      await send(first)
+      assert.equal((await send(second)).outcome, 'FABRIC_OPTION')
+      way.isOpen = true
+      await world.settle()
+      assert.equal(bob.mailbox.stats.accepted, 1)
+    })
+
+for (const first of ['none', 'sent'] as const)
+  for (const [verdict, expected] of [
+    ['none', 'stored'],
+    ['forbidden', 'FABRIC_MAIL_FAILED'],
+  ] as const)
+    test(`a key that asked for ${first} can wait for stored, and gets ${expected}`, async () => {
+      const { world, way, send } = scene(false)
+      world.verdict = verdict
+      await send(first)
+      const call = await send('stored')
+      assert.equal(call.outcome, 'waits')
+      way.isOpen = true
+      await world.settle()
+      assert.deepEqual([call.outcome, (await send('stored')).outcome], [expected, expected])
+    })
+
+test('a mail that a path has only taken is not stored, also after a restart', async () => {
+  const { world, alice, bob, send } = scene(false)
+  const reaches = () => ({ isOpen: true, reason: 'open' })
+  alice.mailbox.addPath({ name: 'bundle', reaches, carry: async () => undefined })
+  assert.equal((await send('sent')).outcome, 'sent')
+  const from = world.resident({}, alice.store, alice.keys)
+  const call = await send('stored', { from })
+  assert.equal(call.outcome, 'waits')
+  world.way(from, bob, 'direct', false).isOpen = true
+  await world.settle()
+  assert.equal(call.outcome, 'stored')
+})
+
+test('a call does not wait for a receipt that 0.2.0 has received and not kept', async () => {
+  const { world, alice, bob, way, send } = scene(false)
+  const reaches = () => ({ isOpen: true, reason: 'open' })
+  alice.mailbox.addPath({ name: 'bundle', reaches, carry: async () => undefined })
+  await send('sent')
+  const notes = [...alice.store.notes('sent/')]
+  way.isOpen = true
+  await world.settle()
+  assert.equal(bob.mailbox.stats.accepted, 1)
+  for (const [key, text] of notes) alice.store.note(key, text)
+  const from = world.resident({}, alice.store, alice.keys)
+  assert.equal((await send('stored', { from })).outcome, 'FABRIC_OPTION')
+})
+
+test('a key that asked for read gives that receipt to every call', async () => {
+  const { bob, send } = scene()
+  bob.handlers.set('data', (given) => given.end())
+  for (const level of ['read', 'none', 'stored', 'read'] as const)
+    assert.equal((await send(level)).outcome, 'read')
+})
+
+test('other content under a known key is not sent, and causes a warning', async (t) => {
+  const warn = t.mock.method(process, 'emitWarning', () => {})
+  const { world, alice, bob, send } = scene()
+  await send('stored')
+  const from = world.resident({}, alice.store, alice.keys)
+  await send('stored', { from })
+  assert.equal(warn.mock.callCount(), 0)
+  await send('stored', { from, text: 'ale' })
+  await send('stored', { from, type: 'json' })
+  assert.equal(warn.mock.callCount(), 2)
+  assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /MAIL_KEY_REUSED/)
+  assert.equal(bob.mailbox.stats.accepted, 1)
+})
