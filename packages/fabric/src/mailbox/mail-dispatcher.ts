@@ -63,9 +63,9 @@ export interface GivenMail {
   readonly attempts: number
   /**
    * Ends the mail. Without a reason it is read; with one it will not be handled. `full` means that
-   * it has to be delivered again and did not fail.
+   * it has to be delivered again and did not fail. Returns whether the call counts.
    */
-  end(reason?: ReceiptReason, delayMs?: number): void
+  end(reason?: ReceiptReason, delayMs?: number): boolean
 }
 
 export class MailDispatcher {
@@ -256,16 +256,14 @@ export class MailDispatcher {
     }
   }
 
-  #ended(given: Given, reason?: ReceiptReason, delayMs?: number): void {
-    if (this.#successor !== undefined) {
-      this.#successor.#ended(given, reason, delayMs)
-      return
-    }
+  #ended(given: Given, reason?: ReceiptReason, delayMs?: number): boolean {
+    if (this.#successor !== undefined) return this.#successor.#ended(given, reason, delayMs)
     const { mail } = given
     const shelf = this.#shelf(mail.type)
-    if (shelf.given.get(mail.cursor) !== given || this.#isClosed) return
+    if (shelf.given.get(mail.cursor) !== given || this.#isClosed) return false
     this.#attempt(() => this.#end(shelf, mail, reason, delayMs))
     this.pump()
+    return true
   }
 
   #end(shelf: Shelf, mail: InboxMail, reason?: ReceiptReason, delayMs?: number): void {

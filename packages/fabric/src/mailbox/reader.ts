@@ -2,13 +2,14 @@
 // program that continues where it stopped. Mail that was taken and not acknowledged is delivered
 // again.
 
-import { type Clock, hexEncode, withDeadline } from '@myelin/base'
+import { type Clock, equalBytes, hexEncode, withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 import { checkOptions } from '../errors.ts'
 import type { GivenMail, MailDispatcher } from './mail-dispatcher.ts'
 import type { InboxMail, MailStore } from './ports.ts'
+import { unreadAt } from './shelf.ts'
 
 /** Which mail a reader takes. */
 export interface ReaderOptions {
@@ -131,7 +132,7 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     try {
       for (let mail = await this.next(); mail !== undefined; mail = await this.next()) {
         yield mail
-        await mail.ack()
+        if (!this.#isClosed) await mail.ack()
       }
     } finally {
       this[Symbol.dispose]()
@@ -146,6 +147,13 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     this.#taken.clear()
   }
 
+  /** A taken mail returns to the inbox when its reader closes or its time runs out. */
+  #isUnread({ cursor, id }: InboxMail): boolean {
+    const unread = this.#parts.isOver() ? undefined : unreadAt(this.#parts.store, cursor)
+    // A store that was replaced may use the cursor for another mail.
+    return unread !== undefined && equalBytes(unread.id, id)
+  }
+
   #taking(given: GivenMail): TakenMail | undefined {
     const { mail, attempts } = given
     const decoded = this.#parts.decode(mail)
@@ -155,9 +163,16 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     }
     const { id, cursor, type, from, priority, createdMs, expiresMs } = mail
     this.#taken.set(cursor, given)
+    let isEnded = false
     const end = (...how: Parameters<GivenMail['end']>) => {
+      isEnded = true
       this.#taken.delete(cursor)
-      given.end(...how)
+      return given.end(...how)
+    }
+    const finish = async (reason?: 'handler-refused'): Promise<void> => {
+      const isLate = !isEnded && !end(reason)
+      if (isLate && this.#isUnread(mail)) this.#parts.mailDispatcher().end(cursor, reason)
+      await this.#parts.store.settled()
     }
     return {
       id: hexEncode(id),
@@ -169,15 +184,9 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
       createdMs,
       expiresMs,
       attempts,
-      ack: async () => {
-        end()
-        await this.#parts.store.settled()
-      },
-      release: (delayMs = 0) => end('full', delayMs),
-      refuse: async () => {
-        end('handler-refused')
-        await this.#parts.store.settled()
-      },
+      ack: () => finish(),
+      release: (delayMs = 0) => void end('full', delayMs),
+      refuse: () => finish('handler-refused'),
     }
   }
 }
