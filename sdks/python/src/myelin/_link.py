@@ -165,6 +165,10 @@ class Link(Connection):
         channel.id = id
         self._channels[id] = channel
 
+    def replace_channel(self, old: Channel, new: Channel) -> None:
+        if self._channels.get(old.id) is old:
+            self.add_channel(old.id, new)
+
     @property
     def channels(self) -> Collection[Channel]:
         return self._channels.values()

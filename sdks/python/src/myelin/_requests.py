@@ -27,6 +27,8 @@ async def open_listener(link: Link, type: str, is_shared: bool, channel: Channel
     options: dict[str, Any] = {name: True for name, is_wished in wishes.items() if is_wished}
     if link.pieces is not None:
         options |= await link.pieces.listen(type)
+    # A reader of this type that has just been dropped closes in the next turn.
+    await asyncio.sleep(0)
     await link.call(f.LISTEN, type=type, options=options, channel=channel)
 
 
@@ -127,8 +129,8 @@ class Messages(Reader[Message]):
         self.link.forget_channel(number)
         await super()._finish(item, number, size)
 
-    async def aclose(self) -> None:
-        """Ends the reader. Requests that have not been confirmed fail."""
+    def _close(self) -> None:
+        """Requests that have not been confirmed fail."""
         for message, number, size in (*self._taken, *self._items):
             if isinstance(size, Assembled):
                 size.release()
@@ -136,7 +138,7 @@ class Messages(Reader[Message]):
                 self.link.forget_channel(number)
                 with contextlib.suppress(AgentGone):
                     self.link.fail(number, "PROGRAM", "the reader was closed", "recoverable")
-        await super().aclose()
+        super()._close()
 
 
 class _Parts(Reader[Message]):

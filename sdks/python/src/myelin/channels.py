@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
+import weakref
 from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import Any, Generic, TypeVar
@@ -79,8 +80,33 @@ class Reply:
         self.value = value
 
 
+class _WeakChannel:
+    """Passes frames to a reader without keeping it alive, except while a task waits for them."""
+
+    def __init__(self, reader: Reader[Any], waiting: Change) -> None:
+        self.id = reader.id
+        self._reader = weakref.ref(reader)
+        # The event loop has only weak references to tasks.
+        self._waiting = waiting
+
+    def arrived(
+        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
+    ) -> None:
+        if (reader := self._reader()) is not None:
+            reader.arrived(op, number, peer, type, options, payload, size)
+
+    def ended(self, error: Exception | None) -> None:
+        if (reader := self._reader()) is not None:
+            reader.ended(error)
+
+
 class Reader(Credit, Generic[Item]):
-    """Reads what arrives on a channel with ``async for``. The sender waits while you do not read."""
+    """Reads what arrives on a channel with ``async for``. The sender waits while you do not read.
+
+    Once you have begun to read, the reader closes when you drop the last reference to it.
+    """
+
+    _has_begun = False
 
     def __init__(self, link: Link) -> None:
         super().__init__(link)
@@ -88,6 +114,12 @@ class Reader(Credit, Generic[Item]):
         self._changed = Change(link)
         self._taken: deque[tuple[Item, int, int]] = deque()
         self._end: Exception | None = None
+
+    def __del__(self) -> None:
+        if self._has_begun and self._end is None:
+            # The collector may call this in any thread, and after the loop has closed.
+            with contextlib.suppress(RuntimeError):
+                self.link.loop.call_soon_threadsafe(self._close)
 
     def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Item:
         return Message(peer, type, payload, op == f.REQUEST)  # type: ignore[return-value]
@@ -140,6 +172,9 @@ class Reader(Credit, Generic[Item]):
     async def _finish_taken(self) -> None:
         if self.link.is_open:
             self.link.check_loop()
+        if not self._has_begun:
+            self._has_begun = True
+            self.link.replace_channel(self, _WeakChannel(self, self._changed))
         while self._taken:
             await self._finish(*self._taken.popleft())
 
@@ -151,6 +186,9 @@ class Reader(Credit, Generic[Item]):
 
     async def aclose(self) -> None:
         """Ends the reader. What has not been read yet goes back to the agent."""
+        self._close()
+
+    def _close(self) -> None:
         self.link.close_channel(self.id)
         self._items.clear()
         self.ended(StopAsyncIteration())
