@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MailWorld } from '@myelin/fixtures/mail/mail-world'
 import type { WantedReceipt } from '../src/mailbox/ports.ts'
+import { entryOf, signReceipts } from '../src/mailbox/receipts.ts'
 
 function scene(isOpen = true) {
   const world = new MailWorld()
@@ -102,4 +103,38 @@ test('other content under a known key is not sent, and causes a warning', async 
   assert.equal(warn.mock.callCount(), 2)
   assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /MAIL_KEY_REUSED/)
   assert.equal(bob.mailbox.stats.accepted, 1)
+})
+
+test('a call that raises the level and gives up leaves the mail in the outbox', async () => {
+  const { world, alice, bob, way, send } = scene(false)
+  await send('none')
+  const stop = new AbortController()
+  const options = { idempotencyKey: 'order 7', ttlMs: 1000, signal: stop.signal }
+  const waiting = alice.mailbox.send(bob.keys.agent, 'data', Buffer.from('tea'), options)
+  stop.abort()
+  await assert.rejects(waiting, { name: 'AbortError' })
+  await world.clock.advance(5000)
+  way.isOpen = true
+  await world.settle()
+  assert.equal(bob.mailbox.stats.accepted, 1)
+})
+
+test('the receipt of a relay does not hide that the recipient has refused the mail', async () => {
+  const { world, alice, way, send } = scene(false)
+  const { keys } = world.resident()
+  alice.mailbox.addPath({
+    name: 'relay',
+    reaches: () => ({ isOpen: true, reason: 'open' }),
+    carry: ({ from, to, mails }) =>
+      signReceipts(
+        keys,
+        { from, to, atMs: 1 },
+        mails.map((mail) => entryOf(mail, 'stored')),
+      ),
+  })
+  assert.equal((await send('stored')).outcome, 'stored')
+  world.verdict = 'forbidden'
+  way.isOpen = true
+  await world.settle()
+  assert.equal((await send('stored')).outcome, 'FABRIC_MAIL_FAILED')
 })

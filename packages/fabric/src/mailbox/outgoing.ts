@@ -2,7 +2,7 @@
 // gives them to a path that reaches it. Unconfirmed mail is sent again; the recipient recognises
 // repeated numbers.
 
-import type { Clock, Logger, Random } from '@myelin/base'
+import { type Clock, type Logger, type Random, withDeadline } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
@@ -162,7 +162,14 @@ export class OutgoingMail {
     const sequence = known?.sequence ?? this.#post(recipient, lane, { type, payload, options })
     const durable = this.#pumpWhenDurable(recipient)
     if (level === 'none') return durable as Promise<undefined>
-    return this.#waits.wait(lane, sequence, level, options)
+    if (known === undefined || level === known.level)
+      return this.#waits.wait(lane, sequence, level, options)
+    // The first call may have succeeded, so this one must not withdraw its mail.
+    const { clock } = this.#parts
+    const waiting = this.#waits.wait(lane, sequence, level, {
+      ttlMs: known.expiresMs - clock.wallMs(),
+    })
+    return withDeadline(waiting, { clock, signal, what: 'the receipt' })
   }
 
   /** Sends all mails that become durable together, and resolves then. */

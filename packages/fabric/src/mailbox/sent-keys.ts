@@ -19,6 +19,7 @@ export interface SentMail {
   readonly priority: Mail['priority']
   readonly sequence: number
   readonly level: WantedReceipt
+  readonly expiresMs: number
   /** Identifies type and payload. Keys from before 0.3.0 have none. */
   readonly fingerprint: string | undefined
   /** The outcome, as soon as it is known. */
@@ -58,6 +59,7 @@ export class SentKeys {
       priority: mailPriorities[note.p] as Mail['priority'],
       sequence: note.s,
       level: note.l,
+      expiresMs: note.e,
       fingerprint: note.f,
       receipt: receiptOf(note),
     }
@@ -101,14 +103,12 @@ export class SentKeys {
     return this.#notes.size > 0 && this.#notes.get(nameOf(to, id))?.s === sequence
   }
 
-  /** Stores the receipt for the sender of the mail. Only a receipt `sent` is ever replaced. */
+  /** Stores the receipt for the sender of the mail. */
   answered(to: AgentId, id: Uint8Array, receipt: Receipt): void {
     const name = nameOf(to, id)
     const note = this.#notes.get(name)
     if (note === undefined || note.s !== receipt.sequence) return
-    const isFinal =
-      note.r !== undefined && (reaches(note.l, 'stored') || receiptOf(note)?.level !== 'sent')
-    if (isFinal) return
+    if (note.r !== undefined && !replaces(receipt, note, to)) return
     if (receipt.level !== 'failed' && !reaches(receipt.level, note.l)) return
     this.#put(name, { ...note, r: base64Encode(receipt.encoded) })
   }
@@ -140,6 +140,12 @@ export function warnOfOtherContent({ fingerprint }: SentMail, content: Content):
     'MAIL_KEY_REUSED',
     `a mail "${content.type}" was not sent, because an earlier mail with other content has its idempotency key; give each mail its own key`,
   )
+}
+
+/** Any receipt replaces `sent`, and the recipient's refusal replaces what a relay has signed. */
+function replaces({ level, signer }: Receipt, note: SentNote, to: AgentId): boolean {
+  if (level === 'failed') return signer === to && receiptOf(note)?.signer !== to
+  return !reaches(note.l, 'stored') && receiptOf(note)?.level === 'sent'
 }
 
 function fingerprintOf(content: Content): string {
