@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { acceptSession, dialSession, type Session, type SessionStream } from '@myelin/session'
 import { eventually, SeededRandom, verifies } from '@myelin/testkit'
 import { quic } from '@myelin/transport'
+import { decodePacketHeader, packetFlags } from '@myelin/wire'
 import { type LanedEnd, lanedWire, type Tap } from './laned.ts'
 import { type Party, party, until } from './pair.ts'
 
@@ -250,7 +251,12 @@ test('records of one lane open on no other', async () => {
 
 test('a record of the main stream opens on no lane', async () => {
   const { laned, lane } = await withStream()
-  const record = laned.nearEnd.stream.written.at(-1) as Uint8Array
+  // Only the first record has the nonce that a new lane expects.
+  const record = laned.nearEnd.stream.written.find((packet) => {
+    const header = decodePacketHeader(packet)
+    return header.ok && header.value.flags === packetFlags.encrypted
+  })
+  assert.ok(record)
   await attack(laned, [renamed(naming(lane), 2), record], 'SESSION_RECORD_OPEN')
 })
 
