@@ -219,6 +219,8 @@ const faults: string[] = []
     const verdict = copy.seek(bug)
     verdicts.set(bug, verdict)
     if (!verdict.isFound) faults.push(`${bug.name} is not found: ${bug.what}`)
+    if (verdict.how.includes(' is not defined'))
+      faults.push(`${bug.name} uses a name that the source no longer has; renew its patch`)
     console.log(
       `${bug.name}: ${verdict.isFound ? verdict.how : 'NOT FOUND'}, ${verdict.seconds.toFixed(1)} s`,
     )
