@@ -461,7 +461,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     status: 'measured',
     bench: 'two-hosts',
     lacks:
-      'Missed on the processor of the kept run. The hosts are network namespaces of one machine, so no physical link adds its delay.',
+      'Met in the kept run, but missed on a slower machine. The hosts are network namespaces of one machine, so no physical link adds its delay.',
   },
   R058: {
     document: '000',
