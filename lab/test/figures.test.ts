@@ -30,11 +30,9 @@ test('an answer over TCP on one machine takes less than 100 µs, so less than 1 
   assert.ok(figureOf('session', '1 KiB round trip, p50') < 100)
 })
 
-test('agents send 100,000 messages a second, and answer within 1 ms between two hosts', () => {
+test('agents send 100,000 messages a second, and answer within 100 µs between two hosts', () => {
   assert.ok(figureOf('agents', 'send, 1 KiB, sustained') > 100_000)
-  const tripUs = figureOf('two-hosts', 'request, 1 in flight: round trip, p50')
-  assert.ok(tripUs < 1000)
-  isMetOrListed('A round trip of 100 µs between two hosts', tripUs < 100)
+  assert.ok(figureOf('two-hosts', 'request, 1 in flight: round trip, p50') < 100)
 })
 
 test('to the round trip of the path a session adds far less than 10 ms', () => {
