@@ -118,7 +118,8 @@ export class ModelTransfers implements AsyncDisposable {
 
   async #upload(stream: FileStream, worker: AgentId): Promise<void> {
     const { taskId, hash, bytes, copies } = await stream.line()
-    const terms = this.#parts.uploadOf(worker, String(taskId))
+    if (typeof taskId !== 'string') return stream.say({ refused: 'too-late' })
+    const terms = this.#parts.uploadOf(worker, taskId)
     if (terms === undefined) return stream.say({ refused: 'too-late' })
     const refuse = (reason: string) => {
       // A file that is broken must not go on.
@@ -127,7 +128,7 @@ export class ModelTransfers implements AsyncDisposable {
         ?.[Symbol.asyncDispose]()
         .catch(() => {})
       this.#uploads.delete(worker)
-      this.#parts.onFault(worker, String(taskId), reason)
+      this.#parts.onFault(worker, taskId, reason)
       stream.say({ refused: 'rejected', reason })
     }
     if (!isCount(bytes) || bytes > terms.bytesMax)

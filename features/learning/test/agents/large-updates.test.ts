@@ -23,6 +23,7 @@ import fc from 'fast-check'
 import { ArrivingFile, hashOf } from '../../src/own-model/transfer/arriving-file.ts'
 import { areCopies, copiesOf, foundIn } from '../../src/own-model/transfer/copies.ts'
 import { FileStream, type SessionStream } from '../../src/own-model/transfer/file-stream.ts'
+import { ModelLine } from '../../src/own-model/transfer/model-line.ts'
 import { UnnamedFiles } from '../../src/own-model/transfer/unnamed-file.ts'
 import { modelOfShapes, plus } from './virtual-training.ts'
 
@@ -135,6 +136,30 @@ for (const [lie, reason] of [
     })
     await failed
   })
+
+test('an upload whose task id is no text is refused, and the training goes on', slow, async (t) => {
+  const { outcome, enter, work, chief } = await begin(t, { workers: 1, rounds: 1 })
+  const { agent } = await enter()
+  using stream = new FileStream(await agent.stream(chief.id, 'neural-update'))
+  stream.say({ taskId: { toString: 1 }, ...honest })
+  assert.deepEqual(await stream.line(), { refused: 'too-late' })
+  await work((model) => plus(model, 1))
+  assert.deepEqual((await outcome).model.weights, plus(first, 1).weights)
+})
+
+test('a refusal whose reason is no text is still a refusal', async (t) => {
+  await using chief = await createAgent({ listen: [`/memory/large-${randomUUID()}`] })
+  await using worker = await createAgent({})
+  await worker.join(await chief.invite({ roles: ['worker'] }), { roles: ['coordinator'] })
+  chief.handleStream('neural-update', async (opened) => {
+    using stream = new FileStream(opened)
+    await stream.line()
+    stream.say({ refused: 'rejected', reason: { toString: 1 } })
+    stream.finish()
+  })
+  const sent = new ModelLine(worker, t.signal).sendAhead(chief.id, 'a', { file, stream: honest })
+  await assert.rejects(sent, { code: 'LEARNING_WEIGHTS_INVALID', message: /no reason was given/ })
+})
 
 test('a file arrives whole, wherever its streams are cut and whatever it repeats', async () => {
   const fills = fc.array(fc.tuple(fc.nat(2), fc.nat(2)), { minLength: 1, maxLength: 6 })

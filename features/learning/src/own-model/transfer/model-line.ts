@@ -144,7 +144,7 @@ export class ModelLine {
 function tooLate({ refused, reason }: Readonly<Record<string, unknown>>): undefined {
   if (refused === 'too-late') return undefined
   if (refused !== 'rejected') throw broken('has an answer that cannot be read')
-  throw refusedUpdate(String(reason))
+  throw refusedUpdate(typeof reason === 'string' ? reason : 'no reason was given')
 }
 
 export function refusedUpdate(reason: string, round?: number): LearningError {
