@@ -230,7 +230,7 @@ async function request({ model, world }: Scene, at: Side, bytes: number, line: P
   const outcome: { code?: string; value?: Uint8Array } = {}
   link.asked[at].push({ outcome })
   model.requests[at].push({ deadlineMs: clock.monotonicMs() + requestTimeoutMs })
-  model.posted[at][line].push({ kind: 'request', payload: payload.slice() })
+  model.posted[at][line].push({ kind: 'request', payload: payload.slice(), outcome })
   answer.then(
     (response) => Object.assign(outcome, { code: 'answered', value: response.payload }),
     (error) => Object.assign(outcome, { code: codeOf(error) }),

@@ -4,7 +4,15 @@
 
 import assert from 'node:assert/strict'
 import { type Priority, priorities } from '@myelin/session'
-import { type Link, other, type Side, type StreamEnd, sides, type World } from './model-world.ts'
+import {
+  type Arrival,
+  type Link,
+  other,
+  type Side,
+  type StreamEnd,
+  sides,
+  type World,
+} from './model-world.ts'
 
 /** One direction of a stream: what its writer and its reader did. */
 export interface Direction {
@@ -25,6 +33,8 @@ export interface StreamModel {
 export interface Posted {
   readonly kind: 'message' | 'request'
   readonly payload: Uint8Array
+  /** How a request has ended for its caller. */
+  readonly outcome?: { readonly code?: string }
 }
 
 export interface RequestModel {
@@ -116,10 +126,19 @@ function checkEnd(model: Model, link: Link, side: Side): void {
   assert.ok(allowed.includes(code), `${side} ended with ${code}, not ${allowed}`)
 }
 
+/** What has to arrive. A request that times out before it is sent never leaves. */
+function due(posted: readonly Posted[], arrived: readonly Arrival[]): Posted[] {
+  return posted.filter(
+    ({ outcome, payload }) =>
+      outcome?.code !== 'SESSION_REQUEST_TIMEOUT' ||
+      arrived.some((one) => one.kind === 'request' && Buffer.compare(one.payload, payload) === 0),
+  )
+}
+
 /** What arrived is, in each priority, a prefix of what was sent: in order, once, unaltered. */
 function checkMessages(model: Model, link: Link, side: Side): void {
   for (const priority of priorities) {
-    const posted = model.posted[other(side)][priority]
+    const posted = due(model.posted[other(side)][priority], link.arrived[side])
     const arrived = link.arrived[side].filter((arrival) => arrival.priority === priority)
     assert.ok(arrived.length <= posted.length, `${side} got more than was sent`)
     arrived.forEach((arrival, i) => {
@@ -184,9 +203,9 @@ export function completeness(model: Model, { link }: World): void {
       [],
       'a lost pong',
     )
-    const arrived = link.arrived[other(side)].length
-    const posted = Object.values(model.posted[side]).flat().length
-    assert.equal(arrived, posted, `messages of ${side} are missing`)
+    const arrived = link.arrived[other(side)]
+    const posted = due(Object.values(model.posted[side]).flat(), arrived)
+    assert.equal(arrived.length, posted.length, `messages of ${side} are missing`)
     link.asked[side].forEach(({ outcome }, i) => {
       const isAnswered = model.requests[side][i]?.answer !== undefined
       assert.ok(
