@@ -103,7 +103,7 @@ const address = fc.integer({ min: 0, max: pathsMax + 1 }).map((i) => `/ip4/198.5
 const step = fc.record({
   what: fc.constantFrom('heard', 'newest', 'challenge', 'answer', 'prove', 'forge'),
   address,
-  bytes: fc.integer({ min: 36, max: 1_200 }),
+  bytes: fc.oneof(fc.constant(36), fc.integer({ min: 36, max: 1_200 })),
   waitMs: fc.constantFrom(...Array<number>(30).fill(5), 50, 1_000, 61_000),
 })
 
@@ -151,10 +151,10 @@ test('whatever happens, an unproved address costs at most three times its bytes,
         assert.ok(paths.size <= pathsMax)
         const { current } = paths
         if (current !== undefined) assert.ok(proved.has(current.address), 'only what was proved')
+        for (const [to, out] of went)
+          if (!proved.has(to)) assert.ok(out <= 3 * (came.get(to) ?? 0), `${out} bytes to ${to}`)
       }
       moves += paths.migrations
-      for (const [to, out] of went)
-        if (!proved.has(to)) assert.ok(out <= 3 * (came.get(to) ?? 0), `${out} bytes to ${to}`)
     }),
     { numRuns: 200 },
   )
