@@ -11,10 +11,11 @@ export const bugs: RegExp =
   /Cannot (?:read|destructure|convert)|is not (?:a function|iterable)|out of range|Invalid \w+ (?:length|value)|Maximum call stack|SQLite/i
 
 export function findingLogger(name: string, find: (finding: string) => void): Logger {
-  const log: Logger['log'] = (_level, event, { kind, detail, error, reason = error } = {}) => {
+  const log: Logger['log'] = (_level, event, fields = {}) => {
+    const { kind, detail, error, reason = error, stack } = fields
     if (kind === containedFaultKind) find(`${name} threw in a ${reason}: ${detail}`)
     else if (bugs.test(String(reason)) || (name === 'agent' && troubles.test(event)))
-      find(`${event} at ${name}: ${reason}`)
+      find(`${event} at ${name}: ${reason}${stack === undefined ? '' : `\n${stack}`}`)
   }
   return { log, child: () => findingLogger(name, find) }
 }
