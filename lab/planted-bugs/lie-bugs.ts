@@ -11,7 +11,8 @@ export const plantedLieBugs: readonly PlantedBug[] = [
   {
     name: 'lies-offer-opened',
     what: 'a vault that a peer has offered is opened by its name',
-    by: { finding: 'joined by its name' },
+    // One offer of this name is joined, and several make the name ambiguous.
+    by: { finding: '"later"' },
   },
   {
     name: 'lies-grant-taken',
@@ -61,7 +62,8 @@ export const plantedLieBugs: readonly PlantedBug[] = [
   {
     name: 'lies-training-not-finite',
     what: 'one worker makes the weights of a model NaN',
-    by: { finding: 'not finite', training: 'own-model' },
+    // The final model is "not finite", or a worker refuses an earlier one with `model_not_finite`.
+    by: { finding: 'finite', training: 'own-model' },
   },
   {
     name: 'lies-training-rule-ignored',

@@ -222,7 +222,7 @@ const faults: string[] = []
     if (verdict.how.includes(' is not defined'))
       faults.push(`${bug.name} uses a name that the source no longer has; renew its patch`)
     console.log(
-      `${bug.name}: ${verdict.isFound ? verdict.how : 'NOT FOUND'}, ${verdict.seconds.toFixed(1)} s`,
+      `${bug.name}: ${verdict.isFound ? verdict.how : `NOT FOUND (${verdict.how})`}, ${verdict.seconds.toFixed(1)} s`,
     )
   }
   faults.push(...controls(copy))

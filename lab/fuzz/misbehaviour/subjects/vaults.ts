@@ -50,7 +50,7 @@ export const openVaults: OpenSubject = async (scene) => {
       assert.equal(vault.get('owner'), 'agent', 'an entry was changed without the right')
       assert.deepEqual([...vault.members().keys()].sort(), members, 'the members have changed')
       const later = await scene.agent.vault.open('later')
-      assert.equal(later.founder, scene.agent.id, 'an offer was joined by its name')
+      assert.equal(later.founder, scene.agent.id, 'the offer "later" was joined by its name')
       await scene.agent.vault.forget(later.id)
       await anns.set('mark', ++marks)
       const what = 'the entry of a friend in the vault'

@@ -59,7 +59,7 @@ export async function trainWithLiar(kind: TrainingKind, parts: TrainingParts): P
     const falsify: Cast['falsify'] = (numbers, of = liar) => {
       if (isOnWire || of !== liar || !lies()) return numbers
       const at = choices.between(0, numbers.length - 1)
-      const value = choices.chance(0.2) ? choices.pick([3e38, -3e38]) : twister.number()
+      const value = choices.chance(0.4) ? choices.pick([3e38, -3e38, Number.NaN]) : twister.number()
       numbers.fill(value, at, choices.pick([at + 1, numbers.length]))
       return numbers
     }
