@@ -311,3 +311,50 @@ test('a member that is alone neither probes nor repeats its news, and does both 
   membership.close()
   assert.equal(clock.timersPending, 0)
 })
+
+test('the answer to a probe refutes its outdated accusations, and no others', async () => {
+  const { clock, sent, membership, hear, nowMs } = scene()
+  const newer = presence(ben, nowMs + 1)
+  const accusedIncarnation = membership.incarnation
+  hear(cem, newer, presence(cem, nowMs), accusation(ann, accusedIncarnation, cem))
+  await clock.advance(900)
+  const answerTo = (claim: Claim) => {
+    membership.receive(cem.agent, encodeMessage('ping', { number: 7, claims: [claim] }))
+    const answer = decodeMessage(sent.at(-1)?.message ?? assert.fail())
+    assert.ok(answer.ok && answer.value.kind === 'ack')
+    return answer.value.claims.flatMap(({ bytes, isAccusation }) => {
+      const opened = new ClaimBook().open(bytes, isAccusation)
+      assert.ok(opened.ok)
+      return 'agent' in opened.value ? [[opened.value.agent, opened.value.incarnation]] : []
+    })
+  }
+  assert.deepEqual(answerTo(accusation(ben, nowMs, cem)), [[ben.agent, nowMs + 1]])
+  assert.deepEqual(answerTo(accusation(ann, accusedIncarnation, cem)), [
+    [ann.agent, membership.incarnation],
+  ])
+  assert.deepEqual(answerTo(accusation(ben, nowMs + 1, cem)), [])
+})
+
+for (const size of [2, 5, 9, 30])
+  test(`one of ${size} members that has missed a refutation does not declare the member failed`, async () => {
+    for (let seed = 0; seed < 5; seed += 1) {
+      const simulation = new Simulation({ seed, link: { delayMs: 150 } })
+      const cluster = new MemberCluster(simulation)
+      const first = cluster.add('first')
+      const suspect = cluster.add('suspect', [first])
+      for (let at = 2; at < size; at += 1) cluster.add(`member-${at}`, [first])
+      await simulation.advance(60_000)
+      const accusers = cluster.members.filter((one) => one !== suspect).slice(-3)
+      const { incarnation } = suspect.membership
+      const claims = accusers.map(({ keys }) => accusation(suspect.keys, incarnation, keys))
+      const news = encodeMessage('news', { claims })
+      cluster.withholds = (_from, to) => to === first
+      cluster.say(first, suspect, news)
+      await simulation.advance(1500)
+      cluster.withholds = () => false
+      cluster.say(suspect, first, news)
+      await simulation.advance(30_000)
+      assert.equal(cluster.falseFailures, 0, `seed ${seed}`)
+      assert.equal(cluster.opinion(first, suspect), 'alive')
+    }
+  })

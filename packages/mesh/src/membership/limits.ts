@@ -50,6 +50,8 @@ export const wardsMax = 1024
 export const favoursMax = 256
 /** Accusers that are remembered for one suspect. */
 export const accusersMax = 8
+/** Accusations that one ping rechecks, and refutations in its answer. */
+export const rechecksInMessageMax = 4
 
 /** Peers whose faults are remembered. */
 export const ledgerPeersMax = 4096

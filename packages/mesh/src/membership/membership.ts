@@ -9,10 +9,10 @@ import { err, ok, type Result } from '@myelin/base'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { isLiving } from '../member-state.ts'
 import { accusationSigningBytes, sealAccusation } from './accusation.ts'
-import { ClaimBook, type ClaimFault, isAccusation } from './claims.ts'
+import { type Claim, ClaimBook, type ClaimFault, isAccusation } from './claims.ts'
 import { Ledger } from './conduct.ts'
 import { Exchange } from './exchange.ts'
-import { clockSkewMs } from './limits.ts'
+import { clockSkewMs, rechecksInMessageMax } from './limits.ts'
 import { LocalHealth } from './local-health.ts'
 import { type Entry, MemberTable, memberOf } from './member-table.ts'
 import { decodeMessage, type MembershipMessage } from './message.ts'
@@ -26,6 +26,7 @@ import {
 } from './ports.ts'
 import type { Presence } from './presence.ts'
 import { Prober } from './prober.ts'
+import { Rechecks } from './rechecks.ts'
 import { Register } from './register.ts'
 import { Voice } from './voice.ts'
 
@@ -47,6 +48,7 @@ export class Membership {
   readonly #voice: Voice
   readonly #register: Register
   readonly #prober: Prober
+  readonly #rechecks: Rechecks
   readonly #exchange: Exchange
   #isClosed = false
   /** Whether what arrives now should be passed on. */
@@ -79,6 +81,10 @@ export class Membership {
       silent: (entry) => this.#accuse(entry),
     })
     this.#prober = prober
+    this.#rechecks = new Rechecks({
+      ...common,
+      ping: (to, claims) => voice.say(to, 'ping', { claims }),
+    })
     this.#exchange = new Exchange({
       ...common,
       own: () => this.#own.current,
@@ -195,23 +201,26 @@ export class Membership {
     this.#isNews = !message.ok || message.value.kind !== 'state' || nowMs >= this.#settledMs
     const learnt = message.ok ? this.#learn(from, message.value) : message
     this.#isNews = true
-    if (learnt.ok && message.ok) this.#answer(from, message.value, nowMs)
+    if (learnt.ok && message.ok) this.#answer(from, message.value, learnt.value, nowMs)
     else this.#ledger.fault(from, nowMs)
-    return learnt
+    return learnt.ok ? ok(undefined) : learnt
   }
 
   close(): void {
     this.#isClosed = true
-    for (const part of [this.#own, this.#voice, this.#prober, this.#exchange]) part.close()
+    for (const part of [this.#own, this.#voice, this.#prober, this.#rechecks, this.#exchange])
+      part.close()
     for (const entry of [...this.#table.entries()]) this.#register.remove(entry)
   }
 
   #tell(event: MembershipEvent): void {
     if (event.kind === 'joined') for (const part of [this.#prober, this.#voice]) part.wake()
+    if (event.kind === 'suspected') this.#rechecks.add(event.member.agent)
     this.#parts.tell(event)
   }
 
-  #learn(from: AgentId, { claims }: MembershipMessage): Result<undefined, ClaimFault> {
+  #learn(from: AgentId, { claims }: MembershipMessage): Result<Claim[], ClaimFault> {
+    const learnt: Claim[] = []
     for (const { bytes, isAccusation: isOfAccusation } of claims) {
       const opened = this.#book.open(bytes, isOfAccusation)
       if (!opened.ok) return opened
@@ -222,8 +231,20 @@ export class Membership {
         else this.#register.accuse(claim)
       } else if (claim.agent === agent) this.#hearOfOurselves(claim)
       else this.#register.present(claim)
+      learnt.push(claim)
     }
-    return ok(undefined)
+    return ok(learnt)
+  }
+
+  /** The presences that refute accusations among these claims, and that their sender has therefore missed. */
+  #refutations(claims: readonly Claim[]): Presence[] {
+    const found = new Set<Presence>()
+    for (const { accused, incarnation } of claims.filter(isAccusation)) {
+      const latest =
+        accused === this.#parts.agent ? this.#own.current : this.#table.get(accused)?.presence
+      if (latest !== undefined && latest.incarnation > incarnation) found.add(latest)
+    }
+    return [...found].slice(0, rechecksInMessageMax)
   }
 
   /** Anyone can name any incarnation in an accusation, so only the present one is refuted. */
@@ -240,8 +261,9 @@ export class Membership {
     if (isTimely && incarnation > this.incarnation) this.#own.refute(incarnation)
   }
 
-  #answer(from: AgentId, { kind, number, body }: MembershipMessage, nowMs: number): void {
-    if (kind === 'ping') this.#voice.say(from, 'ack', { number })
+  #answer(from: AgentId, message: MembershipMessage, claims: Claim[], nowMs: number): void {
+    const { kind, number, body } = message
+    if (kind === 'ping') this.#voice.say(from, 'ack', { number, missed: this.#refutations(claims) })
     else if (kind === 'ack') this.#prober.answered(from, number)
     else if (kind === 'nack') this.#prober.refused(from, number)
     else if (kind === 'ask') {

@@ -27,6 +27,8 @@ export interface Saying {
   readonly body?: Uint8Array | undefined
   /** Sent instead of news. */
   readonly claims?: readonly Claim[]
+  /** Sent in addition, because the receiver lacks them. */
+  readonly missed?: readonly Claim[]
 }
 
 export class Voice {
@@ -39,13 +41,17 @@ export class Voice {
     this.#rumours = new Rumours(parts.isCurrent)
   }
 
-  say(to: AgentId, kind: MessageKind, { number = 0, body, claims }: Saying = {}): void {
+  say(
+    to: AgentId,
+    kind: MessageKind,
+    { number = 0, body, claims, missed = [] }: Saying = {},
+  ): void {
     const { table, send } = this.#parts
     // An accused member hears the accusation first, from every member that talks to it (Lifeguard
     // §IV.C).
     const [accusation] = table.get(to)?.accusations?.values() ?? []
     const news = claims ?? this.#rumours.take(claimBytesInMessageMax, 1, this.#timesMax())
-    const all = accusation === undefined ? news : [accusation, ...news]
+    const all = [...new Set([...(accusation ? [accusation] : []), ...missed, ...news])]
     send(to, encodeMessage(kind, { number, claims: all, ...(body && { body }) }))
   }
 
