@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
-import { AgentKeys } from '@myelin/identity'
+import { AgentKeys, agentIdOf } from '@myelin/identity'
 import { ClaimBook, Membership, type MembershipEvent } from '@myelin/mesh'
 import { Simulation, VirtualClock, verifies } from '@myelin/testkit'
 import { MemberCluster } from '../../../lab/sim/mesh/member-cluster.ts'
@@ -358,3 +358,18 @@ for (const size of [2, 5, 9, 30])
       assert.equal(cluster.opinion(first, suspect), 'alive')
     }
   })
+
+test('each of 40 suspects is rechecked within three probe periods', async () => {
+  const { clock, sent, hear, nowMs } = scene()
+  const others = Array.from({ length: 98 }, () => AgentKeys.generate(systemRandom))
+  hear(ben, ...[ben, cem, ...others].map((keys) => presence(keys, nowMs)))
+  const suspects = others.slice(0, 40)
+  hear(ben, ...suspects.map((keys, at) => accusation(keys, nowMs, at % 2 ? ben : cem)))
+  await clock.advance(3000)
+  const rechecked = sent.flatMap(({ message }) => {
+    const decoded = decodeMessage(message)
+    if (!decoded.ok || decoded.value.kind !== 'ping' || decoded.value.number !== 0) return []
+    return decoded.value.claims.map(({ bytes }) => agentIdOf(bytes.subarray(0, 32)))
+  })
+  assert.ok(suspects.every(({ agent }) => rechecked.includes(agent)))
+})

@@ -50,8 +50,9 @@ export const wardsMax = 1024
 export const favoursMax = 256
 /** Accusers that are remembered for one suspect. */
 export const accusersMax = 8
-/** Accusations that one ping rechecks, and refutations in its answer. */
-export const rechecksInMessageMax = 4
+/** Accusations that one ping rechecks, and refutations in its answer. The pings must not look like a transfer. */
+export const rechecksInMessageMax = 16
+export const refutationsInMessageMax = 4
 
 /** Peers whose faults are remembered. */
 export const ledgerPeersMax = 4096
@@ -81,6 +82,11 @@ assert(
 assert(
   stateBytesMax + presenceBytesMax < membershipMessageBytesMax,
   'a page of state with one more claim fits a message',
+)
+assert(
+  (refutationsInMessageMax + 1) * presenceBytesMax + claimBytesInMessageMax <
+    membershipMessageBytesMax,
+  'an answer with refutations, an accusation and news fits a message',
 )
 
 /** A link that moves so many bytes per ms carries a transfer, behind which probes and answers wait. */

@@ -12,7 +12,7 @@ import { accusationSigningBytes, sealAccusation } from './accusation.ts'
 import { type Claim, ClaimBook, type ClaimFault, isAccusation } from './claims.ts'
 import { Ledger } from './conduct.ts'
 import { Exchange } from './exchange.ts'
-import { clockSkewMs, rechecksInMessageMax } from './limits.ts'
+import { clockSkewMs, refutationsInMessageMax } from './limits.ts'
 import { LocalHealth } from './local-health.ts'
 import { type Entry, MemberTable, memberOf } from './member-table.ts'
 import { decodeMessage, type MembershipMessage } from './message.ts'
@@ -244,7 +244,7 @@ export class Membership {
         accused === this.#parts.agent ? this.#own.current : this.#table.get(accused)?.presence
       if (latest !== undefined && latest.incarnation > incarnation) found.add(latest)
     }
-    return [...found].slice(0, rechecksInMessageMax)
+    return [...found].slice(0, refutationsInMessageMax)
   }
 
   /** Anyone can name any incarnation in an accusation, so only the present one is refuted. */

@@ -20,6 +20,7 @@ export interface RecheckParts {
 
 export class Rechecks {
   readonly #parts: RecheckParts
+  /** In the order of their next turn. */
   readonly #suspects = new Set<AgentId>()
   #timer: Timer | undefined
 
@@ -29,17 +30,13 @@ export class Rechecks {
 
   /** One neighbour is asked in each probe period, for as long as there are suspects. */
   add(suspect: AgentId): void {
+    const { clock, options } = this.#parts
     this.#suspects.add(suspect)
-    this.#schedule()
+    this.#timer ??= clock.setTimer(options.probeMs, () => this.#ask())
   }
 
   close(): void {
     this.#timer?.cancel()
-  }
-
-  #schedule(): void {
-    const { clock, options } = this.#parts
-    this.#timer ??= clock.setTimer(options.probeMs, () => this.#ask())
   }
 
   #ask(): void {
@@ -50,11 +47,12 @@ export class Rechecks {
       const entry = table.get(agent)
       const [accusation] = entry?.accusations?.values() ?? []
       if (entry?.state === 'suspect' && accusation !== undefined) open.push(accusation)
-      else this.#suspects.delete(agent)
+      this.#suspects.delete(agent)
+      if (open.length === rechecksInMessageMax) break
     }
     if (open.length === 0) return
-    this.#schedule()
-    for (const { presence } of someOf(neighbours(), 1, random))
-      ping(presence.agent, someOf(open, rechecksInMessageMax, random))
+    for (const { accused } of open) this.add(accused)
+    // A suspect may be asked too, because it may not have heard its accusation.
+    for (const { presence } of someOf(neighbours(), 1, random)) ping(presence.agent, open)
   }
 }
