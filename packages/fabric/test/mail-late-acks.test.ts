@@ -33,3 +33,45 @@ test('a loop does not acknowledge a mail that it has released, or whose reader i
     else reader[Symbol.dispose]()
   assert.deepEqual([turns, box.stats.unread.messages], [2, 1])
 })
+
+test('an acknowledgement by cursor makes room for the next mail of a handler', async () => {
+  const world = new MailWorld({ handlersMax: 1 })
+  const { alice, bob } = world
+  world.way(alice, bob)
+  const cursors: number[] = []
+  bob.handlers.set('data', ({ mail }) => cursors.push(mail.cursor))
+  for (const byte of [1, 2])
+    await alice.mailbox.send(bob.keys.agent, 'data', Uint8Array.of(byte), {})
+  await world.settle()
+  assert.equal(cursors.length, 1)
+  await bob.mailbox.ack(cursors[0] ?? 0)
+  await world.settle()
+  assert.equal(cursors.length, 2)
+})
+
+test('a reader returns its mail although an earlier delivery was released late', async () => {
+  const { clock, box, reader } = await scene()
+  const first = await reader.next()
+  await clock.advance(60_000)
+  await reader.next()
+  first?.release()
+  reader[Symbol.dispose]()
+  assert.equal((await box.reader().next({ timeoutMs: 0 }))?.attempts, 1)
+})
+
+for (const end of ['ack', 'refuse'] as const)
+  test(`${end} fails each time after the mailbox has closed, and a loop just ends`, async () => {
+    const { box, reader } = await scene()
+    for await (const mail of reader) {
+      box.stop(new Error('closed'))
+      await box.close()
+      await assert.rejects(mail[end](), { code: 'FABRIC_CLOSED' })
+      await assert.rejects(mail[end](), { code: 'FABRIC_CLOSED' })
+    }
+  })
+
+test('a loop acknowledges its last mail while the mailbox drains', async () => {
+  const { box, reader } = await scene()
+  for await (const _ of reader) box.stop(new Error('closing'))
+  assert.equal(box.stats.unread.messages, 0)
+})

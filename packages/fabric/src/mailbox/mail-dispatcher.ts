@@ -222,8 +222,10 @@ export class MailDispatcher {
     const mail = unreadAt(this.#parts.store, cursor)
     if (mail === undefined) return false
     const shelf = this.#shelf(mail.type)
+    const wasGiven = shelf.given.get(cursor) !== undefined
     shelf.given.delete(cursor)
     this.#close(shelf, mail, reason)
+    if (wasGiven) this.pump()
     return true
   }
 

@@ -6,7 +6,7 @@ import { type Clock, equalBytes, hexEncode, withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
-import { checkOptions } from '../errors.ts'
+import { checkOptions, FabricError } from '../errors.ts'
 import type { GivenMail, MailDispatcher } from './mail-dispatcher.ts'
 import type { InboxMail, MailStore } from './ports.ts'
 import { unreadAt } from './shelf.ts'
@@ -33,7 +33,7 @@ export interface NextOptions {
   readonly timeoutMs?: number | undefined
 }
 
-/** A mail that a reader has taken. End it with `ack`, `release` or `refuse`. */
+/** A mail that a reader has taken. End it with `ack`, `release` or `refuse`; the first of these calls counts. */
 export interface TakenMail<Payload = unknown> {
   /**
    * 32 hexadecimal digits. The id stays the same when the mail is delivered again, and is unique
@@ -57,7 +57,7 @@ export interface TakenMail<Payload = unknown> {
   readonly attempts: number
   /**
    * Acknowledges the mail. Once this resolves, the mail is never delivered again, even after a
-   * crash.
+   * crash. Rejects with `FABRIC_CLOSED` if the agent has closed.
    */
   ack(): Promise<void>
   /** Lets the mail be delivered again after `delayMs`. */
@@ -132,7 +132,7 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     try {
       for (let mail = await this.next(); mail !== undefined; mail = await this.next()) {
         yield mail
-        if (!this.#isClosed) await mail.ack()
+        if (!this.#isClosed) await mail.ack().catch(ignoreClosed)
       }
     } finally {
       this[Symbol.dispose]()
@@ -149,7 +149,13 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
 
   /** A taken mail returns to the inbox when its reader closes or its time runs out. */
   #isUnread({ cursor, id }: InboxMail): boolean {
-    const unread = this.#parts.isOver() ? undefined : unreadAt(this.#parts.store, cursor)
+    if (this.#parts.isOver())
+      throw new FabricError(
+        'FABRIC_CLOSED',
+        'the agent is closed, so this mail can be delivered again',
+        { kind: 'usage' },
+      )
+    const unread = unreadAt(this.#parts.store, cursor)
     // A store that was replaced may use the cursor for another mail.
     return unread !== undefined && equalBytes(unread.id, id)
   }
@@ -165,13 +171,13 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     this.#taken.set(cursor, given)
     let isEnded = false
     const end = (...how: Parameters<GivenMail['end']>) => {
-      isEnded = true
-      this.#taken.delete(cursor)
+      if (this.#taken.get(cursor) === given) this.#taken.delete(cursor)
       return given.end(...how)
     }
     const finish = async (reason?: 'handler-refused'): Promise<void> => {
       const isLate = !isEnded && !end(reason)
       if (isLate && this.#isUnread(mail)) this.#parts.mailDispatcher().end(cursor, reason)
+      isEnded = true
       await this.#parts.store.settled()
     }
     return {
@@ -185,8 +191,16 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
       expiresMs,
       attempts,
       ack: () => finish(),
-      release: (delayMs = 0) => void end('full', delayMs),
+      release: (delayMs = 0) => {
+        isEnded = true
+        end('full', delayMs)
+      },
       refuse: () => finish('handler-refused'),
     }
   }
+}
+
+/** A loop ends without an error when its agent closes. */
+function ignoreClosed(error: unknown): void {
+  if (!(error instanceof FabricError && error.code === 'FABRIC_CLOSED')) throw error
 }
