@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { describeError } from '@myelin/base'
 import { patientMs, type SeededRandom } from '@myelin/testkit'
 import type { Attempt, Ledger } from './ledger.ts'
-import { nowMs } from './scene.ts'
+import { inputOf, nowMs } from './scene.ts'
 import type { Mortal, MortalActor } from './stage.ts'
 
 export interface KillsParts {
@@ -22,6 +22,8 @@ const backlogMax = 150
 /** Of so many kills, the first is a worker's with nothing else wrong. A freeze follows these others. */
 const cycle = 20
 const freezesAfter = [1, 7, 13]
+/** Before this kill, a worker is frozen with nothing else wrong. */
+const raceBefore = 1
 const stallMs = patientMs(60_000)
 /** How long a kill waits for a running job. */
 const aimMs = 8000
@@ -63,6 +65,7 @@ export class Kills {
     await this.#allUp()
     for (let kill = 0; kill < kills; kill += 1) {
       const release = () => this.#release(Math.ceil((jobs * (kill + 1)) / kills))
+      if (kill % cycle === raceBefore) await this.#race(Math.ceil((jobs * (kill + 0.5)) / kills))
       if (kill % cycle === 0) await this.#timeTakeover(release)
       else {
         await this.#backlog(backlogMax)
@@ -101,10 +104,7 @@ export class Kills {
 
   async #timeTakeover(release: () => void): Promise<void> {
     const { ledger, random } = this.#parts
-    await this.#thawed
-    await this.#allUp()
-    await this.#backlog(backlogMax / 10)
-    await sleep(Math.max(0, this.#calmMs - nowMs()))
+    await this.#calm()
     release()
     await this.#aim(this.#workers)
     const busy = this.#workers.filter(({ name }) => ledger.runningAt(name).length > 0)
@@ -123,10 +123,32 @@ export class Kills {
     void victim.start()
   }
 
-  /** Stops a worker until one of its jobs runs elsewhere, so that the two attempts race. */
-  #freeze(): void {
+  async #calm(): Promise<void> {
+    await this.#thawed
+    await this.#allUp()
+    await this.#backlog(backlogMax / 10)
+    await sleep(Math.max(0, this.#calmMs - nowMs()))
+  }
+
+  /** Freezes a worker in a slow job, so that its stale result arrives while the next attempt still runs. */
+  async #race(upTo: number): Promise<void> {
     const { ledger, leaseMs } = this.#parts
-    const loadOf = ({ name }: Mortal) => ledger.runningAt(name).length
+    const isSlow = ({ id }: Attempt) => inputOf(ledger.confirmed.get(id) ?? 0).kind === 'slow'
+    const hasSlow = ({ name }: Mortal) => ledger.runningAt(name).some(isSlow)
+    await this.#calm()
+    await this.#wait(() => !this.#workers.some(hasSlow), leaseMs)
+    this.#release(upTo)
+    await this.#wait(() => this.#workers.some(hasSlow), leaseMs)
+    this.#freeze(isSlow)
+    await this.#thawed
+    await this.#wait(() => !this.#workers.some(hasSlow), leaseMs)
+  }
+
+  /** Stops a worker until one of its jobs runs elsewhere, so that the two attempts race. */
+  #freeze(counts: (attempt: Attempt) => boolean = () => true): void {
+    const { ledger, leaseMs } = this.#parts
+    const attemptsAt = ({ name }: Mortal) => ledger.runningAt(name).filter(counts)
+    const loadOf = (one: Mortal) => attemptsAt(one).length
     const up = this.#workers.filter(({ state }) => state === 'up')
     const [worker] = up.sort((a, b) => loadOf(b) - loadOf(a))
     if (worker === undefined || this.#workers.some(({ state }) => state === 'frozen')) return
@@ -135,7 +157,7 @@ export class Kills {
     this.freezes += 1
     const thaw = async () => {
       await sleep(leaseMs / 2)
-      const isOvertaken = () => ledger.runningAt(worker.name).some((one) => ledger.successorOf(one))
+      const isOvertaken = () => attemptsAt(worker).some((one) => ledger.successorOf(one))
       await this.#wait(isOvertaken, 2 * leaseMs)
       worker.process.signal('SIGCONT')
       worker.state = 'up'
