@@ -65,3 +65,33 @@ test('replicas and a size from the address are neither lowered nor warned of', a
   for (const url of ['nats://a?replicas=0', 'nats://a?max-bytes=much', 'redis://a?max-bytes=1'])
     await assert.rejects(readBrokerAddress(url), { code: 'ENGINE_OPTION' })
 })
+
+/** Returns when `ensure` has resolved, and with what, if the server tells the time of creation from `readyMs` on. */
+async function ensureUnfinished(readyMs: number, { isMissing = false, last_seq = 0 } = {}) {
+  const clock = new VirtualClock()
+  const startMs = clock.monotonicMs()
+  const elapsedMs = () => clock.monotonicMs() - startMs
+  const setup = new StreamSetup(await readBrokerAddress('nats://host'), clock)
+  let calls = 0
+  const call = async <Answer>(): Promise<Answer> => {
+    if (isMissing && calls++ === 0) throw new JetStreamFault(10059, 'stream not found')
+    const created = `${elapsedMs() < readyMs ? '0001' : '2026'}-01-01T00:00:00Z`
+    return { created, config: { num_replicas: 1 }, state: { last_seq } } as Answer
+  }
+  const ensuring = setup
+    .ensure({ call, replicatesSafely: false }, { name: 'S' })
+    .then(({ created }) => ({ created, tookMs: elapsedMs() }))
+  await clock.advance(60_000)
+  return await ensuring
+}
+
+test('a stream that the server lists before it has a store is used only once it has one', async () => {
+  for (const isMissing of [false, true])
+    assert.match((await ensureUnfinished(500, { isMissing })).created, /^2026/)
+  assert.equal((await ensureUnfinished(0)).tookMs, 0)
+})
+
+test('a stream without a time of creation is used after a bounded wait, or at once if it was written to', async () => {
+  assert.ok((await ensureUnfinished(Infinity)).tookMs < 3000)
+  assert.equal((await ensureUnfinished(Infinity, { last_seq: 1 })).tookMs, 0)
+})

@@ -2,7 +2,7 @@
 // cannot count the servers behind an address, so it asks for three replicas and lets refusals lower
 // the request. A stream that exists keeps its settings, unless it still lacks its third replica.
 
-import type { Clock } from '@myelin/base'
+import { type Clock, sleep } from '@myelin/base'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { faultOf, hasCode, type JetStreamFault, nanosIn, natsCodes } from './faults.ts'
 import type { Outgoing } from './inbox.ts'
@@ -17,6 +17,8 @@ const raiseMs = 10_000
 const accountShare = 1 / 8
 /** The size for an account without a limit, at which all fit in 1 GiB, and the least size. */
 const [defaultBytes, bytesMin] = [140 * 2 ** 20, 2 ** 20]
+/** The first and the last pause for a stream that is still being created, in ms. */
+const [pauseMsMin, pauseMsMax] = [10, 1280]
 const codes = {
   noPeers: 10005,
   noResources: 10023,
@@ -47,6 +49,7 @@ interface StreamConfig extends StreamTerms {
 export interface StreamInfo {
   readonly created: string
   readonly config: StreamConfig
+  readonly state?: { readonly last_seq: number }
   readonly cluster?: { readonly name?: string; readonly leader?: string }
 }
 
@@ -99,13 +102,17 @@ export class StreamSetup {
     const { name } = terms
     const look = (): Promise<Info> =>
       jetStream.call({ subject: streamSubject('INFO', name), body: question })
-    const info = await look().catch((error: unknown) => {
+    let info = await look().catch((error: unknown) => {
       if (!hasCode(error, natsCodes.streamMissing)) throw error
       // Of two agents that make it at once, the server may refuse one.
       return this.#create<Info>(jetStream, terms).catch((refusal: unknown) =>
         look().catch(() => Promise.reject(refusal)),
       )
     })
+    for (let pauseMs = pauseMsMin; lacksStore(info) && pauseMs <= pauseMsMax; pauseMs *= 2) {
+      await sleep(this.#clock, pauseMs)
+      info = await look()
+    }
     const count = info.config.num_replicas
     const enough = Math.min(this.#address.replicas ?? replicasWanted, replicasWanted)
     this.#replicatesSafely = jetStream.replicatesSafely
@@ -174,6 +181,14 @@ export class StreamSetup {
     await jetStream.call({ subject: streamSubject('UPDATE', name), body })
     this.#lacking.delete(name)
   }
+}
+
+/**
+ * NATS 2.9.10 lists a stream that another client is creating before it has a store, and crashes if it is read then.
+ * Until it has one, its time of creation is the zero time of Go.
+ */
+function lacksStore({ created, state }: StreamInfo): boolean {
+  return created === '0001-01-01T00:00:00Z' && state?.last_seq === 0
 }
 
 async function shareOf(jetStream: JetStream, replicas: number): Promise<number> {
