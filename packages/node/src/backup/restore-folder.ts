@@ -33,6 +33,7 @@ import { makeFolder } from './new-folder.ts'
 import { renewEpoch, renewMailbox } from './renew-mailbox.ts'
 import { applyRestoreEffects, setAside } from './restore-effects.ts'
 import { keepHolds, keepTodo } from './restore-todo.ts'
+import { certificateSteps } from './saved-certificate.ts'
 import {
   describeKept,
   keptPlaceOf,
@@ -213,7 +214,11 @@ async function renewHomes(
     await hold(folder, isHeld || doubts.length > 0, options)
     const aside = (name: string) => setAside(folder, name)
     const restoring = { folder, names, isWholeCluster, original, setAside: aside }
-    const sentences = [...notes, ...(await applyRestoreEffects(restoring, features))]
+    const sentences = [
+      ...notes,
+      ...(await applyRestoreEffects(restoring, features)),
+      ...(await certificateSteps(folder, clock.wallMs())),
+    ]
     todo.unshift(...sentences.map((sentence) => where + sentence))
   }
   const [mail, audit] = [elsewhere['mail/mail.db'], elsewhere['audit/log.db']]
