@@ -3,11 +3,16 @@
 import type { Myelin } from './authority.ts'
 import { sharedName } from './scene.ts'
 
+/** An agent may need this long to start and to renew its certificate. */
+const renewalMs = 120_000
+
 export interface Restored {
   /** The command at the restored agent, and at the admin of the group. */
   readonly myelin: Myelin
   readonly elder: Myelin
   readonly agent: string
+  /** Enrols the restored agent with a new token. */
+  readonly enrol: () => Promise<unknown>
   /** What the operator remembers to have revoked at this agent since the backup, by name. */
   readonly revokedCallers: readonly string[]
   readonly revokedKeys: readonly string[]
@@ -34,6 +39,8 @@ export async function followRestore(printed: string, restored: Restored): Promis
   for (const words of named('htx ticket --confirm all')) await myelin(...words)
   if (isNamed('job cancel'))
     for (const id of restored.cancelledJobs ?? []) await myelin('job', 'cancel', id)
+  const [, end = ''] = /certificate in the backup expire[ds] at (\S+Z)/.exec(printed) ?? []
+  if (isNamed('enrol') && Date.parse(end) < Date.now() + renewalMs) await restored.enrol()
   // Until then, the agent has no session over which an invitation could come.
   if (isNamed('restore --done')) await myelin('restore', '--done')
   // A backup that is older than the membership names no group.

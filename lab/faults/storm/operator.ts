@@ -227,6 +227,7 @@ export class Operator {
       myelin: this.#insisting(machine),
       elder: this.#insisting(this.#stage.machine(roles.elder)),
       agent: scene.agents.find((one) => one.name === name)?.agent ?? '',
+      enrol: () => this.#insist(`enrol ${name}`, () => this.#enrol(machine)),
       revokedCallers: isHost ? [made.removed.machine.name] : [],
       revokedKeys: keys.map(({ item }) => item),
     })
@@ -235,6 +236,13 @@ export class Operator {
         ledger.rows(book).some((row) => row.name === name && row.ms > lostMs),
       )
     this.counts.restore += 1
+  }
+
+  /** The token comes last, because an error quotes the first words of a command. */
+  async #enrol(machine: Machine): Promise<void> {
+    await machine.ready()
+    const token = await this.#stage.authority.token(machine.name)
+    this.#note(await machine.myelin('enrol', '--timeout-ms', '20000', token))
   }
 
   /** A removal refuses what was still unread. Files that are being written may need a second look. */
