@@ -94,7 +94,7 @@ test('a restored authority vouches for no certificate that was revoked since', s
   await save()
   await ok('ca issue late --ca old')
   for (const name of ['early', 'late']) await ok(`ca revoke ${name} --ca old`)
-  await ok('restore saved --to held')
+  assert.match(await ok('restore saved --to held'), /does not renew them, so enrol their agents/)
   const serving = 'serve --http 127.0.0.1:0 --https 127.0.0.1:0'
   for (const words of ['ocsp early.pem', 'crl', 'bundle', serving])
     assert.match((await run(`ca ${words} --ca held`)).stderr, /was restored.*restore --done/s)

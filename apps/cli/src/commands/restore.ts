@@ -17,7 +17,10 @@ const notes = {
     'The agent is in no group until a member invites it again.',
     'Its audit log starts again; the old log is in audit-until-backup.',
   ],
-  authority: ['Certificates that were issued after the backup are unknown to the authority.'],
+  authority: [
+    'Certificates that were issued after the backup are unknown to the authority.',
+    'It does not renew them, so enrol their agents with new tokens. If members share its keys, run "myelin ca recover" instead.',
+  ],
 } as const
 
 export const restore = defineCommand({

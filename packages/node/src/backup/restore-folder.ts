@@ -33,7 +33,6 @@ import { makeFolder } from './new-folder.ts'
 import { renewEpoch, renewMailbox } from './renew-mailbox.ts'
 import { applyRestoreEffects, setAside } from './restore-effects.ts'
 import { keepHolds, keepTodo } from './restore-todo.ts'
-import { certificateSteps } from './saved-certificate.ts'
 import {
   describeKept,
   keptPlaceOf,
@@ -193,6 +192,7 @@ async function renewHomes(
   const stores = features.flatMap((feature) => feature.stores ?? [])
   const paths = Object.keys(files).filter((path) => !path.startsWith(settingsPrefix))
   const [todo, trustTodo]: [string[], string[]] = [[], []]
+  const { certificateSteps } = await import('./saved-certificate.ts')
   let withdrawn = 0
   for (const home of homesOf(paths, stores)) {
     const folder = resolve(partial, home)

@@ -34,6 +34,7 @@ test('a restore says if the certificate has expired or ends soon', async () => {
     assert.equal(await stepAt(-61), '')
     assert.match(await stepAt(-59), new RegExp(`expires at ${end}; start the agent before`))
     assert.match(await stepAt(1), new RegExp(`expired at ${end}.*myelin ca token.*myelin enrol`))
+    assert.match(await stepAt(2), /\(CN=ann; capabilities: forward-propagation, /)
   }
 })
 
