@@ -38,7 +38,9 @@ test(
     await page.keyboard.type('e')
     assert.equal(await field.inputValue(), 'yes')
     await goTo(page, 'Health')
+    await page.getByRole('heading', { name: 'Health', level: 1 }).waitFor()
     await page.goBack()
+    assert.equal(await field.inputValue(), 'yes')
     await field.press('Enter')
     assert.equal(await largeRefund.result(), 'refunded 50000')
   },
