@@ -35,13 +35,15 @@ async function enter(link: string): Promise<{ status: number; key?: string }> {
 async function statusAsNobody(link: string, address = '127.0.0.1'): Promise<string> {
   const { host, port, hash } = new URL(link)
   const options = { host: address, port, method: 'POST', path: '/page/enter', headers: { host } }
+  // The child drops its privileges itself, since Node may lie in a folder that only root can enter.
   const program = `
     import { request } from 'node:http'
+    process.setgid(65534)
+    process.setuid(65534)
     request({ ...${JSON.stringify(options)}, agent: false }, (answer) => console.log(answer.resume().statusCode))
       .end(JSON.stringify({ code: ${JSON.stringify(hash.slice(1))} }))`
   const words = ['--input-type=module', '--eval', program]
-  const asNobody = { uid: 65_534, gid: 65_534, cwd: '/', env: {} }
-  return (await promisify(execFile)(process.execPath, words, asNobody)).stdout.trim()
+  return (await promisify(execFile)(process.execPath, words, { env: {} })).stdout.trim()
 }
 
 async function statusOfCall(link: string, key = ''): Promise<number> {
