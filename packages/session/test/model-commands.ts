@@ -11,6 +11,7 @@ import {
   invariants,
   largestBytes,
   Model,
+  markSent,
   newDirection,
   nothingWaits,
 } from './model.ts'
@@ -62,6 +63,7 @@ class Command implements fc.AsyncCommand<object, Scene> {
     await this.#act(scene)
     // What is due in this turn happens; what the wire holds stays there.
     await scene.world.deliver(0)
+    markSent(scene.model, scene.world)
     invariants(scene.model, scene.world, scene.windowBytes)
   }
 

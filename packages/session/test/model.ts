@@ -35,6 +35,8 @@ export interface Posted {
   readonly payload: Uint8Array
   /** How a request has ended for its caller. */
   readonly outcome?: { readonly code?: string }
+  /** The send queue was empty while this request still waited for its answer. */
+  isSent?: boolean
 }
 
 export interface RequestModel {
@@ -126,10 +128,20 @@ function checkEnd(model: Model, link: Link, side: Side): void {
   assert.ok(allowed.includes(code), `${side} ended with ${code}, not ${allowed}`)
 }
 
+/** Records which requests have left, so that a later timeout does not excuse their loss. */
+export function markSent(model: Model, { link }: World): void {
+  for (const side of sides) {
+    if (link.session[side].stats.queuedBytes > 0) continue
+    for (const posted of Object.values(model.posted[side]).flat())
+      if (posted.kind === 'request' && posted.outcome?.code === undefined) posted.isSent = true
+  }
+}
+
 /** What has to arrive. A request that times out before it is sent never leaves. */
 function due(posted: readonly Posted[], arrived: readonly Arrival[]): Posted[] {
   return posted.filter(
-    ({ outcome, payload }) =>
+    ({ outcome, payload, isSent }) =>
+      isSent ||
       outcome?.code !== 'SESSION_REQUEST_TIMEOUT' ||
       arrived.some((one) => one.kind === 'request' && Buffer.compare(one.payload, payload) === 0),
   )
@@ -206,6 +218,8 @@ export function completeness(model: Model, { link }: World): void {
     const arrived = link.arrived[other(side)]
     const posted = due(Object.values(model.posted[side]).flat(), arrived)
     assert.equal(arrived.length, posted.length, `messages of ${side} are missing`)
+    const { messagesReceived } = link.session[other(side)].stats
+    assert.equal(messagesReceived, link.session[side].stats.messagesSent, `${side} sent more`)
     link.asked[side].forEach(({ outcome }, i) => {
       const isAnswered = model.requests[side][i]?.answer !== undefined
       assert.ok(
