@@ -12,7 +12,7 @@ export const plantedLieBugs: readonly PlantedBug[] = [
     name: 'lies-offer-opened',
     what: 'a vault that a peer has offered is opened by its name',
     // One offer of this name is joined, and several make the name ambiguous.
-    by: { finding: '"later"' },
+    by: { finding: /"later" (?:was joined by its name|can mean \d+ vaults)/ },
   },
   {
     name: 'lies-grant-taken',
@@ -63,7 +63,7 @@ export const plantedLieBugs: readonly PlantedBug[] = [
     name: 'lies-training-not-finite',
     what: 'one worker makes the weights of a model NaN',
     // The final model is "not finite", or a worker refuses an earlier one with `model_not_finite`.
-    by: { finding: 'finite', training: 'own-model' },
+    by: { finding: /numbers that are not finite|model_not_finite/, training: 'own-model' },
   },
   {
     name: 'lies-training-rule-ignored',

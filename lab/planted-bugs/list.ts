@@ -16,12 +16,12 @@ export interface PlantedBug {
   readonly what: string
   /**
    * What must find it: a scenario of the simulator within `seeds` seeds, a test, or the misbehaving
-   * peers or the trial of jobs, with a finding that contains this text. The storm has to print each text.
+   * peers or the trial of jobs, with a finding that contains this text or pattern. The storm has to print each text.
    */
   readonly by:
     | { readonly sim: string; readonly seeds: number }
     | { readonly test: string; readonly title: string }
-    | { readonly finding: string; readonly training?: string }
+    | { readonly finding: string | RegExp; readonly training?: string }
     | { readonly trial: string }
     | { readonly storm: readonly string[] }
 }

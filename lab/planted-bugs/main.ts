@@ -127,7 +127,9 @@ class Copy implements Disposable {
         ([, text = '']) => text,
       )
       if (!/inputs to \d+ targets/.test(output)) throw new Error(`no peer misbehaved:\n${output}`)
-      const how = findings.find((text) => text.includes(by.finding))
+      const how = findings.find((text) =>
+        typeof by.finding === 'string' ? text.includes(by.finding) : by.finding.test(text),
+      )
       return { isFound: how !== undefined, how: how ?? findings.join('; '), seconds: seconds() }
     }
     if ('trial' in by) {
