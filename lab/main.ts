@@ -5,7 +5,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { ownNetwork, type Tool, toolGroups, tools } from './tools.ts'
+import { ownNetwork } from './own-network.ts'
+import { type Tool, toolGroups, tools } from './tools.ts'
 
 const root = join(import.meta.dirname, '..')
 

@@ -9,9 +9,6 @@ export interface Tool {
   readonly needsOwnNetwork?: boolean
 }
 
-/** Starts the command that follows in namespaces of its own. */
-export const ownNetwork = ['unshare', '--user', '--map-root-user', '--net', '--mount']
-
 const quiet = ['--disable-warning=ExperimentalWarning']
 
 export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>> = {

@@ -12,8 +12,8 @@ import { promisify } from 'node:util'
 import { links } from '@myelin/fixtures/transfers/links'
 import { environment } from '../../sdks/compliance/environment.ts'
 import { kernelNetworks } from '../networks/links/kernel-network.ts'
-import { ownNetwork } from '../tools.ts'
-import { pythonWith } from './science-python.ts'
+import { ownNetwork } from '../own-network.ts'
+import { pythonWithTransformers } from './science-python.ts'
 
 const rounds = 2
 /** The adapters have 147,456 weights. */
@@ -37,7 +37,7 @@ else {
 
 /** Downloads need the network of the machine. */
 function prepare(): void {
-  const python = pythonWith('transformers', ['pytorch-cpu'], ['transformers', 'peft'])
+  const python = pythonWithTransformers()
   execFileSync(python, ['-c', 'import bakery; bakery.new_model()'], { env, stdio: 'inherit' })
   const [unshare, ...words] = [...ownNetwork, process.execPath, ...process.execArgv]
   execFileSync(unshare!, [...words, import.meta.filename, python], { stdio: 'inherit' })

@@ -11,6 +11,11 @@ import {
   type PypiPackage,
 } from '../../scripts/programs/versions.ts'
 
+/** The interpreter of the stages with language models. */
+export function pythonWithTransformers(): string {
+  return pythonWith('transformers', ['pytorch-cpu'], ['transformers', 'peft'])
+}
+
 /** Returns the path of an interpreter that has these packages of conda-forge, and `wheels` of PyPI. */
 export function pythonWith(
   name: string,

@@ -9,9 +9,9 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { environment } from '../../sdks/compliance/environment.ts'
-import { pythonWith } from './science-python.ts'
+import { pythonWithTransformers } from './science-python.ts'
 
-const python = pythonWith('transformers', ['pytorch-cpu'], ['transformers', 'peft'])
+const python = pythonWithTransformers()
 const root = join(import.meta.dirname, '../..')
 using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-split-'))
 const own = {

@@ -2,6 +2,7 @@
 // 1.3 times its payload is sent. It shows that ratio and its time. This needs Linux with ip, unshare and /dev/net/tun.
 //
 //   --rows mail,vault     only these rows
+//   --files PATH,…        only the rows of these transfers.ts
 //   --links poor,narrow   only these of far, office, poor, narrow, loss, stall and tunnel
 //   --virtual             use the virtual clock instead of the kernel's TCP, on any system
 //   --parallel 12         the most rows that run side by side; each takes about 400 MB
@@ -10,26 +11,30 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempDisposableSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { describeError } from '@myelin/base'
 import { type Outcome, reasonToSkip, runVirtualCell } from '@myelin/fixtures/transfers/cell'
 import { type LinkName, links } from '@myelin/fixtures/transfers/links'
 import { findTransfers, type Transfer } from '@myelin/fixtures/transfers/transfer'
-import { ownNetwork } from '../../tools.ts'
+import { ownNetwork } from '../../own-network.ts'
 import type { CellResult } from './row.ts'
 
 const rowMs = 400_000
 
 const text = { type: 'string' } as const
 const { values } = parseArgs({
-  options: { rows: text, links: text, parallel: text, virtual: { type: 'boolean' } },
+  options: { rows: text, files: text, links: text, parallel: text, virtual: { type: 'boolean' } },
 })
 const isVirtual = values.virtual === true
 const parallel = Number(values.parallel ?? (isVirtual ? 1 : 12))
 if (!(Number.isInteger(parallel) && parallel > 0)) refuse('--parallel takes a whole number above 0')
-const all = (await findTransfers()).filter((one) => 'run' in one)
+const found = await findTransfers()
+const files = choose('files', [...new Set(found.map(({ file }) => relative('.', file)))])
+const all = found
+  .filter((one) => 'run' in one)
+  .filter(({ file }) => files.includes(relative('.', file)))
 const rows = choose(
   'rows',
   all.map(({ name }) => name),
@@ -55,7 +60,7 @@ function isBusy(): boolean {
   return loads.values().reduce((sum, load) => sum + load, 0) >= availableParallelism()
 }
 
-function choose<Name extends string>(option: 'rows' | 'links', known: Name[]): Name[] {
+function choose<Name extends string>(option: 'rows' | 'files' | 'links', known: Name[]): Name[] {
   const given = (values[option]?.split(',') ?? known) as Name[]
   if (given.some((name) => !known.includes(name))) refuse(`--${option} takes ${known.join(', ')}`)
   return given
