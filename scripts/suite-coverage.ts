@@ -1,5 +1,5 @@
 // Measures what the full tier covers of all packages and of the command, and fails below the goals. A file that no test loads counts
-// as not covered. A test that fails only lowers the figure; its own tier reports it.
+// as not covered. A test that fails makes the measurement fail.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -49,21 +49,24 @@ async function main(): Promise<void> {
     console.error(
       `coverage: ${path} has changed, so its lines count as missed until they run again`,
     )
+  const passes: boolean[] = []
   if (!values.keep || words.length > 0) {
     const files = planTests('full', { words, workers: 1 }).batches.flatMap((one) => one.files)
     const { memory, all } = Object.groupBy(files, (path) => (isApart(path) ? 'all' : 'memory'))
-    if (memory !== undefined) await measure(tally, 'memory', memory)
-    if (all !== undefined) await measure(tally, 'all', all)
+    if (memory !== undefined) passes.push(await measure(tally, 'memory', memory))
+    if (all !== undefined) passes.push(await measure(tally, 'all', all))
   }
   const listing = { filesMax: Number(values.files), missedIn: values.missed }
   for (const row of tableOf(tally.sources, listing)) console.log(row)
   // The goals are those of the whole tier.
   const faults = values.keep || words.length === 0 ? [...faultsOf(tally.sources)] : []
+  if (passes.includes(false)) faults.push('tests have failed')
   for (const fault of faults) console.error(`coverage: ${fault}`)
   process.exitCode = faults.length > 0 ? 1 : 0
 }
 
-async function measure(tally: Tally, tests: Tests, files: readonly string[]): Promise<void> {
+/** Resolves to whether the tests have passed. */
+async function measure(tally: Tally, tests: Tests, files: readonly string[]): Promise<boolean> {
   const env = {
     ...process.env,
     // Node hands this on to every child, even to one that gets an environment of its own, and turns the compile cache off.
@@ -82,9 +85,10 @@ async function measure(tally: Tally, tests: Tests, files: readonly string[]): Pr
   const runner = spawn(process.execPath, command, { env, stdio: ['ignore', 2, 2] })
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => runner.kill())
   using _ = setInterval(() => collect(Date.now() - writingMs), collectEveryMs)
-  await once(runner, 'close')
+  const [code] = await once(runner, 'close')
   collect()
   if (runner.killed) process.exit(130)
+  return code === 0
 }
 
 function temporaryFolder(): string {
