@@ -4,6 +4,7 @@
 //
 //   npm run install:servers                what is ready to run
 //   npm run install:servers -- --build     what must be compiled, too: takes minutes, once for each user
+//   npm run install:servers -- --pytorch   also PyTorch and Transformers, for the stages with language models
 //   npm run install:servers -- --newest    also the newest etcd and NATS, for: npm run lab -- stores
 //   npm run install:servers -- --collector also an OpenTelemetry Collector, for: npm run lab -- servers
 
@@ -21,6 +22,7 @@ import {
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { toolsFolder } from '@myelin/testkit'
+import { pythonWithTransformers } from '../lab/trials/science-python.ts'
 import { installFipsProvider } from './install-fips-provider.ts'
 import { installVdafVectors } from './install-vdaf-vectors.ts'
 import {
@@ -50,6 +52,7 @@ const buildMs = 900_000
 const { values } = parseArgs({
   options: {
     build: { type: 'boolean', default: false },
+    pytorch: { type: 'boolean' },
     newest: { type: 'boolean' },
     collector: { type: 'boolean' },
   },
@@ -79,6 +82,7 @@ for (const server of after) {
 }
 if (after.length === 0) console.log('servers: all are there')
 else if (process.env.TEST_STRICT === '1') process.exitCode = 1
+if (values.pytorch) pythonWithTransformers()
 
 /** It is missing, or has another version than it should. */
 function isDue(server: Server): boolean {

@@ -110,6 +110,7 @@ export interface CondaServer extends Server {
 export const fromCondaForge: readonly CondaServer[] = (
   [
     { package: 'actionlint', program: 'actionlint', for: 'the workflows for GitHub' },
+    { package: 'docker-cli', program: 'docker', for: 'the deployment on Docker Swarm' },
     { package: 'vault', program: 'vault', for: 'keys in Vault' },
     { package: 'kubernetes-client', program: 'kubectl', for: 'the deployment on Kubernetes' },
     { package: 'openssl', program: 'openssl-hybrid', original: 'openssl', for: 'post-quantum TLS' },

@@ -36,6 +36,7 @@ export const versions = {
   },
   conda: {
     actionlint: '1.7.12',
+    'docker-cli': '29.5.2',
     'kubernetes-client': '1.34.3',
     libgcc: '16.2.0',
     openssl: '4.0.1',
