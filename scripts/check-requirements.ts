@@ -3,14 +3,13 @@
 //
 //   node scripts/check-requirements.ts             reads the sources of the tests
 //   node scripts/check-requirements.ts --json      lists the rows with their tests
-//   node scripts/check-requirements.ts --proved    after test:full and test:lab: each `done` row has a test that passed
+//   node scripts/check-requirements.ts --proved    after .ci/long: each `done` row has a test that passed
 
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { type Requirement, type RequirementStatus, requirements } from '../requirements.ts'
 import { citedRows, runsProduct } from './test/citations.ts'
-import { keptRuns, provedRows } from './test/proofs.ts'
 import { testFiles } from './test/tiers.ts'
 
 process.chdir(resolve(import.meta.dirname, '..'))
@@ -21,7 +20,7 @@ const sources = new Map(testFiles().map((path) => [path, readFileSync(path, 'utf
 const citations = new Map<string, string[]>()
 for (const [path, source] of sources)
   for (const id of citedRows(source)) citations.set(id, [...(citations.get(id) ?? []), path])
-const proved = values.proved ? provedRows(keptRuns()) : undefined
+const proved = values.proved ? (await import('./long/proved.ts')).provedOnThisTree() : undefined
 
 const faults = [...checkCitations(), ...Object.entries(requirements).flatMap(faultsOfRow)]
 for (const fault of faults) console.error(`requirements: ${fault}`)
@@ -52,6 +51,10 @@ function faultsOfRow([id, row]: readonly [string, Requirement]): readonly string
   if (row.status !== 'done') return []
   const paths = citations.get(id)
   if (paths === undefined) return [`${id} is done, but no test cites it`]
-  if (proved === undefined || proved.has(id)) return []
+  if (proved === undefined || proved.rows.has(id)) return []
+  if (paths.every((path) => proved.weeklyFiles.has(path))) {
+    console.log(`requirements: ${id} is left to the weekly run`)
+    return []
+  }
   return [`${id} is done, but its tests were skipped, failed or did not run: ${paths.join(', ')}`]
 }

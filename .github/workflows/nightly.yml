@@ -1,4 +1,4 @@
-# The long checks, each night. No host has run this file yet.
+# The release run each night, and the weekly run on Sundays. No host has run this file yet.
 #
 # The secret TEST_SUITES_URL is the address of a .tar.gz with the folders of docs/evidence/test-suites.md.
 # Without it, the stage "tests" fails, because it accepts no skip for missing suites.
@@ -7,7 +7,12 @@ name: nightly
 on:
   schedule:
     - cron: '17 2 * * *'
+    - cron: '47 2 * * 0'
   workflow_dispatch:
+    inputs:
+      weekly:
+        description: Start the weekly run instead of the release run
+        type: boolean
 
 permissions:
   contents: read
@@ -16,15 +21,6 @@ jobs:
   long:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
-    strategy:
-      fail-fast: false
-      # All stages in one job could exceed the six hours that GitHub allows.
-      matrix:
-        stages:
-          # "proved" reads the results of the two stages before it.
-          - tests lab proved
-          - dependencies planted-bugs installs future coverage
-          - mesh jobs workflows fleet links language-model split-model mail-storm storm speed
     container:
       # Debian 12, with a Python that pip may install into.
       image: python:3.11-bookworm
@@ -59,4 +55,11 @@ jobs:
         run: |
           mkdir "$MYELIN_SHARED"
           curl --fail --silent --show-error --location "$TEST_SUITES_URL" | tar -xz -C "$MYELIN_SHARED"
-      - run: .ci/long programs ${{ matrix.stages }}
+      # Its first stage installs all other programs that the tests need.
+      - run: .ci/long ${{ (github.event.schedule == '47 2 * * 0' || inputs.weekly) && '--weekly' || '' }}
+      - name: Keep the output of the stages
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: dist/long

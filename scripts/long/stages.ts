@@ -1,108 +1,212 @@
-// The stages of .ci/long, in the order in which they run.
+// The stages of .ci/long. Each test file belongs to one of them.
 
-export interface Stage {
+import { tools } from '../../lab/tools.ts'
+import { isInLab, lab } from '../test/tiers.ts'
+
+export type Stage = TestStage | CommandStage
+export type Stages = Readonly<Record<string, Stage>>
+
+interface StageBase {
   readonly summary: string
+  /** The run that it belongs to. */
+  readonly run: 'release' | 'weekly'
+}
+
+export interface TestStage extends StageBase {
+  /** A file belongs to the first stage that takes it. */
+  takes(file: string, readsManual: boolean): boolean
+}
+
+export interface CommandStage extends StageBase {
+  /** `{seed}` becomes a number that is new for each state of the inputs, and `{parts}` the parts that are due. */
   readonly command: readonly [program: string, ...words: string[]]
   readonly environment?: Readonly<Record<string, string>>
+  /** The files from which its inputs are found. `code` is every file but the documentation. */
+  readonly inputs: readonly string[] | 'code' | 'everything'
+  /** Files that the command takes as parts of its work. Each part has inputs and a result of its own. */
+  readonly parts?: RegExp
+  /** What its result depends on besides its inputs: the day, the machine, or that its inputs are committed. */
+  readonly dependsOn?: 'day' | 'machine' | 'commit'
+  /** On two cores. */
+  readonly minutes: number
+  /** When it runs, if not beside the others. What measures time or counts per second runs alone. */
+  readonly when?: 'first' | 'alone' | 'last'
+  /** How many workers it counts as; 1 by default. */
+  readonly weight?: number
+  /** It installs the packed package, which the run builds once. */
+  readonly needsPackage?: boolean
+  /** It runs the compiler, as the build of the package does. Two compilers must not write the same files. */
+  readonly compiles?: boolean
   /** Its failure is shown, and does not fail the run. */
   readonly isAdvisory?: boolean
 }
 
-const script = (...words: string[]): Stage['command'] => ['npm', 'run', '-s', ...words]
-const lab = (...words: string[]): Stage['command'] => script('lab', '--', ...words)
-/** A program that was not installed must not turn its tests off unnoticed. */
-const strict = { TEST_STRICT: '1' } as const
+const script = (...words: string[]): CommandStage['command'] => ['npm', 'run', '-s', ...words]
+const tool = (name: string, ...words: string[]): Pick<CommandStage, 'command' | 'inputs'> => ({
+  command: script('lab', '--', name, ...words),
+  inputs: [tools.get(name)?.file ?? name],
+})
+/** The simulator loads all its scenarios, and runs only this one. */
+const simulation = (
+  name: string,
+  ...words: string[]
+): Pick<CommandStage, 'command' | 'inputs'> => ({
+  ...tool('sim', '--scenario', name, ...words),
+  inputs: [`lab/sim/${name}.ts`],
+})
 
-export const stages: Readonly<Record<string, Stage>> = {
+const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStage, 'run'>>> = {
   programs: {
     summary: 'installs the third-party tools',
-    command: script('install:servers', '--', '--build'),
-    environment: strict,
+    command: script('install:servers', '--', '--build', '--pytorch'),
+    environment: { TEST_STRICT: '1' },
+    inputs: 'everything',
+    dependsOn: 'machine',
+    minutes: 20,
+    when: 'first',
+  },
+  checks: {
+    summary: 'types, lint, layers, cycles, requirements, docs, exports, loads and version',
+    command: script('check'),
+    inputs: 'everything',
+    compiles: true,
+    minutes: 1,
+  },
+  manual: {
+    summary: 'the tests that read the manual, such as those of its samples',
+    takes: (_file, readsManual) => readsManual,
+  },
+  tests: { summary: 'the other tests of the full tier', takes: (file) => !isInLab(file) },
+  lab: {
+    summary: 'floods, benches, long simulations, crashes, job queues, projects of users and proofs',
+    takes: (file) => isInLab(file),
   },
   dependencies: {
     summary: 'licences and known weaknesses of dependencies',
-    command: lab('dependencies'),
+    ...tool('dependencies'),
+    dependsOn: 'day',
+    minutes: 0.3,
   },
   'planted-bugs': {
     summary: 'the patch of each planted bug applies, and the test that finds it exists',
-    command: lab('planted-bugs', '--check'),
-  },
-  tests: {
-    summary: 'the checks and the whole suite, without a second try',
-    command: script('test:full'),
-    environment: strict,
-  },
-  lab: {
-    summary: 'floods, benches, long simulations, crashes, job queues, projects of users and proofs',
-    command: script('test:lab'),
-    environment: strict,
-  },
-  proved: {
-    summary: 'each requirement that is done has a test that passed in the stages tests and lab',
-    command: ['node', 'scripts/check-requirements.ts', '--proved'],
+    ...tool('planted-bugs', '--check'),
+    inputs: 'code',
+    minutes: 0.2,
   },
   installs: {
     summary: 'the package, installed from its tarball and from a git URL, on Node.js 24 and 26',
-    command: lab('try-package'),
+    ...tool('try-package'),
+    dependsOn: 'commit',
+    needsPackage: true,
+    minutes: 5,
+  },
+  'jobs-sample': {
+    summary: 'a fifth of the stage jobs, with new seeds',
+    ...simulation('jobs', '--seeds', '200', '--from', '{seed}'),
+    minutes: 2,
+  },
+  'workflows-sample': {
+    summary: 'a fifth of the stage workflows, with new seeds',
+    ...simulation('workflows', '--seeds', '60', '--from', '{seed}'),
+    minutes: 2,
+  },
+  fleet: {
+    summary: '50 workers and 20 submitters at Redis and at NATS, and their commands',
+    ...tool('fleet', '--jobs', '10000'),
+    minutes: 4,
+    weight: 2,
+  },
+  links: {
+    summary: 'every feature that carries data, over far, slow and failing links',
+    ...tool('links', '--files', '{parts}'),
+    parts: /^[^/]+\/[^/]+\/test\/transfers\.ts$/,
+    minutes: 8,
+    when: 'alone',
+  },
+  'language-model': {
+    summary: 'federated adapters for distilgpt2, over the office link',
+    ...tool('language-model'),
+    minutes: 4,
+  },
+  'split-model': {
+    summary: 'PyTorch modules at other agents, and distilgpt2 split over three',
+    ...tool('split-model'),
+    minutes: 4,
+  },
+  storm: {
+    summary: 'every feature under kills, full disks, wrong clocks, restores and upgrades',
+    ...tool('storm', '--minutes', '5'),
+    minutes: 6,
+    weight: 2,
+  },
+  proved: {
+    summary: 'each requirement that is done has a test that has passed on these sources',
+    command: ['node', 'scripts/check-requirements.ts', '--proved'],
+    inputs: 'code',
+    minutes: 0.2,
+    when: 'last',
+  },
+}
+
+const weekly: typeof release = {
+  'core-coverage': {
+    summary: 'what their own tests cover of the lowest packages',
+    takes: (file) => lab.coverage?.includes(file) === true,
+  },
+  coverage: {
+    summary: 'what the tests in memory and the whole suite cover of all sources',
+    ...tool('suite-coverage'),
+    inputs: 'code',
+    minutes: 90,
+    when: 'alone',
   },
   future: {
     summary: 'the tests in memory, with the clock two years ahead',
     command: ['faketime', '-m', '-f', '+2y', ...script('test:full', '--', '--memory')],
     environment: { FAKETIME_DONT_FAKE_MONOTONIC: '1', NO_FAKE_STAT: '1' },
-  },
-  coverage: {
-    summary: 'what the tests in memory and the whole suite cover of all sources',
-    command: lab('suite-coverage'),
+    inputs: 'code',
+    minutes: 8,
+    weight: 2,
   },
   mesh: {
     summary: '10,000 simulated members with bounded views, of which 1 % come and go each minute',
-    command: lab('bounded-mesh'),
+    ...tool('bounded-mesh'),
     environment: { NODE_OPTIONS: '--max-old-space-size=8000 --max-semi-space-size=128' },
+    minutes: 15,
   },
   jobs: {
     summary: '1,000 simulated queues with broken workers, crashes, deploys and an absent keeper',
-    command: lab('sim', '--scenario', 'jobs', '--seeds', '1000'),
+    ...simulation('jobs', '--seeds', '1000'),
+    minutes: 6,
   },
   workflows: {
     summary: '300 simulated queues with steps, waits, children, a rate limit and a schedule',
-    command: lab('sim', '--scenario', 'workflows', '--seeds', '300'),
-  },
-  fleet: {
-    summary: '50 workers and 20 submitters at Redis and at NATS, and their commands',
-    command: lab('fleet', '--jobs', '10000'),
-  },
-  links: {
-    summary: 'every feature that carries data, over far, slow and failing links',
-    command: lab('links'),
-  },
-  'language-model': {
-    summary: 'federated adapters for distilgpt2, over the office link',
-    command: lab('language-model'),
-  },
-  'split-model': {
-    summary: 'PyTorch modules at other agents, and distilgpt2 split over three',
-    command: lab('split-model'),
+    ...simulation('workflows', '--seeds', '300'),
+    minutes: 5,
   },
   'mail-storm': {
-    summary: 'mail and certificates under kills, full disks and wrong clocks',
-    command: lab('storm', '--minutes', '2', '--mail-only'),
-  },
-  storm: {
-    summary: 'the same with every feature, restores and upgrades',
-    command: lab('storm', '--minutes', '5'),
+    summary: 'the storm for agents that use only mail and certificates',
+    ...tool('storm', '--minutes', '2', '--mail-only'),
+    minutes: 3,
+    weight: 2,
   },
   speed: {
     summary: 'a round trip beside that of the first release',
-    command: lab(
-      'bench-guard',
-      '--against',
-      '1d63b58',
-      '--only',
-      '1 KiB round trip',
-      '--rounds',
-      '2',
-    ),
+    ...tool('bench-guard', '--against', '1d63b58', '--only', '1 KiB round trip', '--rounds', '2'),
+    minutes: 3,
+    when: 'alone',
     // Timings of a shared machine prove little. What a message costs in counts is a test.
     isAdvisory: true,
   },
+}
+
+export const stages: Stages = Object.fromEntries([
+  ...Object.entries(release).map(([name, stage]) => [name, { ...stage, run: 'release' }]),
+  ...Object.entries(weekly).map(([name, stage]) => [name, { ...stage, run: 'weekly' }]),
+])
+
+/** Undefined for a stage of tests. */
+export function commandOf(among: Stages, name: string): CommandStage | undefined {
+  const stage = among[name]
+  return stage !== undefined && 'command' in stage ? stage : undefined
 }

@@ -18,7 +18,12 @@ const drainMs = 1_000
 const running = new Set<Child>()
 
 export interface ChildOptions {
+  /** In place of the variables of this process, which it gets without those of proxies. */
+  readonly inherited?: NodeJS.ProcessEnv
   readonly environment?: Readonly<Record<string, string>>
+  /** For a program that leaves its evidence in its temporary folder. */
+  readonly keepsFolderAfterFailure?: boolean
+  readonly onOutput?: (text: string) => void
   readonly onEventLine?: (line: string) => void
 }
 
@@ -35,11 +40,12 @@ export class Child {
     chmodSync(this.#folder, 0o1777)
     const temporary = { TMPDIR: this.#folder, TMP: this.#folder, TEMP: this.#folder }
     // Tests never use a proxy of this machine.
-    const inherited = Object.entries(process.env).filter(
+    const own = Object.entries(process.env).filter(
       ([name]) => !/^(?:https?|all|no)_proxy$|^MYELIN_PROXY_/i.test(name),
     )
+    const { inherited = Object.fromEntries(own) } = options
     this.#process = spawn(program, words, {
-      env: { ...Object.fromEntries(inherited), ...temporary, ...options.environment },
+      env: { ...inherited, ...temporary, ...options.environment },
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       detached: !isWindows,
     })
@@ -47,13 +53,14 @@ export class Child {
     for (const stream of [this.#process.stdout, this.#process.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => {
         this.#output = (this.#output + text).slice(-outputCharactersMax)
+        options.onOutput?.(text)
       })
     const input = this.#process.stdio[eventsDescriptor] as Readable
     createInterface({ input }).on('line', async (line) => {
       await pipesRead()
       options.onEventLine?.(line)
     })
-    this.ended = this.#end()
+    this.ended = this.#end(options.keepsFolderAfterFailure === true)
   }
 
   /** What it has printed since the last call. */
@@ -80,7 +87,7 @@ export class Child {
     }
   }
 
-  async #end(): Promise<number | string> {
+  async #end(keepsFolderAfterFailure: boolean): Promise<number | string> {
     const closed = once(this.#process, 'close').catch(() => {})
     const [code, signal] = await once(this.#process, 'exit').catch((error) => [String(error)])
     this.stop()
@@ -88,7 +95,7 @@ export class Child {
     await pipesRead()
     for (const stream of this.#process.stdio) stream?.destroy()
     running.delete(this)
-    this.removeFolder()
+    if (code === 0 || !keepsFolderAfterFailure) this.removeFolder()
     return code ?? signal
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { test } from 'node:test'
-import { stages } from '../long/stages.ts'
+import { setImmediate } from 'node:timers/promises'
 import { runsProduct } from './citations.ts'
 import { planTests, type Tier } from './plan.ts'
 import { type Job, runJobs } from './pool.ts'
@@ -30,14 +30,13 @@ const tiersOf = (lines: readonly string[]) =>
     return called ? [(called[1] ?? 'quick') as Tier] : []
   })
 
-test('every test file of the repository runs whole in .ci/run or in .ci/long', () => {
+test('every test file of the repository runs whole in the full tier or in the lab', () => {
   const exclude = (path: string) => /^(?:node_modules|dist|target)$/.test(basename(path))
   const everywhere = globSync('**/*.test.ts', { exclude }).map((path) => path.replaceAll('\\', '/'))
   assert.deepEqual(testFiles(), everywhere.sort())
   const inGate = tiersOf(readFileSync('.ci/run', 'utf8').split('\n'))
   assert.deepEqual(inGate, ['quick', 'gate'])
-  const inLong = tiersOf(Object.values(stages).map(({ command }) => command.join(' ')))
-  const whole = inLong.flatMap((tier) => partsOf(tier)).filter(({ part }) => part === 'all')
+  const whole = [...partsOf('full'), ...partsOf('lab')].filter(({ part }) => part === 'all')
   assert.deepEqual(whole.map(({ file }) => file).sort(), everywhere)
 })
 
@@ -137,6 +136,31 @@ test('an exclusive job runs when no other does', async () => {
     events.join(', '),
     'a begins, b begins, a ends, b ends, x begins, x ends, y begins, y ends',
   )
+})
+
+test('a pool grows while the machine is idle, up to its bound and never beside an exclusive job', async () => {
+  const peaks: Record<string, number> = {}
+  const ends: (() => void)[] = []
+  const job = (name: string, more: Partial<Job> = {}): Job => ({
+    name,
+    needs: [],
+    expectedMs: 1,
+    ...more,
+    run: () =>
+      new Promise((resolve) => {
+        peaks[name] = ends.push(() => resolve(true))
+      }),
+  })
+  const peaksOf = async (idle: () => Promise<void>) => {
+    const jobs = [job('heavy', { weight: 2 }), ...['a', 'b', 'c'].map((name) => job(name))]
+    const all = [job('alone', { isExclusive: true }), ...jobs]
+    const done = runJobs(all, 2, { workersMax: 4, idle }).then(() => true)
+    while (!(await Promise.race([done, setImmediate()]))) ends.shift()?.()
+    return { ...peaks }
+  }
+  const busy = await peaksOf(() => new Promise(() => {}))
+  assert.deepEqual(busy, { heavy: 1, a: 1, b: 2, c: 2, alone: 1 })
+  assert.deepEqual(await peaksOf(async () => {}), { heavy: 1, a: 2, b: 3, c: 3, alone: 1 })
 })
 
 test('a test file that only reads files is told from one that runs the product', () => {

@@ -71,6 +71,11 @@ export function planTests(tier: Tier, { words, workers, isMemoryOnly }: Choice):
   }
 }
 
+/** These files whole, from any tier. */
+export function planFiles(files: readonly string[], workers: number): readonly Batch[] {
+  return batchesOf(new Map(files.map((file) => [file, 'all'])), 'full', workers)
+}
+
 export function expectedMsOf({ files, part }: Batch): number {
   return files.reduce((sum, file) => sum + expectedMs(file, part), processStartMs)
 }

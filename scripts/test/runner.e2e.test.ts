@@ -149,7 +149,7 @@ test('only tests that ran and passed prove their rows', async () => {
     `${row(6)}; ${fine}; test('is skipped', { skip: 'no' }, () => {})`,
     row(7),
   ])
-  assert.deepEqual([...provedRows([{ results, citations }])], ['R001', 'R005'])
+  assert.deepEqual([...provedRows({ results, citations })], ['R001', 'R005'])
 })
 
 function runner(...words: string[]) {

@@ -1,5 +1,7 @@
 // How skips are reported, and which ones .ci/long accepts. Any other fails there: a program that was not installed must not turn its tests off unnoticed.
 
+import type { TestResult } from './events.ts'
+
 /** The reason that a test gives, and why .ci/long cannot run it either. */
 const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[] = [
   {
@@ -35,6 +37,13 @@ export function* skipLines(reasons: readonly string[]): Generator<string> {
   const names = [...new Set(suites)].sort()
   const shown = names.slice(0, namedSuitesMax).concat(names.length > namedSuitesMax ? ['…'] : [])
   yield `skipped ${suites.length}: third-party test suites are missing (${shown.join(', ')}); see docs/evidence/test-suites.md`
+}
+
+/** A line for each skip that is not accepted. */
+export function* refusedSkips(results: readonly TestResult[]): Generator<string> {
+  for (const { file, title, outcome, detail } of results)
+    if (outcome === 'skipped' && !isAcceptedSkip(detail))
+      yield `must not be skipped here: ${file} › ${title} (${detail})`
 }
 
 export function isAcceptedSkip(reason: string): boolean {

@@ -107,7 +107,7 @@ export const gate: readonly string[] = Object.entries({
     'wiped-keys.e2e',
   ],
   'packages/transport/test': ['ipc.e2e', 'tcp.e2e'],
-  'scripts/test': ['plan', 'runner.e2e'],
+  'scripts/test': ['long-inputs.e2e', 'long.e2e', 'plan', 'runner.e2e'],
   'sdks/python/test': ['jobs.e2e', 'python.e2e', 'requests.e2e'],
 }).flatMap(([folder, names]) => names.map((name) => `${folder}/${name}.test.ts`))
 

@@ -16,7 +16,9 @@ const root = join(import.meta.dirname, '../../..')
 const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
   readonly packages: Lock
 }
-const longCommands = Object.values(stages).map(({ command }) => command.join(' '))
+const longCommands = Object.values(stages).map((one) =>
+  'command' in one ? one.command.join(' ') : '',
+)
 
 test('what we depend on keeps the policy, and what would break it is named', () => {
   verifies('R152')
@@ -86,7 +88,7 @@ test('CI asks whether weaknesses are known of what we depend on, and fails on a 
   assert.match(warned.stderr, /npm audit knows weaknesses of ws;/)
   const fine = await dependencies(t, {})
   assert.equal(fine.code, 0, fine.stderr)
-  assert.doesNotMatch(fine.stdout, /not checked/)
+  assert.doesNotMatch(fine.stdout, /not looked at/)
 })
 
 test('CI writes a bill of materials in valid SPDX 2.3', {
@@ -126,7 +128,8 @@ test('to import a package does nothing, so that bundlers may leave out what is n
 })
 
 test('CI measures what tests cover: all of the packets, most of what else is critical', () => {
-  assert.ok(longCommands.includes('npm run -s test:lab'))
+  const stage = stages['core-coverage']
+  assert.ok(stage && 'takes' in stage && stage.takes('apps/cli/test/coverage.e2e.test.ts', false))
   const linesOf = (name: string) => goals[name]?.lines ?? 0
   assert.equal(linesOf('wire'), 100)
   assert.ok(linesOf('transport') > 90 && linesOf('base') >= 95)

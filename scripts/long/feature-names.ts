@@ -1,0 +1,63 @@
+// A test can use a feature without importing it: through an agent, a setting or a command. These are the names that give
+// such a use away. A package that has no entry here counts as core, so a change to it runs everything.
+
+/** For a command whose name is a common word. Finds `myelin file send`, `'file send` and `'file', 'send'`. */
+function command(first: string, ...second: readonly string[]): string {
+  const rest = second.length > 0 ? `(?:['"], ['"]| )(?:${second.join('|')})` : ''
+  return `(?:['"\`]|myelin )${first}${rest}\\b`
+}
+
+const word = (source: string): string => `\\b${source}\\b`
+
+const sources: Readonly<Record<string, readonly string[]>> = {
+  'features/a2a': ['a2a'],
+  'features/assistants': [
+    'assistant',
+    word('(?:leases?|mcp)'),
+    '\\bhttp: [{t]',
+    command('(?:hook|connect)'),
+    command('team', 'list', 'remove', 'withdraw'),
+  ],
+  'features/bridges': ['bridge'],
+  'features/claims': [word('claims'), command('(?:door/)?claim')],
+  'features/cluster': ['cluster'],
+  'features/credentials': ['credentials?\\b', '\\bvisit'],
+  'features/dark': ['dark'],
+  'features/dashboard': ['dashboard'],
+  'features/dtn': ['dtn', 'bitchat', word('bundles?')],
+  'features/groups': [word('groups?')],
+  'features/htx': ['htx', command('fingerprint')],
+  'features/inference': ['inference', command('model', 'serve', 'ask')],
+  'features/jobs': [word('jobs?'), command('work')],
+  'features/learning': [word('learn(?:ing)?'), '\\btraining', command('swarm')],
+  'features/lint': ['\\blint'],
+  'features/mix': [word('mix(?:es|net)?')],
+  'features/onion': ['onion'],
+  'features/privacy': [],
+  'features/scores': [word('scores'), command('model', 'commit(?:ment)?', 'challenge', 'allow')],
+  'features/shares': [
+    word('(?:shares|offers|mcp)'),
+    command('share'),
+    command('(?:port|file)', 'share', 'use', 'send', 'receive'),
+  ],
+  'features/tables': [],
+  'features/threshold': ['threshold', command('ca', 'approve', 'members', 'reshare')],
+  'features/vault': ['vault'],
+  'integrations/attestation': ['attest', 'evidence'],
+  'integrations/bbs': ['bbs', 'anonymous'],
+  'integrations/engines': ['engine', 'nats', 'redis', 'etcd'],
+  'integrations/keystore': ['keystore', 'pkcs11', 'tpm', 'transit', 'provider'],
+  'integrations/libp2p': ['p2p', word('dht')],
+  'packages/browser': ['/browser', 'embed'],
+}
+
+/** By the folder of the package. Each also finds an import of the package, or of its entry point in `myelin`. */
+export const featureNames: ReadonlyMap<string, RegExp> = new Map(
+  Object.entries(sources).map(([folder, names]) => {
+    const imported = `myelin/${folder.split('/')[1]}\\b`
+    return [folder, new RegExp([imported, ...names].join('|'), 'i')]
+  }),
+)
+
+/** Code that names one of these walks through the declarations of all features. */
+export const listsOfFeatures: RegExp = /\bbuiltInFeatures\b|\/src\/(?:commands|features)\.ts'/
