@@ -19,6 +19,11 @@ if (!Number.isSafeInteger(first) || !Number.isSafeInteger(count) || count < 1) {
   console.error('sim: --seeds and --from take whole numbers')
   process.exit(2)
 }
+const unknown = values.scenario?.find((given) => !scenarios.some(({ name }) => name === given))
+if (unknown !== undefined) {
+  console.error(`sim: --scenario takes ${scenarios.map(({ name }) => name).join(', ')}`)
+  process.exit(2)
+}
 const chosen = scenarios.filter(({ name }) => values.scenario?.includes(name) ?? true)
 let [passed, failed] = [0, 0]
 for (const scenario of chosen) {
