@@ -4,7 +4,8 @@
 //   npm run lab -- try-package
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdtempDisposableSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import {
@@ -24,7 +25,16 @@ const forms = {
   tarball: installPackage,
   'git address': async (folder: string) => {
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
-    const words = ['install', '--no-audit', `git+file://${root}`]
+    // A repository of its own has the files as they are, also those that are not committed.
+    using repository = mkdtempDisposableSync(join(tmpdir(), 'myelin-repository-'))
+    const git = (...words: string[]) =>
+      execFileSync('git', [`--git-dir=${repository.path}`, `--work-tree=${root}`, ...words], {
+        cwd: root,
+      })
+    git('init', '--quiet')
+    git('add', '--all')
+    git('-c', 'user.name=trial', '-c', 'user.email=trial@example.org', 'commit', '-qm', 'trial')
+    const words = ['install', '--no-audit', `git+file://${repository.path}`]
     const options = { cwd: folder, environment: packageEnvironment, timeoutMs: 600_000 }
     const { code, stderr } = await runTool('npm', words, options)
     return code === 0 ? undefined : stderr
