@@ -1,4 +1,5 @@
 // A rebase or a squash can drop the commit that a table names. This needs the whole history, so the gate does not run it.
+// inputs: HEAD
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'

@@ -2,6 +2,7 @@
 // package, or a single helper of tests. A file that no rule places counts as core, and the core is an input of every check.
 
 import { posix } from 'node:path'
+import { importedBy } from '../layers/imports.ts'
 import { featureNames } from './feature-names.ts'
 import { isDocumentation, ReferenceFinder, type References } from './references.ts'
 
@@ -12,7 +13,9 @@ export const core: Area = 'core'
 
 /** They decide what a test runs with and whether it has passed. Other scripts are inputs of what refers to them. */
 const runnerFiles =
-  /^scripts\/(?:bundle|programs\/versions|test\/(?:batch|build|events|host|reporter|skips))\.ts$/
+  /^scripts\/(?:programs\/versions|test\/(?:batch|build|child|events|host|reporter|skips))\.ts$/
+/** It builds the command that tests start, so it is core with all that it imports. */
+const bundler = 'scripts/bundle.ts'
 const outsideProduct =
   /^(?:\.[\w-]+|deploy|examples|lab|plugins|scripts|sdks)\/|^[^/]+\/[^/]+\/test\/|^(?:\.git\w+|LICENSE|biome\.json|layers\.json|requirements\.ts|ruff\.toml)$/
 /** The files of these folders start and load each other by computed names, so whoever needs one of them needs all. */
@@ -30,6 +33,7 @@ export class Inputs {
   readonly #files: ReadonlyMap<Area, readonly string[]>
   readonly #helpers: ReadonlyMap<string | undefined, readonly string[]>
   readonly #dependencies: ReadonlyMap<string, readonly string[]>
+  readonly #bundlerFiles = new Set([bundler])
   readonly #references = new Map<string, References>()
 
   /** `paths` may name files that a change has removed. */
@@ -37,6 +41,9 @@ export class Inputs {
     this.#textOf = textOf
     this.#finder = new ReferenceFinder(paths)
     this.#dependencies = new Map(featureNames.keys().map((one) => [one, this.#dependenciesOf(one)]))
+    for (const path of this.#bundlerFiles)
+      for (const imported of importedBy(textOf(path)))
+        this.#bundlerFiles.add(posix.join(posix.dirname(path), imported))
     this.#areas = new Map(paths.map((path) => [path, this.#place(path)]))
     this.#files = Map.groupBy(paths, (path) => this.areaOf(path))
     const helpers = paths.filter((path) => !isTest(path) && !isDocumentation(path))
@@ -102,7 +109,8 @@ export class Inputs {
   }
 
   #place(path: string): Area {
-    if (runnerFiles.test(path)) return core
+    const isOfBundler = this.#bundlerFiles.has(path) && path.startsWith('scripts/')
+    if (runnerFiles.test(path) || isOfBundler) return core
     if (isDocumentation(path) || outsideProduct.test(path)) return path
     if (featureNames.has(packageOf(path))) return packageOf(path)
     return path.startsWith('packages/api/src/') ? this.#publishedPackage(path) : core

@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util'
 import { Results } from './results.ts'
 import { type Outcome, UnitRun } from './run-units.ts'
-import { commandOf, type Stages } from './stages.ts'
+import { commandOf, isSetUp, type Stages } from './stages.ts'
 import { leftOutTable, outcomeTable, statusTable } from './tables.ts'
 import { Tree } from './tree.ts'
 import { type Unit, unitsOf } from './units.ts'
@@ -78,12 +78,20 @@ async function run(stages: Stages, testFiles: readonly string[]): Promise<number
   const outcomes = due.length > 0 ? await new UnitRun(due, parts).run() : new Map<Unit, Outcome>()
   const minutes = ((performance.now() - beganMs) / 60_000).toFixed(1)
   if (chosen.length === 0) return print(`${leftOut}The change concerns nothing.`, 0)
-  const hasFailed = [...outcomes].some(
-    ([{ stage }, { failures }]) => failures.length > 0 && !commandOf(stages, stage)?.isAdvisory,
-  )
+  const verdict = verdictOf(stages, outcomes)
   const table = outcomeTable(stages, chosen, outcomes, results)
-  const verdict = `The run has ${hasFailed ? 'FAILED' : 'passed'} after ${minutes} minutes.`
-  return print(`\n${leftOut}${table}\n\n${verdict}`, hasFailed ? 1 : 0)
+  const text = `\n${leftOut}${table}\n\nAfter ${minutes} minutes, the run ${verdict}.`
+  return print(text, verdict === 'has passed' ? 0 : 1)
+}
+
+function verdictOf(
+  stages: Stages,
+  outcomes: ReadonlyMap<Unit, Outcome>,
+): 'has passed' | 'has FAILED' | 'is INCOMPLETE' {
+  const binding = [...outcomes].filter(([{ stage }]) => !commandOf(stages, stage)?.isAdvisory)
+  if (binding.some(([, { failures }]) => failures.length > 0)) return 'has FAILED'
+  const isInDoubt = binding.some(([{ stage }, one]) => one.isInDoubt && !isSetUp(stages, stage))
+  return isInDoubt ? 'is INCOMPLETE' : 'has passed'
 }
 
 function changesOf(tree: Tree, base: string): readonly string[] {
@@ -91,11 +99,6 @@ function changesOf(tree: Tree, base: string): readonly string[] {
   if (changes === undefined)
     throw new UsageError(`"${base}" is no commit that shares a history with this checkout`)
   return changes
-}
-
-/** It prepares the machine, which can change while the sources do not. */
-function isSetUp(stages: Stages, name: string): boolean {
-  return commandOf(stages, name)?.dependsOn === 'machine'
 }
 
 function listOf(due: readonly Unit[]): string {

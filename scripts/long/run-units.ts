@@ -10,6 +10,7 @@ import { Watchdog } from '../test/pace.ts'
 import { planFiles } from '../test/plan.ts'
 import { type Job, runJobs } from '../test/pool.ts'
 import { provedRows } from '../test/proofs.ts'
+import { failureLine } from '../test/report.ts'
 import { refusedSkips } from '../test/skips.ts'
 import { builtPaths } from '../test/steps.ts'
 import { buildsOf, TestRun } from '../test/test-run.ts'
@@ -23,8 +24,8 @@ export interface Outcome {
   readonly ms: number
   /** The tests that failed, or the last lines of a command that did. Empty if the unit has passed. */
   readonly failures: readonly string[]
-  /** Why a pass says nothing about the sources as they are, and was not kept. */
-  readonly doubt?: string
+  /** Its inputs were edited meanwhile, so it is not known what it has checked. */
+  readonly isInDoubt?: boolean
 }
 
 export interface RunParts {
@@ -66,9 +67,11 @@ export class UnitRun {
     const jobs = [...this.#commandJobs([undefined, 'alone']), ...batchJobs]
     const builds = buildsOf(jobs).map((step) => this.#tests.stepJob(step))
     const overbooking = { workersMax: 2 * this.#workers, idle: idleCores }
-    const packing = builds.map(({ name }) => name).filter((name) => name === 'package')
-    const inOrder = (job: Job): Job =>
-      this.#commandOf(job.name)?.compiles ? { ...job, needs: packing } : job
+    const names = new Set([...builds, ...jobs].map(({ name }) => name))
+    const inOrder = (job: Job): Job => {
+      const after = this.#commandOf(job.name)?.after ?? ''
+      return names.has(after) ? { ...job, needs: [...job.needs, after] } : job
+    }
     await runJobs(this.#commandJobs(['first']), 1)
     await runJobs([...builds, ...jobs.map(inOrder)], this.#workers, overbooking)
     await runJobs(this.#commandJobs(['last']), 1)
@@ -80,29 +83,36 @@ export class UnitRun {
 
   #batchJob(batch: Batch): Job {
     const job = this.#tests.batchJob(batch)
-    const { report } = this.#tests
     const run = async (): Promise<boolean> => {
       await job.run()
-      const touched = this.#parts.tree.touched()
-      for (const file of batch.files) {
-        // A process that fails after its last test is reported under its first file, for all of them.
-        const names = [file, `${batch.files[0]} and others`]
-        const results = report.results.filter((result) => names.includes(result.file))
-        const failures = [
-          ...results
-            .filter(({ outcome }) => outcome === 'failed')
-            .map(({ file, title }) => `failed: ${file}${title && ` › ${title}`}`),
-          ...refusedSkips(results),
-          ...(report.fileMs.has(file) ? [] : [`failed: ${file} has not ended`]),
-        ]
-        const citations = report.citations.filter((citation) => citation.file === file)
-        const outcome = { ms: report.fileMs.get(file) ?? 0, failures }
-        const unit = this.#testUnits.get(file)
-        if (unit) this.#end(unit, outcome, touched, [...provedRows({ results, citations })])
-      }
+      this.#endBatch(batch)
       return true
     }
     return { ...job, run }
+  }
+
+  #endBatch({ files }: Batch): void {
+    const { report } = this.#tests
+    const touched = this.#parts.tree.touched()
+    // A process that fails after its last test is reported as "FILE and others".
+    const all = report.results.filter(({ file }) => files.includes(file.split(' and ')[0] ?? ''))
+    const hasFailed = all.some(({ outcome }) => outcome === 'failed')
+    for (const [file, unit] of this.#testUnits) {
+      if (!files.includes(file)) continue
+      const results = all.filter((result) => result.file === file || !files.includes(result.file))
+      const failures = [
+        ...results.filter(({ outcome }) => outcome === 'failed').map(failureLine),
+        ...refusedSkips(results),
+      ]
+      const outcome = { ms: report.fileMs.get(file) ?? 0, failures }
+      // An error that a test causes after its end shows only in the exit code, where the failure of a neighbour hides it.
+      if (hasFailed && failures.length === 0) {
+        this.#outcomes.set(unit, outcome)
+        continue
+      }
+      const citations = report.citations.filter((citation) => citation.file === file)
+      this.#end(unit, outcome, touched, [...provedRows({ results, citations })])
+    }
   }
 
   #commandJobs(times: readonly CommandStage['when'][]): readonly Job[] {
@@ -115,7 +125,8 @@ export class UnitRun {
         needs: stage.needsPackage ? ['package'] : [],
         weight: stage.weight ?? 1,
         isExclusive: stage.when === 'alone',
-        isUrgent: stage.compiles === true,
+        // A fault of types or style is worth hearing early.
+        isUrgent: stage.inputs === 'everything',
       }
       return [this.#tests.job(about, () => this.#runCommand(name, stage, units))]
     })
@@ -153,14 +164,10 @@ export class UnitRun {
 
   #end(unit: Unit, outcome: Outcome, touched: readonly string[], rows?: readonly string[]): void {
     const { tree, results } = this.#parts
-    const isUncommitted = unit.isConcernedBy(tree.uncommitted)
-    let doubt: string | undefined
-    if (unit.isConcernedBy(touched)) doubt = 'its inputs have changed during the run'
-    else if (isUncommitted && this.#commandOf(unit.stage)?.dependsOn === 'commit')
-      doubt = 'it takes the last commit, which lacks changes to its inputs'
-    this.#outcomes.set(unit, { ...outcome, ...(doubt && { doubt }) })
-    if (doubt !== undefined) return
-    const commit = tree.commit.slice(0, 8) + (isUncommitted ? '+' : '')
+    const isInDoubt = unit.isConcernedBy(touched)
+    this.#outcomes.set(unit, { ...outcome, isInDoubt })
+    if (isInDoubt) return
+    const commit = tree.commit.slice(0, 8) + (unit.isConcernedBy(tree.uncommitted) ? '+' : '')
     results.keep(unit, { hasPassed: outcome.failures.length === 0, commit, ...(rows && { rows }) })
   }
 

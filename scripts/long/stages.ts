@@ -25,8 +25,10 @@ export interface CommandStage extends StageBase {
   readonly inputs: readonly string[] | 'code' | 'everything'
   /** Files that the command takes as parts of its work. Each part has inputs and a result of its own. */
   readonly parts?: RegExp
-  /** What its result depends on besides its inputs: the day, the machine, or that its inputs are committed. */
-  readonly dependsOn?: 'day' | 'machine' | 'commit'
+  /** The files that start it. They refer to all tools or scenarios, so their references do not count. */
+  readonly launchers?: readonly string[]
+  /** What its result depends on besides its inputs. */
+  readonly dependsOn?: 'day' | 'machine'
   /** On two cores. */
   readonly minutes: number
   /** When it runs, if not beside the others. What measures time or counts per second runs alone. */
@@ -35,24 +37,24 @@ export interface CommandStage extends StageBase {
   readonly weight?: number
   /** It installs the packed package, which the run builds once. */
   readonly needsPackage?: boolean
-  /** It runs the compiler, as the build of the package does. Two compilers must not write the same files. */
-  readonly compiles?: boolean
+  /** A stage or build that writes the same files, and goes first if the run has it. */
+  readonly after?: string
   /** Its failure is shown, and does not fail the run. */
   readonly isAdvisory?: boolean
 }
 
-const script = (...words: string[]): CommandStage['command'] => ['npm', 'run', '-s', ...words]
-const tool = (name: string, ...words: string[]): Pick<CommandStage, 'command' | 'inputs'> => ({
+type Call = Pick<CommandStage, 'command' | 'inputs' | 'launchers'>
+
+const script = (...words: string[]): Call['command'] => ['npm', 'run', '-s', ...words]
+const tool = (name: string, ...words: string[]): Call => ({
   command: script('lab', '--', name, ...words),
   inputs: [tools.get(name)?.file ?? name],
+  launchers: ['lab/main.ts'],
 })
-/** The simulator loads all its scenarios, and runs only this one. */
-const simulation = (
-  name: string,
-  ...words: string[]
-): Pick<CommandStage, 'command' | 'inputs'> => ({
+const simulation = (name: string, ...words: string[]): Call => ({
   ...tool('sim', '--scenario', name, ...words),
   inputs: [`lab/sim/${name}.ts`],
+  launchers: ['lab/main.ts', 'lab/sim/main.ts', 'lab/sim/scenarios.ts'],
 })
 
 const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStage, 'run'>>> = {
@@ -69,7 +71,8 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     summary: 'types, lint, layers, cycles, requirements, docs, exports, loads and version',
     command: script('check'),
     inputs: 'everything',
-    compiles: true,
+    // Both run the compiler.
+    after: 'package',
     minutes: 1,
   },
   manual: {
@@ -96,7 +99,6 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
   installs: {
     summary: 'the package, installed from its tarball and from a git URL, on Node.js 24 and 26',
     ...tool('try-package'),
-    dependsOn: 'commit',
     needsPackage: true,
     minutes: 5,
   },
@@ -131,6 +133,8 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
   'split-model': {
     summary: 'PyTorch modules at other agents, and distilgpt2 split over three',
     ...tool('split-model'),
+    // Both install PyTorch if it is missing.
+    after: 'language-model',
     minutes: 4,
   },
   storm: {
@@ -209,4 +213,9 @@ export const stages: Stages = Object.fromEntries([
 export function commandOf(among: Stages, name: string): CommandStage | undefined {
   const stage = among[name]
   return stage !== undefined && 'command' in stage ? stage : undefined
+}
+
+/** It prepares the machine, which can change while the sources do not. So its result is never reused. */
+export function isSetUp(among: Stages, name: string): boolean {
+  return commandOf(among, name)?.dependsOn === 'machine'
 }

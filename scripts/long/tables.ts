@@ -2,7 +2,7 @@
 
 import type { Results } from './results.ts'
 import type { Outcome } from './run-units.ts'
-import { commandOf, type Stages } from './stages.ts'
+import { commandOf, isSetUp, type Stages } from './stages.ts'
 import type { Unit } from './units.ts'
 
 const commitsShownMax = 3
@@ -10,8 +10,11 @@ const commitsShownMax = 3
 /** A line for each stage: the commits on which it has passed, or why it has to run. */
 export function statusTable(stages: Stages, units: readonly Unit[], results: Results): string {
   const rows = byStage(stages, units).map(([name, own]) => {
-    const isUnkept = commandOf(stages, name)?.dependsOn === 'machine'
-    return [name, stages[name]?.run ?? '', isUnkept ? 'runs each time' : stateOf(own, results)]
+    return [
+      name,
+      stages[name]?.run ?? '',
+      isSetUp(stages, name) ? 'runs each time' : stateOf(own, results),
+    ]
   })
   return aligned([['stage', 'run', 'state'], ...rows])
 }
@@ -29,14 +32,15 @@ export function outcomeTable(
     if (ran.length === 0)
       return [[name, '-', `${stateOf(earlier, results)}, and did not run again`]]
     const failures = [...new Set(ran.flatMap((outcome) => outcome.failures))]
-    const doubts = [...new Set(ran.flatMap(({ doubt }) => doubt ?? []))]
+    const isInDoubt = ran.some((outcome) => outcome.isInDoubt) && !isSetUp(stages, name)
+    const passed = isInDoubt ? 'has to run again' : 'passed'
     const failed = commandOf(stages, name)?.isAdvisory ? 'failed (advisory)' : 'FAILED'
     const counts = own[0]?.file === undefined ? '' : `: ${files(ran.length)}`
     const more = earlier.length > 0 ? `, and ${earlier.length} ${stateOf(earlier, results)}` : ''
     const seconds = Math.round(ran.reduce((sum, { ms }) => sum + ms, 0) / 1000)
-    const notes = [...failures, ...doubts.map((doubt) => `not kept: ${doubt}`)]
+    const notes = [...failures, ...(isInDoubt ? ['its inputs were edited during the run'] : [])]
     return [
-      [name, `${seconds} s`, (failures.length > 0 ? failed : 'passed') + counts + more],
+      [name, `${seconds} s`, (failures.length > 0 ? failed : passed) + counts + more],
       ...notes.map((note) => ['', '', `  ${note}`]),
     ]
   })

@@ -4,7 +4,7 @@
 import { hash } from 'node:crypto'
 import { buildsFor } from '../test/steps.ts'
 import { type Area, Inputs } from './inputs.ts'
-import { isDocumentation } from './references.ts'
+import { declaredInputs, isDocumentation } from './references.ts'
 import type { CommandStage, Stages } from './stages.ts'
 import type { Tree } from './tree.ts'
 
@@ -20,13 +20,15 @@ export interface Unit {
 }
 
 export interface UnitSources {
-  readonly tree: Pick<Tree, 'paths' | 'textOf' | 'digestOf'>
+  readonly tree: Tree
   readonly stages: Stages
   readonly testFiles: readonly string[]
   /** Files that the tree no longer has, and about which units will be asked. */
   readonly removed?: readonly string[]
 }
 
+/** Raise it after a fix to these scripts that makes the results of earlier runs doubtful. */
+const keyVersion = 1
 /** They make the tests run something else than the sources. */
 const variables = ['MYELIN_COMMAND', 'MYELIN_LIBSSL'] as const
 /** The program behind the build `package`. It packs all features and the manual, but a test uses only some of them. */
@@ -42,7 +44,12 @@ export function unitsOf({ tree, stages, testFiles, removed = [] }: UnitSources):
       const lines = files.sort().map((path) => `${path} ${tree.digestOf(path)}\n`)
       return lines.length === 0 ? '' : hash('sha1', lines.join(''))
     })
-  const machine = [process.version, process.arch, ...variables.map((name) => process.env[name])]
+  const machine = [
+    keyVersion,
+    process.version,
+    process.arch,
+    ...variables.map((name) => process.env[name]),
+  ]
   const unitOf = (
     about: Pick<Unit, 'name' | 'stage' | 'file'>,
     areas: ReadonlySet<Area>,
@@ -58,7 +65,8 @@ export function unitsOf({ tree, stages, testFiles, removed = [] }: UnitSources):
     const areas = new Set(inputs.of([file]))
     if (buildsFor(file).includes('package')) for (const area of packing) areas.add(area)
     const stage = stageOfTest(stages, file, areas.values().some(isDocumentation))
-    return unitOf({ name: file, stage, file }, areas)
+    const readsHistory = declaredInputs(tree.textOf(file)).includes('HEAD')
+    return unitOf({ name: file, stage, file }, areas, readsHistory ? [tree.commit] : [])
   })
   const commands = Object.entries(stages).flatMap(([name, stage]) => {
     if (!('command' in stage)) return []
@@ -95,5 +103,5 @@ function inputsOf(inputs: Inputs, stage: CommandStage, part?: string): ReadonlyS
     stage.inputs === 'code'
       ? inputs.all()
       : [...inputs.of([...stage.inputs, ...(part === undefined ? [] : [part])], isOtherPart)]
-  return new Set(areas.filter((area) => !isDocumentation(area)))
+  return new Set([...areas, ...(stage.launchers ?? [])].filter((area) => !isDocumentation(area)))
 }

@@ -48,6 +48,23 @@ test('the manual and its figures concern no stage of the product', () => {
   assert.deepEqual(new Set(concerned), new Set(['manual', 'programs', 'checks']))
 })
 
+test('a test is concerned by the files that it reads, however it comes to their paths', () => {
+  for (const [path, name] of [
+    ['README.md', 'apps/cli/test/samples.e2e.test.ts'],
+    ['deploy/README.md', 'apps/cli/test/deployment.e2e.test.ts'],
+    ['docs/reference/metric-names.md', 'apps/cli/test/deployment.e2e.test.ts'],
+    ['sdks/python/README.md', 'sdks/python/test/package.e2e.test.ts'],
+    ['plugins/claude/skills/myelin/SKILL.md', 'features/assistants/test/connect.test.ts'],
+    ['THREAT_MODEL.md', 'apps/cli/test/threat-model.test.ts'],
+    ['packages/session/test/freshness.test.ts', 'apps/cli/test/threat-model.test.ts'],
+    ['docs/evidence/performance.md', 'lab/test/measured-commits.e2e.test.ts'],
+    ['packages/base/test/stores.test.ts', 'apps/cli/test/coverage.e2e.test.ts'],
+    ['scripts/bundle-page.ts', 'features/dashboard/test/page-routes.e2e.test.ts'],
+    ['lab/sim/main.ts', 'jobs-sample'],
+  ] as const)
+    assert.ok(tree.paths.includes(path) && namesFor(path).includes(name), `${path}: ${name}`)
+})
+
 test('a change to the core concerns everything', () => {
   for (const path of ['packages/wire/src/index.ts', 'apps/cli/src/main.ts', 'package-lock.json'])
     assert.equal(concernedBy(path).length, units.length, path)

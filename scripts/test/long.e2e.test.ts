@@ -150,6 +150,16 @@ suite('the long checks', { concurrency: 2 }, () => {
     assert.match((await long('--status')).output, failed)
   })
 
+  test('a late error is not lost behind the failure of a file in the same process', async (t) => {
+    const late = `setTimeout(() => { throw new Error('late') }, 50)`
+    const { log, long } = repository(t, { 'packages/node/test/c.test.ts': testOf('agent', late) })
+    fs.writeFileSync(`${log}.fail`, '')
+    assert.equal((await long('tests')).code, 1)
+    fs.rmSync(`${log}.fail`)
+    const { code, ran } = await long('tests')
+    assert.deepEqual([code, ran.includes('agent')], [1, true])
+  })
+
   test('an interrupted run goes on where it was', async (t) => {
     const waits = `if (process.env.WAITS) setInterval(() => {}, 1000)`
     const { root, log, environment, ran, long } = repository(t, {
@@ -169,7 +179,9 @@ suite('the long checks', { concurrency: 2 }, () => {
     const { long } = repository(t, {
       'lab/fleet.ts': `${logging('fleet')}fs.writeFileSync('features/jobs/src/index.ts', '')`,
     })
-    assert.match((await long('fleet')).output, /not kept: its inputs have changed during the run/)
+    const { code, output } = await long('fleet')
+    assert.equal(code, 1)
+    assert.match(output, /^fleet .* has to run again\n +its inputs were edited during the run$/m)
     assert.match((await long('fleet', '--status')).output, /^fleet +release +stale/m)
   })
 

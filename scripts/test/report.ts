@@ -80,7 +80,7 @@ export class Report implements BatchListener {
     for (const [file, ms] of slowest) this.say(`slowest: ${(ms / 1000).toFixed(1)} s ${file}`)
     for (const line of skipLines(this.with('skipped').map(({ detail }) => detail))) this.say(line)
     for (const failure of this.#flaky) this.say(`flaky: ${nameOf(failure)}`)
-    for (const failure of this.with('failed')) this.say(`failed: ${nameOf(failure)}`)
+    for (const failure of this.with('failed')) this.say(failureLine(failure))
     for (const note of notes) this.say(note)
     this.say(`took ${this.#seconds()} s`)
     if (this.#filesCount > 0) this.say(this.#counts())
@@ -102,6 +102,10 @@ export class Report implements BatchListener {
   #seconds(): number {
     return Math.round((performance.now() - this.#beganMs) / 1000)
   }
+}
+
+export function failureLine(result: TestResult): string {
+  return `failed: ${nameOf(result)}`
 }
 
 function nameOf({ file, title }: TestResult): string {

@@ -1,4 +1,5 @@
 // The packages that everything stands on reach their goals in scripts/coverage-goals.ts.
+// inputs: packages/{base,crypto,transport,wire}/test
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

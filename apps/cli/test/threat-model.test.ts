@@ -1,4 +1,5 @@
 // The threat model names for each threat the tests that stand for it (R153), and they exist.
+// inputs: **/*.test.ts
 
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
 // The sources of this repository are the sample of honest code.
+// inputs: ** **/*.md
 
 import assert from 'node:assert/strict'
 import { isUtf8 } from 'node:buffer'
