@@ -1,11 +1,13 @@
-// Every command of the table gets bad input, and has to end by itself with a code that is not 0. Its standard input stays
-// open, as that of a terminal does.
+// Every command of the table gets bad input, and has to end by itself with an error and a code that is not 0. Its
+// standard input stays open, as that of a terminal does. Commands that leave nothing behind share a process, as
+// repeated-main.ts describes.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { type ChildProcessWithoutNullStreams as Child, spawn } from 'node:child_process'
+import { on, once } from 'node:events'
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Readable, Writable } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import type { Command } from '@myelin/command'
 import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
@@ -34,6 +36,19 @@ const ownProcesses: readonly string[] = [
   '--pid',
   '--kill-child',
 ]
+const repeatedMain = join(import.meta.dirname, 'repeated-main.ts')
+/** How that program sends an exit code. */
+const mark = /\0(\d+)\0$/
+/** No output, an error without a code, or a stack trace. */
+const unclear = /^\s*$|\berror: (?:INTERNAL|UNKNOWN):|\n +at .*:\d+\)?\n/
+/** Another form of the command, such as an executable, has no module to import. */
+const canShare = process.env.MYELIN_COMMAND === undefined
+
+interface Ending {
+  /** Null if the command had to be killed. */
+  readonly code: number | null
+  readonly output: string
+}
 
 /** One line for each command, and more for those that read a payload or open a port. */
 function badLines({ name, operands, options }: Command<never>): string[][] {
@@ -53,40 +68,86 @@ async function newUser(t: TestContext) {
   const installation = await Installation.open({ hasOptional: false })
   t.after(() => installation[Symbol.asyncDispose]())
   const cwd = mkdtempSync(join(installation.folder, 'user-'))
-  const { PATH, NODE_COMPILE_CACHE } = installation.environment
-  const options = {
-    cwd,
-    env: { PATH, NODE_COMPILE_CACHE, HOME: cwd },
-    killSignal: 'SIGKILL',
-  } as const
-  const start = (words: readonly string[], timeout: number) => {
+  const { PATH, NODE_COMPILE_CACHE: emptyCache } = installation.environment
+  const env = { PATH, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? emptyCache, HOME: cwd }
+  const startProgram = (words: readonly string[]) => {
     const [program = '', ...rest] = installation.inNetwork([
       ...ownProcesses,
       commandProgram,
-      ...commandWords,
       ...words,
     ])
-    const child = spawn(program, rest, { ...options, timeout })
-    child.stdin.on('error', () => {})
-    if (words.includes('-')) child.stdin.end(oversized)
-    for (const stream of [child.stdout, child.stderr]) stream.resume()
+    const child = spawn(program, rest, { cwd, env, stdio: ['pipe', 'pipe', 'pipe', 'pipe'] })
+    t.after(() => void child.kill('SIGKILL'))
+    for (const stream of child.stdio) stream?.on('error', () => {})
+    for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').resume()
     return child
   }
-  const run = async (...words: string[]) => (await once(start(words, patientMs(30_000)), 'exit'))[0]
+  const start = (words: readonly string[]) => startProgram([...commandWords, ...words])
+  const runAlone = (words: readonly string[]) => {
+    const child = start(words)
+    if (words.includes('-')) child.stdin.end(oversized)
+    return endingOf(child)
+  }
+  const run = async (...words: string[]) => (await runAlone(words)).code
   const refuses = async (chosen: typeof table) => {
     const faults: string[] = []
-    const lines = chosen.flatMap(badLines).values()
-    const work = async () => {
-      for (const words of lines) {
-        const code = await run(...words)
-        if (!code)
-          faults.push(`${words.join(' ').replaceAll(bad, 'BAD')}: ${code ?? 'did not end'}`)
-      }
+    await using shared = sharedProcess(() =>
+      startProgram(commandWords.toSpliced(-1, 0, repeatedMain)),
+    )
+    for (const words of chosen.flatMap(badLines)) {
+      const isShared = canShare && !words.includes('-')
+      const { code, output } = await (isShared ? shared.run(words) : runAlone(words))
+      const line = words.join(' ').replaceAll(bad, 'BAD')
+      if (!code) faults.push(`${line}: ${code ?? 'did not end'}`)
+      else if (unclear.test(output)) faults.push(`${line}: printed "${output.slice(0, 300)}"`)
     }
-    await Promise.all([work(), work()])
     assert.deepEqual(faults, [])
   }
   return { start, run, refuses }
+}
+
+/** Runs lines in repeated-main.ts, and starts it again after it has exited. */
+function sharedProcess(start: () => Child) {
+  let child: Child | undefined
+  const linesOf = ({ stdio }: Child) => stdio[3] as Writable
+  return {
+    run(words: readonly string[]): Promise<Ending> {
+      if (child === undefined || hasExited(child)) child = start()
+      linesOf(child).write(`${JSON.stringify(words)}\n`)
+      return endingOf(child)
+    },
+    // A process that is killed does not fill the compile cache.
+    async [Symbol.asyncDispose]() {
+      if (child === undefined || hasExited(child)) return
+      linesOf(child).end()
+      assert.equal((await endingOf(child)).code, 0, 'the shared process ends by itself')
+    },
+  }
+}
+
+function hasExited({ exitCode, signalCode }: Child): boolean {
+  return exitCode !== null || signalCode !== null
+}
+
+/** Waits until the process exits, or until repeated-main.ts sends a code. */
+async function endingOf(child: Child): Promise<Ending> {
+  const timer = setTimeout(() => child.kill('SIGKILL'), patientMs(30_000))
+  const texts = await Promise.all([child.stdout, child.stderr].map(readToMark))
+  const sent = texts.map((text) => mark.exec(text)?.[1])
+  const isSent = !sent.includes(undefined)
+  if (!isSent && !hasExited(child)) await once(child, 'exit')
+  clearTimeout(timer)
+  const output = texts.map((text) => text.replace(mark, '')).join('')
+  return { code: isSent ? Number(sent[0]) : child.exitCode, output }
+}
+
+async function readToMark(stream: Readable): Promise<string> {
+  let text = ''
+  for await (const [chunk] of on(stream, 'data', { close: ['close'] })) {
+    text += chunk
+    if (mark.test(text)) break
+  }
+  return text
 }
 
 const partLength = 50
@@ -106,7 +167,7 @@ for (let from = 0; from < table.length; from += partLength) {
   test(`with a running agent, ${which} fail and end`, { skip, tags: ['slow'] }, async (t) => {
     const { start, run, refuses } = await newUser(t)
     assert.equal(await run('init'), 0)
-    const agent = start(['up'], patientMs(300_000))
+    const agent = start(['up'])
     const ended = once(agent, 'exit')
     try {
       await once(agent.stdout, 'data')
