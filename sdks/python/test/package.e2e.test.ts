@@ -1,9 +1,9 @@
-// The package for Python: its own tests, and the examples of its README.
+// The package for Python: its own tests. The examples of its README run with the samples of all other pages.
 
 import assert from 'node:assert/strict'
 import { execFile, spawnSync } from 'node:child_process'
 import { globSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { after, test } from 'node:test'
@@ -34,11 +34,10 @@ const skipWithoutPython = skipWithout(
   '-c',
   'import sys; assert sys.version_info >= (3, 11)',
 )
-const skipWithoutArrays = skipWithout('python3', '-c', 'import numpy')
 
-async function python(words: readonly string[], cwd = folder): Promise<string> {
+async function python(words: readonly string[]): Promise<string> {
   const run = promisify(execFile)('python3', words, {
-    cwd,
+    cwd: folder,
     env: environment,
     timeout: patientMs(170_000),
   })
@@ -61,20 +60,3 @@ for (const file of globSync('tests/test*.py', { cwd: folder }).sort())
     for (const [, name = '', skip = ''] of said.matchAll(/^(.*) \.\.\. skipped ['"](.*)['"]$/gm))
       await t.test(name, { skip }, () => {})
   })
-
-test('the examples of its README run', { skip: skipWithoutPython }, async (t) => {
-  const readme = await readFile(join(folder, 'README.md'), 'utf8')
-  const blocks = readme.matchAll(/```python\n(?!# Fragment)(.*?)```/gs)
-  const examples = [...blocks].map(([, code]) => code as string)
-  const expected = [/^\{'sum': 6\}$/m, /^6\.0$/m]
-  assert.equal(examples.length, expected.length)
-  for (const [i, code] of examples.entries()) {
-    if (code.includes('numpy') && skipWithoutArrays !== false) {
-      t.diagnostic(`skipped the example with arrays: ${skipWithoutArrays}`)
-      continue
-    }
-    const file = join(scratch, `example-${i}.py`)
-    await writeFile(file, code)
-    assert.match(await python([file], scratch), expected[i] as RegExp)
-  }
-})
