@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join, resolve } from 'node:path'
-import { after, before, test } from 'node:test'
+import { after, suite, test } from 'node:test'
 import { packageEnvironment, packedPackage } from '@myelin/fixtures/package/package-folder'
 import { eventually, freePort, patientMs, runTool } from '@myelin/testkit'
 import { fromNpm } from '../../scripts/programs/versions.ts'
@@ -38,24 +38,30 @@ const present = (
 const manual = readFileSync(join(root, 'docs/start/installation.md'), 'utf8')
 const banner = /--banner:js=[^"]+/.exec(manual)?.[0] ?? ''
 const asModule = ['--format=esm', '--out-extension:.js=.mjs']
-let tarball: string
+let preparing: Promise<string> | undefined
 
-before(async () => {
-  tarball = await packedPackage(folder)
-  await run(folder, 'npm', 'install', '--prefix', 'tools', fromNpm('pnpm'), fromNpm('esbuild'))
+after(() => remove(folder))
+
+// One package manager works while the other waits for the registry, the disk or a collector that is not there.
+suite('projects', { concurrency: true }, () => {
+  suite('npm', { concurrency: false }, () => testProject('npm'))
+  suite('pnpm', { concurrency: false }, () => {
+    testProject('pnpm')
+    testOtherLayouts()
+  })
 })
-after(() => rmSync(folder, { recursive: true, force: true }))
 
-for (const manager of ['npm', 'pnpm']) {
+function testProject(manager: string): void {
   const project = join(folder, manager)
   const bin = (name: string) => join(project, 'node_modules/.bin', name)
 
   test(`${manager} installs it beside @types/node 22 and OpenTelemetry 2`, async () => {
+    const tarball = await prepare()
     lay(project, projectFiles)
     await run(project, manager, 'add', '--save-exact', ...present)
     await run(project, manager, 'add', tarball)
     assert.equal(await run(project, 'node', 'traced.js'), `${workResult} true`)
-    await run(project, join(root, 'node_modules/.bin/tsc'), '-p', 'types')
+    await run(project, join(root, 'node_modules/.bin/tsc'), '-p', 'types', '--checkers', '1')
   })
 
   test(`a bundle of esbuild needs no externals, and runs alone (${manager})`, async () => {
@@ -82,7 +88,8 @@ for (const manager of ['npm', 'pnpm']) {
     }
   })
 
-  test(`a wrong version is refused when its part loads, and the advice helps (${manager})`, async () => {
+  test(`a wrong version is refused when its part loads, and the advice helps (${manager})`, async (t) => {
+    t.after(() => remove(project))
     const trace = async () => run(project, 'node', 'collector.js', String(await freePort()))
     assert.match(
       await trace(),
@@ -98,27 +105,44 @@ for (const manager of ['npm', 'pnpm']) {
   })
 }
 
-test('a part goes to the package of a pnpm workspace, and into its bundle', async () => {
-  const project = join(folder, 'workspace/app')
-  const settings = 'packages: [app]\nvirtualStoreType: global\n'
-  lay(dirname(project), { 'package.json': '{}', 'pnpm-workspace.yaml': settings })
-  lay(project, {
-    'package.json': '{ "type": "module" }',
-    'libp2p.js': projectFiles['libp2p.js'] ?? '',
+function testOtherLayouts(): void {
+  test('a part goes to the package of a pnpm workspace, and into its bundle', async () => {
+    const project = join(folder, 'workspace/app')
+    const settings = 'packages: [app]\nvirtualStoreType: global\n'
+    lay(dirname(project), { 'package.json': '{}', 'pnpm-workspace.yaml': settings })
+    lay(project, {
+      'package.json': '{ "type": "module" }',
+      'libp2p.js': projectFiles['libp2p.js'] ?? '',
+    })
+    await run(project, 'pnpm', 'add', await prepare())
+    await run(project, 'pnpm', 'exec', 'myelin', 'install', 'libp2p')
+    assert.match(readFileSync(join(project, 'package.json'), 'utf8'), /"libp2p"/)
+    assert.equal(await run(project, 'node', 'libp2p.js'), 'started')
+    assert.equal(await runBundled(project, 'libp2p', [...asModule, banner]), 'started')
   })
-  await run(project, 'pnpm', 'add', tarball)
-  await run(project, 'pnpm', 'exec', 'myelin', 'install', 'libp2p')
-  assert.match(readFileSync(join(project, 'package.json'), 'utf8'), /"libp2p"/)
-  assert.equal(await run(project, 'node', 'libp2p.js'), 'started')
-  assert.equal(await runBundled(project, 'libp2p', [...asModule, banner]), 'started')
-})
 
-test('a part goes to a global installation of pnpm', async () => {
-  await run(folder, 'pnpm', 'add', '--global', tarball)
-  const myelin = join(environment.PNPM_HOME, 'bin/myelin')
-  await run(folder, myelin, 'install', 'parquet')
-  assert.match(await run(folder, myelin, 'install'), /^parquet +installed$/m)
-})
+  test('a part goes to a global installation of pnpm', async (t) => {
+    t.after(() => remove(join(folder, 'workspace'), environment.PNPM_HOME))
+    await run(folder, 'pnpm', 'add', '--global', await prepare())
+    const myelin = join(environment.PNPM_HOME, 'bin/myelin')
+    await run(folder, myelin, 'install', 'parquet')
+    assert.match(await run(folder, myelin, 'install'), /^parquet +installed$/m)
+  })
+}
+
+/** Resolves to the tarball. A hook of the file would have far less time for this than a test has. */
+function prepare(): Promise<string> {
+  preparing ??= packedPackage(folder).then(async (tarball) => {
+    await run(folder, 'npm', 'install', '--prefix', 'tools', fromNpm('pnpm'), fromNpm('esbuild'))
+    return tarball
+  })
+  return preparing
+}
+
+/** A project has tens of thousands of files, so the last test that needs it removes it within its own time limit. */
+async function remove(...paths: string[]): Promise<void> {
+  await run(tmpdir(), 'rm', '-rf', ...paths)
+}
 
 /** No package and no manifest lies above the bundle. */
 async function runBundled(
