@@ -46,7 +46,7 @@ test('the output of a sample has to be the stated one, and no more', () => {
 })
 
 for (const page of [
-  pageOf('sh', 'npx myelin up --mseh   # a comment'),
+  pageOf('sh', 'npx --no -- myelin up --mseh   # a comment'),
   pageOf('sh', 'npm run -s myelin -- up \\\n  --mseh'),
   pageOf('sh', 'echo "a | b" | A=1 myelin up --mseh > log'),
   pageOf('sh', 'myelin join "$(myelin up --mseh)"'),
@@ -62,7 +62,7 @@ test('a block in a quotation is no way around the checks', () => {
 })
 
 test('a command line is found behind the options of npx, and with a version', () => {
-  const calls = callsOf(pageOf('sh', 'npx -y myelin sned\nnpx myelin@latest send'))
+  const calls = callsOf(pageOf('sh', 'npx --no -- myelin sned\nnpx --no myelin@latest send'))
   assert.deepEqual(
     calls.map(({ words }) => words),
     [['sned'], ['send']],

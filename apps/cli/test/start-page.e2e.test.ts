@@ -56,7 +56,7 @@ class Desk {
 
   /** Resolves at the end of the command; for one that goes on, when it is ready. */
   async type(command: string): Promise<string> {
-    const isService = /^(?:npx myelin up|node reviewer)/.test(command)
+    const isService = /^(?:npx --no -- myelin up|node reviewer)/.test(command)
     const words = ['-qefc', command, '/dev/null']
     const how = { cwd: this.place, env: this.#environment }
     const child = this.#machine.steer('script', words, how)
@@ -144,7 +144,7 @@ test('the page for beginners works as it is printed', {
       await other.type(command.replace(/myelin-join-…/, token))
     await desk.see('hello from carol')
     await holdsAfterRestarts(other, 'Invite an agent', 'hello from carol')
-    await other.type('npx myelin up')
+    await other.type('npx --no -- myelin up')
     await holdsAfterRestarts(other, 'Invite an agent', 'hello from carol')
   })
 

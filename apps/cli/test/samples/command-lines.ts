@@ -25,7 +25,7 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const token =
   /#.*|\d?[<>]+&? ?[^\s|;)]+|[|&;()]+| {2,}|(?:"[^"]*"|'[^']*'|\$\([^)]*\)|[^\s|&;()])+/g
 /** What can stand before the name of a program: a prompt, a variable, or a program that starts it. */
-const lead = /^(?:[\w-]*\$|\w+=.*|exec|npx|sudo|time|--no|-y|--yes)$/
+const lead = /^(?:[\w-]*\$|\w+=.*|exec|npx|sudo|time|--no|--|-y|--yes)$/
 
 export function callsOf(page: Page): Call[] {
   const calls: Call[] = []

@@ -3,7 +3,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { redactAddresses, shellWord } from '@myelin/base'
+import { ownVersion, redactAddresses, shellWord } from '@myelin/base'
 import {
   agentOptions,
   CliError,
@@ -175,7 +175,8 @@ async function planOf(
   const own = lastingProgram(environment)
   if (own.words.some((word) => cacheFolderOf(word) !== undefined)) {
     const problem = 'this copy of Myelin lies in the cache of npx, which may be emptied at any time'
-    throw new CliError('CLI_SERVICE', `${problem}; install it first: npm install --global myelin`)
+    const hint = `install it first, from its tarball: npm install --global ./myelin-${ownVersion()}.tgz`
+    throw new CliError('CLI_SERVICE', `${problem}; ${hint}`)
   }
   const ofMachine = userAgents().find(({ path }) => realpathSync(path) === home)
   // An agent of the data folder does not depend on the folder of this call.
