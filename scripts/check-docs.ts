@@ -1,8 +1,9 @@
 // Fails when the project's text holds what it must not, or does not say what the code says: a path
 // or host of one machine in any tracked file, a resolved registry address in the lock file, a
-// package without a README, a link to a file or heading that is not there, words that hide who
-// acts, an error code or a number of the protocol that its reference lacks, a table of settings,
-// controls or figures that is out of date, a threat without a test, or a cited test that is not there.
+// command that can fetch a package named myelin from a registry, a package without a README, a link
+// to a file or heading that is not there, words that hide who acts, an error code or a number of
+// the protocol that its reference lacks, a table of settings, controls or figures that is out of
+// date, a threat without a test, or a cited test that is not there.
 // The samples and command lines of the pages have tests: apps/cli/test/samples.e2e.test.ts.
 //
 //   node scripts/check-docs.ts            checks
@@ -19,6 +20,7 @@ import { headingsOf } from './docs/headings.ts'
 import { languageTable } from './docs/language-table.ts'
 import { layerDiagram } from './docs/layer-diagram.ts'
 import { wrongCalls } from './docs/npm-scripts.ts'
+import { registryFetches } from './docs/registry-fetches.ts'
 import { checkMarkedNames, stabilityTables } from './docs/stability-tables.ts'
 import { checkWording } from './docs/wording.ts'
 import { packagePath } from './layers/workspaces.ts'
@@ -37,6 +39,11 @@ const languagesPage = 'docs/reference/languages.md'
 const architecturePage = 'ARCHITECTURE.md'
 const threatPages = ['THREAT_MODEL.md', ...globSync('docs/threats/*.md')]
 const threatTestsPage = join('docs', 'evidence', 'threat-tests.md')
+/** These tests hold what users may have written or started themselves, which `myelin connect` has to recognise. Nothing runs it. */
+const foreignSettings = [
+  'features/assistants/test/connect.test.ts',
+  'features/assistants/test/connect/settings-texts.ts',
+]
 const pages = [
   ...globSync('*.md'),
   ...globSync('{docs,examples,lab,{packages,features,integrations,apps,sdks}/*}/**/*.md', {
@@ -85,6 +92,8 @@ function* checkTracked(): Generator<string> {
     if (path.startsWith('scripts/check-docs')) continue
     const text = readFileSync(path, 'utf8')
     for (const fault of wrongCalls(text, callable)) yield `${path}: ${fault}`
+    if (!foreignSettings.includes(path))
+      for (const fault of registryFetches(text)) yield `${path}, ${fault}`
     const match = forbidden.exec(text)
     if (match !== null) yield `${path} holds "${match[0]}"`
   }
