@@ -16,6 +16,8 @@ import { patientMs, runTool } from '@myelin/testkit'
 import { checkHovers, checkInstalledLinks } from './package-texts.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
+/** Dependencies do not count, or the limit would reward copies of them, which npm cannot update. */
+const ownBytesMax = 20_000_000
 
 test('the package installs from its tarball, and program and command run', {
   tags: ['slow'],
@@ -25,7 +27,8 @@ test('the package installs from its tarball, and program and command run', {
   t.after(() => rmSync(folder, { recursive: true, force: true }))
   const skip = await installPackage(folder)
   if (skip !== undefined) return t.skip(skip)
-  assert.ok(bytesOf(join(folder, 'node_modules')) <= 25_000_000, 'it stays small')
+  const ownBytes = bytesOf(join(folder, 'node_modules/myelin'))
+  assert.ok(ownBytes <= ownBytesMax, `Myelin's own files have ${ownBytes} bytes`)
   for (const name of ['Grants.sol', 'Grants.bin'])
     assert.ok(existsSync(join(folder, 'node_modules/myelin/contracts', name)), name)
   await checkBill(folder)
@@ -78,7 +81,9 @@ async function checkOptionalPart(folder: string): Promise<void> {
   assert.match((await run('install')).stdout, /^parquet +installed$/m)
 }
 
+/** The files of a package, without its dependencies. The size of a directory depends on the file system. */
 function bytesOf(folder: string): number {
-  const files = globSync('**/*', { cwd: folder })
-  return files.reduce((sum, path) => sum + statSync(join(folder, path)).size, 0)
+  return globSync('**/*', { cwd: folder, exclude: ['node_modules'] })
+    .map((path) => statSync(join(folder, path)))
+    .reduce((sum, entry) => sum + (entry.isFile() ? entry.size : 0), 0)
 }
