@@ -49,12 +49,6 @@ const contained = [
   /^@modelcontextprotocol\/|^zod\b|^@opentelemetry\/api$/,
   // For web pages, and @noble/curves for dark domains.
   /^@noble\/(?:curves|post-quantum)\b/,
-  // Installed, the reader of workbooks would take 4.7 MB.
-  /^(?:read-excel-file|fflate)(?:$|\/)/,
-  // Of the 570 KB of the reader of CSV, the package needs one file.
-  /^papaparse$/,
-  // Luxon comes in several builds, of which schedules need one.
-  /^(?:cron-parser|luxon)(?:$|\/)/,
 ]
 
 /** Packages of which ours contains the small part that it uses. */
@@ -103,12 +97,7 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
   const isOutside = (name: string, importer = '') =>
     !isContained(name) || basename(importer) === 'optional-packages.ts'
   // A file without code of Myelin is minified.
-  const groups = [
-    { name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ },
-    { name: 'cron', test: /node_modules[\\/](?:cron-parser|luxon)[\\/]/ },
-    { name: 'csv', test: /node_modules[\\/]papaparse[\\/]/ },
-    { name: 'workbooks', test: /node_modules[\\/](?:read-excel-file|fflate)[\\/]/ },
-  ]
+  const groups = [{ name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ }]
   const virtualModules = await threadCodeModules(folder)
   const output = { codeSplitting: { groups } }
   return await bundle(input, { folder, isOutside, virtualModules, output })

@@ -13,6 +13,7 @@ import {
 } from '@myelin/fixtures/package/package-folder'
 import { tryPackage } from '@myelin/fixtures/package/package-trial'
 import { patientMs, runTool } from '@myelin/testkit'
+import { checkLibraries } from './package-libraries.ts'
 import { checkHovers, checkInstalledLinks } from './package-texts.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
@@ -32,6 +33,7 @@ test('the package installs from its tarball, and program and command run', {
   for (const name of ['Grants.sol', 'Grants.bin'])
     assert.ok(existsSync(join(folder, 'node_modules/myelin/contracts', name)), name)
   await checkBill(folder)
+  await checkLibraries(folder)
   await checkOptionalPart(folder)
   await installBeside(folder, '@types/node')
   checkInstalledLinks(folder)
