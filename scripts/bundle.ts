@@ -7,7 +7,6 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
-import { minifySync } from 'rolldown/utils'
 import { mainModuleOf } from './api/entry-points.ts'
 import { layWebModules } from './bundle-browser.ts'
 import { bundlePage } from './bundle-page.ts'
@@ -63,7 +62,6 @@ export function isContained(name: string): boolean {
  */
 export async function bundlePackage(folder: string): Promise<readonly string[]> {
   const chunks = await bundleEntries(folder)
-  minifyThirdParties(folder, chunks)
   const modules = await layWebModules(folder)
   return [...chunks.values(), modules, await layPage(folder)].flat()
 }
@@ -96,11 +94,8 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
   // Traces have to use the program's own copy of the API of OpenTelemetry.
   const isOutside = (name: string, importer = '') =>
     !isContained(name) || basename(importer) === 'optional-packages.ts'
-  // A file without code of Myelin is minified.
-  const groups = [{ name: 'mcp', test: /node_modules[\\/](?:@modelcontextprotocol|zod)[\\/]/ }]
   const virtualModules = await threadCodeModules(folder)
-  const output = { codeSplitting: { groups } }
-  return await bundle(input, { folder, isOutside, virtualModules, output })
+  return await bundle(input, { folder, isOutside, virtualModules })
 }
 
 /** For each embedded thread, a module that exports its code as text. `folder` takes temporary files. */
@@ -120,23 +115,6 @@ async function threadCodeModules(folder: string): Promise<ReadonlyMap<string, st
 
 function isThirdParty(path: string): boolean {
   return path.includes('node_modules')
-}
-
-/** Myelin's own code stays readable in stack traces. */
-function minifyThirdParties(folder: string, chunks: Chunks): void {
-  for (const [file, paths] of chunks) {
-    if (paths.length === 0 || !paths.every(isThirdParty)) continue
-    const path = join(folder, file)
-    const options = {
-      module: true,
-      compress: false,
-      mangle: { keepNames: true },
-      codegen: { legalComments: 'inline' },
-    } as const
-    const { code, errors } = minifySync(file, readFileSync(path, 'utf8'), options)
-    if (errors.length > 0) throw new Error(`cannot minify ${file}: ${errors[0]?.message}`)
-    writeFileSync(path, inAscii(code))
-  }
 }
 
 function moduleName(path: string): string {
