@@ -112,8 +112,6 @@ function layTypes(
       /\b(from |import |import\()(['"])(@myelin\/[^'"]+|#[a-z]+)\2/g,
       (_, word, quote, name) => word + quote + relativePath(name) + quote,
     )
-    // The compiler indents by four spaces, and the modules have tabs.
-    .replace(/^(?: {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4))
     // Packages that are optional, or bring no types, may be absent where a program is compiled.
     .replace(/^import .* from '(?![.]|node:)/gm, '// @ts-ignore\n$&')
     // Older versions of @types/node lack node:ffi and some functions of node:crypto.
