@@ -8,10 +8,10 @@ export function nearestName(name: string, candidates: Iterable<string>): string 
   let nearest: string | undefined
   // At most a third of the letters may differ. More would suggest unrelated names.
   let best = Math.floor(wanted.length / 3) + 1
-  const letters = lettersOf(wanted)
+  const counts = letterCounts(wanted)
   for (const candidate of candidates) {
     const known = plain(candidate)
-    if (lettersMissing(letters, lettersOf(known)) >= best) continue
+    if (Math.max(wanted.length, known.length) - sharedCount(counts, known) >= best) continue
     const distance = editDistance(wanted, known, best)
     if (distance < best) {
       best = distance
@@ -32,9 +32,9 @@ function plain(name: string): string {
  * names.
  */
 function editDistance(a: string, b: string, enough: number): number {
-  if (Math.abs(a.length - b.length) >= enough) return enough
   let beforeLast = new Uint16Array(b.length + 1)
-  let last = Uint16Array.from({ length: b.length + 1 }, (_, i) => i)
+  let last = new Uint16Array(b.length + 1)
+  for (let j = 0; j <= b.length; j += 1) last[j] = j
   let row = new Uint16Array(b.length + 1)
   let leastOfLast = 0
   for (let i = 1; i <= a.length; i += 1) {
@@ -56,21 +56,29 @@ function editDistance(a: string, b: string, enough: number): number {
   return at(last, b.length)
 }
 
-/** Counts letters that the other word does not have. Each of them costs at least one change. */
-function lettersMissing(letters: number, others: number): number {
-  let left = letters & ~others
-  let count = 0
-  for (; left !== 0; left &= left - 1) count += 1
-  return count
+/** Letters that share a slot make two words seem more alike, never less. */
+function letterCounts(text: string): number[] {
+  const counts = new Array<number>(32).fill(0)
+  for (let i = 0; i < text.length; i += 1) {
+    const slot = text.charCodeAt(i) & 31
+    counts[slot] = at(counts, slot) + 1
+  }
+  return counts
 }
 
-function lettersOf(text: string): number {
-  let letters = 0
-  // Letters that share a bit make the count smaller, never larger.
-  for (let i = 0; i < text.length; i += 1) letters |= 1 << (text.charCodeAt(i) & 31)
-  return letters
+/** How many letters two words have in common, in any order. Each other letter costs at least one change. */
+function sharedCount(counts: readonly number[], text: string): number {
+  const left = counts.slice()
+  let shared = 0
+  for (let i = 0; i < text.length; i += 1) {
+    const slot = text.charCodeAt(i) & 31
+    if (left[slot] === 0) continue
+    left[slot] = at(left, slot) - 1
+    shared += 1
+  }
+  return shared
 }
 
-function at(row: Uint16Array, index: number): number {
+function at(row: ArrayLike<number>, index: number): number {
   return row[index] as number
 }
