@@ -1,6 +1,6 @@
 // Writes the Python wheel for this system into release/, as `npm run release` does for all systems.
 //
-//   npx node --conditions=@myelin/source scripts/wheel.ts
+//   npx --no -- node --conditions=@myelin/source scripts/wheel.ts
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
