@@ -28,13 +28,17 @@ export const brokers: Readonly<Record<string, () => Promise<CountingBroker>>> = 
     const server = await natsServer(undefined, `http: "${host}"`)
     const read = async <Page>(path: string) =>
       (await (await fetch(`http://${host}/${path}`)).json()) as Page
+    const messages = new Map<number, number>()
     return {
       ...server,
       async commands() {
-        const { connections } = await read<{ connections: { in_msgs: number }[] }>(
+        const { connections } = await read<{ connections: { cid: number; in_msgs: number }[] }>(
           'connz?state=all',
         )
-        return connections.reduce((sum, one) => sum + one.in_msgs, 0)
+        // A connection that is closing can be listed twice, or not at all.
+        for (const { cid, in_msgs } of connections)
+          messages.set(cid, Math.max(in_msgs, messages.get(cid) ?? 0))
+        return messages.values().reduce((sum, count) => sum + count, 0)
       },
       bytes: async () => (await read<{ bytes: number }>('jsz')).bytes,
       consumers: async () => (await read<{ consumers: number }>('jsz')).consumers,

@@ -69,7 +69,7 @@ async function cost(start: () => Promise<CountingBroker>): Promise<void> {
     await fleet.submitters[Symbol.asyncDispose]()
     const idle = (await counted(() => sleep(idleMs))) / count / (idleMs / 1000)
     report(
-      idle <= idleCommandsMax,
+      idle > 0 && idle <= idleCommandsMax,
       `workers: ${count}, idle: ${idle.toFixed(2)} commands a second from each`,
     )
   }
