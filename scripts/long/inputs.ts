@@ -1,5 +1,5 @@
 // The inputs of a check: the files whose change can change its result. They come in areas, such as the core, one optional
-// package, or a single helper of tests. A file that no rule places counts as core, and the core is an input of every check.
+// package, or a single helper of tests. A file that no rule covers counts as core, and the core is an input of every check.
 
 import { posix } from 'node:path'
 import { importedBy } from '../layers/imports.ts'
@@ -44,7 +44,7 @@ export class Inputs {
     for (const path of this.#bundlerFiles)
       for (const imported of importedBy(textOf(path)))
         this.#bundlerFiles.add(posix.join(posix.dirname(path), imported))
-    this.#areas = new Map(paths.map((path) => [path, this.#place(path)]))
+    this.#areas = new Map(paths.map((path) => [path, this.#classify(path)]))
     this.#files = Map.groupBy(paths, (path) => this.areaOf(path))
     const helpers = paths.filter((path) => !isTest(path) && !isDocumentation(path))
     this.#helpers = Map.groupBy(
@@ -108,7 +108,7 @@ export class Inputs {
     )
   }
 
-  #place(path: string): Area {
+  #classify(path: string): Area {
     const isOfBundler = this.#bundlerFiles.has(path) && path.startsWith('scripts/')
     if (runnerFiles.test(path) || isOfBundler) return core
     if (isDocumentation(path) || outsideProduct.test(path)) return path

@@ -124,7 +124,7 @@ suite('the long checks', { concurrency: 2 }, () => {
       'tests: features/vault/test/d.test.ts',
       'tests: packages/node/test/c.test.ts',
     ])
-    // No rule places this file, so it counts as core.
+    // No rule covers this file, so it counts as core.
     write('features/unknown/src/index.ts', '')
     assert.equal((await listed())?.length, everything.length)
   })
