@@ -68,7 +68,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     when: 'first',
   },
   checks: {
-    summary: 'types, lint, layers, cycles, requirements, docs, exports, loads and version',
+    summary: 'types, lint, layers, cycles, requirements, docs, words, exports, loads and version',
     command: script('check'),
     inputs: 'everything',
     // Both run the compiler.
@@ -115,8 +115,8 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
   fleet: {
     summary: '50 workers and 20 submitters at Redis and at NATS, and their commands',
     ...tool('fleet', '--jobs', '10000'),
-    minutes: 4,
-    weight: 2,
+    minutes: 6,
+    when: 'alone',
   },
   links: {
     summary: 'every feature that carries data, over far, slow and failing links',

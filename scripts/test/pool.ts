@@ -46,7 +46,8 @@ export async function runJobs(
       isIdle = false
     } else if (running.size === 0) return waiting
     else {
-      const mayGrow = overbooking !== undefined && load <= overbooking.workersMax
+      // An idle moment says nothing about the room for a heavy job.
+      const mayGrow = overbooking && weightOf(job) === 1 && load <= overbooking.workersMax
       const stop = new AbortController()
       const idle = mayGrow ? [overbooking.idle(stop.signal).then(() => true)] : []
       isIdle = (await Promise.race([...running.keys(), ...idle])) === true
