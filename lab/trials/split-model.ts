@@ -2,6 +2,7 @@
 // the split model gives the tokens of the whole one, and its gradients within 1e-5.
 //
 //   npm run lab -- split-model
+// inputs: sdks/python/tests/test_stages.py
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

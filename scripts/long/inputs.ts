@@ -23,7 +23,7 @@ const wholeFolder =
   /^(?:(?:examples|sdks)\/[^/]+|lab\/(?:attacks|bench|faults|fuzz|networks|trials)\/[^/]+(?=\/))/
 /** What a check does with a library, a manifest or another test shows in its own source, not in theirs. */
 const unread =
-  /^sdks\/[^/]+\/src\/|(?:package(?:-lock)?|tsconfig|times)\.json$|\.test\.ts$|^requirements\.ts$/
+  /^sdks\/[^/]+\/(?:src\/|tests\/test)|(?:package(?:-lock)?|tsconfig|times)\.json$|\.test\.ts$|^requirements\.ts$/
 const program = /\.(?:[cm]?[jt]s|py|go|rs|java|[chm]|sh|html|json|toml|ya?ml)$/
 
 export class Inputs {
@@ -68,8 +68,9 @@ export class Inputs {
   /** Of a check that starts at these files. It does not follow references to the files that `isIgnored` accepts. */
   of(entries: readonly string[], isIgnored?: (path: string) => boolean): ReadonlySet<Area> {
     const areas = new Set<Area>([core])
-    const folders = new Set<string>()
-    const reached = new Set(entries)
+    const declared = entries.flatMap((entry) => this.#referencesOf(entry).declared)
+    const starts = new Set([...entries, ...declared.filter((path) => !isTest(path))])
+    const reached = new Set([...starts, ...entries.flatMap((entry) => this.#neighboursOf(entry))])
     for (const path of reached) {
       const area = this.areaOf(path)
       if (area !== path) {
@@ -77,21 +78,29 @@ export class Inputs {
         continue
       }
       areas.add(area)
-      const isRead = program.test(path) && !isDocumentation(path) && !unread.test(path)
-      if (!isRead && !entries.includes(path)) continue
-      const { files, packages } = this.#references.getOrInsertComputed(path, () =>
-        this.#finder.referencesOf(path, this.#textOf(path)),
-      )
+      const isRead = program.test(path) && !isDocumentation(path)
+      if (!isRead || (unread.test(path) && !starts.has(path))) continue
+      const { files, packages } = this.#referencesOf(path)
       for (const used of [...packages, packageOf(path)]) this.#addPackage(areas, used)
-      const folder = wholeFolder.exec(path)?.[0] ?? ''
-      const neighbours = folders.has(folder) ? [] : (this.#helpers.get(folder) ?? [])
-      folders.add(folder)
-      for (const file of [...files, ...neighbours]) if (!isIgnored?.(file)) reached.add(file)
+      for (const file of files) if (!isIgnored?.(file)) reached.add(file)
     }
+    const oneOfEach = Map.groupBy(reached, (path) => wholeFolder.exec(path)?.[0]).values()
+    for (const [path = ''] of oneOfEach)
+      for (const file of this.#neighboursOf(path)) areas.add(file)
     // Tests find the data and programs beside them in more ways than a reader of text can follow.
     for (const entry of entries)
       for (const helper of this.#helpers.get(testFolderOf(entry) ?? '') ?? []) areas.add(helper)
     return areas
+  }
+
+  #neighboursOf(path: string): readonly string[] {
+    return this.#helpers.get(wholeFolder.exec(path)?.[0] ?? '') ?? []
+  }
+
+  #referencesOf(path: string): References {
+    return this.#references.getOrInsertComputed(path, () =>
+      this.#finder.referencesOf(path, this.#textOf(path)),
+    )
   }
 
   /** With the optional packages that it depends on. The search stops at the core, since `node` depends on all of them. */

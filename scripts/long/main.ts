@@ -60,7 +60,8 @@ async function run(stages: Stages, testFiles: readonly string[]): Promise<number
   const isWanted = ({ stage }: Unit): boolean => {
     if (names.length > 0) return names.includes(stage)
     if (values.weekly) return stages[stage]?.run === 'weekly' || isSetUp(stages, stage)
-    if (changes !== undefined && commandOf(stages, stage)?.when === 'last') return false
+    if (changes !== undefined)
+      return stages[stage]?.run !== 'weekly' && !commandOf(stages, stage)?.notForChanges
     return values.status || stages[stage]?.run === 'release'
   }
   const chosen = units.filter((unit) => isWanted(unit) && (!changes || unit.isConcernedBy(changes)))
@@ -111,7 +112,10 @@ function helpOf(stages: Stages): string {
   const runs = Map.groupBy(Object.entries(stages), ([, stage]) => stage.run)
   const lists = [...runs].map(([title, own]) => {
     const lines = own.map(([name, { summary }]) => `  ${name.padEnd(width)}  ${summary}`)
-    return [`Stages of the ${title} run:`, ...lines].join('\n')
+    return [
+      title === 'changed' ? 'Only for --changed:' : `Stages of the ${title} run:`,
+      ...lines,
+    ].join('\n')
   })
   return [usage, ...lists].join('\n\n')
 }

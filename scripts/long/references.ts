@@ -8,11 +8,13 @@ import { featureNames, listsOfFeatures } from './feature-names.ts'
 
 export interface References {
   readonly files: readonly string[]
+  /** Those of the files that a line `// inputs: …` names. */
+  readonly declared: readonly string[]
   /** Folders of optional packages. */
   readonly packages: readonly string[]
 }
 
-const commentLine = /^\s*(?:\/\/|\/\*\*|\* |\*\/|# ).*$/gm
+const comment = /^\s*(?:\/\/|\/\*\*|\* |\*\/|# ).*$| \/\/ [^'"`\n]*$/gm
 /** A string that could be a path or a pattern of paths, and whether it is joined to the root of the repository. */
 const pathLike = /((?:join|resolve)\(root, )?['"`]((?:[\w.@/*{},-]|\$\{[^}'"`]*\})+)(?=['"`])/g
 const hasPaths = /\.(?:[cm]?[jt]s|py|sh|html)$/
@@ -49,7 +51,7 @@ export class ReferenceFinder {
   }
 
   referencesOf(file: string, source: string): References {
-    const code = source.replace(commentLine, '')
+    const code = source.replace(comment, '')
     const strings = hasPaths.test(file) ? [...code.matchAll(pathLike)] : []
     const named = strings.flatMap(([, root, text = '']) => pathsFor(text, file, root !== undefined))
     const folders = new Set([
@@ -63,13 +65,20 @@ export class ReferenceFinder {
         ...folders.values().map((folder) => posix.join(folder, name)),
         ...this.#namesakes(name),
       ])
+    const declared = this.#filesFor(declaredInputs(source))
     // A folder above the file is only where it looks from.
-    const files = [...named, ...joined, ...declaredInputs(source)]
-      .filter((path) => path !== '.' && !file.startsWith(`${path}/`))
-      .flatMap((path) => this.#found.getOrInsertComputed(path, () => this.#find(path)))
+    const isAbove = (path: string): boolean => path === '.' || file.startsWith(`${path}/`)
+    const files = [
+      ...declared,
+      ...this.#filesFor([...named, ...joined].filter((one) => !isAbove(one))),
+    ]
     const hasAll = listsOfFeatures.test(code)
     const packages = [...featureNames].filter(([, names]) => hasAll || names.test(code))
-    return { files: [...new Set(files)], packages: packages.map(([folder]) => folder) }
+    return { files: [...new Set(files)], declared, packages: packages.map(([folder]) => folder) }
+  }
+
+  #filesFor(patterns: readonly string[]): readonly string[] {
+    return patterns.flatMap((one) => this.#found.getOrInsertComputed(one, () => this.#find(one)))
   }
 
   #namesakes(name: string): readonly string[] {

@@ -8,8 +8,8 @@ export type Stages = Readonly<Record<string, Stage>>
 
 interface StageBase {
   readonly summary: string
-  /** The run that it belongs to. */
-  readonly run: 'release' | 'weekly'
+  /** The run that it belongs to. `--changed` takes stages of its own, and those of the release run. */
+  readonly run: 'release' | 'changed' | 'weekly'
 }
 
 export interface TestStage extends StageBase {
@@ -39,6 +39,8 @@ export interface CommandStage extends StageBase {
   readonly needsPackage?: boolean
   /** A stage or build that writes the same files, and goes first if the run has it. */
   readonly after?: string
+  /** Why `--changed` leaves it out, whatever has changed. */
+  readonly notForChanges?: string
   /** Its failure is shown, and does not fail the run. */
   readonly isAdvisory?: boolean
 }
@@ -94,12 +96,14 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     summary: 'the patch of each planted bug applies, and the test that finds it exists',
     ...tool('planted-bugs', '--check'),
     inputs: 'code',
-    minutes: 0.2,
+    minutes: 1.5,
   },
   installs: {
     summary: 'the package, installed from its tarball and from a git URL, on Node.js 24 and 26',
     ...tool('try-package'),
     needsPackage: true,
+    notForChanges:
+      'the tests of the package try the tarball, and the git URL builds it the same way',
     minutes: 5,
   },
   'jobs-sample': {
@@ -140,8 +144,9 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
   storm: {
     summary: 'every feature under kills, full disks, wrong clocks, restores and upgrades',
     ...tool('storm', '--minutes', '5'),
-    minutes: 6,
+    minutes: 8,
     weight: 2,
+    notForChanges: 'short-storm stands in for it',
   },
   proved: {
     summary: 'each requirement that is done has a test that has passed on these sources',
@@ -149,6 +154,16 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     inputs: 'code',
     minutes: 0.2,
     when: 'last',
+    notForChanges: 'it needs the results of all tests',
+  },
+}
+
+const changed: typeof release = {
+  'short-storm': {
+    summary: 'one minute of the storm, which is enough to find its planted bugs',
+    ...tool('storm', '--minutes', '1'),
+    minutes: 3,
+    weight: 2,
   },
 }
 
@@ -204,10 +219,11 @@ const weekly: typeof release = {
   },
 }
 
-export const stages: Stages = Object.fromEntries([
-  ...Object.entries(release).map(([name, stage]) => [name, { ...stage, run: 'release' }]),
-  ...Object.entries(weekly).map(([name, stage]) => [name, { ...stage, run: 'weekly' }]),
-])
+export const stages: Stages = Object.fromEntries(
+  Object.entries({ release, changed, weekly }).flatMap(([run, own]) =>
+    Object.entries(own).map(([name, stage]) => [name, { ...stage, run } as Stage]),
+  ),
+)
 
 /** Undefined for a stage of tests. */
 export function commandOf(among: Stages, name: string): CommandStage | undefined {

@@ -58,8 +58,8 @@ export function leftOutTable(
     const left = own.filter((unit) => !isChosen.has(unit))
     if (left.length === 0) return []
     if (stages[name]?.run === 'weekly') return [[name, 'it belongs to the weekly run']]
-    if (commandOf(stages, name)?.when === 'last')
-      return [[name, 'it needs the results of all tests']]
+    const reason = commandOf(stages, name)?.notForChanges
+    if (reason !== undefined) return [[name, reason]]
     if (left.length === own.length) return [[name, 'the change does not concern it']]
     const packages = Map.groupBy(left, ({ file = '' }) => file.split('/', 2).join('/'))
     const counts = [...packages].map(([folder, { length }]) => `${folder} ${length}`)

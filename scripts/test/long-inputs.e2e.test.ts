@@ -36,7 +36,7 @@ test('each test file is one unit, each stage has some, and the release run start
 
 test('each planted bug concerns the test or the storm that finds it', () => {
   for (const { name, by } of plantedBugs) {
-    const finder = 'test' in by ? by.test : 'storm' in by ? 'storm' : undefined
+    const finder = 'test' in by ? by.test : 'storm' in by ? 'short-storm' : undefined
     const patch = readFileSync(join(patchFolder, `${name}.patch`), 'utf8')
     const files = patch.match(/(?<=^\+\+\+ b\/).+/gm) ?? []
     if (finder !== undefined) assert.ok(namesFor(...files).includes(finder), name)
@@ -53,7 +53,8 @@ test('a test is concerned by the files that it reads, however it comes to their 
     ['README.md', 'apps/cli/test/samples.e2e.test.ts'],
     ['deploy/README.md', 'apps/cli/test/deployment.e2e.test.ts'],
     ['docs/reference/metric-names.md', 'apps/cli/test/deployment.e2e.test.ts'],
-    ['sdks/python/README.md', 'sdks/python/test/package.e2e.test.ts'],
+    ['features/vault/src/index.ts', 'sdks/python/test/package.e2e.test.ts'],
+    ['features/privacy/src/index.ts', 'packages/node/test/reference/exports.test.ts'],
     ['plugins/claude/skills/myelin/SKILL.md', 'features/assistants/test/connect.test.ts'],
     ['THREAT_MODEL.md', 'apps/cli/test/threat-model.test.ts'],
     ['packages/session/test/freshness.test.ts', 'apps/cli/test/threat-model.test.ts'],

@@ -1,4 +1,5 @@
 // The list of exported names, which a script reads from the sources, says what programs can import.
+// inputs: {features,integrations,packages}/*/src
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
