@@ -49,7 +49,10 @@ export class Terminal implements AsyncDisposable {
     for (const name of ['stdout', 'stderr'] as const)
       child[name].setEncoding('utf8').on('data', (text: string) => {
         printed[name] += text
-        if (isReady?.(printed)) resolve(printed)
+        if (!isReady?.(printed)) return
+        // From now on it serves the test, which has a time limit of its own.
+        clearTimeout(timer)
+        resolve(printed)
       })
     const isSlow = (getTestContext() as TestContext | undefined)?.tags.includes('slow')
     const limitMs = patientMs(isSlow ? programMsMax.slow : programMsMax.quick)
