@@ -6,6 +6,7 @@ import { verifies } from '@myelin/testkit'
 import { missingTools } from '../../compliance/compliance.ts'
 import { inFolder, readmeBlock, runIn, whileRunning } from '../../compliance/example.ts'
 import { openScene } from '../../compliance/scene.ts'
+// inputs: sdks/c/README.md
 
 verifies('R054', 'R249')
 

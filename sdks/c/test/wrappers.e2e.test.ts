@@ -1,4 +1,5 @@
 // The samples for JNI and Objective-C, built as their READMEs say, with an agent inside.
+// inputs: sdks/c/**/*.md
 
 import assert from 'node:assert/strict'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
 // What the linter says of all Python in the repository, and the type checker of the package.
+// inputs: ruff.toml **/*.py
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
