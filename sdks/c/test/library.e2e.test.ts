@@ -1,3 +1,6 @@
+// The package for C, and the example of its README.
+// inputs: sdks/c/README.md
+
 import assert from 'node:assert/strict'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -6,7 +9,6 @@ import { verifies } from '@myelin/testkit'
 import { missingTools } from '../../compliance/compliance.ts'
 import { inFolder, readmeBlock, runIn, whileRunning } from '../../compliance/example.ts'
 import { openScene } from '../../compliance/scene.ts'
-// inputs: sdks/c/README.md
 
 verifies('R054', 'R249')
 
