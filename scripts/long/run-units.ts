@@ -63,6 +63,8 @@ export class UnitRun {
   /** Every unit has an outcome afterwards. */
   async run(): Promise<ReadonlyMap<Unit, Outcome>> {
     const { report } = this.#tests
+    // Also after an interruption, because the next run will not repeat these files.
+    if (this.#parts.recordsTimes) process.once('exit', () => recordTimes(this.#tests.fileTimes()))
     const batchJobs = this.#batches.map((batch) => this.#batchJob(batch))
     const jobs = [...this.#commandJobs([undefined, 'alone']), ...batchJobs]
     const builds = buildsOf(jobs).map((step) => this.#tests.stepJob(step))
@@ -75,7 +77,6 @@ export class UnitRun {
     await runJobs(this.#commandJobs(['first']), 1)
     await runJobs([...builds, ...jobs.map(inOrder)], this.#workers, overbooking)
     await runJobs(this.#commandJobs(['last']), 1)
-    if (this.#parts.recordsTimes) recordTimes(this.#tests.fileTimes())
     report.close([])
     const notRun = { ms: 0, failures: ['not run, because a build has failed'] }
     return new Map(this.#units.map((unit) => [unit, this.#outcomes.get(unit) ?? notRun]))
