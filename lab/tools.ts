@@ -299,7 +299,7 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
     },
     'try-package': {
       file: 'scripts/try-package.ts',
-      summary: 'install the package as users do, and try it',
+      summary: 'install the package from a git URL, and try it',
     },
   },
 }

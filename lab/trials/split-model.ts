@@ -28,7 +28,8 @@ const run = (...words: string[]) =>
     timeout: 20 * 60_000,
   })
 
-run('-m', 'unittest', 'tests.test_stages')
+// The other tests of that module need no PyTorch, and run with those of the package.
+run('-m', 'unittest', 'tests.test_stages.Stages')
 const said = run(join(root, 'examples/split-model/split.py'))
 console.log(said)
 assert.match(said, /^same tokens: True$/m)

@@ -12,7 +12,6 @@ import { type Job, runJobs } from '../test/pool.ts'
 import { provedRows } from '../test/proofs.ts'
 import { failureLine } from '../test/report.ts'
 import { refusedSkips } from '../test/skips.ts'
-import { builtPaths } from '../test/steps.ts'
 import { buildsOf, TestRun } from '../test/test-run.ts'
 import { recordTimes } from '../test/times.ts'
 import type { Results } from './results.ts'
@@ -123,7 +122,7 @@ export class UnitRun {
       const about = {
         name,
         expectedMs: stage.minutes * 60_000,
-        needs: stage.needsPackage ? ['package'] : [],
+        needs: [],
         weight: stage.weight ?? 1,
         isExclusive: stage.when === 'alone',
         // A fault of types or style is worth hearing early.
@@ -141,10 +140,9 @@ export class UnitRun {
     writeFileSync(log, '')
     report.say(`== ${name} begins: ${command.join(' ')}`)
     const beganMs = performance.now()
-    const packed = stage.needsPackage ? { PACKED_PACKAGE: builtPaths.PACKED_PACKAGE } : {}
     const child = new Child(command, {
       inherited: this.#environment,
-      environment: { ...packed, ...stage.environment },
+      environment: stage.environment ?? {},
       onOutput: (text) => appendFileSync(log, text),
       keepsFolderAfterFailure: true,
     })

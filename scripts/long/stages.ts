@@ -35,8 +35,6 @@ export interface CommandStage extends StageBase {
   readonly when?: 'first' | 'alone' | 'last'
   /** How many workers it counts as; 1 by default. */
   readonly weight?: number
-  /** It installs the packed package, which the run builds once. */
-  readonly needsPackage?: boolean
   /** A stage or build that writes the same files, and goes first if the run has it. */
   readonly after?: string
   /** Why `--changed` leaves it out, whatever has changed. */
@@ -96,15 +94,15 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     summary: 'the patch of each planted bug applies, and the test that finds it exists',
     ...tool('planted-bugs', '--check'),
     inputs: 'code',
-    minutes: 1.5,
+    minutes: 0.3,
   },
   installs: {
-    summary: 'the package, installed from its tarball and from a git URL, on Node.js 24 and 26',
+    summary: 'the package, installed from a git URL, on Node.js 24 and 26',
     ...tool('try-package'),
-    needsPackage: true,
+    inputs: 'code',
     notForChanges:
       'the tests of the package try the tarball, and the git URL builds it the same way',
-    minutes: 5,
+    minutes: 4,
   },
   'jobs-sample': {
     summary: 'a fifth of the stage jobs, with new seeds',

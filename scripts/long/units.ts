@@ -73,10 +73,7 @@ export function unitsOf({ tree, stages, testFiles, removed = [] }: UnitSources):
     const day = stage.dependsOn === 'day' ? new Date().toISOString().slice(0, 10) : ''
     const more = [stage.command, stage.environment, day]
     const { parts } = stage
-    if (parts === undefined) {
-      const areas = [...inputsOf(inputs, stage), ...(stage.needsPackage ? packing : [])]
-      return [unitOf({ name, stage: name }, new Set(areas), more)]
-    }
+    if (parts === undefined) return [unitOf({ name, stage: name }, inputsOf(inputs, stage), more)]
     return tree.paths
       .filter((file) => parts.test(file))
       .map((file) =>
