@@ -1,6 +1,7 @@
 // Finds the planted bugs that have gone stale, without running what should find them.
 
 import { spawnSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { PlantedBug } from './list.ts'
 import { patchedSources } from './patches.ts'
@@ -19,7 +20,7 @@ export function* staleBugs(bugs: readonly PlantedBug[]): Generator<string> {
     } catch (error) {
       yield `${name}: its patch does not apply; renew it with --save ${name}\n${(error as Error).message}`
     }
-    if (!('test' in by)) continue
+    if (!('test' in by) || isWrittenIn(by.test, by.title)) continue
     if (!titles.has(by.test)) titles.set(by.test, titlesOf(by.test))
     if (!titles.get(by.test)?.includes(by.title))
       yield `${name}: ${by.test} has no test "${by.title}"`
@@ -30,6 +31,12 @@ export function* staleBugs(bugs: readonly PlantedBug[]): Generator<string> {
 export function testResults(tap: string): { title: string; isFailed: boolean }[] {
   const lines = [...tap.matchAll(/^(not )?ok \d+ - (.*)$/gm)]
   return lines.map(([, not, title = '']) => ({ title, isFailed: not !== undefined }))
+}
+
+/** Most titles stand in their file as they are, which is much quicker to see than to load the file. */
+function isWrittenIn(file: string, title: string): boolean {
+  const path = resolve(root, file)
+  return existsSync(path) && readFileSync(path, 'utf8').includes(`\ntest('${title}',`)
 }
 
 function titlesOf(file: string): readonly string[] {
