@@ -4,8 +4,6 @@ import { skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { rows as declared } from '../bench/agents/rows.ts'
 import { bench as agents } from '../bench/agents.bench.ts'
 import { bench as twoHosts } from '../bench/two-hosts.bench.ts'
-import { bench as vault } from '../bench/vault.bench.ts'
-import { bench as vaultSize } from '../bench/vault-size.bench.ts'
 
 test('the bench "agents" gives each of its calls a rate and a processor time', async () => {
   const { rows } = await agents.run({ isQuick: true })
@@ -20,17 +18,4 @@ test('the bench "agents" gives each of its calls a rate and a processor time', a
 test('it also runs between two network namespaces', { skip: skipWithoutNamespaces }, async () => {
   const { rows } = await twoHosts.run({ isQuick: true, only: 'topic, 1' })
   assert.ok((rows[0]?.value ?? 0) > 0)
-})
-
-test('the bench "vault" sends more to settle conflicts than to find them', async () => {
-  const { rows } = await vault.run({ isQuick: true, only: '2,000 entries' })
-  const bytesOf = (start: string) => rows.find(({ metric }) => metric.startsWith(start))?.value ?? 0
-  assert.ok(bytesOf('of that, to find them') > 0)
-  assert.ok(bytesOf('sent to settle') > bytesOf('of that, to find them'))
-})
-
-test('the bench "vault-size" sets each figure beside that of a small vault', async () => {
-  const { rows } = await vaultSize.run({ isQuick: true, size: 2000 })
-  assert.ok(rows.some(({ metric }) => metric === 'catching up on 100 changes, 2,000 keys'))
-  assert.ok(rows.every(({ peer, ratio = 0 }) => peer === '1,000 keys' && ratio > 0))
 })

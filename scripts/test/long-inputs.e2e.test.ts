@@ -53,7 +53,7 @@ test('a test is concerned by the files that it reads, however it comes to their 
     ['README.md', 'apps/cli/test/samples.e2e.test.ts'],
     ['deploy/README.md', 'apps/cli/test/deployment.e2e.test.ts'],
     ['docs/reference/metric-names.md', 'apps/cli/test/deployment.e2e.test.ts'],
-    ['features/vault/src/index.ts', 'sdks/python/test/package.e2e.test.ts'],
+    ['features/vault/src/index.ts', 'sdks/python/test/package-state.e2e.test.ts'],
     ['features/privacy/src/index.ts', 'packages/node/test/reference/exports.test.ts'],
     ['plugins/claude/skills/myelin/SKILL.md', 'features/assistants/test/connect.test.ts'],
     ['THREAT_MODEL.md', 'apps/cli/test/threat-model.test.ts'],

@@ -118,6 +118,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/agents-bench.e2e.test.ts',
     'lab/test/mesh-bench.e2e.test.ts',
     'lab/test/overhead-bench.e2e.test.ts',
+    'lab/test/vault-bench.e2e.test.ts',
   ],
   simulations: [
     'features/mix/test/agents/mixes.sim.test.ts',

@@ -1,11 +1,11 @@
 // The pages of docs/frameworks, with the packed package, the real frameworks and their test models.
 
 import assert from 'node:assert/strict'
-import { copyFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, globSync, symlinkSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { after, test } from 'node:test'
 import { Installation, skipWithoutOwnNetwork } from '@myelin/fixtures/samples/installation'
-import { readPages, root } from '@myelin/fixtures/samples/pages'
+import { readPage, root } from '@myelin/fixtures/samples/pages'
 import { python } from '@myelin/fixtures/samples/python'
 import { isStatedOutput, type Sample, samplesOf } from '@myelin/fixtures/samples/sample'
 import {
@@ -16,7 +16,9 @@ import {
 import { frameworkNeed } from './samples/needs.ts'
 import { type Printed, Terminal } from './samples/terminal.ts'
 
-const samples = readPages()
+const samples = globSync('docs/frameworks/*.md', { cwd: root })
+  .sort()
+  .map(readPage)
   .flatMap(samplesOf)
   .filter(({ needs }) => needs.includes(frameworkNeed))
 const installation = await Installation.open({ hasOptional: false })

@@ -8,7 +8,7 @@ import { after, test } from 'node:test'
 import { until } from '@myelin/fixtures/duties/machine'
 import { Networks, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { Installation } from '@myelin/fixtures/samples/installation'
-import { readPages, root } from '@myelin/fixtures/samples/pages'
+import { readPage, root } from '@myelin/fixtures/samples/pages'
 import { isStatedOutput, samplesOf } from '@myelin/fixtures/samples/sample'
 import {
   mcpPrograms,
@@ -20,7 +20,7 @@ import { type Printed, Terminal } from './samples/terminal.ts'
 const options = { tags: ['slow'], skip: skipWithoutNamespaces || skipWithoutMcpPrograms }
 const installation = await Installation.open({ hasOptional: false })
 after(() => installation[Symbol.asyncDispose]())
-const sample = samplesOf(readPages().find(({ path }) => path.endsWith('frameworks/ai-sdk.md'))!)[0]!
+const sample = samplesOf(readPage('docs/frameworks/ai-sdk.md'))[0]!
 const says = (text: string) => (printed: Printed) =>
   (printed.stdout + printed.stderr).includes(text)
 const modelServer = `require('http').createServer((_, response) => response.end('model'))

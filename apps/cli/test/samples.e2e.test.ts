@@ -3,8 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import { readPages } from '@myelin/fixtures/samples/all-pages'
 import { Installation } from '@myelin/fixtures/samples/installation'
-import { blocksOf, readPages, strayFences } from '@myelin/fixtures/samples/pages'
+import { blocksOf, strayFences } from '@myelin/fixtures/samples/pages'
 import { samplesOf } from '@myelin/fixtures/samples/sample'
 import { isHeavy, isProgram, runSample, skipOf } from './samples/programs.ts'
 import { faultsOfBlock, faultsOfSample } from './samples/rules.ts'

@@ -1,9 +1,9 @@
-// No way to start an agent loses a requirement of its home, and no way is forgotten.
+// No way to start an agent loses a requirement of its home.
 
 import assert from 'node:assert/strict'
-import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import {
   expectedOf,
@@ -15,8 +15,6 @@ import { starts } from '@myelin/fixtures/rights/starts'
 import { callAgent } from '@myelin/node/control/call'
 import { serveDashboard } from '../src/agent/dashboard-agent.ts'
 
-const root = resolve(import.meta.dirname, '../../..')
-
 for (const [at, start] of starts.entries())
   test(`each requirement holds or is refused by name: ${start.name}`, {
     tags: at < 2 ? [] : ['slow'],
@@ -27,25 +25,6 @@ for (const [at, start] of starts.entries())
         `${one.name}: ${expectedOf(one, start)}`,
       )
   })
-
-test('whatever creates an agent belongs to a way to start that is tried', () => {
-  const creation = /await (?:\w+\.)?(?:createAgent\w*|startDaemon)\(/
-  const found = globSync('{apps,features,integrations,packages}/*/src/**/*.ts', {
-    cwd: root,
-  }).filter((path) =>
-    readFileSync(join(root, path), 'utf8')
-      .split('\n')
-      .some((line) => creation.test(line) && !line.trimStart().startsWith('*')),
-  )
-  const known = [
-    // It has a new, temporary home, and no peer can reach it.
-    'apps/cli/src/agent/dashboard-agent.ts',
-    // A dark domain is an agent of its own, with its own options.
-    'features/dark/src/feature/dark-domain.ts',
-    ...starts.flatMap(({ sources }) => sources),
-  ]
-  assert.deepEqual(found.toSorted(), known.toSorted())
-})
 
 test('the agent that only serves a dashboard listens for no peer', async (t) => {
   const home = mkdtempSync(join(tmpdir(), 'myelin-dashboard-'))

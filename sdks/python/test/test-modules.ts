@@ -42,9 +42,10 @@ async function python(words: readonly string[]): Promise<string> {
 }
 
 /** Every module has exactly one topic. */
-export function modulesOf(topic: 'queues' | 'models' | 'others'): readonly string[] {
+export function modulesOf(topic: 'queues' | 'models' | 'state' | 'others'): readonly string[] {
   const topicOf = (name: string): typeof topic => {
     if (name.startsWith('test_job')) return 'queues'
+    if (name === 'test_state.py') return 'state'
     return /^test_(?:flower|learn|stages|steering|swarm|train)/.test(name) ? 'models' : 'others'
   }
   const names = readdirSync(join(folder, 'tests')).filter((name) => /^test.*\.py$/.test(name))

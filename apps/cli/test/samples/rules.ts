@@ -3,10 +3,11 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { type Block, root } from '@myelin/fixtures/samples/pages'
-import { isRun, type Sample, scriptOf } from '@myelin/fixtures/samples/sample'
+import { isRun, type Sample } from '@myelin/fixtures/samples/sample'
 import { mainModuleOf } from '../../../../scripts/api/entry-points.ts'
 import { builtEntries } from '../../../../scripts/layers/workspaces.ts'
 import { isKnownNeed } from './needs.ts'
+import { scriptOf } from './script.ts'
 
 interface Manifest {
   readonly name: string

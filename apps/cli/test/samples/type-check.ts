@@ -6,9 +6,10 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Installation } from '@myelin/fixtures/samples/installation'
 import { root } from '@myelin/fixtures/samples/pages'
-import { type Sample, scriptOf } from '@myelin/fixtures/samples/sample'
+import type { Sample } from '@myelin/fixtures/samples/sample'
 import { runTool } from '@myelin/testkit'
 import { entries } from './rules.ts'
+import { scriptOf } from './script.ts'
 
 const compilerOptions = {
   target: 'esnext',
