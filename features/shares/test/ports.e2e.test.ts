@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
-import { eventually } from '@myelin/testkit'
+import { eventually, freePort } from '@myelin/testkit'
 import { type Scene, shareScene } from './scene.ts'
 
 async function forward(
@@ -133,9 +133,10 @@ test('a bare port also reaches a server on ::1, and a named host does not', asyn
     createServer((socket) => socket.end('six')),
     (one) => void one.close(),
   )
-  if (!(await once(server.listen(0, '::1'), 'listening').catch(() => false)))
+  // The system would only look at ::1, and another test may have that port of 127.0.0.1.
+  const target = { host: '127.0.0.1', port: await freePort() }
+  if (!(await once(server.listen(target.port, '::1'), 'listening').catch(() => false)))
     return t.skip('needs ::1')
-  const target = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
   const answers = []
   for (const [name, isAnyLoopback] of [
     ['bare', true],
