@@ -14,7 +14,7 @@ import type { KeptRuns } from './kept-runs.ts'
 import { callMsDefault, lossGraceMs, reasonLengthMax } from './limits.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
 import type { Suspension } from './steps/run-journal.ts'
-import { warnOfSharedCause } from './warnings.ts'
+import { warnOfKeptRun, warnOfSharedCause } from './warnings.ts'
 
 export interface AttemptParts extends HandlerTerms {
   readonly graceMs: number
@@ -23,6 +23,8 @@ export interface AttemptParts extends HandlerTerms {
   readonly admission: Admission
   readonly waits: ChildWaits
   readonly kept: KeptRuns
+  /** Undefined if the program has not chosen it, and so may not expect a run to stay in memory. */
+  readonly keepRunsMs?: number | undefined
   /** The agent of the worker. */
   readonly self?: string | undefined
   readonly tracer: Tracer
@@ -192,6 +194,7 @@ export class Attempt implements LeasedAttempt {
     const kept = this.#parts.kept.take(this.#lease)
     const isReady = kept !== undefined && (await kept.isStored) && (await kept.run.prepare(host))
     if (isReady && this.#aborted === undefined && !kept.run.isAborted) {
+      if (this.#parts.keepRunsMs === undefined) warnOfKeptRun()
       this.#handler = kept.run
       return this.#parts.waits.parent.run(this.id, () => kept.run.resume(host))
     }

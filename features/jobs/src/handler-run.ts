@@ -137,6 +137,7 @@ export class HandlerRun {
     const returned = await (decode ? handler(job, this.#door) : handler(job))
     const value = isParts(returned) ? await streamParts(returned, this.#sink()) : returned
     this.#act()
+    this.#steps?.checkReturn()
     const result = encodeOrRefuse('result', value)
     // A step that has lost a race may still be running.
     if (this.#steps?.isRetrying) await this.#steps.drain({ hasFailed: false })
@@ -253,6 +254,8 @@ export class HandlerRun {
       id: this.#host.lease.id,
       replay,
       clock: this.#terms.clock,
+      // A worker that cleans up was written for the current rules.
+      legacySteps: this.#terms.legacySteps ?? (this.#terms.cleansUp ? false : undefined),
       isResumable: () => {
         const listeners =
           this.#hasListened && this.#stop ? getEventListeners(this.#stop.signal, 'abort') : []

@@ -70,6 +70,11 @@ export interface WorkOptions extends PlaceOptions {
   readonly cleansUp?: boolean | undefined
   /** For tests: sleeps, timeouts and the delays of steps end at once when a job has nothing else to do. */
   readonly skipsTime?: boolean | undefined
+  /**
+   * True gives steps the rules of the first build of 0.3.0 (docs/reference/stability.md). False gives
+   * the current rules, as the default does, but without the warnings about their differences.
+   */
+  readonly legacySteps?: boolean | undefined
 }
 
 export interface ListOptions extends PlaceOptions, WaitOptions {
@@ -231,6 +236,7 @@ export const workRules: OptionRules<WorkOptions> = {
   keepRunsMs: span,
   cleansUp: is.flag,
   skipsTime: is.flag,
+  legacySteps: is.flag,
 }
 
 export const listRules: OptionRules<ListOptions> = {

@@ -1,6 +1,7 @@
-// Defaults that differ from those of 0.2.0. A process is told once, when one of them takes effect.
+// Defaults that differ from those of an earlier release. A process is warned once, when one of them takes effect.
 
 import { warnOnce } from '@myelin/base/options'
+import { keptCallsMin } from './limits.ts'
 
 export function warnOfExtraStart(): void {
   warnOnce(
@@ -13,5 +14,48 @@ export function warnOfSharedCause(): void {
   warnOnce(
     'JOB_CAUSE_SHARED',
     "another agent can read the cause and the stack of a handler's error; set jobs.sharesStacks to false to keep them private",
+  )
+}
+
+export function warnOfKeptDaemon(): void {
+  warnOnce(
+    'JOB_DAEMON_KEPT',
+    'a daemon that the command of a job has started keeps running; pass --end-daemons to end such processes, or --keep-daemons to accept that',
+  )
+}
+
+/** What the option `legacySteps` turns off. */
+const stepChanges = {
+  JOB_STEP_REPEATED:
+    'a step that has failed is tried up to five times before its handler gets the error; give the step or the job the option attempts',
+  JOB_CAUSE_COPIED:
+    'the cause of a failed step is a stored copy, which lacks the class or a field of the error; test cause.classNames and plain fields',
+  JOB_STEP_UNSTORABLE:
+    'a value that cannot be stored has failed only its step, so the handler can catch that and continue',
+  JOB_RETRY_CAUGHT:
+    'a step has caught the rejection of retryAfter and continued, but it will run again; rethrow errors with the code JOB_ASLEEP',
+  JOB_STEP_OVERTAKEN:
+    'a wait has ended while a step was running, and the handler has continued before the end of that step',
+} as const
+
+export type StepChange = keyof typeof stepChanges
+
+export function warnOfStepChange(code: StepChange): void {
+  const choice =
+    'Set legacySteps of the worker to true for the earlier rules, or to false for these'
+  warnOnce(code, `${stepChanges[code]}. ${choice}`)
+}
+
+export function warnOfKeptRun(): void {
+  warnOnce(
+    'JOB_RUN_KEPT',
+    `a run with ${keptCallsMin} or more steps and waits was kept in memory, so its handler has not begun again after a sleep; set keepRunsMs of the worker to 0 to prevent that, or to a time to accept it`,
+  )
+}
+
+export function warnOfUnawaitedCall(): void {
+  warnOnce(
+    'JOB_NOT_AWAITED',
+    'a handler has returned without awaiting a step or wait that has not succeeded; await each of them',
   )
 }

@@ -14,7 +14,6 @@ import { farewellMs, keepRunsMsDefault, reservationMs } from './limits.ts'
 import { FailureStreak } from './worker-choice.ts'
 
 export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended' | 'kept'> {
-  readonly keepRunsMs?: number | undefined
   readonly number: number
   ended(outcome: AttemptOutcome, durationMs: number): void
 }

@@ -154,8 +154,8 @@ const calls: MethodCalls<JobMethods, Call> = {
     await run.finish(asked, call.values.packed('result'))
     return {}
   },
-  'job-beat': ({ worker }, call) => {
-    workerOf(worker, call).beat()
+  'job-beat': ({ worker, mayBlock = false }, call) => {
+    workerOf(worker, call).beat(mayBlock)
     return {}
   },
   'job-drain': async ({ worker, drainMs }, call) => {

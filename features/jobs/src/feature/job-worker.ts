@@ -45,6 +45,8 @@ export function startWorker(open: () => Promise<Jobs>, given: WorkTerms): JobWor
 export function checkWork({ queue, handler, options }: WorkTerms): void {
   checkQueue(queue)
   checkOptions('jobs.work', options, workRules)
+  if (options.legacySteps && options.cleansUp)
+    throw jobError('JOB_INPUT', 'a worker with legacySteps cannot have cleansUp')
   if (typeof handler !== 'function') throw jobError('JOB_INPUT', 'the handler must be a function')
 }
 

@@ -58,6 +58,7 @@ export class ProgramWorker {
   #started: Promise<StartedWorker> | undefined
   #timer: Timer | undefined
   #silentLooks = 0
+  #mayBlock = false
   #isClosing = false
   #end: { readonly failure?: unknown } | undefined
   #wake: (() => void) | undefined
@@ -82,7 +83,8 @@ export class ProgramWorker {
     return this.#tell()
   }
 
-  beat(): void {
+  beat(mayBlock: boolean): void {
+    this.#mayBlock = mayBlock
     this.#silentLooks = 0
     if (this.#started === undefined && !this.#isClosing)
       this.#start().catch((failure: unknown) => this.#stop({ failure }))
@@ -118,7 +120,7 @@ export class ProgramWorker {
     const { sharesStacks } = this.#call.host.settings.jobs
     const { signal, id, queue, input, from, submitter, attempt, fence, checkpoint, trace } = job
     const facts = { id, queue, input, from, submitter, attempt, fence, checkpoint, trace }
-    const terms = { stackSeparator, sharesStacks, canBeLive: true }
+    const terms = { stackSeparator, sharesStacks, canBeLive: true, canBlock: true }
     const number = nextNumber(this.#call.host)
     const run = new ProgramRun(job, door, () => this.#say({ kind: 'news', run: number }))
     door.onSleep = () => this.#say({ kind: 'asleep', run: number })
@@ -172,7 +174,7 @@ export class ProgramWorker {
     const { clock, logger } = this.#call.host
     this.#timer = clock.setTimer(Math.ceil(leaseMs / looksPerLease), () => {
       this.#watch()
-      this.#silentLooks += 1
+      if (!this.#mayBlock) this.#silentLooks += 1
       if (this.#silentLooks <= looksPerLease || this.#started === undefined) return
       logger.log('warn', 'job-program-silent', { queue, leaseMs, jobs: this.#runs.size })
       const reason = jobError('JOB_LOST', `the program was silent for more than ${leaseMs} ms`)

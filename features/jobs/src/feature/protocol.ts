@@ -187,7 +187,11 @@ export interface JobMethods {
   'job-save': { params: { readonly run: number; readonly checkpoint?: unknown }; result: object }
   'job-step': { params: StepCall; result: StepAnswer }
   'job-finish': { params: Finishing; result: object }
-  'job-beat': { params: { readonly worker: number }; result: object }
+  /** With `mayBlock`, the program keeps its jobs until its next beat, however late that is. */
+  'job-beat': {
+    params: { readonly worker: number; readonly mayBlock?: boolean | undefined }
+    result: object
+  }
   'job-drain': {
     params: { readonly worker: number; readonly drainMs?: number | undefined }
     result: object
@@ -263,6 +267,6 @@ export const jobSchemas: MethodSchemas<JobMethods> = {
     untilMs: optional(kind<number>('a whole number', Number.isSafeInteger)),
   },
   'job-finish': { ...ending, result: later },
-  'job-beat': { worker: count },
+  'job-beat': { worker: count, mayBlock: ending.isFinal },
   'job-drain': { worker: count, drainMs: later },
 }

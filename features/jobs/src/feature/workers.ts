@@ -72,7 +72,8 @@ export class Workers {
     const { queue, handler, options, backend, searches, decode, ended, program = this } = terms
     if (this.#isClosed) throw closed('agent')
     const { host, tracer, retrier } = this.#parts
-    const { concurrency = 1, graceMs = graceMsDefault, keepRunsMs, cleansUp, skipsTime } = options
+    const { concurrency = 1, graceMs = graceMsDefault, cleansUp, skipsTime, legacySteps } = options
+    const { keepRunsMs = legacySteps ? 0 : undefined } = options
     const { attempts, seconds } = metersOf(host)
     const taken = new Set(this.all.filter((one) => one.queue === queue).map(({ number }) => number))
     let number = 0
@@ -87,6 +88,7 @@ export class Workers {
       keepRunsMs,
       cleansUp,
       skipsTime,
+      legacySteps,
       number,
       tracer,
       decode,

@@ -11,24 +11,30 @@ import type { JobSteps } from '../handler.ts'
 import { childTermsOf } from '../job-order.ts'
 import type { StepOptions } from '../options.ts'
 import { decodeValue } from '../values.ts'
+import { type StepChange, warnOfStepChange, warnOfUnawaitedCall } from '../warnings.ts'
 import { ObservedPromise } from './observed-promise.ts'
 import type { Decision, Replay } from './replay.ts'
 import type { Outcome } from './run-journal.ts'
-import { causeFrom, lendStacks } from './step-errors.ts'
+import type { StepEnding } from './step-calls.ts'
+import { causeFrom, isLossy, lendStacks } from './step-errors.ts'
 import { currentStep, type ExecutionParts, StepExecution } from './step-execution.ts'
 
 interface Call extends PromiseWithResolvers<unknown> {
   readonly promise: ObservedPromise
   readonly name: string
   step?: Pick<ExecutionParts, 'work' | 'options'>
-  /** What its function has thrown in this run. */
-  thrown?: unknown
+  hasBegun?: boolean
+  wasOpen?: boolean
+  /** How its function has last ended in this run. */
+  ending?: StepEnding
 }
 
 export interface StepsParts {
   readonly id: string
   readonly replay: Replay
   readonly clock: Clock
+  /** Undefined if the program has not chosen, and so is warned where the rules differ. */
+  readonly legacySteps: boolean | undefined
   /** Whether the handler could go on after a sleep. */
   isResumable(): boolean
   /** Called when the handler is to learn that it only cleans up. */
@@ -55,11 +61,14 @@ export class HandlerSteps {
   readonly #parts: StepsParts
   readonly #replay: Replay
   readonly #unsettled = new Set<Call>()
+  readonly #failed: Call[] = []
   readonly #open = new Map<string, Call>()
   readonly #running = new Set<StepExecution>()
   readonly #ready: { readonly call: Call; readonly outcome: Outcome }[] = []
   /** Calls that the handler has made while a retry was pending. */
   readonly #deferred: (() => void)[] = []
+  /** The steps that were running when the handler last got the end of an open wait. */
+  #overtaken: readonly StepExecution[] = []
   #isSorted = true
   /** That of the last outcome that the handler has got. */
   #lastOrder = 0
@@ -77,6 +86,7 @@ export class HandlerSteps {
   constructor(parts: StepsParts) {
     this.#parts = parts
     this.#replay = parts.replay
+    if (parts.legacySteps) return
     this.#replay.onNews = () => {
       this.#hasNews = true
       this.#schedule()
@@ -86,8 +96,11 @@ export class HandlerSteps {
   step(name: string, work: () => unknown, options: StepOptions | undefined): Promise<unknown> {
     return this.#call(name, async (call) => {
       if (typeof work !== 'function') throw jobError('JOB_INPUT', 'a step needs a function')
+      const { legacySteps } = this.#parts
+      if (legacySteps && options !== undefined)
+        throw jobError('JOB_INPUT', 'options of a step need a worker without legacySteps')
       call.step = { work, options }
-      return await this.#replay.begin(name, options, { canWait: true })
+      return await this.#replay.begin(name, options, { canWait: !legacySteps })
     })
   }
 
@@ -99,13 +112,16 @@ export class HandlerSteps {
     const step = currentStep.getStore()
     const isOfStep = step !== undefined && this.#running.has(step)
     const reason = jobError('JOB_ASLEEP', `the job ${this.#parts.id} goes to sleep for a retry`)
-    if (step?.isAbandoned) return ObservedPromise.reject(reason)
+    const unwinding = (): Promise<unknown> =>
+      this.#parts.legacySteps ? new Promise(() => {}) : ObservedPromise.reject(reason)
+    if (step?.isAbandoned) return unwinding()
     this.#retryMs = Math.max(this.#retryMs ?? 0, typeof delayMs === 'number' ? delayMs : Number.NaN)
     this.#isRetryOfSteps &&= isOfStep
     this.#schedule()
     if (!isOfStep) return this.#newCall('').promise
     step.postpone(reason)
-    return ObservedPromise.reject(reason)
+    if (this.#parts.legacySteps) step.abandon(reason)
+    return unwinding()
   }
 
   /** The handler is not idle before this has settled. */
@@ -125,6 +141,21 @@ export class HandlerSteps {
     this.#askAgain()
     for (const ask of this.#deferred.splice(0)) ask()
     this.#schedule()
+  }
+
+  /** Call it when the handler has returned. Throws if its job would be done without a step that it has called. */
+  checkReturn(): void {
+    if (this.isRetrying || this.#stopped !== undefined || this.#parts.legacySteps) return
+    this.#warnIfOvertaken()
+    const left = [...this.#unsettled, ...this.#failed].filter(({ promise }) => !promise.isObserved)
+    const unfinished = left.filter((call) => !this.#isDone(call))
+    const lost = unfinished.find(
+      ({ step, hasBegun, name }) => step && !hasBegun && !this.#replay.knows(name),
+    )
+    if (lost === undefined) return void (unfinished.length > 0 && warnOfUnawaitedCall())
+    // Otherwise it would begin now, as the steps beside a failure are finished.
+    this.stop()
+    throw new Refusal(`the step "${lost.name}" has not run, because its handler does not await it`)
   }
 
   /** Call it when the handler has ended. It begins no more steps, and resolves when those that run are stored. */
@@ -150,6 +181,19 @@ export class HandlerSteps {
     this.#unsettled.clear()
   }
 
+  #isDone(call: Call): boolean {
+    return this.#ready.some((one) => one.call === call && one.outcome.fault === undefined)
+  }
+
+  /** A step with options was written for the current rules. */
+  #warn(change: StepChange, options?: StepOptions): void {
+    if (this.#parts.legacySteps === undefined && options === undefined) warnOfStepChange(change)
+  }
+
+  #warnIfOvertaken(): void {
+    if (this.#overtaken.some((step) => !step.isOver)) this.#warn('JOB_STEP_OVERTAKEN')
+  }
+
   #newCall(name: string): Call {
     const call = { name, ...ObservedPromise.withResolvers<unknown>() } as Call
     this.#unsettled.add(call)
@@ -160,6 +204,7 @@ export class HandlerSteps {
   #call(name: string, decide: (call: Call) => Promise<Decision>): Promise<unknown> {
     const call = this.#newCall(name)
     const step = currentStep.getStore()
+    this.#warnIfOvertaken()
     const ask = async (): Promise<void> => {
       if (step?.isAbandoned && this.#stopped === undefined)
         return call.reject(jobError('JOB_INPUT', 'a step cannot contain another step or a wait'))
@@ -175,6 +220,7 @@ export class HandlerSteps {
   }
 
   #take(call: Call, decision: Decision): void {
+    call.wasOpen ||= decision === 'open'
     if (decision === 'open') this.#open.set(call.name, call)
     else if (decision === 'run') this.#stopped ?? void this.#run(call).catch(this.#fail)
     else {
@@ -203,13 +249,20 @@ export class HandlerSteps {
       attempt: steps.attemptOf(name),
       add: (part) => steps.add(name, part).catch((error: unknown) => this.#fail(error) ?? false),
     })
+    call.hasBegun = true
     this.#running.add(step)
     step.start()
     const ending = await step.ended
     if (this.#stopped !== undefined) return
-    call.thrown = 'thrown' in ending ? ending.thrown : undefined
-    if (step.isPostponed) this.#replay.postpone(name)
-    this.#take(call, step.isPostponed ? 'open' : await this.#replay.finish(name, ending))
+    const { options } = call.step ?? {}
+    call.ending = ending
+    if (step.isPostponed) {
+      if (!hasCode(thrownIn(ending), 'JOB_ASLEEP')) this.#warn('JOB_RETRY_CAUGHT', options)
+      this.#replay.postpone(name)
+    }
+    const decision = step.isPostponed ? 'open' : await this.#replay.finish(name, ending)
+    if (decision === 'open' && !step.isPostponed) this.#warn('JOB_STEP_REPEATED', options)
+    this.#take(call, decision)
     this.#running.delete(step)
     this.#schedule()
   }
@@ -270,12 +323,26 @@ export class HandlerSteps {
     this.#replay.deliver(call.name)
     this.#unsettled.delete(call)
     this.#schedule()
+    if (kind !== 'step' && call.wasOpen) this.#overtaken = [...this.#running]
     if (fault === undefined)
       return void call.resolve(kind === 'receive' ? from && { value, from } : value)
-    call.promise.whenObserved(() => this.#replay.observe(call.name))
+    const { ending } = call
+    const thrown = thrownIn(ending)
+    const copy = kind === 'step' ? causeFrom(value) : undefined
+    lendStacks(copy, thrown)
+    this.#failed.push(call)
+    call.promise.whenObserved(() => {
+      this.#replay.observe(call.name)
+      if (ending === undefined || isRefusal) return
+      if ('result' in ending) this.#warn('JOB_STEP_UNSTORABLE', call.step?.options)
+      else if (isLossy(copy, thrown)) this.#warn('JOB_CAUSE_COPIED', call.step?.options)
+    })
     if (fault.code === 'JOB_CANCELLED' && this.#replay.isCancelled) this.#cancel()
-    const cause = kind === 'step' ? causeFrom(value) : undefined
-    lendStacks(cause, call.thrown)
+    const cause = this.#parts.legacySteps ? thrown : copy
     call.reject(isRefusal ? new Refusal(fault.message) : jobError(fault.code, fault.message, cause))
   }
+}
+
+function thrownIn(ending: StepEnding | undefined): unknown {
+  return ending !== undefined && 'thrown' in ending ? ending.thrown : undefined
 }

@@ -12,6 +12,10 @@ export class ObservedPromise extends Promise<unknown> {
     return Promise
   }
 
+  get isObserved(): boolean {
+    return this.#isObserved
+  }
+
   /** Calls back once, now or at the first `await`, `then` or `catch`. */
   whenObserved(callback: () => void): void {
     if (this.#isObserved) callback()

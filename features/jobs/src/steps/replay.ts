@@ -82,6 +82,12 @@ export class Replay {
     return this.#journal.bytes
   }
 
+  /** Whether an earlier run has stored the outcome of this call, or an attempt. */
+  knows(name: string): boolean {
+    const { index } = this.#journal
+    return index.outcomeOf(name) !== undefined || index.calls.has(name)
+  }
+
   async load(): Promise<void> {
     const { lease, startMs } = this.#journal.host
     if (lease.journal !== undefined) await this.#journal.load(lease.journal, startMs)

@@ -30,6 +30,7 @@ export interface RunTerms {
   readonly sharesStacks: boolean
   readonly cleansUp?: boolean | undefined
   readonly skipsTime?: boolean | undefined
+  readonly legacySteps?: boolean | undefined
   /** `isNamed` says that the sender is in the option `from` of the wait. */
   mayAnswer(sender: AgentId, wait: Answer): boolean
 }

@@ -272,7 +272,7 @@ export class StepCalls {
       if (step.running.bytes <= limits.stepBytesMax) return step.refusal ? undefined : value
       throw jobError('JOB_INPUT', `its result and parts exceed ${limits.stepBytesMax} bytes`)
     } catch (error) {
-      if (!hasCode(error, 'JOB_INPUT')) throw error
+      if (!hasCode(error, 'JOB_INPUT') || this.#journal.terms.legacySteps) throw error
       step.refusal ??= error
       return undefined
     }

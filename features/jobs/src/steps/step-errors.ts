@@ -9,6 +9,8 @@ type Plain = string | number | boolean
 /** The same in every language. */
 export interface StoredCause {
   readonly name: string
+  /** Its class and those above it. Earlier versions have not stored them. */
+  readonly classNames?: readonly string[]
   readonly message: string
   readonly fields: Readonly<Record<string, Plain>>
   readonly cause?: StoredCause
@@ -17,6 +19,7 @@ export interface StoredCause {
 /** The texts of such fields may hold a request or its keys. */
 const privateName = /key|token|secret|passw|auth|cookie|credential|header|body|request$|ur[il]$/i
 const ownNames = new Set(['name', 'message', 'stack', 'cause', '__proto__'])
+const classNamesMax = 16
 const classes = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError]
 
 /** Takes an error, or what a program at the door has made of one. `depth` is the number of its causes to keep. */
@@ -31,6 +34,9 @@ export function describeCause(thrown: unknown, depth: number = causesMax): Store
       .map(([key, value]) => [key, typeof value === 'string' ? redactUrls(value) : value])
     return {
       name: isShort(name) ? name : 'Error',
+      classNames: namesAmong(
+        Array.isArray(error.classNames) ? error.classNames : classNamesOf(error),
+      ),
       message,
       fields: Object.fromEntries(fields),
       ...(depth > 0 && cause != null && { cause: describeCause(cause, depth - 1) }),
@@ -44,13 +50,16 @@ export function describeCause(thrown: unknown, depth: number = causesMax): Store
 /** Undefined for a failure that an earlier version has stored. */
 export function causeFrom(stored: unknown, depth = 0): Error | undefined {
   if (typeof stored !== 'object' || stored === null || depth > causesMax) return undefined
-  const { name = 'Error', message = '', fields, cause } = stored as Partial<StoredCause>
+  const { name = 'Error', classNames, message = '', fields, cause } = stored as Partial<StoredCause>
   const inner = causeFrom(cause, depth + 1)
   const kind = classes.find((one) => one.name === name) ?? Error
   const error = new kind(`${message}`, inner && { cause: inner })
   if (error.name !== name) error.name = `${name}`
   // Its own frames would be those of this module.
   error.stack = ''
+  // Not enumerable, so that the copy has the same JSON as in earlier versions.
+  const value = namesAmong(classNames ?? [name])
+  Object.defineProperty(error, 'classNames', { value, writable: true, configurable: true })
   const kept = Object.entries(fields ?? {}).filter(([key, value]) => isKept(key, value))
   return Object.assign(error, Object.fromEntries(kept))
 }
@@ -60,6 +69,24 @@ export function lendStacks(copy: unknown, thrown: unknown): void {
   if (!(copy instanceof Error && thrown instanceof Error)) return
   copy.stack = thrown.stack ?? ''
   lendStacks(copy.cause, thrown.cause)
+}
+
+/** Whether a handler could tell the copy from what was thrown, by its class or a missing field. */
+export function isLossy(copy: unknown, thrown: unknown): boolean {
+  if (!(copy instanceof Error && thrown instanceof Error)) return true
+  return (
+    copy.constructor !== thrown.constructor || Object.keys(thrown).some((key) => !(key in copy))
+  )
+}
+
+function classNamesOf(error: object): readonly unknown[] {
+  const above = Object.getPrototypeOf(error)
+  if (above === null || above === Object.prototype) return []
+  return [above.constructor?.name, ...classNamesOf(above)]
+}
+
+function namesAmong(names: unknown): readonly string[] {
+  return Array.isArray(names) ? names.filter(isShort).slice(0, classNamesMax) : []
 }
 
 function isKept(key: string, value: unknown): boolean {

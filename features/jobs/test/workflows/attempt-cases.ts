@@ -225,6 +225,44 @@ export const attemptCases: Cases = {
     assert.deepEqual(hours, [1, 2, 3])
   },
 
+  'the copy of an error has the names of its classes in every run': async ({ jobs, hand }) => {
+    class Declined extends RangeError {}
+    const seen: unknown[] = []
+    hand.jobs.work('q', async ({ step, sleep }) => {
+      const failing = step('pay', () => Promise.reject(new Declined('no funds')), { attempts: 1 })
+      await failing.catch(({ cause }) => seen.push([cause.classNames, Object.keys(cause)]))
+      await sleep('nap', 20)
+    })
+    await (await jobs.submit('q')).result()
+    assert.deepEqual(seen.at(0), [['Declined', 'RangeError', 'Error'], []])
+    assert.deepEqual(seen.at(-1), seen.at(0))
+  },
+
+  'with legacySteps, a handler gets the error itself after one call': async ({ jobs, hand }) => {
+    const errors: Error[] = []
+    const pay = () => Promise.reject(errors[errors.push(new Error('no funds')) - 1])
+    const handler = ({ step, input }: RunningJob) =>
+      input
+        ? step('pay', pay, { attempts: 2 })
+        : step('pay', pay).catch(({ cause }) => cause === errors[0] && errors.length)
+    hand.jobs.work('q', handler, { legacySteps: true })
+    assert.equal(await (await jobs.submit('q', false)).result(), 1)
+    await assert.rejects((await jobs.submit('q', true)).result(), /without legacySteps/)
+    assert.throws(() => hand.jobs.work('q', handler, { legacySteps: true, cleansUp: true }))
+  },
+
+  'a job is not done without a step that its handler has not awaited': async ({ jobs, hand }) => {
+    let calls = 0
+    hand.jobs.work('q', async ({ step, sleep, input }) => {
+      void step('send', () => ++calls)
+      if (input) await sleep('nap', 20)
+    })
+    await assert.rejects((await jobs.submit('q', false)).result(), /"send" has not run/)
+    assert.equal(calls, 0)
+    await (await jobs.submit('q', true)).result()
+    assert.equal(calls, 1)
+  },
+
   'a worker that skips time ends sleeps and timeouts in their order': async ({ jobs, hand }) => {
     const day = 86_400_000
     const handler = async ({ sleep, receive, step }: RunningJob) => [
