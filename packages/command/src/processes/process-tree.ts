@@ -64,6 +64,8 @@ interface Process {
 }
 
 export class ProcessTree {
+  /** Whether its last look has found a daemon that it spares. */
+  hasDaemons = false
   readonly #root: number
   readonly #mark: string
   readonly #system: ProcessSystem
@@ -147,7 +149,9 @@ export class ProcessTree {
       const isFirst = parent === undefined || sessionOf(parent) === this.#root
       if (isFirst && this.#writesToSocket(one)) this.#attached.add(sessionOf(one))
     }
-    return members.filter((one) => this.#attached.has(sessionOf(one)))
+    const attached = members.filter((one) => this.#attached.has(sessionOf(one)))
+    this.hasDaemons = attached.length < members.length
+    return attached
   }
 
   /** The pipes of a child of Node.js are sockets. */
