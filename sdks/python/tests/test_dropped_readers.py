@@ -39,6 +39,7 @@ class DroppedReaders(unittest.IsolatedAsyncioTestCase):
         with contextlib.suppress(ValueError):
             async for _ in await self.bob.inbox("raised"):
                 raise ValueError
+        del _  # A variable would keep the mail from other readers.
         await self.send("raised", [1])
         await self.assert_unread("raised", [0, 1])
 
@@ -46,7 +47,18 @@ class DroppedReaders(unittest.IsolatedAsyncioTestCase):
         await self.send("blocking", [0, 1])
         for _ in self.blocking_bob.inbox("blocking"):
             break
+        del _  # A variable would keep the mail from other readers.
         await self.assert_unread("blocking", [0, 1])
+
+    async def test_a_mail_stays_with_its_worker_until_that_releases_or_drops_it(self):
+        await self.send("held", [0, 1, 2])
+        first = await (await self.bob.inbox("held")).next()
+        second = await (await self.bob.inbox("held")).next()
+        await self.send("held", [3])
+        await self.assert_unread("held", [2, 3])
+        first.release()
+        del second
+        await self.assert_unread("held", [0, 1])
 
     async def test_a_loop_that_has_timed_out_takes_no_mail(self):
         with contextlib.suppress(TimeoutError):

@@ -42,17 +42,22 @@ export function inbox(frame: DoorFrame, parts: ProgramParts): void {
   const { credit, types } = readOptions('inbox', frame.options)
   const reader = parts.agent.inbox(types)
   const inflow = new Inflow(credit, parts.write)
-  openChannel(frame.id, inflow, parts, reader)
+  const stop = new AbortController()
+  openChannel(frame.id, inflow, parts, { ...reader, cancel: () => stop.abort() })
   const read = async () => {
     for (;;) {
       // Mail for which the program has no room stays in the inbox, where other readers find it.
       await inflow.room()
-      const arrived = await reader.next()
+      const arrived = await reader.next(stop.signal)
       if (arrived === undefined) return
       void hand(arrived, frame.id, inflow, parts)
     }
   }
-  void endWith(read(), frame.id, inflow, parts)
+  // After a cancellation, the channel stays open, so that the program keeps the mail that it has.
+  void read().then(
+    () => inflow.isClosed || parts.finish(frame.id),
+    (error: unknown) => inflow.isClosed || stop.signal.aborted || parts.finish(frame.id, error),
+  )
 }
 
 /** Hands one mail to the program, and confirms when its end is on disk. */
@@ -82,7 +87,7 @@ export function openChannel(
   id: number,
   inflow: Inflow | undefined,
   parts: ProgramParts,
-  channel: Channel,
+  channel: Channel & { cancel?(): void },
 ): void {
   const close = () => {
     inflow?.close()
@@ -93,7 +98,8 @@ export function openChannel(
     inflow?.review()
   }
   try {
-    parts.open(id, { grant: (bytes) => inflow?.grant(bytes), review, close })
+    const cancel = () => channel.cancel?.()
+    parts.open(id, { grant: (bytes) => inflow?.grant(bytes), cancel, review, close })
   } catch (error) {
     close()
     throw error

@@ -344,18 +344,18 @@ export class NarrowedAgent {
   /** Mail of other peers stays in the inbox, and nothing is said to its senders. */
   inbox(
     types: readonly string[] | undefined,
-  ): Channel & { next(): Promise<ArrivedMail | undefined> } {
+  ): Channel & { next(signal?: AbortSignal): Promise<ArrivedMail | undefined> } {
     const check = () => {
       if (types === undefined) this.#checks.requireWhole('read mail of all types; name some')
       else for (const type of types) this.#checks.useType(type)
     }
     check()
     const reader = this.#agent.mail.inbox({ types, from: this.#rights.allowsPeer })
-    const next = async (): Promise<ArrivedMail | undefined> => {
-      let mail = await reader.next()
+    const next = async (signal?: AbortSignal): Promise<ArrivedMail | undefined> => {
+      let mail = await reader.next({ signal })
       // Mail for a feature that is not loaded is not confirmed, so it returns to the inbox.
       while (mail !== undefined && isFeatureType(this.#agent.types, mail.type))
-        mail = await reader.next()
+        mail = await reader.next({ signal })
       if (mail === undefined) return undefined
       const { from, type } = mail
       const payload = payloadBytes(this.#agent, type, mail.payload)

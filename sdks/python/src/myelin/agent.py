@@ -5,13 +5,14 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import AsyncGenerator, Callable, Generator, Mapping, Sequence
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any, Literal, TypeVar, cast
 
 from . import _frames as f
 from . import payloads
 from ._calls import call, given, needing
+from ._held_mail import warn_of_held_mail
 from ._launch import start_words
 from ._life import Life
 from ._link import Link
@@ -102,14 +103,22 @@ class Agent:
         self.name = name or ""
         self.addresses: tuple[str, ...] = ()
         """The addresses at which others reach it."""
-        self.trust = Trust(self)
-        self.dead_letters = DeadLetters(self)
         self.groups = Groups(self)
         self.vault = Vaults(self)
         self.cluster = Cluster(self)
         self.claims = Claims(self)
         self.mesh = Mesh(self)
         self.jobs = Jobs(self)
+
+    # An attribute that ``__init__`` set would hide the method of a subclass that has had the name before.
+
+    @cached_property
+    def trust(self) -> Trust:
+        return Trust(self)
+
+    @cached_property
+    def dead_letters(self) -> DeadLetters:
+        return DeadLetters(self)
 
     # Its life
 
@@ -302,6 +311,7 @@ class Agent:
         reader = Inbox(self.link)
         options = {"types": [payloads.type_name(type) for type in types]} if types else None
         await self.link.call(f.INBOX, options=options, channel=reader)
+        warn_of_held_mail(self.link, options["types"] if options else ())
         return reader
 
     # Topics and streams

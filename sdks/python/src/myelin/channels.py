@@ -12,6 +12,7 @@ from typing import Any, Generic, TypeVar
 
 from . import _frames as f
 from ._change import Change as Change
+from ._held_mail import HeldMail
 from ._link import CREDIT_PART, Link
 from ._piece_server import Assembled
 from ._transfers import HEAD
@@ -119,7 +120,10 @@ class Reader(Credit, Generic[Item]):
         if self._has_begun and self._end is None:
             # The collector may call this in any thread, and after the loop has closed.
             with contextlib.suppress(RuntimeError):
-                self.link.loop.call_soon_threadsafe(self._close)
+                self.link.loop.call_soon_threadsafe(self._drop)
+
+    def _drop(self) -> None:
+        self._close()
 
     def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Item:
         return Message(peer, type, payload, op == f.REQUEST)  # type: ignore[return-value]
@@ -208,7 +212,18 @@ class Topic(Reader[Publication]):
 
 
 class Inbox(Reader[Mail]):
-    """Mail is acknowledged when you ask for the next one, unless you have released or refused it."""
+    """Mail is acknowledged when you ask for the next one, unless you have released or refused it.
+    If you drop the reader, a mail that it has given you stays yours until you end or drop that too."""
+
+    def _drop(self) -> None:
+        taken = [(mail, number) for mail, number, _ in self._taken if not mail.is_done]
+        self._taken.clear()
+        if not (taken and self.link.has_inbox_cancel and self.link.is_open):
+            return self._close()
+        HeldMail(self.link, self.id, taken)
+        while self._items:
+            self._items.popleft()[0].release()
+        self.ended(StopAsyncIteration())
 
     def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Mail:
         return Mail(peer, type, options, payload, number, self.link)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Callable
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -134,13 +135,17 @@ class Mail(Message):
         """How often it was delivered before without being acknowledged."""
         self._number = number
         self._link = link
+        self._ended: Callable[[], object] | None = None
         self.is_done = False
 
     async def ack(self) -> None:
         """Acknowledges the mail. Once this returns, it is never delivered again."""
         if not self.is_done:
             self.is_done = True
-            await self._link.confirmed(self._number)
+            try:
+                await self._link.confirmed(self._number)
+            finally:
+                self._report_end()
 
     def release(self) -> None:
         """Lets the mail be delivered again."""
@@ -154,3 +159,8 @@ class Mail(Message):
         if not self.is_done:
             self.is_done = True
             self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind)
+            self._report_end()
+
+    def _report_end(self) -> None:
+        if self._ended is not None:
+            self._ended()
