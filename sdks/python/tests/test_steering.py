@@ -49,7 +49,7 @@ class Steering(unittest.IsolatedAsyncioTestCase):
                 if result.round == 2:
                     break
             with self.assertLogs("myelin", "WARNING"):
-                while training._last.round < 3:
+                while training._Training__last.round < 3:
                     await asyncio.sleep(0.01)
                 self.assertEqual(training.weights()["w"], 21)
         found = [(result.loss, result.weights()["w"][0]) for result in results]
@@ -106,12 +106,12 @@ class Steering(unittest.IsolatedAsyncioTestCase):
             async for result in training:
                 rounds.append(result.round)
                 if result.round == 2:
-                    while training._last.round < 5:
+                    while training._Training__last.round < 5:
                         await asyncio.sleep(0.01)
                     training.end()
         await working
         self.assertEqual((rounds, training.weights()["w"]), ([0, 1, 2], 2))
-        self.assertLess(training._last.round, 1000)
+        self.assertLess(training._Training__last.round, 1000)
 
     async def test_a_training_ends_early_while_it_waits_for_workers_or_values(self):
         async with Training({"w": np.zeros(1)}, workers=1) as training:

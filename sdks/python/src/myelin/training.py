@@ -78,15 +78,16 @@ class Training:
         if not callable(values) and any("=" in name for name in values or ()):
             raise MyelinError("CLI_USAGE", 'the name of a value cannot contain "="', "usage")
         self.tokens: list[str] = []
+        # Names with two underscores cannot collide with those of a subclass that is older than they are.
         # NumPy knows bfloat16 only through another package, whose type the caller then has.
         self._types = {name: one.dtype for name, one in weights.items() if hasattr(one, "astype")}
         self._scratch = tempfile.TemporaryDirectory(prefix="myelin-training-")
         self._home = Path(home or Path(self._scratch.name) / "training")
-        self._checkpoint = WeightsFile(self._home / _MODEL, self._types)
+        self.__checkpoint = WeightsFile(self._home / _MODEL, self._types)
         self._first = Path(self._scratch.name) / _FIRST
         write_first(self._first, weights)
-        self._files = RoundFiles(self._home if home else None, self._types)
-        self._values, self._on_progress = values, on_progress
+        self.__files = RoundFiles(self._home if home else None, self._types)
+        self.__values, self.__on_progress = values, on_progress
         self._options: dict[str, Any] = {
             "agents": workers,
             "rounds": rounds,
@@ -96,13 +97,13 @@ class Training:
         self._options |= {"wait": deadline, "min_agents": quorum, **options}
         self._process: asyncio.subprocess.Process | None = None
         self._reader: asyncio.Task[None] | None = None
-        self._ungiven: deque[Round] = deque()
-        self._last: Round | None = None
-        self._round = 0
+        self.__ungiven: deque[Round] = deque()
+        self.__last: Round | None = None
+        self.__round = 0
         self._given: Round | None = None
-        self._is_ending = False
+        self.__is_ending = False
         # The result that a loop is at, for as long as that loop exists.
-        self._current: weakref.WeakKeyDictionary[object, Round] = weakref.WeakKeyDictionary()
+        self.__current: weakref.WeakKeyDictionary[object, Round] = weakref.WeakKeyDictionary()
         self._news = asyncio.Event()
         self._error: Exception | None = None
         self._is_error_raised = False
@@ -134,11 +135,11 @@ class Training:
 
     def __aiter__(self) -> AsyncIterator[Round]:
         async def results() -> AsyncIterator[Round]:
-            while not self._is_ending and (self._ungiven or await self._wait()):
-                if self._ungiven and not self._is_ending:
-                    self._current[loop()] = self._given = self._ungiven[0]
-                    yield self._ungiven.popleft()
-                    self._current.pop(loop(), None)
+            while not self.__is_ending and (self.__ungiven or await self._wait()):
+                if self.__ungiven and not self.__is_ending:
+                    self.__current[loop()] = self._given = self.__ungiven[0]
+                    yield self.__ungiven.popleft()
+                    self.__current.pop(loop(), None)
 
         made = results()
         loop = weakref.ref(made)
@@ -147,8 +148,8 @@ class Training:
     def end(self) -> None:
         """Ends the training early, and lets its workers return. The loop over the results ends too, and
         ``weights`` then gives those of its last result."""
-        if self._process is not None and self._process.stdin is not None and not self._is_ending:
-            self._is_ending = True
+        if self._process is not None and self._process.stdin is not None and not self.__is_ending:
+            self.__is_ending = True
             self._process.stdin.write(b"end\n")
             self._news.set()
 
@@ -156,11 +157,11 @@ class Training:
         """The weights after the last finished round, also after the block. Inside a loop over the results,
         they are those of its present result. A bfloat16 of PyTorch, which NumPy lacks, comes as a 32-bit
         float with the same value."""
-        for result in self._current.values():
+        for result in self.__current.values():
             if result._file is not None:
                 return result.weights()
-        given, last = self._given, self._last
-        if self._is_ending and given is not None:
+        given, last = self._given, self.__last
+        if self.__is_ending and given is not None:
             return given.weights()
         if given is not None and last is not None and given.round < last.round:
             mend = "for those, call end() before you leave the loop, or use result.weights()"
@@ -170,18 +171,18 @@ class Training:
                 given.round,
                 mend,
             )
-        if not self._checkpoint.exists:
+        if not self.__checkpoint.exists:
             raise MyelinError("CLI_INPUT", "no round has ended yet; wait for the first result", "usage")
-        return self._checkpoint.read()
+        return self.__checkpoint.read()
 
     def _words(self) -> list[str]:
         words = ["learn", "start", "--json", "--attached"]
         words += ["--home", str(self._home), "--model", self._model()]
-        words += ["--keep-rounds", str(self._files.folder)]
-        if callable(self._values):
+        words += ["--keep-rounds", str(self.__files.folder)]
+        if callable(self.__values):
             words.append("--ask-values")
         else:
-            words += [f"--value={name}={_json(value)}" for name, value in (self._values or {}).items()]
+            words += [f"--value={name}={_json(value)}" for name, value in (self.__values or {}).items()]
         for name, value in self._options.items():
             if value is not None and value is not False:
                 words += [f"--{name.replace('_', '-')}", *([] if value is True else [str(value)])]
@@ -248,42 +249,42 @@ class Training:
             self._first.unlink(missing_ok=True)
         if "error" in line:
             self._error = self._error or MyelinError(line["error"]["code"], line["error"]["message"], "usage")
-        elif line.get("event") == "values-wanted" and callable(self._values) and process.stdin is not None:
-            values = self._values(line["round"], self._last)
+        elif line.get("event") == "values-wanted" and callable(self.__values) and process.stdin is not None:
+            values = self.__values(line["round"], self.__last)
             values = await values if inspect.isawaitable(values) else values
             process.stdin.write(f"{_json(dict(values))}\n".encode())
         elif line.get("event") == "listening":
-            self._files.remove_earlier()
+            self.__files.remove_earlier()
         elif line.get("event") == "token":
             self.tokens.append(line["token"])
         elif event.get("kind") == "model-measured":
-            self._last = round_of(event, self._files.take(event["round"]))
-            self._ungiven.append(self._last)
+            self.__last = round_of(event, self.__files.take(event["round"]))
+            self.__ungiven.append(self.__last)
         elif event.get("kind") == "round-started":
-            self._round = event["round"]
+            self.__round = event["round"]
             log.info("round %d of %d begins", event["round"], event["rounds"])
         elif event.get("kind") == "budget-spent":
             log.warning("the training ends after round %d, since its privacy budget is spent", event["round"])
         elif event.get("kind") == "changes-lost":
             mend = "give the first weights as 32-bit floats"
             log.warning("most changes of %r are too small for %s; %s", event["tensor"], event["type"], mend)
-        elif self._on_progress is not None and (progress := progress_of(event, self._round)) is not None:
-            self._on_progress(progress)
+        elif self.__on_progress is not None and (progress := progress_of(event, self.__round)) is not None:
+            self.__on_progress(progress)
 
     async def _close(self) -> None:
         process = self._process
         try:
             if process is not None and self._reader is not None:
-                await asyncio.wait([self._reader], timeout=_END_SECONDS if self._is_ending else 0)
+                await asyncio.wait([self._reader], timeout=_END_SECONDS if self.__is_ending else 0)
                 with contextlib.suppress(ProcessLookupError):
                     process.terminate()
                 await asyncio.wait([self._reader], timeout=_END_SECONDS)
                 with contextlib.suppress(ProcessLookupError):
                     process.kill()
                 await process.wait()
-                self._current.clear()
-                kept = self._given._file if self._is_ending and self._given is not None else None
-                (kept or self._checkpoint).hold()
+                self.__current.clear()
+                kept = self._given._file if self.__is_ending and self._given is not None else None
+                (kept or self.__checkpoint).hold()
         finally:
             self._scratch.cleanup()
 
