@@ -132,7 +132,6 @@ class Idioms(JobCase):
             "wait_for of gather": lambda job: asyncio.wait_for(asyncio.gather(indirect(job)), 60),
             "gather of wait_for": lambda job: asyncio.gather(asyncio.wait_for(indirect(job), 60)),
             "wait_for of shield": lambda job: asyncio.wait_for(asyncio.shield(indirect(job)), 60),
-            "wait": lambda job: asyncio.wait([asyncio.create_task(waited(job))], timeout=60),
         }.items():
 
             async def handler(job, idiom=idiom):
@@ -142,6 +141,22 @@ class Idioms(JobCase):
                 with self.subTest(name):
                     job = await self.run_job(form, backoff=3600)
                     await self.fails("JOB_DEAD", job.result(PATIENCE), 'the wait "go"; pass timeout to')
+
+    async def test_the_timeouts_of_asyncio_wait_outlast_sleeps_and_end_alike_in_each_run(self):
+        async def handler(job):
+            approval, reminders = asyncio.create_task(waited(job)), 0
+            while (await asyncio.wait([approval], timeout=0.1 if reminders < 2 else 3600))[1]:
+                reminders += 1
+                await job.step(f"remind {reminders}", int)
+            await job.sleep("nap", 0.1)
+            return reminders
+
+        for form in self.forms_of(handler):
+            job = await self.run_job(form, attempts=1)
+            while "myelin timeout 3 of go" not in [entry.name for entry in await job.history()]:
+                self.assertIsNone((await job.status()).ended)
+            await job.send("go")
+            self.assertEqual(await job.result(PATIENCE), 2)
 
     async def test_a_timeout_beside_a_wait_is_left_alone(self):
         async def handler(job):
@@ -210,18 +225,55 @@ class Idioms(JobCase):
             await job.send("go")
             await self.fails("JOB_DEAD", job.result(PATIENCE), 'has cancelled the wait "approval"')
 
-    async def test_gathered_plain_functions_run_at_the_same_time(self):
+    async def test_gathered_plain_functions_run_in_the_loop_of_their_handler(self):
+        async def handler(job):
+            steps = [job.step(f"step {at}", threading.get_ident) for at in range(8)]
+            needs_loop = job.step("loop", lambda: asyncio.get_running_loop().run_in_executor(None, int, 8))
+            *threads, last = await asyncio.gather(*steps, needs_loop)
+            return [set(threads) == {threading.get_ident()}, last]
+
+        for form in self.forms_of(handler):
+            self.assertEqual(await (await self.run_job(form, attempts=1)).result(PATIENCE), [True, 8])
+
+    async def test_with_parallel_steps_they_run_at_the_same_time(self):
         together = threading.Barrier(8, timeout=PATIENCE)
 
         async def handler(job):
-            steps = [job.step(f"block {at}", together.wait) for at in range(8)]
-            needs_loop = job.step("loop", lambda: asyncio.get_running_loop().run_in_executor(None, int, 8))
-            *places, last = await asyncio.gather(*steps, needs_loop)
+            places = await asyncio.gather(*(job.step(f"block {at}", together.wait) for at in range(8)))
             here = threading.get_ident()
-            return [*sorted(places), last, await job.step("alone", threading.get_ident) == here]
+            return [*sorted(places), await job.step("alone", threading.get_ident) == here]
 
         for form in self.forms_of(handler):
-            self.assertEqual(await (await self.run_job(form, attempts=1)).result(PATIENCE), [*range(9), True])
+            job = await self.run_with({"parallel_steps": True}, form, attempts=1)
+            self.assertEqual(await job.result(PATIENCE), [*range(8), True])
+
+    async def test_a_function_that_lacks_the_loop_in_its_thread_is_not_called_again(self):
+        calls = []
+
+        async def handler(job):
+            await asyncio.gather(job.step("reserve", lambda: calls.append(1) or asyncio.get_running_loop()))
+
+        job = await self.run_with({"parallel_steps": True}, handler)
+        await self.fails("JOB_DEAD", job.result(PATIENCE), "make the function async")
+        self.assertEqual(calls, [1])
+
+    async def test_a_job_is_not_done_without_a_step_that_was_not_awaited(self):
+        async def forgotten(job):
+            job.step("send", int)
+
+        async def left_in_task(job):
+            job.input = asyncio.create_task(job.step("send", int))
+
+        async def cancelled(job):
+            asyncio.create_task(job.step("send", int)).cancel()
+
+        for form in (*self.forms_of(forgotten), self.forms_of(left_in_task)[0]):
+            await self.fails("JOB_DEAD", (await self.run_job(form)).result(PATIENCE), '"send" has not run')
+        await (await self.run_job(cancelled)).result(PATIENCE)
+
+    async def test_a_plain_handler_cannot_run_an_async_step(self):
+        job = await self.run_job(lambda job: job.step("send", asyncio.sleep, 0))
+        await self.fails("JOB_DEAD", job.result(PATIENCE), '"send" is async, but its handler is plain')
 
 
 @unittest.skipUnless(importlib.util.find_spec("uvloop"), "uvloop is not installed")

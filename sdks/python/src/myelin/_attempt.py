@@ -30,10 +30,12 @@ from ._link import Link
 from ._parts import pump
 from ._reports import Reports
 from ._run_facts import RunFacts
-from ._step_calls import RunHost
+from ._step_calls import Blocking, RunHost
 from ._step_execution import current_step
+from ._step_rules import StepRules
 from ._steps import Steps
 from ._threads import Threads
+from ._warnings import warn_once
 from .errors import AgentGone, MyelinError, Refused
 from .running_job import RunningJob
 
@@ -57,10 +59,11 @@ current: ContextVar[Attempt | None] = ContextVar("attempt", default=None)
 
 @dataclass(frozen=True)
 class WorkerFacts:
-    cleans_up: bool
+    rules: StepRules
     is_closing: Callable[[], bool]
     can_spare_thread: Callable[[], bool]
     """Whether a further plain handler may stay in memory while its job sleeps."""
+    blocking: Blocking
 
 
 class Attempt:
@@ -72,8 +75,16 @@ class Attempt:
         self._shares_stacks: bool = told.get("sharesStacks", True)
         self._reports = Reports(link, self._run, self.abort)
         self._facts = RunFacts(told)
-        is_live = told.get("canBeLive", False)
-        host = RunHost(link.loop, is_live, worker.cleans_up, self.abort, self._clean_up, self._is_resumable)
+        can_be_live = told.get("canBeLive", False)
+        host = RunHost(
+            link.loop,
+            can_be_live,
+            worker.rules,
+            self.abort,
+            self._clean_up,
+            self._is_resumable,
+            worker.blocking,
+        )
         self._steps = Steps(told, self._reports, host, self._facts.signal)
         self._scheduler = self._steps.scheduler
         self.job = RunningJob(told, self._facts, self._reports, self._steps)
@@ -134,6 +145,8 @@ class Attempt:
         """Takes what the agent says about this run, other than an abort."""
         if told["kind"] == "asleep":
             self.is_asleep = True
+            if not self._worker.rules.has_keep_runs:
+                warn_once("JOB_RUN_KEPT")
         elif told["kind"] == "awake":
             self.is_asleep = False
             self._facts.renew(told)
@@ -177,6 +190,7 @@ class Attempt:
                 raise error
         if inspect.isgenerator(result):
             result = await self._in_thread(partial(self._stream_plainly, result), threads)
+        self._steps.check_return()
         return self.job._result if result is None else result
 
     async def _in_thread(self, work: Callable[[], Any], threads: Threads) -> Any:
@@ -204,7 +218,10 @@ class Attempt:
                 work.close()
                 return None, None
             result = await work if inspect.isawaitable(work) else work
-            return await self._stream(result) if inspect.isasyncgen(result) else result, None
+            result = await self._stream(result) if inspect.isasyncgen(result) else result
+            self._task = None
+            await self._steps.end_tasks()
+            return result, None
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread():
                 raise

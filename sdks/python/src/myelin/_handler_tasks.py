@@ -10,11 +10,11 @@ import asyncio
 import contextlib
 import threading
 import weakref
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
-from ._task_graph import Task, awaited_by, context_of, held_by, timed_by
+from ._task_graph import Task, Timeout, awaited_by, context_of, held_by, timeouts_of
 from ._threads import running_loop
 
 Awaited = TypeVar("Awaited")
@@ -54,13 +54,10 @@ class HandlerTasks:
     def is_awaited(self, task: Task) -> bool:
         return task is self._main or any(task in awaited_by(other) for other in self._beside(task))
 
-    def under_timeout(self, waiting: Collection[Task]) -> Task | None:
-        """One of the tasks that a timeout of asyncio is set to end."""
+    def timeouts_over(self, waiting: Collection[Task]) -> Iterator[Timeout]:
+        """The timeouts of asyncio that are set to end the wait for one of these tasks."""
         for other in self._beside(next(iter(waiting))) if waiting else ():
-            for task in timed_by(other):
-                if task in waiting:
-                    return task
-        return None
+            yield from (one for one in timeouts_of(other) if not one.tasks.isdisjoint(waiting))
 
     def unwind(self, task: Task, is_waiting: Callable[[], bool]) -> None:
         """Ends a task whose call will get no answer. Any thread may call it."""

@@ -5,16 +5,21 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from ._handler_tasks import HandlerTasks
 from ._reports import promise
+from ._step_rules import StepRules
 from ._task_graph import Task
 from .errors import MyelinError
 
 State = Literal["unasked", "asked", "open", "running", "ready", "abandoned", "over"]
 """``abandoned`` is a wait that an earlier run has cancelled, so it never ends."""
+
+Blocking = Callable[[], AbstractAsyncContextManager[None]]
+"""Surrounds a function that blocks the event loop of the agent, so that its worker keeps its jobs."""
 
 
 @dataclass(eq=False)
@@ -27,6 +32,8 @@ class Call:
     """Gets the outcome, or the ``attempt`` of a step that has to run."""
     task: Task | None = None
     waiter: asyncio.Future[dict[str, Any]] | None = None
+    has_options: bool = False
+    was_open: bool = False
 
     @property
     def is_wait(self) -> bool:
@@ -36,6 +43,11 @@ class Call:
     def is_cancelled(self) -> bool:
         """True from the call of ``cancel``, although the task learns of it only in its next turn."""
         return self.waiter is not None and self.waiter.cancelled()
+
+    @property
+    def is_unwanted(self) -> bool:
+        """The same for a step that may be running. Python 3.10 does not count the calls of ``cancel``."""
+        return self.is_cancelled or getattr(self.task, "cancelling", int)() > 0
 
     def next_answer(self) -> asyncio.Future[dict[str, Any]]:
         self.waiter = asyncio.wrap_future(self.answer)
@@ -51,13 +63,19 @@ class RunHost:
 
     loop: asyncio.AbstractEventLoop
     """That of the agent, in which ``abort`` is called."""
-    is_live: bool
+    can_be_live: bool
     """False for an earlier agent, which has no options for steps, no news and no runs in memory."""
-    cleans_up: bool
+    rules: StepRules
     abort: Callable[[MyelinError], None]
     cancel: Callable[[], None]
     """Tells the handler that it only cleans up."""
     is_resumable: Callable[[], bool]
+    blocking: Blocking
+
+    @property
+    def is_live(self) -> bool:
+        """The rules of ``legacy_steps`` are those of an earlier agent."""
+        return self.can_be_live and not self.rules.legacy_steps
 
 
 class Failures:
@@ -81,15 +99,6 @@ class Failures:
                 self._unreported.append((name, task))
             else:
                 yield name
-
-
-def refusal_of_timeouts(calls: Iterable[Call], tasks: HandlerTasks) -> str | None:
-    """The journal does not have such a timeout, and it would begin again in each run."""
-    waits = {call.task: call.name for call in calls if call.is_wait and call.task is not None}
-    if (task := tasks.under_timeout(waits)) is None:
-        return None
-    mend = "pass timeout to job.receive, time_limit to job.child, or a shorter time to job.sleep"
-    return f'a timeout of asyncio cannot end the wait "{waits[task]}"; {mend}'
 
 
 def refusal_of_abandoned(calls: Iterable[Call]) -> str:

@@ -20,7 +20,8 @@ def describe(error: BaseException) -> dict[str, Any]:
     described: dict[str, Any] = {}
     for one in reversed(chain_of(error)):
         cause = {"cause": described} if described else {}
-        described = {"name": type(one).__name__, "message": message_of(one), "fields": _fields(one), **cause}
+        names = {"name": type(one).__name__, "classNames": _class_names(type(one))}
+        described = {**names, "message": message_of(one), "fields": _fields(one), **cause}
     return described
 
 
@@ -28,13 +29,14 @@ def copy_from(stored: Any, raised: BaseException | None) -> Exception | None:
     """None for a failure that an earlier version has stored. ``raised`` only lends its tracebacks."""
     copies: list[Exception] = []
     while isinstance(stored, dict):
-        kind = _class_named(str(stored.get("name", "Exception")))
+        name = str(stored.get("name", "Exception"))
+        kind = _class_named(name, tuple(map(str, stored.get("classNames") or [name])))
         copy = kind.__new__(kind)
         copy.args = (stored.get("message", ""),)
-        for name, value in (stored.get("fields") or {}).items():
-            if not name.startswith("_") and not hasattr(Exception, name):
+        for field, value in (stored.get("fields") or {}).items():
+            if not field.startswith("_") and not hasattr(Exception, field):
                 with contextlib.suppress(AttributeError, TypeError):
-                    setattr(copy, name, value)
+                    setattr(copy, field, value)
         if copies:
             copies[-1].__cause__ = copy
         copies.append(copy)
@@ -44,13 +46,26 @@ def copy_from(stored: Any, raised: BaseException | None) -> Exception | None:
     return copies[0] if copies else None
 
 
+def is_lossy(copy: BaseException | None, raised: BaseException) -> bool:
+    """Whether a handler could tell the copy from the exception, by its class or a missing field."""
+    if copy is None or not isinstance(copy, type(raised)):
+        return True
+    has_plain_args = raised.args in (copy.args, ())
+    return not has_plain_args or any(not hasattr(copy, name) for name in vars(raised))
+
+
+def _class_names(kind: type[BaseException]) -> list[str]:
+    return [one.__name__ for one in kind.__mro__ if one not in (BaseException, object)]
+
+
 @functools.lru_cache(maxsize=256)
-def _class_named(name: str) -> type[Exception]:
+def _class_named(name: str, class_names: tuple[str, ...]) -> type[Exception]:
     """The copy of a built-in exception is an instance of it. No other class is looked up by a stored name."""
     base = getattr(builtins, name, None)
     if not isinstance(base, type) or not issubclass(base, Exception) or hasattr(base, "exceptions"):
         base = Exception
-    return type(name.replace("\0", ""), (base,), {"__module__": "builtins", "__str__": Exception.__str__})
+    members = {"__module__": "builtins", "__str__": Exception.__str__, "class_names": class_names}
+    return type(name.replace("\0", ""), (base,), members)
 
 
 def _fields(error: BaseException) -> dict[str, Any]:

@@ -7,26 +7,44 @@ import asyncio
 import concurrent.futures
 import contextlib
 import inspect
+import threading
 from collections.abc import Callable, Generator
 from concurrent.futures import Future
 from contextvars import ContextVar, copy_context
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, Literal
 
 from ._job_values import pack_or_refuse
 from ._msgpack import Packed
 from ._parts import pump
+from ._step_calls import RunHost
 from ._threads import Threads
+from ._warnings import is_given, warn_once
 from .errors import MyelinError
 from .signals import Signal
 
 current_step: ContextVar[StepExecution | None] = ContextVar("step", default=None)
 """The step whose function is calling."""
 
+Location = Literal["own task", "other task", "thread"]
+"""Where an ``async`` handler calls the plain function of a step."""
+
+# A function that returns sooner does not hold up the tasks beside it enough for a warning.
+_BLOCKING_SECONDS = 0.25
+_NO_LOOP = ("no running event loop", "There is no current event loop")
+
 
 class Asleep(BaseException):
     """Unwinds a step that has called ``retry_after``, or the thread of a handler whose job sleeps."""
+
+
+class AsyncStep(Exception):
+    """A plain handler has no event loop for what the function of its step has returned."""
+
+
+class NeedsLoop(RuntimeError):
+    """Another attempt would repeat what the function has done so far, and fail at the same line."""
 
 
 @dataclass(frozen=True)
@@ -37,6 +55,7 @@ class StepWork:
     threads: Callable[[], Threads]
     time_limit_ms: int | None
     is_clean_up: bool
+    host: RunHost
 
 
 class StepExecution:
@@ -59,12 +78,15 @@ class StepExecution:
             raise self._run_out_of_time()
         return _unpacked(working.result())
 
-    async def run(self, *, may_block: bool, is_cancellable: bool) -> Any:
-        """``is_cancellable`` says that the signal has to end the step, and not its handler."""
-        limit_ms = self.work.time_limit_ms
-        if limit_ms is None and not is_cancellable:
-            return await self._call(may_block)
-        working = asyncio.ensure_future(self._call(may_block and limit_ms is None))
+    async def run(self, *, is_in_own_task: bool) -> Any:
+        limit_ms, rules = self.work.time_limit_ms, self.work.host.rules
+        location: Location = "own task" if is_in_own_task else "other task"
+        if limit_ms is not None or (rules.uses_threads and not is_in_own_task):
+            location = "thread"
+        # If the worker cleans up, the signal has to end the step, and not its handler.
+        if limit_ms is None and not rules.cleans_up:
+            return await self._call(location)
+        working = asyncio.ensure_future(self._call(location))
         stopping = asyncio.ensure_future(self.signal)
         working.add_done_callback(lambda _: working.cancelled() or working.exception())
         limit = None if limit_ms is None else limit_ms / 1000
@@ -92,12 +114,19 @@ class StepExecution:
 
     def _call_plainly(self) -> Any:
         given = self.work.function()
+        if inspect.isawaitable(given) or inspect.isasyncgen(given):
+            if inspect.iscoroutine(given):
+                given.close()
+            raise AsyncStep
         return self._stream_plainly(given) if inspect.isgenerator(given) else given
 
-    async def _call(self, may_block: bool) -> Any:
+    async def _call(self, location: Location) -> Any:
         function = self.work.function
-        if may_block or inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
+        is_async = inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function)
+        if is_async or location == "own task":
             given = function()
+        elif location == "other task":
+            given = await self._beside_tasks(function)
         else:
             given = await self._off_loop(function)
         if inspect.isgenerator(given):
@@ -112,14 +141,21 @@ class StepExecution:
                 await (asyncio.sleep(0) if room is None else asyncio.wrap_future(room))
         return parts
 
+    async def _beside_tasks(self, function: Callable[[], Any]) -> Any:
+        host = self.work.host
+        holds_up_beats = host.is_live and asyncio.get_running_loop() is host.loop
+        async with host.blocking() if holds_up_beats else contextlib.nullcontext():
+            with _warning_of_blocking() if host.rules.warns_of_blocking else contextlib.nullcontext():
+                return function()
+
     async def _off_loop(self, function: Callable[[], Any]) -> Any:
         try:
             return await self._await_thread(function)
         except RuntimeError as error:
-            if not str(error).startswith(("no running event loop", "There is no current event loop")):
+            if not str(error).startswith(_NO_LOOP):
                 raise
-        # Such as ``lambda: asyncio.gather(...)``, which does not block.
-        return function()
+            why = "time_limit, parallel_steps or cleans_up gives a plain function a thread"
+            raise NeedsLoop(f"{why}, which has no event loop; make the function async") from error
 
     async def _await_thread(self, function: Callable[[], Any]) -> Any:
         working = self._in_thread(function)
@@ -155,6 +191,26 @@ class StepExecution:
         if self.is_postponed:
             raise Asleep
         return self.work.add(pack_or_refuse("part", part))
+
+
+@contextlib.contextmanager
+def _warning_of_blocking() -> Generator[None, None, None]:
+    """The warning comes from a thread, since a function that waits for another step never returns."""
+    timer = threading.Timer(_BLOCKING_SECONDS, warn_once, ["JOB_STEP_BLOCKS"])
+    timer.daemon = True
+    if not is_given("JOB_STEP_BLOCKS"):
+        # The system may have no further thread.
+        with contextlib.suppress(RuntimeError):
+            timer.start()
+    try:
+        yield
+    except RuntimeError as error:
+        # As ``asyncio.run`` and the blocking calls of many libraries say it.
+        if "loop" in str(error):
+            warn_once("JOB_STEP_BLOCKS")
+        raise
+    finally:
+        timer.cancel()
 
 
 def _unpacked(ending: tuple[Any, BaseException | None]) -> Any:

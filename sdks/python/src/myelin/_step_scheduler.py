@@ -19,16 +19,19 @@ from typing import Any
 from ._handler_tasks import HandlerTasks
 from ._pace import Pace
 from ._reports import Reports, promise
-from ._step_calls import Call, Failures, RunHost, refusal_of_abandoned, refusal_of_timeouts
+from ._step_calls import Call, Failures, RunHost, refusal_of_abandoned
 from ._threads import running_loop
+from ._wait_timeouts import Sleep, WaitTimeouts
+from ._warnings import Code
 from .errors import MyelinError
 
 
 class StepScheduler:
     """Any thread may use it."""
 
-    def __init__(self, reports: Reports, host: RunHost) -> None:
+    def __init__(self, reports: Reports, host: RunHost, sleep: Sleep) -> None:
         self.tasks = HandlerTasks()
+        self._timeouts = WaitTimeouts(self.tasks, sleep)
         self._reports = reports
         self._host = host
         self._pace = Pace(self._has_work, self._advance)
@@ -37,6 +40,8 @@ class StepScheduler:
         self._waiting: dict[Call, None] = {}
         self._open: dict[str, Call] = {}
         self._running: set[Call] = set()
+        # The steps that were running when the handler last got the end of an open wait.
+        self._overtaken: set[Call] = set()
         # A heap by stored order. It may still have calls that have left.
         self._ready: list[tuple[int, int, Call, dict[str, Any]]] = []
         self._failures = Failures(self.tasks)
@@ -49,8 +54,29 @@ class StepScheduler:
         self._draining: Future[None] | None = None
         self._stopped: MyelinError | None = None
 
+    @property
+    def is_retrying(self) -> bool:
+        return self._retry_ms is not None
+
+    def left_steps(self) -> list[Call]:
+        """Those that have no outcome, and that the handler has not cancelled."""
+        with self._lock:
+            steps = [call for call in (*self._waiting, *self._running) if call.action == "begin"]
+            return [call for call in steps if call.state != "ready" and not call.is_unwanted]
+
+    def warn(self, code: Code, call: Call) -> None:
+        """A step with options was written for the current rules."""
+        if not call.has_options:
+            self._host.rules.warn(code)
+
+    def warn_if_overtaken(self) -> None:
+        with self._lock:
+            for call in self._overtaken:
+                self.warn("JOB_STEP_OVERTAKEN", call)
+
     def ask(self, call: Call) -> None:
         with self._lock:
+            self.warn_if_overtaken()
             if self._enter(call) and self._retry_ms is None and self._draining is None:
                 self._ask_first(call)
             self._pace.changed()
@@ -58,6 +84,7 @@ class StepScheduler:
     def finish(self, call: Call, action: str, params: dict[str, Any]) -> None:
         """The function of a step has ended. ``action`` is ``finish`` or ``postpone``."""
         with self._lock:
+            self._overtaken.discard(call)
             if not self._enter(call):
                 return
             if action == "finish" or self._host.is_live:
@@ -115,10 +142,10 @@ class StepScheduler:
             with self._lock:
                 self._pace.changed()
 
-    def close(self) -> None:
+    def close(self, *, is_certain: bool = False) -> None:
         """The handler has ended, so tasks that it has left begin no step, and their waits do not count."""
         with self._lock:
-            if self._waiting or self._running:
+            if is_certain or self._waiting or self._running:
                 self._draining = self._draining or promise()
 
     async def drain(self) -> None:
@@ -223,7 +250,9 @@ class StepScheduler:
             del self._waiting[call]
             call.answer.set_result({"attempt": answer.get("attempt", 1)})
         else:
-            call.state = "open"
+            if action == "finish":
+                self.warn("JOB_STEP_REPEATED", call)
+            call.state, call.was_open = "open", True
             self._open[call.name] = call
 
     def _has_work(self) -> bool:
@@ -234,9 +263,12 @@ class StepScheduler:
         while self._ready and self._ready[0][2].state != "ready":
             heapq.heappop(self._ready)
         is_idle = not (self._ready or self._running)
-        if (self._has_new_wait or is_idle) and self._draining is None:
+        is_strict = self._has_new_wait or is_idle
+        if self._draining is None and (is_strict or self._timeouts.is_worth_a_look(self._waiting)):
+            if self._timeouts.store(self._waiting):
+                return self._pace.changed()
             self._has_new_wait = False
-            if refusal := refusal_of_timeouts(self._waiting, self.tasks):
+            if is_strict and (refusal := self._timeouts.refusal(self._waiting)):
                 return self.refuse(refusal)
         if self._has_news and self._draining is None and self._retry_ms is None:
             self._ask_due()
@@ -253,6 +285,8 @@ class StepScheduler:
         """The next outcome follows when this call leaves."""
         call.state = "over"
         self._delivered += 1
+        if call.is_wait and call.was_open:
+            self._overtaken = set(self._running)
         del self._waiting[call]
         if outcome.get("needsDelivery"):
             self._reports.ask("job-step", action="deliver", name=call.name)

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import inspect
 import logging
 import threading
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Coroutine, Generator
 from concurrent.futures import Future
 from functools import partial
 from typing import Any
@@ -16,10 +17,11 @@ from ._job_values import Unstorable, pack_or_refuse
 from ._msgpack import Packed
 from ._reports import Reports
 from ._step_calls import Call, RunHost
-from ._step_errors import copy_from, describe
-from ._step_execution import Asleep, StepExecution, StepWork, current_step
+from ._step_errors import copy_from, describe, is_lossy
+from ._step_execution import Asleep, AsyncStep, NeedsLoop, StepExecution, StepWork, current_step
 from ._step_scheduler import StepScheduler
 from ._threads import Threads, running_loop
+from ._warnings import warn_once
 from .errors import MyelinError, Refused
 from .signals import Signal
 
@@ -43,7 +45,7 @@ class _Retrying:
 
 class Steps:
     def __init__(self, told: dict[str, Any], reports: Reports, host: RunHost, signal: Signal) -> None:
-        self.scheduler = StepScheduler(reports, host)
+        self.scheduler = StepScheduler(reports, host, self._sleep_in_task)
         self._job_id: str = told["id"]
         self._stack_separator: str | None = told.get("stackSeparator") if told.get("sharesStacks") else None
         self._reports = reports
@@ -53,25 +55,30 @@ class Steps:
         self._lock = threading.Lock()
         self._executions: set[StepExecution] = set()
         self._threads: Threads | None = None
+        # The calls of an ``async`` handler that it has not begun to await.
+        self._unstarted: dict[Call, Coroutine[Any, Any, Any]] = {}
 
     def step(self, name: str, function: Callable[[], Any], options: dict[str, Any]) -> Any:
         self._refuse_nesting()
+        if options and self._host.rules.legacy_steps:
+            self.scheduler.refuse("options of a step need a worker without legacy_steps")
         if options:
             self.require_live("options for steps")
-        if options.get("isCleanUp") and not self._host.cleans_up:
+        if options.get("isCleanUp") and not self._host.rules.cleans_up:
             self.scheduler.refuse(f'the clean-up "{name}" needs a worker with the option cleans_up')
-        call = Call(name, "begin", {"options": options} if options else {})
+        call = Call(name, "begin", {"options": options} if options else {}, has_options=bool(options))
         limit_ms, is_clean_up = options.get("timeLimitMs"), bool(options.get("isCleanUp"))
-        work = StepWork(function, partial(self._add, name), self._open_threads, limit_ms, is_clean_up)
+        add = partial(self._add, name)
+        work = StepWork(function, add, self._open_threads, limit_ms, is_clean_up, self._host)
         if running_loop() is None:
             return self._step_plainly(call, work)
-        return self.scheduler.tasks.bare(self._step_in_task(call, work))
+        return self._awaitable(call, self._step_in_task(call, work))
 
     def wait(self, action: str, name: str, params: dict[str, Any], read: Read | None = None) -> Any:
         self._refuse_nesting()
         call = Call(name, action, params)
         if running_loop() is not None:
-            return self.scheduler.tasks.bare(self._wait_in_task(call, read or value_of))
+            return self._awaitable(call, self._wait_in_task(call, read or value_of))
         with self._calling(call):
             return (read or value_of)(_blocking(call))
 
@@ -90,8 +97,31 @@ class Steps:
         with self._calling(call):
             return _blocking(call)
 
+    async def end_tasks(self) -> None:
+        """The handler has returned. Tasks that it has just created or cancelled get a turn, but no step."""
+        if self._unstarted or self.scheduler.left_steps():
+            self.scheduler.close(is_certain=True)
+            await asyncio.sleep(0)
+
+    def check_return(self) -> None:
+        """Raises if the job would be done without a step that its handler has called."""
+        if self._host.rules.legacy_steps or self.scheduler.is_retrying or self._signal.is_set():
+            return
+        self.scheduler.warn_if_overtaken()
+        left = [call for call, work in self._unstarted.copy().items() if _is_created(work)]
+        for call in left:
+            self._unstarted.pop(call).close()
+        left += self.scheduler.left_steps()
+        for call in left:
+            if call.state == "unasked" and not call.is_wait:
+                text = f'the step "{call.name}" has not run, because its handler does not await it'
+                log.error("the job %s has failed: %s", self._job_id, text)
+                raise Refused(text)
+        if left:
+            warn_once("JOB_NOT_AWAITED")
+
     def require_live(self, what: str) -> None:
-        if not self._host.is_live:
+        if not self._host.can_be_live:
             self.scheduler.refuse(f"the agent of this worker knows no {what}; upgrade it")
 
     def set_signals(self, reason: MyelinError, *, spares_clean_ups: bool = False) -> None:
@@ -122,8 +152,18 @@ class Steps:
         if step in self._executions:
             self.scheduler.refuse(_NESTING)
 
+    def _awaitable(self, call: Call, work: Coroutine[Any, Any, Any]) -> Coroutine[Any, Any, Any]:
+        self._unstarted[call] = work
+        return self.scheduler.tasks.bare(work)
+
+    def _sleep_in_task(self, name: str, delay_ms: int) -> Coroutine[Any, Any, Any]:
+        return self.scheduler.tasks.bare(
+            self._wait_in_task(Call(name, "sleep", {"delayMs": delay_ms}), value_of)
+        )
+
     @contextlib.contextmanager
     def _calling(self, call: Call) -> Generator[None, None, None]:
+        self._unstarted.pop(call, None)
         try:
             self.scheduler.ask(call)
             yield
@@ -140,7 +180,7 @@ class Steps:
             while "attempt" in (answer := _blocking(call)):
                 with self._working(call, work, answer["attempt"], ending) as step:
                     ending["value"] = step.run_plainly()
-            return self._result_of(answer, ending.get("raised"))
+            return self._result_of(call, answer, ending.get("raised"))
 
     async def _step_in_task(self, call: Call, work: StepWork) -> Any:
         ending: dict[str, Any] = {}
@@ -148,8 +188,8 @@ class Steps:
             while "attempt" in (answer := await call.next_answer()):
                 is_main = self.scheduler.tasks.is_main(call.task)
                 with self._working(call, work, answer["attempt"], ending) as step:
-                    ending["value"] = await step.run(may_block=is_main, is_cancellable=self._host.cleans_up)
-            return self._result_of(answer, ending.get("raised"))
+                    ending["value"] = await step.run(is_in_own_task=is_main)
+            return self._result_of(call, answer, ending.get("raised"))
 
     @contextlib.contextmanager
     def _working(
@@ -181,10 +221,14 @@ class Steps:
         self.scheduler.finish(call, "finish" if params else "postpone", params)
 
     def _failure(self, name: str, step: StepExecution, error: BaseException) -> dict[str, Any]:
-        text, is_lasting = reason_of(error, with_causes=False), isinstance(error, Unstorable)
-        is_refusal = isinstance(error, Refused) and not is_lasting
+        if isinstance(error, AsyncStep):
+            advice = "make the handler async, or call asyncio.run inside the step"
+            self.scheduler.refuse(f'the step "{name}" is async, but its handler is plain; {advice}')
+            return {"error": "it is async"}
+        text, is_unstorable = reason_of(error, with_causes=False), isinstance(error, Unstorable)
+        is_refusal = isinstance(error, Refused) and not is_unstorable
         if not self._host.is_live:
-            if is_lasting:
+            if is_unstorable:
                 self.scheduler.refuse(text)
             return {"error": text, "isFinal": is_refusal}
         if not is_refusal and not self._signal.is_set():
@@ -194,16 +238,25 @@ class Steps:
             )
         if self._stack_separator is not None and not is_refusal:
             text += self._stack_separator + stack_of(error)
-        stored = MyelinError("JOB_INPUT", str(error), "usage") if is_lasting else error
+        stored = MyelinError("JOB_INPUT", str(error), "usage") if is_unstorable else error
+        is_lasting = is_unstorable or isinstance(error, NeedsLoop)
         return {"error": text, "isFinal": is_refusal, "isLasting": is_lasting, "value": describe(stored)}
 
-    def _result_of(self, outcome: dict[str, Any], raised: BaseException | None) -> Any:
+    def _result_of(self, call: Call, outcome: dict[str, Any], raised: BaseException | None) -> Any:
         if outcome.get("isAbandoned"):
+            self.scheduler.warn("JOB_STEP_CANCELLED", call)
             # A race would have cancelled it again by now, so it was a timeout.
             raise asyncio.TimeoutError(f"{outcome['message']} in an earlier run")
         if "code" not in outcome:
             return outcome.get("value")
-        return value_of(outcome, copy_from(outcome.get("value"), raised) if self._host.is_live else raised)
+        if not self._host.is_live:
+            return value_of(outcome, raised)
+        copy = copy_from(outcome.get("value"), raised)
+        if isinstance(raised, Unstorable):
+            self.scheduler.warn("JOB_STEP_UNSTORABLE", call)
+        elif raised is not None and not outcome["isFinal"] and is_lossy(copy, raised):
+            self.scheduler.warn("JOB_CAUSE_COPIED", call)
+        return value_of(outcome, copy)
 
     def _add(self, name: str, part: Packed) -> Future[None] | None:
         with self._lock:
@@ -215,6 +268,10 @@ class Steps:
         with self._lock:
             self._threads = self._threads or Threads()
             return self._threads
+
+
+def _is_created(work: Coroutine[Any, Any, Any]) -> bool:
+    return inspect.getcoroutinestate(work) == inspect.CORO_CREATED
 
 
 def _blocking(call: Call) -> dict[str, Any]:

@@ -11,6 +11,7 @@ import gc
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextvars import Context
+from dataclasses import dataclass
 from types import AsyncGeneratorType, CoroutineType, FrameType, FunctionType, GeneratorType, MethodType
 from typing import Any, TypeAlias
 
@@ -25,6 +26,15 @@ _WRAPPERS = {
     *("FutureIter", "anext_awaitable", "coroutine_wrapper"),
     *("async_generator_asend", "async_generator_athrow"),
 }
+
+
+@dataclass(frozen=True)
+class Timeout:
+    owner: Task
+    tasks: set[Task]
+    """Those that it would stop waiting for, including its owner."""
+    wait: dict[str, Any] | None
+    """For ``asyncio.wait``, the variables of the coroutine in which it waits."""
 
 
 def context_of(task: Task) -> Context:
@@ -43,13 +53,14 @@ def held_by(task: Task) -> set[Task]:
     return _tasks_among(_walk([task.get_coro()], _held)) - {task}
 
 
-def timed_by(task: Task) -> set[Task]:
-    """The tasks that a timeout in this one would stop waiting for, including itself."""
-    timed = [one for one in _walk([task.get_coro()], _awaited) if _has_timeout(one)]
-    if not timed:
-        return set()
-    inner = _walk(timed, lambda one: [one.get_coro()] if isinstance(one, asyncio.Task) else _awaited(one))
-    return _tasks_among(inner) | {task}
+def timeouts_of(task: Task) -> Iterator[Timeout]:
+    for timed in filter(_has_timeout, _walk([task.get_coro()], _awaited)):
+        inner = _walk(
+            [timed], lambda one: [one.get_coro()] if isinstance(one, asyncio.Task) else _awaited(one)
+        )
+        is_wait = isinstance(timed, CoroutineType) and timed.cr_code is asyncio.wait.__code__
+        frame = _suspension(timed.cr_await)[0] if is_wait else None
+        yield Timeout(task, _tasks_among(inner) | {task}, frame and dict(frame.f_locals))
 
 
 def _tasks_among(things: Iterable[Any]) -> set[Task]:

@@ -17,6 +17,7 @@ from ._attempt import JobHandler, Spawn
 from ._calls import call, given
 from ._interrupts import interrupts
 from ._job_values import pack, span, span_from
+from ._step_rules import StepRules
 from .errors import MyelinError
 from .job import Job, JobState, JobStatus, status_from
 from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Terms, Worker, WorkerSession
@@ -50,6 +51,12 @@ class WorkOptions(TypedDict, total=False):
     with ``is_clean_up`` still run."""
     skips_time: bool
     """For tests: sleeps, timeouts and the delays between attempts of steps pass at once."""
+    parallel_steps: bool
+    """Plain functions that an ``async`` handler runs as steps in other tasks, as under ``gather``, get
+    threads. Otherwise they run in the event loop, one after the other. The default is ``cleans_up``."""
+    legacy_steps: bool
+    """True gives steps the rules of the first build of 0.3.0 (docs/reference/stability.md). False gives the
+    current rules, as the default does, but without the warnings about their differences."""
 
 
 @dataclass(frozen=True)
@@ -224,13 +231,13 @@ class Jobs:
 
     def worker(self, queue: str, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:
         """Decorator for the handler of a queue, which works whenever the agent runs; see ``work``."""
-        params = _work_params(queue, **options)
+        params, rules = _work_terms(queue, **options)
 
         def decorate(handler: Function) -> Function:
             life = self._agent._life
             if life.is_started:
                 raise RuntimeError("the agent is running; use: await agent.jobs.work(queue, handler)")
-            life.declared.append(self._worker(handler, params)._open)
+            life.declared.append(self._worker(handler, params, rules)._open)
             return handler
 
         return decorate
@@ -242,7 +249,7 @@ class Jobs:
         A plain function or generator runs in a thread. When the job is aborted, its ``signal`` is set, a
         generator is closed at its next ``yield``, and the task of an ``async`` handler is cancelled.
         """
-        return await self._worker(handler, _work_params(queue, **options))._start()
+        return await self._worker(handler, *_work_terms(queue, **options))._start()
 
     async def serve(self, *, drain: float = DRAIN_SECONDS) -> None:
         """Starts the agent and works until Ctrl-C, SIGTERM or ``close``, also over restarts of a shared
@@ -258,10 +265,10 @@ class Jobs:
         """Closes all workers. Jobs that still run after ``timeout`` are aborted, and go to others."""
         await asyncio.gather(*(worker.aclose(timeout) for worker in {*self._here().values()}))
 
-    def _worker(self, handler: JobHandler, params: dict[str, Any]) -> Worker:
+    def _worker(self, handler: JobHandler, params: dict[str, Any], rules: StepRules) -> Worker:
         if not callable(handler):
             raise TypeError(f"the handler must be a function, not {type(handler).__name__}")
-        return Worker(self._agent._life, Terms(handler, params, self._spawn), self._opened)
+        return Worker(self._agent._life, Terms(handler, params, self._spawn, rules), self._opened)
 
     def _opened(self, session: WorkerSession, worker: Worker) -> None:
         def ended(_: object) -> None:
@@ -306,7 +313,7 @@ class Jobs:
             await asyncio.gather(*(session.settle() for session in sessions))
 
 
-def _work_params(
+def _work_terms(
     queue: str,
     *,
     concurrency: int = 1,
@@ -316,15 +323,17 @@ def _work_params(
     keep_runs: float | None = None,
     cleans_up: bool = False,
     skips_time: bool = False,
-) -> dict[str, Any]:
+    parallel_steps: bool | None = None,
+    legacy_steps: bool | None = None,
+) -> tuple[dict[str, Any], StepRules]:
+    """The parameters of ``job-work``, and what only this package needs to know."""
     if not isinstance(queue, str):
         raise TypeError('the queue must be a text, as in: @agent.jobs.worker("summarise")')
     lease_ms = span_from(0.2, "lease", lease)
     params = given(queue=queue, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=lease_ms)
     # An earlier agent refuses these, so the agent has their defaults.
-    return params | given(
-        keepRunsMs=span(keep_runs), cleansUp=cleans_up or None, skipsTime=skips_time or None
-    )
+    params |= given(keepRunsMs=span(keep_runs), cleansUp=cleans_up or None, skipsTime=skips_time or None)
+    return params, StepRules(cleans_up, legacy_steps, parallel_steps, keep_runs is not None)
 
 
 def _queue_from(told: dict[str, Any]) -> QueueStatus:

@@ -8,8 +8,8 @@ import inspect
 import logging
 import sys
 import time
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from collections.abc import AsyncGenerator, Callable, Mapping
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._attempt import Attempt, JobHandler, Spawn, WorkerFacts, current
@@ -17,6 +17,7 @@ from ._calls import Flow, call, follow, needing
 from ._job_values import span
 from ._life import Life
 from ._link import Link
+from ._step_rules import StepRules
 from ._threads import THREADS_MAX, Threads
 from .errors import AgentGone, MyelinError
 
@@ -44,6 +45,7 @@ class Terms:
     params: Mapping[str, Any]
     """Those of ``job-work``."""
     spawn: Spawn
+    rules: StepRules = field(default_factory=StepRules)
 
 
 class WorkerSession:
@@ -66,6 +68,7 @@ class WorkerSession:
         self._is_closing = False
         self._running: dict[int, tuple[Attempt, asyncio.Task[None]]] = {}
         self._is_abandoned = False
+        self._blocking_steps = 0
         self._beating = asyncio.ensure_future(self._beat())
         self.reading = asyncio.ensure_future(self._read())
 
@@ -94,7 +97,25 @@ class WorkerSession:
             while lease_ms is not None:
                 await asyncio.sleep(sent + lease_ms / 1000 / _BEATS_PER_LEASE - time.monotonic())
                 sent = time.monotonic()
-                await call(self.offers.link, "job-beat", {"worker": self._number})
+                await self._send_beat()
+
+    async def _send_beat(self) -> None:
+        blocking = {"mayBlock": True} if self._blocking_steps else {}
+        await call(self.offers.link, "job-beat", {"worker": self._number, **blocking})
+
+    @contextlib.asynccontextmanager
+    async def _blocking(self) -> AsyncGenerator[None, None]:
+        """Surrounds a function during which no beat can leave. The agent keeps the leases meanwhile."""
+        self._blocking_steps += 1
+        try:
+            with contextlib.suppress(MyelinError):
+                await self._send_beat()
+            yield
+        finally:
+            self._blocking_steps -= 1
+            if not self._blocking_steps:
+                self._last_beat = asyncio.ensure_future(self._send_beat())
+                self._last_beat.add_done_callback(lambda beat: beat.cancelled() or beat.exception())
 
     async def _read(self) -> None:
         try:
@@ -166,10 +187,11 @@ class WorkerSession:
             await asyncio.sleep(_LOOK_SECONDS)
         return False
 
-    def _begin(self, told: dict[str, Any]) -> None:
-        cleans_up = self._terms.params.get("cleansUp", False)
-        facts = WorkerFacts(cleans_up, lambda: self._is_closing, self._can_spare_thread)
-        attempt, run = Attempt(self.offers.link, told, facts), told["run"]
+    def _begin(self, offer: dict[str, Any]) -> None:
+        has_beats = offer.get("canBlock", False) and "leaseMs" in self._terms.params
+        blocking = self._blocking if has_beats else contextlib.nullcontext
+        facts = WorkerFacts(self._terms.rules, lambda: self._is_closing, self._can_spare_thread, blocking)
+        attempt, run = Attempt(self.offers.link, offer, facts), offer["run"]
         task = asyncio.ensure_future(attempt.run(self._terms.handler, self._threads, self._terms.spawn))
         self._running[run] = attempt, task
         task.add_done_callback(lambda _: self._running.pop(run))
