@@ -91,6 +91,40 @@ test('keys and tokens are found anywhere in a long text or a tar archive', async
   await assert.rejects(list('project.tar'), /holds a key of Myelin/)
 })
 
+test("Myelin's own secrets are left out, and any other file is missing or sent on purpose", async (t) => {
+  const { at, write } = project(t)
+  const meshKey = MeshKey.generate(systemRandom).toText()
+  for (const home of ['own', 'other']) await (await createAgent({ home: at(home) })).close()
+  fs.copyFileSync(at('other/agent.key'), at('copy'))
+  write('mesh.key', `${meshKey}\n`)
+  write('log', `started with ${meshKey}\n`)
+  write('site.key', MemoryKey.generate('ecdsa-p256').exportPem())
+  write('backup/backup.json', '{"format": "myelin-backup", "files": {}}')
+  const terms = { path: at('.'), owner: { home: { path: at('own') } }, signal: t.signal }
+  const { skipped } = await listSource(terms)
+  const pathsOf = (flag: 'isMissing' | 'isSecret') =>
+    skipped.flatMap((one) => (one[flag] ? one.path.slice(2) : [])).sort()
+  assert.deepEqual(pathsOf('isMissing'), ['backup', 'log', 'site.key'])
+  assert.deepEqual(pathsOf('isSecret'), ['copy', 'mesh.key', 'other'])
+  const allowed = await listSource({ ...terms, allowsSecrets: true })
+  assert.deepEqual(
+    allowed.skipped.map(({ path }) => path),
+    ['p/own'],
+  )
+})
+
+test('an encrypted backup is sent, but no home that lies in its folder', async (t) => {
+  const { at, write, list } = project(t)
+  const files = { 'agent.key': '', 'home.db': '' }
+  const encryption = { key: { secrets: randomBytes(60).toString('base64url') } }
+  write('backup.json', JSON.stringify({ format: 'myelin-backup', files, encryption }))
+  for (const name of Object.keys(files)) write(name, randomBytes(64))
+  await (await createAgent({ home: at('home') })).close()
+  const sent = ['p', 'p/agent.key', 'p/backup.json', 'p/home.db']
+  assert.deepEqual(await list('.'), { sent, skipped: ['p/home'] })
+  assert.equal((await exposureOf(at('.'), {}))?.isFolder, true)
+})
+
 test('files that settings name stay, and so do their copies', async (t) => {
   const { at, write, list } = project(t)
   for (const name of ['a', 'b b', 'c', 'd', 'e', 'public']) write(name, `text of ${name}`)

@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer'
 import { hash } from 'node:crypto'
 import * as fs from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 
 /** How much of the start of every file is searched, in bytes. */
 const searchedBytes = 256 * 1024
@@ -18,6 +18,7 @@ const nearBytes = 8 * 1024
 
 /** Other programs use these names too, so it takes two to make a home. */
 const homeNames = ['agent.key', 'static.key', 'mail.key', 'home.db', 'trust.json']
+export const backupFolder = 'a backup of Myelin'
 const authorityNames = ['keys', 'keys.json', 'members.json', 'root.pem']
 
 type SecretForm = readonly [what: string, ...forms: RegExp[]]
@@ -26,7 +27,7 @@ type SecretForm = readonly [what: string, ...forms: RegExp[]]
 const markedForms: readonly SecretForm[] = [
   [
     'a key of Myelin',
-    /"format\\?"\s{0,9}:\s{0,9}\\?"myelin-(?:[a-z]{1,20}-keys?|tpm-object|backup)\\?"/,
+    /"format\\?"\s{0,9}:\s{0,9}\\?"myelin-(?:[a-z]{1,20}-keys?|tpm-object)\\?"/,
     /"(?:secrets?|private)\\?"\s{0,9}:\s{0,9}\\?"[\w+/-]{40}/,
   ],
   [
@@ -44,6 +45,16 @@ const secretForms: readonly SecretForm[] = [
   ['the password of a proxy', /^(?:https?|all)_proxy="[^\s"$]{1,512}@/im],
 ]
 
+/** With it, a passphrase can be guessed offline. So it is not served, but a backup cannot travel without it. */
+const backupKeyForm: SecretForm = [
+  'a key of Myelin',
+  /"format\\?"\s{0,9}:\s{0,9}\\?"myelin-backup\\?"/,
+  /"secrets\\?"\s{0,9}:\s{0,9}\\?"[\w+/-]{40}/,
+]
+/** The whole text of a file that Myelin writes for a key, a token or a certificate. */
+const ownFileForm =
+  /^\s*(?:myelin-[\w-]+\s*$|\{\s*"format":\s*"myelin-[a-z-]+",[\s\S]*\}\s*$|\{[\s\S]*"distrusted": \[[\s\S]*\}\s*$)/
+
 const secretSettings = ['keyFile', 'secretFile', 'passwordFile', 'enginePasswordFile']
 const secretSections = /\b(?:jobs|mesh|tls|certificates|keys|relay|proxy)\b|MYELIN_/
 /** One form for TOML, YAML, JSON, programs, variables and `--set`, even if the file does not parse. */
@@ -60,6 +71,13 @@ export interface SecretOwner {
   readonly settings?: object
 }
 
+export interface FileSecret {
+  /** Such as "a mesh key". */
+  readonly what: string
+  /** Whether the file is that secret, and not a log, an archive or the key of another program. */
+  readonly isOwnFile: boolean
+}
+
 /** One search. It remembers what it has seen. Paths are absolute and have no links in them. */
 export class SecretFiles {
   readonly #home: string | undefined
@@ -67,13 +85,21 @@ export class SecretFiles {
   /** Passwords and keys of job queues have no format, so their copies are found by their digests. */
   readonly #namedDigests = new Set<string>()
 
-  constructor({ home, settings = {} }: SecretOwner = {}) {
+  /** The folders of the encrypted backups so far. Undefined if those count as secrets. */
+  readonly #encrypted: Set<string> | undefined
+
+  constructor({ home, settings = {} }: SecretOwner = {}, { allowsEncryptedBackups = false } = {}) {
+    this.#encrypted = allowsEncryptedBackups ? new Set() : undefined
     this.#home =
       home?.path && fs.existsSync(home.path) ? fs.realpathSync.native(home.path) : undefined
     this.#noteSecret(home?.passphrase ?? '')
     for (const section of Object.values(settings))
       for (const name of secretSettings)
         if (typeof section?.[name] === 'string') this.#noteSecret(textOrNothing(section[name]))
+  }
+
+  isInOwnHome(path: string): boolean {
+    return this.#home !== undefined && `${path}${sep}`.startsWith(join(this.#home, sep))
   }
 
   /** Says which kind of folder with secrets this is or lies in, such as "the home of an agent". */
@@ -89,22 +115,30 @@ export class SecretFiles {
    * Reads a file, or throws. The returned function says which secret it holds. Call that after all
    * files are read, because the settings in a later one may name this one.
    */
-  ofFile(file: string): () => string | undefined {
+  ofFile(file: string): () => FileSecret | undefined {
     const text = textOf(file)
     this.#noteSettings(file, text)
     if (basename(file) === 'jobs.key') this.#noteSecret(text)
-    const what = secretIn(text, secretForms)
-    const digest = digestOf(text)
-    return () =>
-      what ?? (this.#namedDigests.has(digest) ? 'a key or password of an agent' : undefined)
+    const what = secretIn(text, this.#encrypted ? secretForms : [...secretForms, backupKeyForm])
+    const [digest, hasOwnForm] = [digestOf(text), what !== undefined && ownFileForm.test(text)]
+    return () => {
+      const isNamed = this.#namedDigests.has(digest)
+      if (what === undefined && !isNamed) return undefined
+      return { what: what ?? 'a key or password of an agent', isOwnFile: isNamed || hasOwnForm }
+    }
   }
 
   #inspect(folder: string): string | undefined {
     const has = (name: string) => fs.existsSync(join(folder, name))
     for (const file of [join(folder, 'myelin.toml'), ...notedSettings(folder)])
       this.#noteSettings(file, textOrNothing(file))
-    if (/"format":\s*"myelin-backup"/.test(textOrNothing(join(folder, 'backup.json'))))
-      return 'a backup of Myelin'
+    const manifest = join(folder, 'backup.json')
+    if (/"format":\s*"myelin-backup"/.test(textOrNothing(manifest))) {
+      const folders = this.#encrypted && encryptedFolders(manifest)
+      if (folders === undefined) return backupFolder
+      for (const one of folders) this.#encrypted?.add(one)
+    }
+    if (this.#encrypted?.has(folder) && folder !== this.#home) return undefined
     if (has('register.sqlite') && authorityNames.some(has)) return 'the folder of an authority'
     const isHome = folder === this.#home || homeNames.filter(has).length >= 2
     return isHome ? 'the home of an agent' : undefined
@@ -130,8 +164,8 @@ export function secretOfFile(path: string): string | undefined {
   const [secrets, file] = [new SecretFiles(), fs.realpathSync.native(path)]
   const folder = secrets.ofFolder(dirname(file))
   if (folder !== undefined) return `it belongs to ${folder}`
-  const what = secrets.ofFile(file)()
-  return what && `it holds ${what}`
+  const secret = secrets.ofFile(file)()
+  return secret && `it holds ${secret.what}`
 }
 
 /**
@@ -180,6 +214,17 @@ function isBinary(byte: number): boolean {
 
 function secretIn(text: string, forms: readonly SecretForm[]): string | undefined {
   return forms.find(([, ...parts]) => parts.every((part) => part.test(text)))?.[0]
+}
+
+/** The folders in which a backup has files. Undefined unless it is encrypted. */
+function encryptedFolders(manifest: string): readonly string[] | undefined {
+  try {
+    const { encryption, files } = JSON.parse(fs.readFileSync(manifest, 'utf8'))
+    if (encryption?.key === undefined) return undefined
+    return [manifest, ...Object.keys(files).map((file) => join(manifest, '..', file))].map(dirname)
+  } catch {
+    return undefined
+  }
 }
 
 /** A daemon notes in its home from which files it has read its settings. */

@@ -4,7 +4,7 @@ import { addAbortListener } from 'node:events'
 import type { MethodCalls } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type Progress, type Sent, sendFiles } from '../files/send-files.ts'
-import { listSource, type Source, type SourceTerms } from '../files/source-files.ts'
+import { listSource, type Skipped, type Source, type SourceTerms } from '../files/source-files.ts'
 import { progressMs } from '../limits.ts'
 import { type Link, pipeLink, splice } from '../link.ts'
 import { openShare } from '../protocol.ts'
@@ -19,7 +19,7 @@ export type SendEvent =
   | { readonly event: 'resolved'; readonly peer: AgentId }
   | Progress
   | (Sent & Partial<Pick<Source, 'excluded'>>)
-  | ({ readonly event: 'skipped' } & Source['skipped'][number])
+  | ({ readonly event: 'skipped' } & Skipped)
 
 export type ShareMethods = OwnerMethods & {
   /** After the answer, the connection carries MCP. A caller in the agent's process gets `link` instead. */
@@ -28,7 +28,7 @@ export type ShareMethods = OwnerMethods & {
     result: { readonly peer: AgentId; readonly link?: Link }
   }
   readonly 'share-send': {
-    params: Remote & Pick<SourceTerms, 'path' | 'links' | 'exclude'>
+    params: Remote & Pick<SourceTerms, 'path' | 'links' | 'exclude' | 'allowsSecrets'>
     result: AsyncIterable<SendEvent>
   }
   readonly 'share-offers': {

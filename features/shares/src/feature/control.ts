@@ -44,6 +44,7 @@ const schemas = {
     path: text,
     links: optional(checks.oneOf('keep', 'follow', 'skip')),
     exclude: optional(texts),
+    allowsSecrets: optional(checks.flag),
   },
   'share-offers': { peer: text },
 }

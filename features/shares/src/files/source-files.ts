@@ -11,7 +11,13 @@ import {
 } from 'node:fs'
 import { basename, dirname, isAbsolute, join, sep } from 'node:path'
 import { printableReason } from '@myelin/command'
-import { SecretFiles, type SecretOwner, secretAfterStart } from '@myelin/command/secret-files'
+import {
+  backupFolder,
+  type FileSecret,
+  SecretFiles,
+  type SecretOwner,
+  secretAfterStart,
+} from '@myelin/command/secret-files'
 import { ShareError } from '../errors.ts'
 import { entriesMax, pathBytesMax } from '../limits.ts'
 import { type Excluded, Exclusions } from './exclusions.ts'
@@ -26,6 +32,8 @@ export interface SourceTerms {
   readonly links?: 'keep' | 'follow' | 'skip' | undefined
   /** Patterns like those of a .gitignore in the folder. */
   readonly exclude?: readonly string[] | undefined
+  /** Only the home of the sending agent is left out. */
+  readonly allowsSecrets?: boolean | undefined
   readonly owner?: SecretOwner | undefined
   readonly signal: AbortSignal
 }
@@ -35,11 +43,22 @@ export interface SourceEntry extends Entry {
   readonly stamp: string
 }
 
+export interface Skipped {
+  readonly path: string
+  readonly reason: string
+  /** Whether it is the user's own data, without which the transfer has not succeeded. */
+  readonly isMissing?: boolean
+  /** Whether it is a secret of Myelin that `allowsSecrets` would send. */
+  readonly isSecret?: boolean
+}
+
 export interface Source extends Manifest {
   readonly entries: readonly SourceEntry[]
-  readonly skipped: readonly { readonly path: string; readonly reason: string }[]
+  readonly skipped: readonly Skipped[]
   readonly excluded: readonly Excluded[]
 }
+
+type Omission = Omit<Skipped, 'path'>
 
 /** Something that has been named, but not yet looked at. */
 interface Place {
@@ -54,6 +73,7 @@ interface Place {
 
 const exact = { bigint: true } as const
 const linkAdvice = 'leave it out with --exclude, or use --links follow or --links skip'
+const secretAdvice = 'to send it all the same, add --allow-secrets'
 
 export async function listSource(terms: SourceTerms): Promise<Source> {
   const { path: top } = terms
@@ -61,10 +81,11 @@ export async function listSource(terms: SourceTerms): Promise<Source> {
   await listing.add({ local: top, path: basename(top), direct: top, above: [] })
   const { found, skipped, exclusions } = listing
   const entries = found.filter(({ path, local, secret }) => {
-    const what = secret?.()
-    if (what === undefined) return true
-    if (local === top) refuseToSend(top, `it holds ${what}`)
-    skipped.push({ path, reason: `it holds ${what}` })
+    const held = secret?.()
+    if (held === undefined) return true
+    const reason = `it holds ${held.what}`
+    if (local === top) refuseToSend(top, `${reason}; ${secretAdvice}`)
+    skipped.push({ path, reason, ...(held.isOwnFile ? { isSecret: true } : { isMissing: true }) })
     return false
   })
   const fault = linkFaultOf(entries)
@@ -79,8 +100,8 @@ export function stampOf({ size, mtimeNs, ctimeNs }: BigIntStats): string {
 }
 
 class Listing {
-  readonly found: (SourceEntry & { readonly secret?: () => string | undefined })[] = []
-  readonly skipped: Source['skipped'][number][] = []
+  readonly found: (SourceEntry & { readonly secret?: () => FileSecret | undefined })[] = []
+  readonly skipped: Skipped[] = []
   readonly exclusions: Exclusions
   readonly #terms: SourceTerms
   readonly #secrets: SecretFiles
@@ -88,17 +109,19 @@ class Listing {
 
   constructor(terms: SourceTerms) {
     this.#terms = terms
-    this.#secrets = new SecretFiles(terms.owner)
+    this.#secrets = new SecretFiles(terms.owner, { allowsEncryptedBackups: true })
     this.exclusions = new Exclusions(terms.exclude ?? [])
   }
 
   async add(place: Place): Promise<void> {
     const { local } = place
     try {
-      const reason = await this.#take(place)
-      if (reason === undefined) return
-      if (place.above.length === 0) refuseToSend(local, reason)
-      this.skipped.push({ path: place.path, reason })
+      const left = await this.#take(place)
+      if (left === undefined) return
+      const { reason, isMissing, isSecret } = left
+      if (place.above.length === 0)
+        refuseToSend(local, isMissing || isSecret ? `${reason}; ${secretAdvice}` : reason)
+      this.skipped.push({ path: place.path, ...left })
     } catch (error) {
       this.#terms.signal.throwIfAborted()
       if (error instanceof ShareError) throw error
@@ -108,9 +131,9 @@ class Listing {
   }
 
   /** Returns why it is left out. */
-  async #take(place: Place): Promise<string | undefined> {
+  async #take(place: Place): Promise<Omission | undefined> {
     const { local, path, direct, above } = place
-    const { links, signal } = this.#terms
+    const { links } = this.#terms
     if (this.found.length + this.skipped.length >= entriesMax) throw tooManyEntries()
     const own = lstatSync(local, exact)
     const isTop = above.length === 0
@@ -124,18 +147,25 @@ class Listing {
     const mode = process.platform === 'win32' ? undefined : Number(stats.mode & 0o777n)
     if (stats.isFile()) {
       const [bytes, isProgram] = [Number(stats.size), (stats.mode & 0o100n) !== 0n]
-      const inStart = this.#secrets.ofFile(real)
-      const inRest = await secretAfterStart({ path: real, bytes }, signal)
-      const secret = (): string | undefined => inStart() ?? inRest
+      const secret = await this.#search(real, bytes)
       this.found.push({ path, bytes, isProgram, mode, local, stamp: stampOf(stats), secret })
       return undefined
     }
-    if (!stats.isDirectory()) return 'it is neither a file nor a folder'
+    if (!stats.isDirectory()) return { reason: 'it is neither a file nor a folder' }
     const id = `${stats.dev} ${stats.ino}`
     if (above.includes(id)) refuseToSend(local, 'it is a link to a folder that holds it')
     this.found.push({ path, mode, local, stamp: '' })
     await this.#addContent({ local, path, direct: real, above: [...above, id] })
     return undefined
+  }
+
+  /** Throws if the file cannot be read. */
+  async #search(path: string, bytes: number): Promise<() => FileSecret | undefined> {
+    const { allowsSecrets, signal } = this.#terms
+    const inStart = this.#secrets.ofFile(path)
+    if (allowsSecrets) return () => undefined
+    const what = await secretAfterStart({ path, bytes }, signal)
+    return () => inStart() ?? (what === undefined ? undefined : { what, isOwnFile: false })
   }
 
   async #addContent({ local, path, direct, above }: Place): Promise<void> {
@@ -148,7 +178,7 @@ class Listing {
     }
   }
 
-  #takeLink({ local, path }: Place): string | undefined {
+  #takeLink({ local, path }: Place): Omission | undefined {
     const { links } = this.#terms
     if (links === 'keep') {
       this.found.push({ path, target: targetOf(local), local, stamp: '' })
@@ -156,14 +186,20 @@ class Listing {
     }
     // A link that leads nowhere has no real path.
     const real = orNothing(() => realpathSync.native(local))
-    const reason = (real && this.#inSecretFolder(real)) ?? (links && 'it is a link')
+    const secret = real === undefined ? undefined : this.#inSecretFolder(real)
+    if (links === 'skip') return { reason: secret?.reason ?? 'it is a link' }
     const advice = 'add --links keep, --links follow or --links skip'
-    return reason ?? refuseToSend(local, `it is a link; ${advice}`)
+    return secret ?? refuseToSend(local, `it is a link; ${advice}`)
   }
 
-  #inSecretFolder(real: string): string | undefined {
+  #inSecretFolder(real: string): Omission | undefined {
+    const isOwn = this.#secrets.isInOwnHome(real)
+    if (this.#terms.allowsSecrets && !isOwn) return undefined
     const folder = this.#secrets.ofFolder(real)
-    return folder && `it belongs to ${folder}, which has secrets`
+    if (folder === undefined) return undefined
+    const reason = `it belongs to ${folder}, which has secrets`
+    if (isOwn) return { reason }
+    return folder === backupFolder ? { reason, isMissing: true } : { reason, isSecret: true }
   }
 
   #isFolder(local: string): boolean {

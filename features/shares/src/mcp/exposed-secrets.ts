@@ -3,7 +3,7 @@
 import { readdir, realpath, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { printableReason } from '@myelin/command'
-import { SecretFiles, type SecretOwner } from '@myelin/command/secret-files'
+import { type FileSecret, SecretFiles, type SecretOwner } from '@myelin/command/secret-files'
 import { searchedEntriesMax } from '../limits.ts'
 import { holds } from '../real-paths.ts'
 
@@ -22,7 +22,7 @@ export async function exposureOf(path: string, owner: SecretOwner): Promise<Expo
   if (holds(path, owner.home?.path) || holds(owner.home?.path, path))
     return ofFolder('the home of the agent')
   const secrets = new SecretFiles(owner)
-  const files = new Map<string, () => string | undefined>()
+  const files = new Map<string, () => FileSecret | undefined>()
   const waiting = [path]
   for (const next of waiting) {
     try {
@@ -38,6 +38,7 @@ export async function exposureOf(path: string, owner: SecretOwner): Promise<Expo
     }
   }
   for (const [file, secret] of files)
-    if (secret()) return { says: `${printableReason(file)} holds ${secret()}`, isFolder: false }
+    if (secret())
+      return { says: `${printableReason(file)} holds ${secret()?.what}`, isFolder: false }
   return undefined
 }

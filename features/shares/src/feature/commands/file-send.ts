@@ -1,6 +1,7 @@
 // myelin file send.
 
 import { backoffBoundMs, describeError, sleep } from '@myelin/base'
+import { warnOnce } from '@myelin/base/options'
 import { systemClock as clock } from '@myelin/base/system'
 import {
   agentOptions,
@@ -13,6 +14,7 @@ import {
 } from '@myelin/command'
 import type { Excluded } from '../../files/exclusions.ts'
 import type { Progress } from '../../files/send-files.ts'
+import type { Skipped } from '../../files/source-files.ts'
 import { reconnectBackoff, resendsMax, resumeMs } from '../../limits.ts'
 import { broken } from '../../link.ts'
 import type { SendEvent, ShareMethods } from '../control-calls.ts'
@@ -30,8 +32,8 @@ export const fileSend = define({
   summary: 'Send a file or folder to a peer.',
   details: [
     'The peer runs "myelin file receive". This ends with 0 only when all files are verified and on its disk. After a break it goes on by itself; if you have stopped it, run it again.',
-    'Homes, backups, keys and tokens of Myelin are left out, and the result lists them.',
-    'With --json, the result has folder, files, bytes, resumedBytes, sha256, skipped (path, reason) and perhaps links, excluded (pattern, count, paths) and a warning.',
+    'Homes, key files and tokens of Myelin are left out, and the result lists them. Any other file with a secret, such as a log or a backup that is not encrypted, is left out too, and the exit code is then 1.',
+    'With --json, the result has folder, files, bytes, resumedBytes, sha256, skipped (path, reason, perhaps isSecret or isMissing) and perhaps links, excluded (pattern, count, paths) and a warning.',
   ],
   options: {
     links: {
@@ -46,6 +48,10 @@ export const fileSend = define({
       value: 'PATTERN',
       repeats: true,
       describes: 'Leave out what matches, as a line of a .gitignore in the folder would.',
+    },
+    'allow-secrets': {
+      kind: 'flag',
+      describes: 'Also send files with secrets, except the home of this agent.',
     },
     'timeout-ms': {
       ...timeoutOption['timeout-ms'],
@@ -69,7 +75,12 @@ export const fileSend = define({
     const exclude = options.exclude?.length ? options.exclude : undefined
     if (exclude?.some((pattern) => /^!?\.?\/*$/.test(pattern)))
       throw usageError("--exclude needs a pattern for names in the folder, such as '*.log'")
-    const params = { ...remote, path: pathOf(operands.path), links, ...(exclude && { exclude }) }
+    // An earlier daemon refuses these two.
+    const choices = {
+      ...(exclude && { exclude }),
+      ...(options['allow-secrets'] && { allowsSecrets: true }),
+    }
+    const params = { ...remote, path: pathOf(operands.path), links, ...choices }
     const timeoutMs = timeoutOf(options) ?? resumeMs
     const choice = asCaller(options)
     using _tuned = await host.tuneProcess(choice)
@@ -102,13 +113,23 @@ export const fileSend = define({
       `sent ${counted(sent.files, 'file')}, ${sent.links ? `${counted(sent.links, 'link')}, ` : ''}${sent.bytes} bytes, into ${printable(sent.folder)}`,
       `sha256 ${sent.sha256}`,
     ])
-    return 0
+    const missing = sent.skipped.filter(({ isMissing }) => isMissing).length
+    if (sent.skipped.some(({ isSecret }) => isSecret))
+      warnOnce(
+        'SHARE_SECRETS_LEFT_OUT',
+        'secrets of Myelin were left out; send them with --allow-secrets, or name them with --exclude',
+      )
+    if (missing === 0) return 0
+    output.note(
+      `the transfer lacks ${missing} of your files and folders; send them with --allow-secrets, or leave them out with --exclude`,
+    )
+    return 1
   },
 })
 
 type Step = Exclude<SendEvent, { event: 'resolved' }>
 type Outcome = Omit<Extract<Step, { event: 'sent' }>, 'event'> & {
-  readonly skipped: { path: string; reason: string }[]
+  readonly skipped: Skipped[]
 }
 
 function counted(count: number, noun: string): string {
@@ -136,8 +157,10 @@ async function resuming(
           const { event: _, ...sent } = step
           return { ...sent, skipped }
         }
-        if (step.event === 'skipped') skipped.push({ path: step.path, reason: step.reason })
-        else {
+        if (step.event === 'skipped') {
+          const { event: _, ...one } = step
+          skipped.push(one)
+        } else {
           if (step.doneBytes > furthest) [furthest, failures] = [step.doneBytes, 0]
           show(step)
         }
