@@ -1,18 +1,20 @@
 // The results as SARIF 2.1.0 (OASIS). SARIF has three levels, so a critical issue is an `error` with
 // a `security-severity` of 9 or more, as GitHub reads it. What was not checked is a notification,
-// and so is a waived issue, because GitHub ignores suppressions and would raise an alert.
+// and by default so is a waived issue, because GitHub ignores suppressions and would raise an alert.
 
 import { relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { ownVersion } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
-import { checkOptions, is } from '@myelin/base/options'
-import type { LintIssue, LintPlace, LintResults, Severity } from './model/results.ts'
+import { checkOptions, is, warnOnce } from '@myelin/base/options'
+import type { LintIssue, LintPlace, LintResults, Severity, WaivedIssue } from './model/results.ts'
 import { lintRules } from './rules/all-rules.ts'
 
 export interface SarifOptions {
   /** Files below this folder get relative addresses. The default is the current folder. */
   readonly root?: string | undefined
+  /** How waived issues appear: as notifications, which is the default, or as results with a suppression. */
+  readonly waivedAs?: 'notifications' | 'suppressions' | undefined
 }
 
 const schema =
@@ -27,9 +29,18 @@ const ratings: Readonly<Record<Severity, { readonly level: string; readonly scor
 
 /** Returns a log with one run, ready for `JSON.stringify`. */
 export function toSarif(results: LintResults, options: SarifOptions = {}): object {
-  checkOptions('toSarif', options, { root: is.text })
-  const { root = '.' } = options
+  checkOptions('toSarif', options, {
+    root: is.text,
+    waivedAs: is.oneOf('notifications', 'suppressions'),
+  })
+  const { root = '.', waivedAs } = options
   const { issues, waived, checks, skipped, filesChecked, rulesExecuted } = results
+  const [suppressed, notified] = waivedAs === 'suppressions' ? [waived, []] : [[], waived]
+  if (waivedAs === undefined && waived.length > 0)
+    warnOnce(
+      'SARIF_WAIVED',
+      'waived issues are notifications, and not results; set waivedAs, or --waived-as, to suppressions for results, or to notifications to accept that',
+    )
   const rules = lintRules.map(({ id, severity, summary, mend }) => ({
     id,
     shortDescription: { text: summary },
@@ -50,7 +61,7 @@ export function toSarif(results: LintResults, options: SarifOptions = {}): objec
       locations: [locationOf({ file }, subject, root)],
       properties: { status },
     })),
-    ...waived.map((issue) => ({
+    ...notified.map((issue) => ({
       level: 'note',
       message: sentence(`Waived (${issue.reason}): ${issue.message}`),
       associatedRule: { id: issue.rule, index: indexOf(issue.rule) },
@@ -73,7 +84,9 @@ export function toSarif(results: LintResults, options: SarifOptions = {}): objec
     ],
     originalUriBaseIds: { [rootId]: { uri: pathToFileURL(resolve(root) + sep).href } },
     columnKind: 'utf16CodeUnits',
-    results: issues.map((issue) => resultOf(withFile(issue, results, root), root)),
+    results: [...issues, ...suppressed].map((issue) =>
+      resultOf(withFile(issue, results, root), root),
+    ),
     properties: { filesChecked, rulesExecuted },
   }
   return { $schema: schema, version: '2.1.0', runs: [run] }
@@ -87,15 +100,20 @@ function withFile(issue: LintIssue, { checks }: LintResults, root: string): Lint
   return { ...issue, message, file: ofSubject?.file ?? resolve(root, 'myelin.toml'), line: 1 }
 }
 
-function resultOf(issue: LintIssue, root: string): object {
+function resultOf(issue: LintIssue | WaivedIssue, root: string): object {
   const { rule, severity, message, mend, subject, setting } = issue
+  const suppression = 'waivedBy' in issue && {
+    kind: issue.waivedBy === 'comment' ? 'inSource' : 'external',
+    justification: issue.reason,
+  }
   return {
     ruleId: rule,
     ruleIndex: indexOf(rule),
     level: ratings[severity].level,
     message: sentence(`${message} ${mend}`),
     locations: [locationOf(issue, subject, root)],
-    suppressions: [],
+    // §3.27.23: all results have this property, or none.
+    suppressions: suppression ? [suppression] : [],
     properties: { severity, 'security-severity': ratings[severity].score, setting },
   }
 }

@@ -8,6 +8,7 @@ import { filesToRead } from '../configuration/configuration.ts'
 import { lintLines } from '../lint/lint-lines.ts'
 
 const formats = ['text', 'json', 'sarif']
+const waivedForms = ['notifications', 'suppressions'] as const
 const thresholds: readonly Severity[] = ['info', 'warning', 'error', 'critical']
 
 export const lint = defineCommand({
@@ -44,6 +45,13 @@ export const lint = defineCommand({
       repeats: true,
       describes: 'Waive a rule everywhere. Its issues are reported as waived.',
     },
+    'waived-as': {
+      kind: 'text',
+      value: 'FORM',
+      values: waivedForms,
+      describes:
+        'In SARIF, waived issues are notifications (default), or results with suppressions.',
+    },
     betanet: { kind: 'flag', describes: 'Also judge the 13 items of Betanet 1.1.' },
     rules: { kind: 'flag', describes: 'Instead, list the rules.' },
     ...agentOptions,
@@ -56,6 +64,8 @@ export const lint = defineCommand({
   run: async ({ options, operands, environment, output }) => {
     const format = oneOf('format', options.format ?? (output.isJson ? 'json' : 'text'), formats)
     const failOn = oneOf('fail-on', options['fail-on'] ?? 'error', thresholds)
+    const form = options['waived-as']
+    const waivedAs = form === undefined ? undefined : oneOf('waived-as', form, waivedForms)
     const { lint, lintRules, passes, toSarif } = await import('@myelin/lint')
     const print = (document: unknown, lines: () => string[]) =>
       output.result(document, format === 'text' ? lines : () => [JSON.stringify(document, null, 2)])
@@ -76,7 +86,9 @@ export const lint = defineCommand({
       waivers: pairsOf('waive', 'RULE=REASON', options.waive),
     })
     const ok = passes(results, { failOn, isStrict: options.strict })
-    print(format === 'sarif' ? toSarif(results) : { ok, ...results }, () => lintLines(results, ok))
+    print(format === 'sarif' ? toSarif(results, { waivedAs }) : { ok, ...results }, () =>
+      lintLines(results, ok),
+    )
     return ok ? 0 : 1
   },
 })
