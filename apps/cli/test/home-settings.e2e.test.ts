@@ -44,6 +44,21 @@ test('a home has its own file, and that of the working folder weakens nothing', 
   assert.equal(session.postQuantumPeers, 'pin')
 })
 
+test(
+  'the file of a later release replaces the earlier, but not its requirements',
+  slow,
+  async () => {
+    const [first, second] = [folder(), folder()]
+    const home = join(folder().cwd, 'home')
+    await first.done(`init ann --home ${home}`)
+    writeFileSync(join(first.cwd, 'myelin.toml'), `${strict}[metrics]\nport = 9464\n`)
+    writeFileSync(join(second.cwd, 'myelin.toml'), '[log]\nlevel = "warn"\n')
+    assert.equal((await folder().shown(`--home ${home}`)).metrics.port, 9464)
+    const { metrics, session } = await second.shown(`--home ${home}`)
+    assert.deepEqual([metrics.port, session.postQuantumPeers], [0, 'require'])
+  },
+)
+
 test('the linter reads the file of a home from another folder', slow, async () => {
   const ann = folder()
   await ann.done('init')

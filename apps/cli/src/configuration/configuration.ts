@@ -1,7 +1,9 @@
 // Loads the configuration for commands: files, environment and `--set`.
 
 import { existsSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { redactValue } from '@myelin/base'
+import { warnOnce } from '@myelin/base/options'
 import { CliError, usageError } from '@myelin/command'
 import type {
   Configuration,
@@ -10,6 +12,7 @@ import type {
   LoadedConfiguration,
   Origin,
 } from '@myelin/node'
+import type { HomeSources } from '@myelin/node/requirements'
 import { findForeignFiles } from './foreign-files.ts'
 
 /** The file that is read if none is named and it exists. */
@@ -26,6 +29,7 @@ export interface ConfigurationRequest {
   readonly home?: string | undefined
   /** An agent is about to start, so a fault in those files is an error. */
   readonly isStart?: boolean
+  readonly isUp?: boolean
 }
 
 export interface EffectiveConfiguration {
@@ -62,7 +66,24 @@ export async function loadEffectiveConfiguration(
     ...(loaded.ok ? await findForeignFiles(loaded) : loaded.faults),
   ]
   if (all.length > 0 || !loaded.ok) throw await configurationError(all)
+  if (request.isUp && !isNamed) warnOfEarlierFiles(chosen)
   return { ...loaded, files: chosen.read }
+}
+
+/** Releases differ in whether a start reads the files of the start before it. */
+function warnOfEarlierFiles({ read, replaced = [] }: HomeSources): void {
+  const namesOf = (files: HomeSources['read']): string => files.map(({ name }) => name).join(', ')
+  const elsewhere = read.filter(({ name }) => dirname(name) !== process.cwd())
+  if (replaced.length > 0)
+    warnOnce(
+      'SETTINGS_REPLACED',
+      `${fileByDefault} of this folder replaces ${namesOf(replaced)} of the last start, apart from requirements; name the files that you want with --config`,
+    )
+  if (elsewhere.length > 0)
+    warnOnce(
+      'SETTINGS_OF_HOME',
+      `this start reads ${namesOf(elsewhere)}, which belongs to its home; name the files that you want with --config`,
+    )
 }
 
 /** The setting `home`. The others may be valid only together with those of that home. */

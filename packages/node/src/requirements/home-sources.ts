@@ -1,5 +1,6 @@
 // Chooses the configuration files of a command about a home, so that the working folder does not matter.
 
+import { basename } from 'node:path'
 import type { ConfigurationFault } from '../configuration/config-faults.ts'
 import {
   type ConfigurationFile,
@@ -15,6 +16,8 @@ export interface HomeSources {
   readonly files: readonly ConfigurationFile[]
   /** Where the others are. */
   readonly read: readonly FileSource[]
+  /** The files of the last start that the one in the working folder has replaced. */
+  readonly replaced?: readonly FileSource[]
   /** Why the home's own files were left out. */
   readonly faults: readonly ConfigurationFault[]
 }
@@ -46,9 +49,17 @@ export async function homeSources(
   if (named.length > 0) return ordered([], named)
   const isNoted = local && all.files.some(({ name }) => name === sourceOfFile(local).name)
   if (isNoted || owner === realPathOf(home)) return ordered([], here)
-  const own = isOwnHome(home) ? all.startFiles : []
-  if (own.length === 0) return ordered(here, [])
-  const chosen = ordered(owner === undefined ? [...own, ...here] : own, [])
+  const earlier = isOwnHome(home) ? all.startFiles : []
+  // Each release of a service may have its own folder. A file of this home, or with a name of its own, stays.
+  const isReplaced = (file: ConfigurationFile): boolean =>
+    local !== undefined &&
+    owner === undefined &&
+    basename(file.name) === basename(local.name) &&
+    homeOfFile(file) === undefined
+  const own = earlier.filter((file) => !isReplaced(file))
+  const replaced = earlier.filter(isReplaced).map(sourceOfFile)
+  if (own.length === 0) return { ...ordered(here, []), replaced }
+  const chosen = { ...ordered(owner === undefined ? [...own, ...here] : own, []), replaced }
   const faults = [
     ...own.flatMap((file) => file.faults),
     ...mergeConfiguration({ ...sources, files: chosen.files }).faults.filter(({ origin }) =>
