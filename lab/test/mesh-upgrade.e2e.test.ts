@@ -1,4 +1,4 @@
-// Members of the preview of 0.3.0 and current ones in one mesh with the full view.
+// Members of the first build of 0.3.0 and current ones in one mesh with the full view.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -12,13 +12,15 @@ import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { bundleReleased } from '../faults/storm/released.ts'
 
-const previewCommit = 'c2a899d3'
+const firstBuildCommit = 'c2a899d3'
 
-test('members of the preview list, hear and serve current ones', { tags: ['slow'] }, async (t) => {
-  const folder = await bundleReleased({ member: 'lab/faults/released-member.ts' }, previewCommit)
-  if (folder === undefined) return t.skip(`this clone lacks the commit ${previewCommit}`)
+test('members of the first build list, hear and serve current ones', {
+  tags: ['slow'],
+}, async (t) => {
+  const folder = await bundleReleased({ member: 'lab/faults/released-member.ts' }, firstBuildCommit)
+  if (folder === undefined) return t.skip(`this clone lacks the commit ${firstBuildCommit}`)
   const key = MeshKey.generate(systemRandom).toText()
-  const preview = async (name: string, ...bootstrap: string[]) => {
+  const firstBuild = async (name: string, ...bootstrap: string[]) => {
     const child = spawn(process.execPath, [join(folder, 'member.mjs'), name, key, ...bootstrap], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
@@ -33,9 +35,9 @@ test('members of the preview list, hear and serve current ones', { tags: ['slow'
       mesh: { isOn: true, admission: 'accept', key },
       discovery: { use: ['bootstrap', 'gossip'], bootstrap: [address] },
     })
-  const first = await preview('old-1')
+  const first = await firstBuild('old-1')
   await using ann = await current('ann', first.address)
-  const second = await preview('old-2', ann.addresses[0] ?? '')
+  const second = await firstBuild('old-2', ann.addresses[0] ?? '')
   await using _ben = await current('ben', second.address)
   const mesh = ann.mesh ?? assert.fail()
   for (const name of ['old-1', 'old-2']) {

@@ -1,4 +1,4 @@
-// Workflows at a keeper and with a worker of the preview of 0.3.0, which know no notes in a journal.
+// Workflows at a keeper and with a worker of the first build of 0.3.0, which know no notes in a journal.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -13,15 +13,15 @@ import { eventually } from '@myelin/testkit'
 import { review } from '../faults/job-workers/workflow.ts'
 import { bundleReleased } from '../faults/storm/released.ts'
 
-const previewCommit = 'c2a899d3'
+const firstBuildCommit = 'c2a899d3'
 const listen = ['/ip4/127.0.0.1/tcp/0']
 const result = ['a draft', 'JOB_STEP', 7, 'yes', 'no']
 let bundle: Promise<string | undefined> | undefined
 
-async function preview(t: TestContext, given: object) {
-  bundle ??= bundleReleased({ peer: 'lab/faults/job-workers/workflow-peer.ts' }, previewCommit)
+async function firstBuild(t: TestContext, given: object) {
+  bundle ??= bundleReleased({ peer: 'lab/faults/job-workers/workflow-peer.ts' }, firstBuildCommit)
   const folder = await bundle
-  if (folder === undefined) return t.skip(`this clone lacks the commit ${previewCommit}`)
+  if (folder === undefined) return t.skip(`this clone lacks the commit ${firstBuildCommit}`)
   const child = spawn(process.execPath, [join(folder, 'peer.mjs'), JSON.stringify(given)], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
@@ -39,10 +39,10 @@ function work({ jobs }: NodeAgent, ran: string[]) {
 const waitsFor = (job: Job, type: string) =>
   eventually(async () => (await job.status()).sleep?.messages.includes(type), { what: type })
 
-test('a keeper of the preview stores the workflow of a current worker', {
+test('a keeper of the first build stores the workflow of a current worker', {
   tags: ['slow'],
 }, async (t) => {
-  const keeper = await preview(t, {})
+  const keeper = await firstBuild(t, {})
   if (!keeper) return
   const { boot } = scene(t)
   const agent = await boot('hand', { listen })
@@ -59,7 +59,7 @@ test('a keeper of the preview stores the workflow of a current worker', {
 })
 
 for (const store of [undefined, redis, nats])
-  test(`${store?.name ?? 'SQLite'}: a worker of the preview and a current one go on with each other's journal`, {
+  test(`${store?.name ?? 'SQLite'}: a worker of the first build and a current one go on with each other's journal`, {
     skip: store?.skip ?? false,
     tags: ['slow'],
   }, async (t) => {
@@ -71,7 +71,7 @@ for (const store of [undefined, redis, nats])
     const job = await agent.jobs.submit('review', 0, { backoffMs: 1 })
     await waitsFor(job, 'first')
     await first.close()
-    const old = await preview(t, { token: await agent.invite(), jobs })
+    const old = await firstBuild(t, { token: await agent.invite(), jobs })
     if (!old) return
     await job.send('first', 'yes')
     await waitsFor(job, 'second')
@@ -82,7 +82,7 @@ for (const store of [undefined, redis, nats])
   })
 
 for (const store of [redis, nats])
-  test(`${store.name}: a job still cleans up after a worker of the preview has slept past an answer`, {
+  test(`${store.name}: a job still cleans up after a worker of the first build has slept past an answer`, {
     skip: store.skip,
     tags: ['slow'],
   }, async (t) => {
@@ -100,7 +100,7 @@ for (const store of [redis, nats])
     const job = await agent.jobs.submit('review', 0, { backoffMs: 1 })
     await waitsFor(job, 'first')
     await first.close()
-    const old = await preview(t, { token: await agent.invite(), jobs })
+    const old = await firstBuild(t, { token: await agent.invite(), jobs })
     if (!old) return
     await job.answer('first', 'yes')
     await waitsFor(job, 'first')

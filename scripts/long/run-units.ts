@@ -12,6 +12,7 @@ import { type Job, runJobs } from '../test/pool.ts'
 import { provedRows } from '../test/proofs.ts'
 import { failureLine } from '../test/report.ts'
 import { refusedSkips } from '../test/skips.ts'
+import { builtPaths } from '../test/steps.ts'
 import { buildsOf, TestRun } from '../test/test-run.ts'
 import { recordTimes } from '../test/times.ts'
 import type { Results } from './results.ts'
@@ -122,7 +123,7 @@ export class UnitRun {
       const about = {
         name,
         expectedMs: stage.minutes * 60_000,
-        needs: [],
+        needs: stage.needsPackage ? ['package'] : [],
         weight: stage.weight ?? 1,
         isExclusive: stage.when === 'alone',
         // A fault of types or style is worth hearing early.
@@ -142,7 +143,10 @@ export class UnitRun {
     const beganMs = performance.now()
     const child = new Child(command, {
       inherited: this.#environment,
-      environment: stage.environment ?? {},
+      environment: {
+        ...stage.environment,
+        ...(stage.needsPackage && { PACKED_PACKAGE: builtPaths.PACKED_PACKAGE }),
+      },
       onOutput: (text) => appendFileSync(log, text),
       keepsFolderAfterFailure: true,
     })

@@ -37,6 +37,8 @@ export interface CommandStage extends StageBase {
   readonly weight?: number
   /** A stage or build that writes the same files, and goes first if the run has it. */
   readonly after?: string
+  /** It gets the tarball of the build `package` as PACKED_PACKAGE. */
+  readonly needsPackage?: boolean
   /** Why `--changed` leaves it out, whatever has changed. */
   readonly notForChanges?: string
   /** Its failure is shown, and does not fail the run. */
@@ -103,6 +105,13 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     notForChanges:
       'the tests of the package try the tarball, and the git URL builds it the same way',
     minutes: 4,
+  },
+  effects: {
+    summary: 'short programs have the same effects as on the releases, or a documented difference',
+    ...tool('effects'),
+    needsPackage: true,
+    minutes: 6,
+    weight: 2,
   },
   'jobs-sample': {
     summary: 'a fifth of the stage jobs, with new seeds',

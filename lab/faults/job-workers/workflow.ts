@@ -1,4 +1,4 @@
-// A workflow that uses only what the preview of 0.3.0 has, so that workers of both versions can run it.
+// A workflow that uses only what the first build of 0.3.0 has, so that workers of both versions can run it.
 
 import type { RunningJob } from '@myelin/node'
 

@@ -21,7 +21,7 @@ export async function bundleReleased(
   programs: Readonly<Record<string, string>>,
   commit: string = releasedCommit,
 ): Promise<string | undefined> {
-  const tree = await installed(commit)
+  const tree = await releasedTree(commit)
   if (tree === undefined) return undefined
   // Inside the tree, so that imports find its packages.
   const work = mkdtempSync(join(tree, 'storm-'))
@@ -36,7 +36,8 @@ export async function bundleReleased(
   return folder
 }
 
-async function installed(commit: string): Promise<string | undefined> {
+/** The sources of a commit with their dependencies. Undefined if the clone lacks it. */
+export async function releasedTree(commit: string): Promise<string | undefined> {
   // In a user namespace every user is root, so the name does not come from the user id.
   const user = createHash('sha256').update(homedir()).digest('hex').slice(0, 8)
   const tree = join(tmpdir(), `myelin-${commit}-${user}`)
