@@ -3,7 +3,7 @@
 # first start.
 
 x-agent: &agent
-  image: myelin:0.3.0
+  image: myelin:0.4.0
   build: { context: .., dockerfile: deploy/Dockerfile }
   command: [up, --home, /var/lib/myelin/home]
   restart: unless-stopped
@@ -57,7 +57,7 @@ services:
     volumes: ["agent-2:/var/lib/myelin"]
 
   authority:
-    image: myelin:0.3.0
+    image: myelin:0.4.0
     command: [ca, serve, --http, "0.0.0.0:80", --https, "0.0.0.0:443", --host, authority, --ca, /var/lib/myelin/ca]
     networks: [secure]
     environment: { SOFTHSM2_CONF: /var/lib/myelin/softhsm2.conf }

@@ -29,7 +29,7 @@ export class Releases {
     return this.#told.peek(agent)
   }
 
-  /** Whether the peer runs 0.2.0. The preview of 0.3.0 tells the same number, but knows post-quantum proofs. */
+  /** Whether the peer runs 0.2.0. The first build of 0.3.0 tells the same number, but knows post-quantum proofs. */
   isLegacy(agent: AgentId): boolean {
     return this.#withoutProofs.peek(agent) === true && this.of(agent) === '0.2.0'
   }

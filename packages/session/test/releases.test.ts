@@ -80,7 +80,7 @@ test('a peer that is refused is told no release', async () => {
   assert.equal(heard(alice, bob), undefined)
 })
 
-test('0.2.0 is told from the preview with the same number by its handshake', async () => {
+test('0.2.0 is told from the first build of 0.3.0 with the same number by its handshake', async () => {
   const withProofs = (release: string) =>
     party({ abilities, releases: new Releases(release), postQuantum: () => undefined })
   for (const isCalled of [true, false]) {
