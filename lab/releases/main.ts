@@ -7,7 +7,7 @@
 //
 // The first run packs and installs the releases in ~/.cache/myelin/releases, which takes some minutes.
 
-// inputs: lab/releases/programs/* sdks/python/src/**/*.py
+// inputs: lab/releases/programs/*
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'

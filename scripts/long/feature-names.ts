@@ -49,7 +49,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   'integrations/engines': ['engine', 'nats', 'redis', 'etcd'],
   'integrations/keystore': ['keystore', 'pkcs11', 'tpm', 'transit', 'provider'],
   'integrations/libp2p': ['libp2p', word('dht')],
-  'packages/browser': ['/browser', 'embed(?:ded)?\\b'],
+  'packages/browser': ['/browser', 'myelin[/_]embed', '\\bembed\\b'],
 }
 
 /** By the folder of the package. Each also finds an import of the package, or of its entry point in `myelin`. */

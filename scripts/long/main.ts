@@ -81,7 +81,10 @@ async function run(stages: Stages, testFiles: readonly string[]): Promise<number
   if (chosen.length === 0) return print(`${leftOut}The change concerns nothing.`, 0)
   const verdict = verdictOf(stages, outcomes)
   const table = outcomeTable(stages, chosen, outcomes, results)
-  const text = `\n${leftOut}${table}\n\nAfter ${minutes} minutes, the run ${verdict}.`
+  const setUp = units.find((unit) => isSetUp(stages, unit.stage) && !outcomes.has(unit))
+  const isUnprepared = verdict === 'has FAILED' && setUp !== undefined
+  const hint = isUnprepared ? `\nIf a program is missing, run .ci/long ${setUp.stage} first.` : ''
+  const text = `\n${leftOut}${table}\n\nAfter ${minutes} minutes, the run ${verdict}.${hint}`
   return print(text, verdict === 'has passed' ? 0 : 1)
 }
 
@@ -112,10 +115,7 @@ function helpOf(stages: Stages): string {
   const runs = Map.groupBy(Object.entries(stages), ([, stage]) => stage.run)
   const lists = [...runs].map(([title, own]) => {
     const lines = own.map(([name, { summary }]) => `  ${name.padEnd(width)}  ${summary}`)
-    return [
-      title === 'changed' ? 'Only for --changed:' : `Stages of the ${title} run:`,
-      ...lines,
-    ].join('\n')
+    return [`Stages of the ${title} run:`, ...lines].join('\n')
   })
   return [usage, ...lists].join('\n\n')
 }

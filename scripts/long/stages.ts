@@ -8,8 +8,8 @@ export type Stages = Readonly<Record<string, Stage>>
 
 interface StageBase {
   readonly summary: string
-  /** The run that it belongs to. `--changed` takes stages of its own, and those of the release run. */
-  readonly run: 'release' | 'changed' | 'weekly'
+  /** The run that it belongs to. `--changed` chooses among those of the release run. */
+  readonly run: 'release' | 'weekly'
 }
 
 export interface TestStage extends StageBase {
@@ -153,7 +153,8 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     ...tool('storm', '--minutes', '5'),
     minutes: 8,
     weight: 2,
-    notForChanges: 'short-storm stands in for it',
+    notForChanges:
+      'it tries all features together, and even its shortest form takes six minutes of both cores',
   },
   proved: {
     summary: 'each requirement that is done has a test that has passed on these sources',
@@ -162,15 +163,6 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     minutes: 0.2,
     when: 'last',
     notForChanges: 'it needs the results of all tests',
-  },
-}
-
-const changed: typeof release = {
-  'short-storm': {
-    summary: 'one minute of the storm, which is enough to find its planted bugs',
-    ...tool('storm', '--minutes', '1'),
-    minutes: 3,
-    weight: 2,
   },
 }
 
@@ -227,7 +219,7 @@ const weekly: typeof release = {
 }
 
 export const stages: Stages = Object.fromEntries(
-  Object.entries({ release, changed, weekly }).flatMap(([run, own]) =>
+  Object.entries({ release, weekly }).flatMap(([run, own]) =>
     Object.entries(own).map(([name, stage]) => [name, { ...stage, run } as Stage]),
   ),
 )

@@ -36,7 +36,7 @@ test('each test file is one unit, each stage has some, and the release run start
 
 test('each planted bug concerns the test or the storm that finds it', () => {
   for (const { name, by } of plantedBugs) {
-    const finder = 'test' in by ? by.test : 'storm' in by ? 'short-storm' : undefined
+    const finder = 'test' in by ? by.test : 'storm' in by ? 'storm' : undefined
     const patch = readFileSync(join(patchFolder, `${name}.patch`), 'utf8')
     const files = patch.match(/(?<=^\+\+\+ b\/).+/gm) ?? []
     if (finder !== undefined) assert.ok(namesFor(...files).includes(finder), name)
