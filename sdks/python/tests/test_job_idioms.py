@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import importlib.util
 import threading
+import time
 import unittest
 from unittest import mock
 
@@ -56,8 +57,8 @@ async def waited(job):
     await asyncio.wait([asyncio.create_task(job.receive("go"))])
 
 
-async def in_timeout(wait):
-    async with asyncio.timeout(60):
+async def in_timeout(wait, seconds=60):
+    async with asyncio.timeout(seconds):
         await wait
 
 
@@ -235,6 +236,29 @@ class Idioms(JobCase):
         for form in self.forms_of(handler):
             self.assertEqual(await (await self.run_job(form, attempts=1)).result(PATIENCE), [True, 8])
 
+    async def test_each_of_them_is_stored_before_the_next_begins(self):
+        async def handler(job):
+            def count():
+                return len(self.blocking.jobs.get(job.id).history())
+
+            return await asyncio.gather(*(job.step(f"step {at}", count) for at in range(5)))
+
+        self.assertEqual(await (await self.run_job(handler)).result(PATIENCE), [*range(5)])
+
+    async def test_a_plain_step_that_outlasts_its_timeout_does_so_in_each_run(self):
+        for limit in (asyncio.wait_for, in_timeout):
+            seen = []
+
+            async def handler(job, limit=limit, seen=seen):
+                try:
+                    seen.append(await limit(job.step("slow", time.sleep, 0.6), 0.5))
+                except TimeoutError:
+                    seen.append("timeout")
+                await job.sleep("nap", 0.3)
+
+            await (await self.run_job(handler, attempts=1)).result(PATIENCE)
+            self.assertEqual(set(seen), {"timeout"})
+
     async def test_with_parallel_steps_they_run_at_the_same_time(self):
         together = threading.Barrier(8, timeout=PATIENCE)
 
@@ -262,12 +286,18 @@ class Idioms(JobCase):
             job.step("send", int)
 
         async def left_in_task(job):
-            job.input = asyncio.create_task(job.step("send", int))
+            async def notify():
+                await job.step("send", int)
+
+            job.input = asyncio.create_task(notify())
+
+        async def child(job):
+            job.child("send", "other")
 
         async def cancelled(job):
             asyncio.create_task(job.step("send", int)).cancel()
 
-        for form in (*self.forms_of(forgotten), self.forms_of(left_in_task)[0]):
+        for form in (*self.forms_of(forgotten), left_in_task, child):
             await self.fails("JOB_DEAD", (await self.run_job(form)).result(PATIENCE), '"send" has not run')
         await (await self.run_job(cancelled)).result(PATIENCE)
 

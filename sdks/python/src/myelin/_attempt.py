@@ -220,7 +220,9 @@ class Attempt:
             result = await work if inspect.isawaitable(work) else work
             result = await self._stream(result) if inspect.isasyncgen(result) else result
             self._task = None
-            await self._steps.end_tasks()
+            # A generator is the rest of the handler, and may call steps.
+            if not inspect.isgenerator(result):
+                await self._steps.end_tasks()
             return result, None
         except BaseException as error:
             if isinstance(error, KeyboardInterrupt) and threading.current_thread() is threading.main_thread():

@@ -40,6 +40,10 @@ class Call:
         return self.action in ("sleep", "receive", "child")
 
     @property
+    def has_effect(self) -> bool:
+        return self.action in ("begin", "child")
+
+    @property
     def is_cancelled(self) -> bool:
         """True from the call of ``cancel``, although the task learns of it only in its next turn."""
         return self.waiter is not None and self.waiter.cancelled()

@@ -7,31 +7,27 @@ import asyncio
 import concurrent.futures
 import contextlib
 import inspect
-import threading
-from collections.abc import Callable, Generator
+from collections.abc import Awaitable, Callable, Generator
 from concurrent.futures import Future
 from contextvars import ContextVar, copy_context
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Literal
+from typing import Any
 
 from ._job_values import pack_or_refuse
+from ._loop_steps import LoopSteps
 from ._msgpack import Packed
 from ._parts import pump
-from ._step_calls import RunHost
+from ._step_rules import StepRules
 from ._threads import Threads
-from ._warnings import is_given, warn_once
 from .errors import MyelinError
 from .signals import Signal
 
 current_step: ContextVar[StepExecution | None] = ContextVar("step", default=None)
 """The step whose function is calling."""
 
-Location = Literal["own task", "other task", "thread"]
-"""Where an ``async`` handler calls the plain function of a step."""
+CallPlain = Callable[[Callable[[], Any]], Awaitable[Any]]
 
-# A function that returns sooner does not hold up the tasks beside it enough for a warning.
-_BLOCKING_SECONDS = 0.25
 _NO_LOOP = ("no running event loop", "There is no current event loop")
 
 
@@ -55,7 +51,7 @@ class StepWork:
     threads: Callable[[], Threads]
     time_limit_ms: int | None
     is_clean_up: bool
-    host: RunHost
+    rules: StepRules
 
 
 class StepExecution:
@@ -78,15 +74,15 @@ class StepExecution:
             raise self._run_out_of_time()
         return _unpacked(working.result())
 
-    async def run(self, *, is_in_own_task: bool) -> Any:
-        limit_ms, rules = self.work.time_limit_ms, self.work.host.rules
-        location: Location = "own task" if is_in_own_task else "other task"
+    async def run(self, in_loop: LoopSteps, *, is_in_own_task: bool) -> Any:
+        limit_ms, rules = self.work.time_limit_ms, self.work.rules
+        call_plain: CallPlain = in_loop.call if is_in_own_task else in_loop.call_beside_tasks
         if limit_ms is not None or (rules.uses_threads and not is_in_own_task):
-            location = "thread"
+            call_plain = self._off_loop
         # If the worker cleans up, the signal has to end the step, and not its handler.
         if limit_ms is None and not rules.cleans_up:
-            return await self._call(location)
-        working = asyncio.ensure_future(self._call(location))
+            return await self._call(call_plain)
+        working = asyncio.ensure_future(self._call(call_plain))
         stopping = asyncio.ensure_future(self.signal)
         working.add_done_callback(lambda _: working.cancelled() or working.exception())
         limit = None if limit_ms is None else limit_ms / 1000
@@ -120,15 +116,10 @@ class StepExecution:
             raise AsyncStep
         return self._stream_plainly(given) if inspect.isgenerator(given) else given
 
-    async def _call(self, location: Location) -> Any:
+    async def _call(self, call_plain: CallPlain) -> Any:
         function = self.work.function
         is_async = inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function)
-        if is_async or location == "own task":
-            given = function()
-        elif location == "other task":
-            given = await self._beside_tasks(function)
-        else:
-            given = await self._off_loop(function)
+        given = function() if is_async else await call_plain(function)
         if inspect.isgenerator(given):
             return await self._await_thread(partial(self._stream_plainly, given))
         if not inspect.isasyncgen(given):
@@ -140,13 +131,6 @@ class StepExecution:
                 room = self._add(part)
                 await (asyncio.sleep(0) if room is None else asyncio.wrap_future(room))
         return parts
-
-    async def _beside_tasks(self, function: Callable[[], Any]) -> Any:
-        host = self.work.host
-        holds_up_beats = host.is_live and asyncio.get_running_loop() is host.loop
-        async with host.blocking() if holds_up_beats else contextlib.nullcontext():
-            with _warning_of_blocking() if host.rules.warns_of_blocking else contextlib.nullcontext():
-                return function()
 
     async def _off_loop(self, function: Callable[[], Any]) -> Any:
         try:
@@ -191,26 +175,6 @@ class StepExecution:
         if self.is_postponed:
             raise Asleep
         return self.work.add(pack_or_refuse("part", part))
-
-
-@contextlib.contextmanager
-def _warning_of_blocking() -> Generator[None, None, None]:
-    """The warning comes from a thread, since a function that waits for another step never returns."""
-    timer = threading.Timer(_BLOCKING_SECONDS, warn_once, ["JOB_STEP_BLOCKS"])
-    timer.daemon = True
-    if not is_given("JOB_STEP_BLOCKS"):
-        # The system may have no further thread.
-        with contextlib.suppress(RuntimeError):
-            timer.start()
-    try:
-        yield
-    except RuntimeError as error:
-        # As ``asyncio.run`` and the blocking calls of many libraries say it.
-        if "loop" in str(error):
-            warn_once("JOB_STEP_BLOCKS")
-        raise
-    finally:
-        timer.cancel()
 
 
 def _unpacked(ending: tuple[Any, BaseException | None]) -> Any:

@@ -32,6 +32,8 @@ class StepScheduler:
     def __init__(self, reports: Reports, host: RunHost, sleep: Sleep) -> None:
         self.tasks = HandlerTasks()
         self._timeouts = WaitTimeouts(self.tasks, sleep)
+        self.last_finish: Future[Any] | None = None
+        """Ends when the agent has stored the step that has ended last."""
         self._reports = reports
         self._host = host
         self._pace = Pace(self._has_work, self._advance)
@@ -58,10 +60,10 @@ class StepScheduler:
     def is_retrying(self) -> bool:
         return self._retry_ms is not None
 
-    def left_steps(self) -> list[Call]:
-        """Those that have no outcome, and that the handler has not cancelled."""
+    def left_work(self) -> list[Call]:
+        """The steps and children that have no outcome, and that the handler has not cancelled."""
         with self._lock:
-            steps = [call for call in (*self._waiting, *self._running) if call.action == "begin"]
+            steps = [call for call in (*self._waiting, *self._running) if call.has_effect]
             return [call for call in steps if call.state != "ready" and not call.is_unwanted]
 
     def warn(self, code: Code, call: Call) -> None:
@@ -142,10 +144,10 @@ class StepScheduler:
             with self._lock:
                 self._pace.changed()
 
-    def close(self, *, is_certain: bool = False) -> None:
+    def close(self, *, has_returned: bool = False) -> None:
         """The handler has ended, so tasks that it has left begin no step, and their waits do not count."""
         with self._lock:
-            if is_certain or self._waiting or self._running:
+            if has_returned or self._waiting or self._running:
                 self._draining = self._draining or promise()
 
     async def drain(self) -> None:
@@ -232,7 +234,10 @@ class StepScheduler:
 
         live = {"isLive": True} if self._host.is_live else {}
         self._pace.hold()
-        self._reports.ask("job-step", action=action, **params, **live).add_done_callback(answered)
+        asked = self._reports.ask("job-step", action=action, **params, **live)
+        asked.add_done_callback(answered)
+        if action == "finish":
+            self.last_finish = asked
 
     def _take(self, call: Call, action: str, answer: dict[str, Any]) -> None:
         self._running.discard(call)

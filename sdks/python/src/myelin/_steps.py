@@ -14,6 +14,7 @@ from typing import Any
 
 from ._failures import frames_of, reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
+from ._loop_steps import LoopSteps
 from ._msgpack import Packed
 from ._reports import Reports
 from ._step_calls import Call, RunHost
@@ -55,6 +56,8 @@ class Steps:
         self._lock = threading.Lock()
         self._executions: set[StepExecution] = set()
         self._threads: Threads | None = None
+        self._loop_steps = LoopSteps(host, self.scheduler)
+        self._has_returned = False
         # The calls of an ``async`` handler that it has not begun to await.
         self._unstarted: dict[Call, Coroutine[Any, Any, Any]] = {}
 
@@ -69,7 +72,7 @@ class Steps:
         call = Call(name, "begin", {"options": options} if options else {}, has_options=bool(options))
         limit_ms, is_clean_up = options.get("timeLimitMs"), bool(options.get("isCleanUp"))
         add = partial(self._add, name)
-        work = StepWork(function, add, self._open_threads, limit_ms, is_clean_up, self._host)
+        work = StepWork(function, add, self._open_threads, limit_ms, is_clean_up, self._host.rules)
         if running_loop() is None:
             return self._step_plainly(call, work)
         return self._awaitable(call, self._step_in_task(call, work))
@@ -99,22 +102,23 @@ class Steps:
 
     async def end_tasks(self) -> None:
         """The handler has returned. Tasks that it has just created or cancelled get a turn, but no step."""
-        if self._unstarted or self.scheduler.left_steps():
-            self.scheduler.close(is_certain=True)
-            await asyncio.sleep(0)
+        self.scheduler.close(has_returned=True)
+        await asyncio.sleep(0)
 
     def check_return(self) -> None:
         """Raises if the job would be done without a step that its handler has called."""
         if self._host.rules.legacy_steps or self.scheduler.is_retrying or self._signal.is_set():
             return
+        self._has_returned = True
         self.scheduler.warn_if_overtaken()
         left = [call for call, work in self._unstarted.copy().items() if _is_created(work)]
         for call in left:
             self._unstarted.pop(call).close()
-        left += self.scheduler.left_steps()
+        left += self.scheduler.left_work()
         for call in left:
-            if call.state == "unasked" and not call.is_wait:
-                text = f'the step "{call.name}" has not run, because its handler does not await it'
+            if call.state == "unasked" and call.has_effect:
+                kind = "child" if call.is_wait else "step"
+                text = f'the {kind} "{call.name}" has not run, because its handler does not await it'
                 log.error("the job %s has failed: %s", self._job_id, text)
                 raise Refused(text)
         if left:
@@ -164,6 +168,8 @@ class Steps:
     @contextlib.contextmanager
     def _calling(self, call: Call) -> Generator[None, None, None]:
         self._unstarted.pop(call, None)
+        if self._has_returned:
+            warn_once("JOB_NOT_AWAITED")
         try:
             self.scheduler.ask(call)
             yield
@@ -188,7 +194,7 @@ class Steps:
             while "attempt" in (answer := await call.next_answer()):
                 is_main = self.scheduler.tasks.is_main(call.task)
                 with self._working(call, work, answer["attempt"], ending) as step:
-                    ending["value"] = await step.run(is_in_own_task=is_main)
+                    ending["value"] = await step.run(self._loop_steps, is_in_own_task=is_main)
             return self._result_of(call, answer, ending.get("raised"))
 
     @contextlib.contextmanager

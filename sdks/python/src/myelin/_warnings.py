@@ -35,8 +35,8 @@ _TEXTS: dict[Code, str] = {
     "JOB_RUN_KEPT": "a run with many steps is kept in memory while its job sleeps, so its with and finally"
     " wait, and its handler may not begin again; pass keep_runs=0 to the worker to prevent that, or a time"
     " to accept it",
-    "JOB_NOT_AWAITED": "a handler has returned without awaiting a step or wait that has not succeeded; await"
-    " each of them",
+    "JOB_NOT_AWAITED": "a handler has ended before one of its steps or waits had succeeded, and that call is"
+    " dropped; await each of them",
     "MAIL_HELD": "a mail of a dropped reader is not delivered again while the program has a reference to it;"
     " call its ack() or release(), or close the reader",
 }
