@@ -172,7 +172,7 @@ const ofSecondBuild: readonly Difference[] = [
     from: ['4a23c4cd'],
     programs: ['steps_meet.py', 'step_runs_loop.py'],
     program: 'runs plain functions as steps in tasks of their own, as under `gather`',
-    now: 'They run in the event loop, one after the other, unless the worker has `cleans_up`.',
+    now: 'They run in the event loop, one after the other, unless the worker has `cleans_up`. So they cannot wait for each other, and their times add up.',
     warning: 'JOB_STEP_BLOCKS',
     remedy: 'Pass `parallel_steps=True`.',
     options: { python: { parallel_steps: true } },
@@ -249,11 +249,11 @@ const ofBothBuilds: readonly Difference[] = [
   {
     ...legacy,
     from: releases,
-    programs: ['unawaited-step.mjs', 'unawaited_step.py'],
+    programs: ['unawaited-step.mjs', 'steps-in-for-each.mjs', 'unawaited_step.py'],
     program: 'returns from a handler without awaiting a step, which therefore never runs',
     now: 'The job is dead, and not done.',
     error: /result JOB_DEAD/,
-    remedy: 'Await the step.',
+    remedy: 'Await the step, or set `legacySteps`.',
   },
 ]
 

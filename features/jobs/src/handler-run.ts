@@ -11,6 +11,7 @@ import { Replay, type Verdict } from './steps/replay.ts'
 import type { RunHost, RunTerms } from './steps/run-journal.ts'
 import { currentStep } from './steps/step-execution.ts'
 import { decodeValue, encodeValue, type ValueKind } from './values.ts'
+import { warnOfUnawaitedCall } from './warnings.ts'
 
 /** What a handler needs whose program runs the steps itself. */
 export interface Door {
@@ -266,6 +267,7 @@ export class HandlerRun {
         this.#stop?.abort(reason)
       },
     })
+    if (this.#hasEnded && this.#aborted === undefined) warnOfUnawaitedCall()
     if (this.#aborted !== undefined || this.#hasEnded) this.#steps.stop(this.#aborted?.reason)
     return this.#steps
   }

@@ -56,6 +56,6 @@ export function warnOfKeptRun(): void {
 export function warnOfUnawaitedCall(): void {
   warnOnce(
     'JOB_NOT_AWAITED',
-    'a handler has returned without awaiting a step or wait that has not succeeded; await each of them',
+    'a handler has ended before one of its steps or waits had succeeded, and that call is dropped; await each of them',
   )
 }

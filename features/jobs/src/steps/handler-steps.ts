@@ -80,6 +80,7 @@ export class HandlerSteps {
   #hasNews = false
   #isAsleep = false
   #draining: PromiseWithResolvers<void> | undefined
+  #hasReturned = false
   #hasFailed = false
   #stopped: { readonly reason: unknown } | undefined
 
@@ -147,12 +148,19 @@ export class HandlerSteps {
   checkReturn(): void {
     if (this.isRetrying || this.#stopped !== undefined || this.#parts.legacySteps) return
     this.#warnIfOvertaken()
-    const left = [...this.#unsettled, ...this.#failed].filter(({ promise }) => !promise.isObserved)
+    this.#hasReturned = true
+    // A wait may be left to listen. A step that is observed may still be in a callback that nothing awaits.
+    const left = [...this.#unsettled].filter(({ step, promise }) => step || !promise.isObserved)
+    const unseen = this.#failed.filter(({ promise }) => !promise.isObserved)
     const unfinished = left.filter((call) => !this.#isDone(call))
     const lost = unfinished.find(
-      ({ step, hasBegun, name }) => step && !hasBegun && !this.#replay.knows(name),
+      ({ step, hasBegun, wasOpen, name }) =>
+        step && !hasBegun && !wasOpen && !this.#replay.knows(name),
     )
-    if (lost === undefined) return void (unfinished.length > 0 && warnOfUnawaitedCall())
+    if (lost === undefined) {
+      if (unfinished.length + unseen.length > 0) warnOfUnawaitedCall()
+      return
+    }
     // Otherwise it would begin now, as the steps beside a failure are finished.
     this.stop()
     throw new Refusal(`the step "${lost.name}" has not run, because its handler does not await it`)
@@ -205,6 +213,7 @@ export class HandlerSteps {
     const call = this.#newCall(name)
     const step = currentStep.getStore()
     this.#warnIfOvertaken()
+    if (this.#hasReturned && step === undefined) warnOfUnawaitedCall()
     const ask = async (): Promise<void> => {
       if (step?.isAbandoned && this.#stopped === undefined)
         return call.reject(jobError('JOB_INPUT', 'a step cannot contain another step or a wait'))

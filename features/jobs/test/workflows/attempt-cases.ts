@@ -254,7 +254,7 @@ export const attemptCases: Cases = {
   'a job is not done without a step that its handler has not awaited': async ({ jobs, hand }) => {
     let calls = 0
     hand.jobs.work('q', async ({ step, sleep, input }) => {
-      void step('send', () => ++calls)
+      void step('send', () => ++calls).catch(() => {})
       if (input) await sleep('nap', 20)
     })
     await assert.rejects((await jobs.submit('q', false)).result(), /"send" has not run/)
