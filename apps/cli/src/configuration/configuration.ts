@@ -66,12 +66,12 @@ export async function loadEffectiveConfiguration(
     ...(loaded.ok ? await findForeignFiles(loaded) : loaded.faults),
   ]
   if (all.length > 0 || !loaded.ok) throw await configurationError(all)
-  if (request.isUp && !isNamed) warnOfEarlierFiles(chosen)
+  if (request.isStart && !isNamed) warnOfEarlierFiles(chosen, request.isUp === true)
   return { ...loaded, files: chosen.read }
 }
 
 /** Releases differ in whether a start reads the files of the start before it. */
-function warnOfEarlierFiles({ read, replaced = [] }: HomeSources): void {
+function warnOfEarlierFiles({ read, replaced = [] }: HomeSources, isUp: boolean): void {
   const namesOf = (files: HomeSources['read']): string => files.map(({ name }) => name).join(', ')
   const elsewhere = read.filter(({ name }) => dirname(name) !== process.cwd())
   if (replaced.length > 0)
@@ -79,7 +79,7 @@ function warnOfEarlierFiles({ read, replaced = [] }: HomeSources): void {
       'SETTINGS_REPLACED',
       `${fileByDefault} of this folder replaces ${namesOf(replaced)} of the last start, apart from requirements; name the files that you want with --config`,
     )
-  if (elsewhere.length > 0)
+  if (isUp && elsewhere.length > 0)
     warnOnce(
       'SETTINGS_OF_HOME',
       `this start reads ${namesOf(elsewhere)}, which belongs to its home; name the files that you want with --config`,

@@ -95,13 +95,8 @@ export class HomeRequirements {
    * states counts only if it asks for as much as the home does.
    */
   fileFor(settings: object, found: object): ConfigurationFile {
-    const asksAsMuch = ([path, { value }]: [string, Requirement]): boolean => {
-      const own = this.#required.get(path)
-      return (
-        own !== undefined &&
-        (isDeepStrictEqual(value, own.value) || isStricter(path, value, own.value))
-      )
-    }
+    const asksAsMuch = (entry: [string, Requirement]): boolean =>
+      this.#required.has(entry[0]) && !this.#isWeaker(entry)
     const stated = new Map([
       ...statedIn(this.#home, found).entries().filter(asksAsMuch),
       ...statedIn(this.#home, settings),
@@ -110,6 +105,12 @@ export class HomeRequirements {
       .filter(([path]) => requiredSettings.includes(path))
       .map(([path, { value }]) => [path, value] as const)
     return { name: recordPath(this.#home), content: withSettings({}, values) }
+  }
+
+  isWeakenedBy(settings: object): boolean {
+    return statedIn(this.#home, settings)
+      .entries()
+      .some((entry) => this.#isWeaker(entry))
   }
 
   /** Notes a start. What a file requires outlasts a start that overrides it. */
@@ -158,6 +159,12 @@ export class HomeRequirements {
     const required = new Map([...this.#required].filter(([path]) => !paths.includes(path)))
     await writeRecord(this.#home, { ...this.#record, required })
     return paths
+  }
+
+  #isWeaker([path, { value }]: [string, Requirement]): boolean {
+    const own = this.#required.get(path)
+    if (own === undefined) return false
+    return !(isDeepStrictEqual(value, own.value) || isStricter(path, value, own.value))
   }
 
   #effective(stated: Requirements): Requirements {

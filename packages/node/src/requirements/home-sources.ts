@@ -58,7 +58,13 @@ export async function homeSources(
     homeOfFile(file) === undefined
   const own = earlier.filter((file) => !isReplaced(file))
   const replaced = earlier.filter(isReplaced).map(sourceOfFile)
-  if (own.length === 0) return { ...ordered(here, []), replaced }
+  if (own.length === 0) {
+    // A start adopts only a file without `folder`. As the home's own, this one could withdraw requirements.
+    const isWeak =
+      replaced.length > 0 && all.isWeakenedBy(mergeConfiguration({ files: here }).value)
+    const weak = isWeak ? here.map((file) => ({ ...file, folder: process.cwd() })) : here
+    return { ...ordered(weak, []), replaced }
+  }
   const chosen = { ...ordered(owner === undefined ? [...own, ...here] : own, []), replaced }
   const faults = [
     ...own.flatMap((file) => file.faults),
