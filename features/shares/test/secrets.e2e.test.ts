@@ -100,11 +100,14 @@ test("Myelin's own secrets are left out, and any other file is missing or sent o
   write('log', `started with ${meshKey}\n`)
   write('site.key', MemoryKey.generate('ecdsa-p256').exportPem())
   write('backup/backup.json', '{"format": "myelin-backup", "files": {}}')
+  write('proxy.yaml', 'tls:\n  keyFile: proxy.key')
+  write('proxy.key', 'of another program')
+  for (const name of ['home.db', 'trust.json']) write(`shop/${name}`, 'of another program too')
   const terms = { path: at('.'), owner: { home: { path: at('own') } }, signal: t.signal }
   const { skipped } = await listSource(terms)
   const pathsOf = (flag: 'isMissing' | 'isSecret') =>
     skipped.flatMap((one) => (one[flag] ? one.path.slice(2) : [])).sort()
-  assert.deepEqual(pathsOf('isMissing'), ['backup', 'log', 'site.key'])
+  assert.deepEqual(pathsOf('isMissing'), ['backup', 'log', 'proxy.key', 'shop', 'site.key'])
   assert.deepEqual(pathsOf('isSecret'), ['copy', 'mesh.key', 'other'])
   const allowed = await listSource({ ...terms, allowsSecrets: true })
   assert.deepEqual(

@@ -18,7 +18,11 @@ const nearBytes = 8 * 1024
 
 /** Other programs use these names too, so it takes two to make a home. */
 const homeNames = ['agent.key', 'static.key', 'mail.key', 'home.db', 'trust.json']
-export const backupFolder = 'a backup of Myelin'
+/** The kinds of folders that their owner may well have meant to send. */
+export const doubtfulFolders = {
+  backup: 'a backup of Myelin',
+  home: 'what seems to be the home of an agent',
+} as const
 const authorityNames = ['keys', 'keys.json', 'members.json', 'root.pem']
 
 type SecretForm = readonly [what: string, ...forms: RegExp[]]
@@ -84,6 +88,8 @@ export class SecretFiles {
   readonly #folders = new Map<string, string | undefined>()
   /** Passwords and keys of job queues have no format, so their copies are found by their digests. */
   readonly #namedDigests = new Set<string>()
+  /** Those that only a file names which may be the settings of another program. */
+  readonly #suspectedDigests = new Set<string>()
 
   /** The folders of the encrypted backups so far. Undefined if those count as secrets. */
   readonly #encrypted: Set<string> | undefined
@@ -117,13 +123,14 @@ export class SecretFiles {
    */
   ofFile(file: string): () => FileSecret | undefined {
     const text = textOf(file)
-    this.#noteSettings(file, text)
+    const isOfMyelin = /myelin/i.test(basename(file)) || text.includes('MYELIN_')
+    this.#noteSettings(file, text, isOfMyelin ? this.#namedDigests : this.#suspectedDigests)
     if (basename(file) === 'jobs.key') this.#noteSecret(text)
     const what = secretIn(text, this.#encrypted ? secretForms : [...secretForms, backupKeyForm])
     const [digest, hasOwnForm] = [digestOf(text), what !== undefined && ownFileForm.test(text)]
     return () => {
       const isNamed = this.#namedDigests.has(digest)
-      if (what === undefined && !isNamed) return undefined
+      if (what === undefined && !isNamed && !this.#suspectedDigests.has(digest)) return undefined
       return { what: what ?? 'a key or password of an agent', isOwnFile: isNamed || hasOwnForm }
     }
   }
@@ -131,31 +138,33 @@ export class SecretFiles {
   #inspect(folder: string): string | undefined {
     const has = (name: string) => fs.existsSync(join(folder, name))
     for (const file of [join(folder, 'myelin.toml'), ...notedSettings(folder)])
-      this.#noteSettings(file, textOrNothing(file))
+      this.#noteSettings(file, textOrNothing(file), this.#namedDigests)
     const manifest = join(folder, 'backup.json')
     if (/"format":\s*"myelin-backup"/.test(textOrNothing(manifest))) {
       const folders = this.#encrypted && encryptedFolders(manifest)
-      if (folders === undefined) return backupFolder
+      if (folders === undefined) return doubtfulFolders.backup
       for (const one of folders) this.#encrypted?.add(one)
     }
     if (this.#encrypted?.has(folder) && folder !== this.#home) return undefined
     if (has('register.sqlite') && authorityNames.some(has)) return 'the folder of an authority'
-    const isHome = folder === this.#home || homeNames.filter(has).length >= 2
-    return isHome ? 'the home of an agent' : undefined
+    if (folder !== this.#home && homeNames.filter(has).length < 2) return undefined
+    const hasKey = ownFileForm.test(textOrNothing(join(folder, 'agent.key')))
+    return folder === this.#home || hasKey ? 'the home of an agent' : doubtfulFolders.home
   }
 
   /** A relative path counts from the agent's working folder, which is usually one of these two. */
-  #noteSettings(file: string, text: string): void {
+  #noteSettings(file: string, text: string, digests: Set<string>): void {
     const paths = Array.from(text.matchAll(settingForm), (found) => found.slice(1).join(''))
     if (paths.length === 0 || !secretSections.test(text)) return
     for (const path of new Set(paths))
       this.#noteSecret(
         textOrNothing(resolve(file, '..', path)) || textOrNothing(resolve(file, '../..', path)),
+        digests,
       )
   }
 
-  #noteSecret(text: string): void {
-    if (text.trim() !== '') this.#namedDigests.add(digestOf(text))
+  #noteSecret(text: string, digests = this.#namedDigests): void {
+    if (text.trim() !== '') digests.add(digestOf(text))
   }
 }
 

@@ -12,7 +12,7 @@ import {
 import { basename, dirname, isAbsolute, join, sep } from 'node:path'
 import { printableReason } from '@myelin/command'
 import {
-  backupFolder,
+  doubtfulFolders,
   type FileSecret,
   SecretFiles,
   type SecretOwner,
@@ -199,7 +199,8 @@ class Listing {
     if (folder === undefined) return undefined
     const reason = `it belongs to ${folder}, which has secrets`
     if (isOwn) return { reason }
-    return folder === backupFolder ? { reason, isMissing: true } : { reason, isSecret: true }
+    const isDoubtful = Object.values<string>(doubtfulFolders).includes(folder)
+    return isDoubtful ? { reason, isMissing: true } : { reason, isSecret: true }
   }
 
   #isFolder(local: string): boolean {
