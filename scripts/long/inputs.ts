@@ -137,7 +137,7 @@ function isTest(path: string): boolean {
   return path.endsWith('.test.ts')
 }
 
-function packageOf(path: string): string {
+export function packageOf(path: string): string {
   return path.split('/', 2).join('/')
 }
 

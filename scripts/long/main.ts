@@ -75,7 +75,7 @@ async function run(stages: Stages, testFiles: readonly string[]): Promise<number
   if (values.list) return print(leftOut + listOf(due), 0)
 
   const beganMs = performance.now()
-  const parts = { stages, tree, results, recordsTimes: values.record }
+  const parts = { stages, tree, results, recordsTimes: values.record, changes: changes ?? [] }
   const outcomes = due.length > 0 ? await new UnitRun(due, parts).run() : new Map<Unit, Outcome>()
   const minutes = ((performance.now() - beganMs) / 60_000).toFixed(1)
   if (chosen.length === 0) return print(`${leftOut}The change concerns nothing.`, 0)

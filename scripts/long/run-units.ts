@@ -14,7 +14,9 @@ import { failureLine } from '../test/report.ts'
 import { refusedSkips } from '../test/skips.ts'
 import { builtPaths } from '../test/steps.ts'
 import { buildsOf, TestRun } from '../test/test-run.ts'
+import { isApart } from '../test/tiers.ts'
 import { recordTimes } from '../test/times.ts'
+import { packageOf } from './inputs.ts'
 import type { Results } from './results.ts'
 import { type CommandStage, commandOf, type Stages } from './stages.ts'
 import type { Tree } from './tree.ts'
@@ -33,6 +35,8 @@ export interface RunParts {
   readonly tree: Tree
   readonly results: Results
   readonly recordsTimes: boolean
+  /** The tests in memory of their packages run first, because those find most faults of a change soonest. */
+  readonly changes: readonly string[]
 }
 
 const logFolder = 'dist/long'
@@ -89,7 +93,9 @@ export class UnitRun {
       this.#endBatch(batch)
       return true
     }
-    return { ...job, run }
+    const changed = new Set(this.#parts.changes.map(packageOf))
+    const isUrgent = batch.files.some((file) => !isApart(file) && changed.has(packageOf(file)))
+    return { ...job, run, isUrgent }
   }
 
   #endBatch({ files }: Batch): void {

@@ -110,7 +110,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     summary: 'short programs have the same effects as on the releases, or a documented difference',
     ...tool('effects'),
     needsPackage: true,
-    minutes: 6,
+    minutes: 4,
     weight: 2,
   },
   'jobs-sample': {
