@@ -87,7 +87,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     takes: (file) => isInLab(file),
   },
   dependencies: {
-    summary: 'licences and known weaknesses of dependencies',
+    summary: 'licences of dependencies, and their known weaknesses if the registry lists those',
     ...tool('dependencies'),
     dependsOn: 'day',
     minutes: 0.3,
