@@ -38,6 +38,18 @@ export interface HealthLine {
   readonly figures?: Readonly<Record<string, number>>
 }
 
+export interface FeatureHealth extends HealthLine {
+  /** The name of the feature. */
+  readonly about: string
+}
+
+export interface HealthReport {
+  /** That of the worst line. */
+  readonly state: FeatureHealth['state']
+  /** What the agent says of itself, and then what its features say. */
+  readonly lines: readonly FeatureHealth[]
+}
+
 /** Something in which a removed agent still takes part, because other members pass on what it signs. */
 export interface RemainingPart {
   /** A noun, such as `group`. */

@@ -65,8 +65,10 @@ export type { ChannelOperation, DoorMessage, DoorOperation } from './door-operat
 export type {
   AllDuties,
   FeatureDuties,
+  FeatureHealth,
   Forgetting,
   HealthLine,
+  HealthReport,
   RemainingPart,
   RemainingParts,
 } from './duties.ts'

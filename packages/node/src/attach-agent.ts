@@ -1,6 +1,11 @@
-// The entry to attach/, which only a program that attaches loads.
+// The entry to the attached client, which only a program that attaches loads.
 
-import type { AttachedAgent, AttachOptions } from './attach/attached-agent.ts'
+import type { AttachedCore, AttachOptions } from './attach/attached-agent.ts'
+import { builtInFeatures } from './features/feature-list.ts'
+import type { BuiltInFeature, PartsOf } from './features/feature-types.ts'
+
+/** What `attachAgent` returns. Its members work like those of `createAgent`. */
+export interface AttachedAgent extends AttachedCore, PartsOf<BuiltInFeature, 'atDoor'> {}
 
 /**
  * Attaches this program to a running agent, such as that of `myelin up`. Without `home`, it is the
@@ -12,5 +17,6 @@ import type { AttachedAgent, AttachOptions } from './attach/attached-agent.ts'
  * await using agent = await attachAgent()
  */
 export async function attachAgent(options: AttachOptions = {}): Promise<AttachedAgent> {
-  return await (await import('./attach/attach.ts')).attach(options)
+  const { attach } = await import('./attach/attach.ts')
+  return (await attach(options, builtInFeatures)) as AttachedAgent
 }

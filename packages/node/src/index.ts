@@ -20,6 +20,7 @@
 export { nearestName } from '@myelin/base/options'
 export { complianceTables, frameworks, mechanisms } from '@myelin/compliance'
 export { Refusal } from '@myelin/fabric'
+export type { FeatureHealth, HealthReport } from '@myelin/feature'
 export { givenName, NodeError, registerBytes } from '@myelin/feature'
 export type { HtxKey } from '@myelin/htx/feature'
 export {
@@ -38,7 +39,6 @@ export { jsonType } from '@myelin/wire'
 export { rulesOf } from './admission/access-rules.ts'
 export { AgentAccess } from './admission/agent-access.ts'
 export { type ReadPolicyFile, readPolicyFile } from './admission/policy-file.ts'
-export type { HealthReport } from './agent/agent-health.ts'
 export type { AgentMembers, AgentNetwork, AgentSecurity } from './agent/agent-members.ts'
 export type { CreateAgentOptions, TrustedPeer } from './agent/create-options.ts'
 export {
@@ -52,7 +52,8 @@ export type { JoinOptions, JoinTokenOptions } from './agent/joining.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
 export type { Services, ServicesOptions } from './agent/services.ts'
 export type { KnownAgent, Topology } from './agent/topology.ts'
-export type { AttachedAgent, AttachOptions } from './attach/attached-agent.ts'
+export type { AttachOptions } from './attach/attached-agent.ts'
+export type { AttachedAgent } from './attach-agent.ts'
 export { attachAgent } from './attach-agent.ts'
 export {
   type BackupKind,
@@ -105,11 +106,9 @@ export type {
   ControlMessage,
   ControlMethod,
   ControlMethods,
-  ControlPeer,
   ControlStatus,
   ControlTrust,
 } from './control/control-protocol.ts'
-export type { ControlReceipt } from './control/control-receipt.ts'
 export {
   type ControlServer,
   localControl,
@@ -138,10 +137,13 @@ export {
   AgentDiscovery,
   type DiscoverySnapshot,
 } from './discovery/agent-discovery.ts'
+export type { ControlPeer } from './door/control-peer.ts'
+export type { ControlReceipt } from './door/control-receipt.ts'
+export { doorPath } from './door/door-address.ts'
 export { isDoorOpen, listenForDoor } from './door/door-relay.ts'
 export type { DoorLimits } from './door/door-rights.ts'
-export { type Door, type DoorOptions, doorPath, openDoor } from './door/serve-door.ts'
-export type { AgentFeatures, FeatureHealth } from './features/agent-features.ts'
+export { type Door, type DoorOptions, openDoor } from './door/serve-door.ts'
+export type { AgentFeatures } from './features/agent-features.ts'
 export { judgeDisk, spanText } from './health/health-lines.ts'
 export { restingHealth } from './health/resting-health.ts'
 export { type AgentKeyPlace, isAgentHome, keyFileName } from './home/agent-keys.ts'

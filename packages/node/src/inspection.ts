@@ -1,7 +1,7 @@
 // What the linter needs to read settings, homes and running agents as an agent does. It loads no agent.
 
+export type { FeatureHealth, HealthReport } from '@myelin/feature'
 export { rulesOf, unknownRole } from './admission/access-rules.ts'
-export type { HealthReport } from './agent/agent-health.ts'
 export type { SignedEvidence } from './agent/evidence.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
 export {
@@ -24,7 +24,6 @@ export { sessionSettings } from './configuration/settings/session-settings.ts'
 export { parseToml, prepareToml } from './configuration/toml.ts'
 export { parseYaml, prepareYaml } from './configuration/yaml.ts'
 export { connectControl } from './control/control-client.ts'
-export type { FeatureHealth } from './features/agent-features.ts'
 export { builtInFeatures, featureList } from './features/feature-list.ts'
 export { restingAnchors } from './health/anchor-lines.ts'
 export { restingCertificate } from './health/certificate-health.ts'

@@ -12,11 +12,14 @@ import {
   type ParameterChecks,
 } from '../../../packages/node/src/control/control-lines.ts'
 import { ownSchemas } from '../../../packages/node/src/control/own-schemas.ts'
-import type { AskedCall, PermittedMethod } from '../../../packages/node/src/door/door-calls.ts'
 import { forbidden, misuse } from '../../../packages/node/src/door/door-faults.ts'
 import { headBytes, packedFlag } from '../../../packages/node/src/door/door-frame.ts'
 import type { DoorRights } from '../../../packages/node/src/door/door-rights.ts'
 import { doorFrameBytesMax } from '../../../packages/node/src/door/limits.ts'
+import type {
+  AskedCall,
+  PermittedMethod,
+} from '../../../packages/node/src/door/permitted-method.ts'
 import type { AppAgent } from './app-agent.ts'
 
 /** As for a request. */

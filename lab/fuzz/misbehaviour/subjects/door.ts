@@ -2,6 +2,7 @@
 
 import { connect, type Socket } from 'node:net'
 import { utf8Encode } from '@myelin/base'
+import { doorPath } from '../../../../packages/node/src/door/door-address.ts'
 import { doorCalls } from '../../../../packages/node/src/door/door-calls.ts'
 import {
   encodeFrame,
@@ -9,7 +10,6 @@ import {
   FrameReader,
   op,
 } from '../../../../packages/node/src/door/door-frame.ts'
-import { doorPath } from '../../../../packages/node/src/door/serve-door.ts'
 import { jsonText } from '../extremes.ts'
 import type { Scene } from '../scene.ts'
 import { type OpenSubject, some } from '../subject.ts'

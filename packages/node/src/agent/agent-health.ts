@@ -1,14 +1,7 @@
 // The one report on an agent's health. `doctor`, `status`, the metrics and the dashboard all show this.
 
 import { type Metrics, redactUrls } from '@myelin/base'
-import type { FeatureHealth } from '../features/agent-features.ts'
-
-export interface HealthReport {
-  /** That of the worst line. */
-  readonly state: FeatureHealth['state']
-  /** What the agent says of itself, and then what its features say. */
-  readonly lines: readonly FeatureHealth[]
-}
+import type { FeatureHealth, HealthReport } from '@myelin/feature'
 
 /** Never rejects. */
 export type HealthSource = () => Promise<readonly FeatureHealth[]>

@@ -12,6 +12,7 @@ import type {
   AgentUdp,
   CloseOptions,
 } from '@myelin/fabric'
+import type { HealthReport } from '@myelin/feature'
 import type { NnpEndpoint } from '@myelin/gateway'
 import type { AccessTerms, SecurityLog } from '@myelin/guard'
 import type { AuditLog } from '@myelin/guard/audit'
@@ -26,7 +27,6 @@ import type { BuiltInFeature, MembersOf, NetworkOf } from '../features/feature-t
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentResources } from '../resources/agent-resources.ts'
-import type { HealthReport } from './agent-health.ts'
 import type { SignedEvidence } from './evidence.ts'
 import type { JoinOptions, JoinTokenOptions } from './joining.ts'
 import type { Services, ServicesOptions } from './services.ts'

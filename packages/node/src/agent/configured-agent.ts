@@ -20,7 +20,7 @@ import {
   topicsOf,
   udpOf,
 } from '@myelin/fabric'
-import type { HealthLine } from '@myelin/feature'
+import type { HealthLine, HealthReport } from '@myelin/feature'
 import type { NnpEndpoint } from '@myelin/gateway'
 import { issueAccessToken, type SecurityLog } from '@myelin/guard'
 import { type AgentId, type PeerRecord, statementBytes, type TrustStore } from '@myelin/identity'
@@ -42,7 +42,7 @@ import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentResources } from '../resources/agent-resources.ts'
 import { MemoryKeeper } from '../resources/memory-keeper.ts'
-import { AgentHealth, type HealthReport } from './agent-health.ts'
+import { AgentHealth } from './agent-health.ts'
 import type { AgentSecurity, OwnMembers, OwnNetwork } from './agent-members.ts'
 import { agentMetrics } from './agent-metrics.ts'
 import { agentNnp } from './agent-nnp.ts'

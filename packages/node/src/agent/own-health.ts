@@ -1,10 +1,10 @@
 // What a running agent says of the parts that belong to no feature.
 
 import { dirname } from 'node:path'
+import type { FeatureHealth } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
-import type { FeatureHealth } from '../features/agent-features.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
 import { runningCertificate } from '../health/certificate-health.ts'
 import { counted, deadLetterLine, diskLine, reachMend, spanText } from '../health/health-lines.ts'

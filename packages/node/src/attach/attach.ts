@@ -4,20 +4,13 @@ import { withDeadline } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import { encodePayload } from '@myelin/fabric'
-import type { ProgramDoor } from '@myelin/feature'
+import type { AnyFeature, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
-import type { ControlPeer } from '../control/control-protocol.ts'
+import type { ControlPeer } from '../door/control-peer.ts'
 import { misuse } from '../door/door-faults.ts'
 import { op } from '../door/door-frame.ts'
-import { builtInFeatures } from '../features/feature-list.ts'
-import type {
-  AttachedAgent,
-  AttachedHandler,
-  AttachOptions,
-  FeatureMembers,
-  Sharing,
-} from './attached-agent.ts'
+import type { AttachedCore, AttachedHandler, AttachOptions, Sharing } from './attached-agent.ts'
 import { AttachedHandlers } from './attached-handlers.ts'
 import { DoorInbox } from './attached-inbox.ts'
 import * as rules from './attached-options.ts'
@@ -30,7 +23,11 @@ import { searchDoor } from './door-search.ts'
 const { checkOptions } = rules
 const drainMsDefault = 10_000
 
-export async function attach(options: AttachOptions): Promise<AttachedAgent> {
+/** The result also has the members that the features add. */
+export async function attach(
+  options: AttachOptions,
+  features: readonly AnyFeature[],
+): Promise<AttachedCore> {
   checkOptions('attachAgent', options, rules.attachRules)
   if (options.home !== undefined && options.socket !== undefined)
     throw misuse('attachAgent takes a home or a socket; leave out one of them')
@@ -55,7 +52,7 @@ export async function attach(options: AttachOptions): Promise<AttachedAgent> {
     )
   }
   let closing: Promise<void> | undefined
-  const close: AttachedAgent['close'] = async (terms = {}) => {
+  const close: AttachedCore['close'] = async (terms = {}) => {
     checkOptions('close', terms, rules.closeRules)
     const limit = { clock, timeoutMs: terms.drainMs ?? drainMsDefault, what: 'the handlers' }
     closing ??= attachment.close(() =>
@@ -64,7 +61,7 @@ export async function attach(options: AttachOptions): Promise<AttachedAgent> {
     await closing
   }
   return {
-    ...(await featureMembers(attachment)),
+    ...(await featureMembers(attachment, features)),
     get id() {
       return attachment.greeting.agent as AgentId
     },
@@ -75,9 +72,9 @@ export async function attach(options: AttachOptions): Promise<AttachedAgent> {
       return attachment.greeting.addresses
     },
     types,
-    send: send as AttachedAgent['send'],
-    request: request as AttachedAgent['request'],
-    requestStream: requestStream as AttachedAgent['requestStream'],
+    send: send as AttachedCore['send'],
+    request: request as AttachedCore['request'],
+    requestStream: requestStream as AttachedCore['requestStream'],
     handle,
     broadcast: async (type, value, terms = {}) => {
       checkOptions('broadcast', terms, rules.broadcastRules)
@@ -91,7 +88,7 @@ export async function attach(options: AttachOptions): Promise<AttachedAgent> {
       send: (async (to: string, type: string, value: unknown, terms: { receipt?: 'none' } = {}) => {
         checkOptions('mail.send', terms, rules.sendRules)
         return await send(to, type, value, { ...terms, receipt: terms.receipt ?? 'stored' })
-      }) as AttachedAgent['mail']['send'],
+      }) as AttachedCore['mail']['send'],
       inbox: (terms = {}) => {
         checkOptions('mail.inbox', terms, rules.inboxRules)
         return new DoorInbox(attachment, types, terms.types)
@@ -104,7 +101,7 @@ export async function attach(options: AttachOptions): Promise<AttachedAgent> {
           return subscribe({ attachment, types }, topic, handler as never)
         checkOptions('topics.subscribe', handler as object, {})
         return readTopic({ attachment, types }, topic)
-      }) as AttachedAgent['topics']['subscribe'],
+      }) as AttachedCore['topics']['subscribe'],
     },
     close,
     closeSignal,
@@ -112,7 +109,10 @@ export async function attach(options: AttachOptions): Promise<AttachedAgent> {
   }
 }
 
-async function featureMembers(attachment: Attachment): Promise<FeatureMembers> {
+async function featureMembers(
+  attachment: Attachment,
+  features: readonly AnyFeature[],
+): Promise<object> {
   const door: ProgramDoor = {
     clock,
     logger: attachment.logger,
@@ -120,7 +120,7 @@ async function featureMembers(attachment: Attachment): Promise<FeatureMembers> {
     reach: async (signal) => methodsAt(await attachment.reach(signal)),
     keep: (what, open) => attachment.keep(what, (link, signal) => open(methodsAt(link), signal)),
   }
-  return Object.assign({}, ...(await Promise.all(builtInFeatures.map((one) => one.atDoor?.(door)))))
+  return Object.assign({}, ...(await Promise.all(features.map((one) => one.atDoor?.(door)))))
 }
 
 /** The agent drops answers, publications and mail of a type whose name it has not been told. */

@@ -20,11 +20,10 @@ import type {
   Subscription,
   TakenMail,
 } from '@myelin/fabric'
+import type { HealthReport } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { BuiltInName, BuiltInPayloads, MessageTypes } from '@myelin/wire'
-import type { HealthReport } from '../agent/agent-health.ts'
-import type { ControlPeer } from '../control/control-protocol.ts'
-import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
+import type { ControlPeer } from '../door/control-peer.ts'
 
 /** Options of `attachAgent`. */
 export interface AttachOptions {
@@ -95,10 +94,8 @@ export interface AttachedTopics {
   ): Subscription & AsyncIterable<Carried<Publication<Payload>>>
 }
 
-export type FeatureMembers = PartsOf<BuiltInFeature, 'atDoor'>
-
-/** What `attachAgent` returns. Its members work like those of `createAgent`. */
-export interface AttachedAgent extends AsyncDisposable, FeatureMembers {
+/** The members of an attached agent that belong to no feature. */
+export interface AttachedCore extends AsyncDisposable {
   readonly id: AgentId
   readonly name: string
   readonly addresses: readonly string[]

@@ -13,6 +13,7 @@ import {
   encodeFrame,
   type FrameParts,
   FrameReader,
+  json,
   op,
 } from '../door/door-frame.ts'
 import {
@@ -21,7 +22,6 @@ import {
   doorVersion,
   doorWindowBytes,
 } from '../door/limits.ts'
-import { json } from '../door/outgoing.ts'
 
 /** Silence is counted in looks, so that a pause of this process is not taken for one of the agent. */
 const silence = { lookMs: 10_000, looksMax: 3 }

@@ -10,7 +10,7 @@ import { systemClock as clock } from '@myelin/base/system'
 import { scriptProgram } from '@myelin/command'
 import { NodeError } from '@myelin/feature'
 import { ipc } from '@myelin/transport'
-import { doorAddress, doorPath } from '../door/serve-door.ts'
+import { doorAddress, doorPath } from '../door/door-address.ts'
 import type { AttachOptions } from './attached-agent.ts'
 import { DoorLink } from './door-link.ts'
 

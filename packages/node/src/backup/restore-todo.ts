@@ -5,8 +5,8 @@ import { readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import { utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
+import type { FeatureHealth } from '@myelin/feature'
 import { type RestoreHold, restoreConfirmation, restoreHoldsName } from '@myelin/storage'
-import type { FeatureHealth } from '../features/agent-features.ts'
 
 const fileName = 'restore-todo.json'
 

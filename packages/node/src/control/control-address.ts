@@ -1,7 +1,7 @@
 // The address of the control endpoint of a home.
 
 import { ipcAddress } from '@myelin/transport'
-import { socketPath } from '../home/socket-path.ts'
+import { socketPath } from '@myelin/transport/socket-path'
 import { controlPath } from './place.ts'
 
 /** The multiaddr of the socket on which the daemon of `home` listens. */

@@ -9,6 +9,7 @@ import { capabilitiesOf, nameText } from '@myelin/identity/x509'
 import { splitPeer } from '@myelin/transport'
 import { readFingerprint } from '../admission/post-quantum-pins.ts'
 import { knownAgents, topologyOf } from '../agent/topology.ts'
+import type { ControlPeer } from '../door/control-peer.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { certifiedKeyFault } from '../health/post-quantum-lines.ts'
 import { forgetMailFor } from '../mailbox/removed-mail.ts'
@@ -17,12 +18,7 @@ import { queueProgress, within } from './control-deadline.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import { mailCalls } from './control-mail.ts'
 import type { CallParts } from './control-parts.ts'
-import type {
-  ControlCertificate,
-  ControlMethods,
-  ControlPeer,
-  OwnMethods,
-} from './control-protocol.ts'
+import type { ControlCertificate, ControlMethods, OwnMethods } from './control-protocol.ts'
 import { request, requestStream } from './control-request.ts'
 import { payloadOf, publishAndFlush, send } from './control-send.ts'
 import { statusOf } from './control-status.ts'

@@ -12,20 +12,20 @@ import type {
   SendOptions,
   Traffic,
 } from '@myelin/fabric'
-import type { RemainingParts } from '@myelin/feature'
+import type { HealthReport, RemainingParts } from '@myelin/feature'
 import type { Restraint } from '@myelin/guard'
 import type { AgentId, JoinTokenBook, TrustEntry } from '@myelin/identity'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
 import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
-import type { HealthReport } from '../agent/agent-health.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'
 import type { Services, ServicesOptions } from '../agent/services.ts'
 import type { KnownAgent, Topology } from '../agent/topology.ts'
+import type { ControlPeer } from '../door/control-peer.ts'
+import type { ControlReceipt } from '../door/control-receipt.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
 import type { AnycastOptions } from '../mesh/anycast.ts'
 import type { ListenMethods } from './control-listeners.ts'
 import type { ControlMailOptions, MailMethods } from './control-mail.ts'
-import type { ControlReceipt } from './control-receipt.ts'
 import type { NetworkEvent } from './network-events.ts'
 
 export interface ReloadOutcome {
@@ -67,20 +67,6 @@ export interface ControlStatus {
   readonly mail?: { readonly unread: number; readonly outbox: number; readonly deadLetters: number }
   /** At most 1,024, the connected ones first. */
   readonly machines?: readonly ControlMachine[]
-}
-
-export interface ControlPeer {
-  readonly agent: AgentId
-  readonly name: string
-  readonly roles: readonly string[]
-  readonly direction: 'out' | 'in'
-  readonly transport: string
-  readonly remoteAddress: string
-  readonly security: string
-  readonly messagesSent: number
-  readonly messagesReceived: number
-  readonly bytesSent: number
-  readonly bytesReceived: number
 }
 
 /** A trusted agent, with its own name if that is known. */

@@ -26,8 +26,5 @@ assert(controlTextBytesMax < controlLineBytesMax, 'a parameter must fit its line
 /** Mails, or dead letters, in one answer. */
 export const controlMailsMax = 1000
 
-/** Message types that one listener can name. */
-export const listenedTypesMax = 64
-
 /** How long the sender of a message waits for a handler that has received it, in ms. */
 export const handlerPatienceMs = 1000

@@ -9,15 +9,11 @@ import {
   payloadCheck,
   wholeCheck,
 } from '@myelin/feature'
-import { balances } from '@myelin/mesh/basics'
 import { checks, type Schema } from '@myelin/wire'
+import { anycastChecks } from '../door/door-options.ts'
+import { listenedTypesMax } from '../door/limits.ts'
 import type { ControlMessage, OwnMethods } from './control-protocol.ts'
-import {
-  controlMailsMax,
-  controlTokenBytesMax,
-  invitationLifetimeMsMax,
-  listenedTypesMax,
-} from './limits.ts'
+import { controlMailsMax, controlTokenBytesMax, invitationLifetimeMsMax } from './limits.ts'
 
 const { count, flag, listOf, optional } = checks
 const text = checks.text(controlTextBytesMax)
@@ -32,13 +28,6 @@ const message: Schema<ControlMessage> = {
 }
 
 const { to: _to, ...content } = message
-
-/** The options of an anycast, which the door has too. */
-export const anycastChecks = {
-  balance: optional(checks.oneOf(...balances)),
-  key: optional(text),
-  isRepeatable: optional(flag),
-}
 
 const request = { ...message, path: optional(checks.oneOf('auto', 'circuit')) }
 

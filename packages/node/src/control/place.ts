@@ -10,7 +10,7 @@
  * ```
  */
 import { join, resolve } from 'node:path'
-import { socketPath } from '../home/socket-path.ts'
+import { socketPath } from '@myelin/transport/socket-path'
 
 export { userFolder } from '../home/user-folder.ts'
 

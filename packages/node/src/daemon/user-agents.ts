@@ -11,9 +11,9 @@ import { renameFile } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import { lockBeside } from '@myelin/storage'
 import { ipc, ipcAddress, type Listener, TransportError } from '@myelin/transport'
+import { socketPath } from '@myelin/transport/socket-path'
 import { connectControl } from '../control/control-client.ts'
 import { isAgentHome } from '../home/agent-keys.ts'
-import { socketPath } from '../home/socket-path.ts'
 import { userFolder } from '../home/user-folder.ts'
 
 const agentsMax = 256

@@ -5,17 +5,15 @@ import { registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import { wholeTypeOf } from '@myelin/wire/values'
-import type { NodeAgent } from '../agent/node-agent.ts'
+import type { DoorAgent, DoorTargets } from './door-agent.ts'
 import { forbidden } from './door-faults.ts'
 import type { DoorRights } from './door-rights.ts'
 import { payloadValue } from './payloads.ts'
-import type { Targets } from './targets.ts'
 
 export interface AccessParts {
-  readonly agent: Pick<NodeAgent, 'types'>
+  readonly agent: Pick<DoorAgent, 'types'>
   readonly rights: DoorRights
-  readonly targets: Pick<Targets, 'find' | 'identify' | 'named'> &
-    Partial<Pick<Targets, 'isPending'>>
+  readonly targets: DoorTargets
 }
 
 /** The type of plain bytes. A topic that is allowed can always carry it. */

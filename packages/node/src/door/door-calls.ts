@@ -17,20 +17,11 @@ import { builtInFeatures } from '../features/feature-list.ts'
 import { isBuiltIn, laterMethods } from '../features/later-names.ts'
 import { type CoreCall, coreCalls } from './core-calls.ts'
 import { forbidden, misuse } from './door-faults.ts'
-import { type DoorFrame, headBytes, packedFlag } from './door-frame.ts'
+import { headBytes, packedFlag } from './door-frame.ts'
 import type { DoorRights } from './door-rights.ts'
 import { servicesParams, shownServices } from './door-services.ts'
 import { doorCallBytesMax, doorFrameBytesMax } from './limits.ts'
-
-export type AskedCall = Pick<DoorFrame, 'type' | 'flags' | 'payload'>
-
-export interface PermittedMethod {
-  /** Throws `NODE_DOOR_FORBIDDEN` if the program has lost the right to it. */
-  check(): void
-  run(signal: AbortSignal): Promise<unknown>
-  /** The payload for a result, or for one value of a method that streams. */
-  encode(result: unknown): Uint8Array
-}
+import type { AskedCall, PermittedMethod } from './permitted-method.ts'
 
 type Params = Readonly<Record<string, unknown>>
 

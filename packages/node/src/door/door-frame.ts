@@ -5,7 +5,7 @@
 //
 // Pure.
 
-import { err, ok, type Result } from '@myelin/base'
+import { err, ok, type Result, utf8Encode } from '@myelin/base'
 import { Buffer } from '#platform'
 import { doorChunkBytes, doorFrameBytesMax } from './limits.ts'
 
@@ -193,4 +193,9 @@ function take(bytes: Buffer, onFrame: (frame: DoorFrame) => void): FrameFault | 
   if (!frame.ok) return frame.fault
   onFrame(frame.value)
   return undefined
+}
+
+/** The payload of a frame that carries JSON. */
+export function json(value: unknown): { readonly payload: Uint8Array } {
+  return { payload: utf8Encode(JSON.stringify(value)) }
 }

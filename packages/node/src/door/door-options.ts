@@ -12,12 +12,11 @@ import {
   type SendOptions,
 } from '@myelin/fabric'
 import { controlTextBytesMax, controlTimeoutMsMax } from '@myelin/feature'
+import { balances } from '@myelin/mesh/basics'
 import { type Check, checks, type Schema } from '@myelin/wire'
-import { listenedTypesMax } from '../control/limits.ts'
-import { anycastChecks } from '../control/own-schemas.ts'
-import type { AnycastOptions } from '../mesh/anycast.ts'
+import type { AnycastOptions } from './door-agent.ts'
 import { misuse } from './door-faults.ts'
-import { doorCreditBytes, doorCreditBytesMax, doorPatternsMax } from './limits.ts'
+import { doorCreditBytes, doorCreditBytesMax, doorPatternsMax, listenedTypesMax } from './limits.ts'
 
 interface Credit {
   readonly credit?: number | undefined
@@ -69,6 +68,13 @@ const priority = optional(oneOf(...mailPriorities))
 const path = optional(oneOf('auto', 'circuit'))
 const credit = { credit: optional(whole(0, doorCreditBytesMax)) }
 const timeoutMs = optional(whole(1, controlTimeoutMsMax))
+
+/** The options of an anycast, which the control socket has too. */
+export const anycastChecks = {
+  balance: optional(checks.oneOf(...balances)),
+  key: optional(text),
+  isRepeatable: optional(flag),
+}
 
 const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]> } = {
   hello: {

@@ -6,7 +6,14 @@ import type { ByteStream } from '@myelin/transport'
 import { Buffer } from '#platform'
 import { describeFault, misuse } from './door-faults.ts'
 import { call, follow } from './door-follow.ts'
-import { agentNumberMin, type DoorFrame, FrameReader, op, type ReadWaiting } from './door-frame.ts'
+import {
+  agentNumberMin,
+  type DoorFrame,
+  FrameReader,
+  json,
+  op,
+  type ReadWaiting,
+} from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { DoorOutput } from './door-output.ts'
 import { request } from './door-requests.ts'
@@ -23,7 +30,7 @@ import {
   doorWindowBytes,
 } from './limits.ts'
 import type { NarrowedAgent } from './narrowed-agent.ts'
-import { type Answer, json, publish, send } from './outgoing.ts'
+import { type Answer, publish, send } from './outgoing.ts'
 import { Posts } from './posts.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 import { Questions } from './questions.ts'

@@ -2,10 +2,10 @@
 
 import { emptyBytes } from '@myelin/base'
 import { type ByteStream, ipc, type Listener, TransportError } from '@myelin/transport'
+import { doorAddress, doorPath } from './door-address.ts'
 import { encodeFrame, op } from './door-frame.ts'
 import type { DoorLimits } from './door-rights.ts'
 import { doorProgramsMax, doorVersion } from './limits.ts'
-import { doorAddress, doorPath } from './serve-door.ts'
 
 /** Throws `TRANSPORT_REFUSED` if no agent runs in this home. */
 export function dialDoor(home: string): Promise<ByteStream> {

@@ -1,12 +1,12 @@
 // Carries out the operations that features declare for the door.
 
 import type { ChannelOperation, DoorMessage, DoorOperation } from '@myelin/feature'
-import { type DoorFrame, op } from './door-frame.ts'
+import { type DoorFrame, json, op } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import { endWith, openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
 import type { PermittedOperation } from './narrowed-agent.ts'
-import { type Answer, json } from './outgoing.ts'
+import type { Answer } from './outgoing.ts'
 import type { ProgramParts } from './program-parts.ts'
 
 export async function runDeclared(

@@ -69,3 +69,6 @@ assert(doorWindowBytes > doorCreditBytes, 'a program must be able to fill a stre
 export const doorRefusalMs = 250
 /** After this time, a program that waits for a stream learns that its bytes are still leaving. */
 export const doorMovingMs = 1000
+
+/** Message types that one listener can name. */
+export const listenedTypesMax = 64

@@ -23,22 +23,14 @@ import type { AgentId } from '@myelin/identity'
 import type { SessionStream } from '@myelin/session'
 import { isFeatureType } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
-import type { NodeAgent } from '../agent/node-agent.ts'
-import { requireMesh } from '../mesh/require-mesh.ts'
 import { AccessChecks, type AccessParts, plainType } from './access-checks.ts'
-import type { AskedCall, PermittedMethod } from './door-calls.ts'
+import { type DoorAgent, requireMesh } from './door-agent.ts'
 import { forbidden, misuse } from './door-faults.ts'
 import type { MeshOptions, PoolOptions } from './door-options.ts'
 import type { DoorLimits, DoorRights } from './door-rights.ts'
 import { payloadBytes, payloadValue } from './payloads.ts'
+import type { AskedCall, PermittedMethod } from './permitted-method.ts'
 import type { SharedTypes, Sharing } from './shared-types.ts'
-
-/** The members that a door uses. An agent inside an app has them, too. */
-export type DoorAgent = Pick<
-  NodeAgent,
-  'id' | 'name' | 'addresses' | 'types' | 'mail' | 'topics' | 'mesh' | Sending | 'handleStream'
->
-type Sending = 'send' | 'sendMany' | 'request' | 'requestStream' | 'stream'
 
 export interface NarrowedAgentParts extends AccessParts {
   readonly agent: DoorAgent
@@ -105,7 +97,7 @@ export interface PermittedOperation {
   ): Promise<Value>
 }
 
-type RequestOptions = Parameters<NodeAgent['request']>[3] & PoolOptions
+type RequestOptions = Parameters<DoorAgent['request']>[3] & PoolOptions
 
 export class NarrowedAgent {
   readonly #agent: DoorAgent
@@ -120,7 +112,7 @@ export class NarrowedAgent {
     this.#checks = new AccessChecks(parts)
   }
 
-  get self(): Pick<NodeAgent, 'id' | 'name' | 'addresses'> {
+  get self(): Pick<DoorAgent, 'id' | 'name' | 'addresses'> {
     const { id, name, addresses } = this.#agent
     return { id, name, addresses: this.#rights.shown(addresses) }
   }

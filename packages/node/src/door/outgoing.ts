@@ -1,10 +1,9 @@
 // What a program sends: messages, mail and publications.
 
-import { utf8Encode } from '@myelin/base'
 import type { MailSendOptions, SendOptions } from '@myelin/fabric'
-import { describeReceipt } from '../control/control-receipt.ts'
+import { describeReceipt } from './control-receipt.ts'
 import { misuse } from './door-faults.ts'
-import type { DoorFrame } from './door-frame.ts'
+import { type DoorFrame, json } from './door-frame.ts'
 import { readOptions } from './door-options.ts'
 import type { ProgramParts } from './program-parts.ts'
 
@@ -41,8 +40,4 @@ export async function publish(frame: DoorFrame, { agent }: ProgramParts): Promis
     return json({ delivered: await agent.publishToMesh(frame.type, parcel, isNeeded), failed: [] })
   }
   return json(await agent.publish(frame.type, { type, payload: frame.payload }, options))
-}
-
-export function json(value: unknown): Answer {
-  return { payload: utf8Encode(JSON.stringify(value)) }
 }

@@ -4,12 +4,12 @@
 import { ok } from '@myelin/base'
 import { registerBytes } from '@myelin/feature'
 import { wholeTypeOf } from '@myelin/wire/values'
-import type { NodeAgent } from '../agent/node-agent.ts'
+import type { DoorAgent } from './door-agent.ts'
 import { misuse } from './door-faults.ts'
 
 /** Decodes a payload of the program. Throws `NODE_DOOR` if it does not fit its type. */
 export function payloadValue(
-  agent: Pick<NodeAgent, 'types'>,
+  agent: Pick<DoorAgent, 'types'>,
   type: string,
   payload: Uint8Array,
 ): unknown {
@@ -20,7 +20,7 @@ export function payloadValue(
 }
 
 export function payloadBytes(
-  agent: Pick<NodeAgent, 'types'>,
+  agent: Pick<DoorAgent, 'types'>,
   type: string,
   value: unknown,
 ): Uint8Array {

@@ -1,13 +1,12 @@
 // The door of an agent: a Unix socket in its home (on Windows a pipe) for programs in any language
 // that send and receive messages through it. Operators use the control socket beside it.
 
-import { basename, dirname, join, resolve } from 'node:path'
 import { type Logger, packetPayloadBytesMax, silentLogger } from '@myelin/base'
-import { type ByteStream, ipc, ipcAddress } from '@myelin/transport'
+import { type ByteStream, ipc } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { AgentCore } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
-import { socketPath } from '../home/socket-path.ts'
+import { doorAddress } from './door-address.ts'
 import { methodFor } from './door-calls.ts'
 import { DoorProgram } from './door-program.ts'
 import { type DoorLimits, DoorRights } from './door-rights.ts'
@@ -30,16 +29,6 @@ export interface Door extends AsyncDisposable {
   vacated(): Promise<void> | undefined
   /** Says that the agent is closing. Channels then end with the connection, and not as if they were complete. */
   closing(): void
-}
-
-/** The socket of the door in a home. */
-export function doorPath(home: string): string {
-  return join(resolve(home), 'door.sock')
-}
-
-/** The address of a door's socket, however deep its folder lies. It may hold only in this process. */
-export function doorAddress(path: string): string {
-  return ipcAddress(socketPath(dirname(path), basename(path)))
 }
 
 export function openDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptions = {}): Door {

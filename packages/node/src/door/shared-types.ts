@@ -4,7 +4,7 @@
 import { FabricError, type HandlerInput } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { isPieceType, wholeTypeOf } from '@myelin/wire/values'
-import type { NodeAgent } from '../agent/node-agent.ts'
+import type { DoorAgent } from './door-agent.ts'
 import { programGone } from './door-faults.ts'
 import { anyKey, pieceKeyOf } from './piece-keys.ts'
 
@@ -26,10 +26,10 @@ interface SharedType {
 }
 
 export class SharedTypes {
-  readonly #agent: Pick<NodeAgent, 'handle' | 'mail'>
+  readonly #agent: Pick<DoorAgent, 'handle' | 'mail'>
   readonly #types = new Map<string, SharedType>()
 
-  constructor(agent: Pick<NodeAgent, 'handle' | 'mail'>) {
+  constructor(agent: Pick<DoorAgent, 'handle' | 'mail'>) {
     this.#agent = agent
   }
 

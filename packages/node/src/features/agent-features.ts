@@ -7,10 +7,10 @@ import type {
   Attachment,
   DashboardSection,
   Feature,
+  FeatureHealth,
   FeatureShape,
   Forgetting,
   GroupMembers,
-  HealthLine,
   RemainingParts,
   Supplied,
 } from '@myelin/feature'
@@ -22,11 +22,6 @@ import { isOffInFipsMode } from './feature-list.ts'
 import { isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
 import { typeNamesOf } from './name-conflicts.ts'
 import { type SharedHost, Slot } from './slot.ts'
-
-export interface FeatureHealth extends HealthLine {
-  /** The name of the feature. */
-  readonly about: string
-}
 
 /** The features of an agent: the built-in ones, and those that `createAgent` was given (docs/guides/writing-a-feature.md). */
 export interface AgentFeatures {

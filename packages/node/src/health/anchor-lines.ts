@@ -1,9 +1,9 @@
 // What the health report says of the anchors of the audit log.
 
+import type { FeatureHealth } from '@myelin/feature'
 import type { AnchorState } from '../audit/anchor-state.ts'
 import type { AuditAnchors } from '../audit/late-audit.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import type { FeatureHealth } from '../features/agent-features.ts'
 import { spanText } from './health-lines.ts'
 
 /** Besides a second interval, which is for retries, an anchor gets the time of its two requests. */

@@ -4,11 +4,11 @@
 import type { HeldCertificate, Trust } from '@myelin/authority'
 import { equalBytes, type Store } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
+import type { FeatureHealth } from '@myelin/feature'
 import { type Certificate, CertificateVerifier, decodeCertificate } from '@myelin/identity/x509'
 import { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import { notedOf } from '../certificates/certificate-notes.ts'
-import type { FeatureHealth } from '../features/agent-features.ts'
 import { certificateLines, enrolAgain, replaceFile } from './health-lines.ts'
 
 const refusals: Readonly<Record<string, string>> = {

@@ -7,7 +7,6 @@ import {
   type Fabric,
   FabricError,
   Failover,
-  type MessageOptions,
   mailPriorities,
   type PeerChoice,
   type Received,
@@ -16,20 +15,10 @@ import {
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/mesh'
-import type { RequestOptions } from '@myelin/session'
+import type { AnycastOptions } from '../door/door-agent.ts'
 import type { TopicMembers } from './topic-members.ts'
 
-/** Options of `anycast`. `timeoutMs` covers all attempts together. */
-export interface AnycastOptions extends RequestOptions, MessageOptions {
-  /** The default is `nearest`, or `consistent-hash` if there is a key. */
-  readonly balance?: Balance | undefined
-  /** Calls with the same key go to the same subscriber, from every caller. */
-  readonly key?: string | undefined
-  /** Lets another subscriber run the call again if the first is lost in the middle of it. */
-  readonly isRepeatable?: boolean | undefined
-  /** Limits the choice to some subscribers. */
-  readonly isFor?: ((agent: AgentId) => boolean) | undefined
-}
+export type { AnycastOptions }
 
 export interface AnycastParts {
   readonly fabric: Fabric

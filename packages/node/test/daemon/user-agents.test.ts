@@ -5,8 +5,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { socketPath } from '@myelin/transport/socket-path'
 import { takeUserHome } from '../../src/daemon/user-agents.ts'
-import { socketPath } from '../../src/home/socket-path.ts'
 
 function dataFolder(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-user-'))
