@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAgent, openDoor } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { encodeFrame, FrameReader, op } from '../../packages/node/src/door/door-frame.ts'
+import { encodeFrame, FrameReader, op } from '../../packages/door/src/protocol/door-frame.ts'
 import { openPeer } from './peer.ts'
 import { longBehaviours } from './peer-long-work.ts'
 

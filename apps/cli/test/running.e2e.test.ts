@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { callAgent } from '@myelin/node/control/call'
-import { dialDoor } from '../../../packages/node/src/door/door-relay.ts'
+import { dialDoor } from '../../../packages/door/src/serving/door-relay.ts'
 
 const listen = ['--listen', '/ip4/127.0.0.1/tcp/0']
 

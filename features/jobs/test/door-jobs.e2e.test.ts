@@ -6,8 +6,8 @@ import { test } from 'node:test'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { eventually } from '@myelin/testkit'
+import { type DoorFrame, op, packedFlag } from '../../../packages/door/src/protocol/door-frame.ts'
 import { doorCalls } from '../../../packages/node/src/door/door-calls.ts'
-import { type DoorFrame, op, packedFlag } from '../../../packages/node/src/door/door-frame.ts'
 
 const methods = [...doorCalls().keys()].filter((name) => name.startsWith('job-'))
 

@@ -8,8 +8,8 @@ import { assistantTools } from '@myelin/assistants/mcp'
 import { Fabric } from '@myelin/fabric'
 import { internalTypes, MessageTypes } from '@myelin/wire'
 import { answers, streams } from '../../../features/a2a/src/operations.ts'
+import { op } from '../../../packages/door/src/protocol/door-frame.ts'
 import { doorCalls } from '../../../packages/node/src/door/door-calls.ts'
-import { op } from '../../../packages/node/src/door/door-frame.ts'
 import { around } from './around.ts'
 
 const root = resolve(import.meta.dirname, '../../..')

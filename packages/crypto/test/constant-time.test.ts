@@ -132,7 +132,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'integrations/libp2p/src/peer-key.ts': 'public keys',
   'packages/node/src/backup/later-certificates.ts': 'certificates',
   'packages/node/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
-  'packages/node/src/door/piece-keys.ts': 'the constant mark of a piece',
+  'packages/door/src/serving/piece-keys.ts': 'the constant mark of a piece',
   'packages/node/src/health/certificate-health.ts': 'certificates',
   'packages/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
   'features/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',

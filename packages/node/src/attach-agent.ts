@@ -1,6 +1,6 @@
 // The entry to the attached client, which only a program that attaches loads.
 
-import type { AttachedCore, AttachOptions } from './attach/attached-agent.ts'
+import type { AttachedCore, AttachOptions } from '@myelin/door/attach'
 import { builtInFeatures } from './features/feature-list.ts'
 import type { BuiltInFeature, PartsOf } from './features/feature-types.ts'
 
@@ -17,6 +17,6 @@ export interface AttachedAgent extends AttachedCore, PartsOf<BuiltInFeature, 'at
  * await using agent = await attachAgent()
  */
 export async function attachAgent(options: AttachOptions = {}): Promise<AttachedAgent> {
-  const { attach } = await import('./attach/attach.ts')
+  const { attach } = await import('@myelin/door/attach')
   return (await attach(options, builtInFeatures)) as AttachedAgent
 }

@@ -19,6 +19,9 @@
 
 export { nearestName } from '@myelin/base/options'
 export { complianceTables, frameworks, mechanisms } from '@myelin/compliance'
+export type { ControlPeer, ControlReceipt, DoorLimits } from '@myelin/door'
+export { doorPath, isDoorOpen, listenForDoor } from '@myelin/door'
+export type { AttachOptions } from '@myelin/door/attach'
 export { Refusal } from '@myelin/fabric'
 export type { FeatureHealth, HealthReport } from '@myelin/feature'
 export { givenName, NodeError, registerBytes } from '@myelin/feature'
@@ -52,7 +55,6 @@ export type { JoinOptions, JoinTokenOptions } from './agent/joining.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
 export type { Services, ServicesOptions } from './agent/services.ts'
 export type { KnownAgent, Topology } from './agent/topology.ts'
-export type { AttachOptions } from './attach/attached-agent.ts'
 export type { AttachedAgent } from './attach-agent.ts'
 export { attachAgent } from './attach-agent.ts'
 export {
@@ -137,11 +139,6 @@ export {
   AgentDiscovery,
   type DiscoverySnapshot,
 } from './discovery/agent-discovery.ts'
-export type { ControlPeer } from './door/control-peer.ts'
-export type { ControlReceipt } from './door/control-receipt.ts'
-export { doorPath } from './door/door-address.ts'
-export { isDoorOpen, listenForDoor } from './door/door-relay.ts'
-export type { DoorLimits } from './door/door-rights.ts'
 export { type Door, type DoorOptions, openDoor } from './door/serve-door.ts'
 export type { AgentFeatures } from './features/agent-features.ts'
 export { judgeDisk, spanText } from './health/health-lines.ts'

@@ -7,7 +7,7 @@ import { groups } from '@myelin/browser/groups'
 import { vaults } from '@myelin/browser/vaults'
 import type { AnyFeature } from '@myelin/feature'
 import { doorOperations } from '../../../features/groups/src/feature/door-operations.ts'
-import type { NarrowedAgentParts } from '../../../packages/node/src/door/narrowed-agent.ts'
+import type { NarrowedAgentParts } from '../../../packages/door/src/serving/narrowed-agent.ts'
 import { JoinedNames } from './joined-names.ts'
 import type { Native } from './native.ts'
 

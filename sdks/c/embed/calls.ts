@@ -7,19 +7,19 @@ import { type CallBasics, parameterFault } from '@myelin/feature'
 import { jsonCall, packedCall } from '@myelin/feature/calls'
 import { groupControl } from '../../../features/groups/src/feature/control.ts'
 import { vaultControl } from '../../../features/vault/src/feature/control.ts'
+import { forbidden, misuse } from '../../../packages/door/src/protocol/door-faults.ts'
+import { headBytes, packedFlag } from '../../../packages/door/src/protocol/door-frame.ts'
+import { doorFrameBytesMax } from '../../../packages/door/src/protocol/limits.ts'
+import type { DoorRights } from '../../../packages/door/src/serving/door-rights.ts'
+import type {
+  AskedCall,
+  PermittedMethod,
+} from '../../../packages/door/src/serving/permitted-method.ts'
 import {
   checkParams,
   type ParameterChecks,
 } from '../../../packages/node/src/control/control-lines.ts'
 import { ownSchemas } from '../../../packages/node/src/control/own-schemas.ts'
-import { forbidden, misuse } from '../../../packages/node/src/door/door-faults.ts'
-import { headBytes, packedFlag } from '../../../packages/node/src/door/door-frame.ts'
-import type { DoorRights } from '../../../packages/node/src/door/door-rights.ts'
-import { doorFrameBytesMax } from '../../../packages/node/src/door/limits.ts'
-import type {
-  AskedCall,
-  PermittedMethod,
-} from '../../../packages/node/src/door/permitted-method.ts'
 import type { AppAgent } from './app-agent.ts'
 
 /** As for a request. */

@@ -2,14 +2,14 @@
 
 import { connect, type Socket } from 'node:net'
 import { utf8Encode } from '@myelin/base'
-import { doorPath } from '../../../../packages/node/src/door/door-address.ts'
-import { doorCalls } from '../../../../packages/node/src/door/door-calls.ts'
+import { doorPath } from '../../../../packages/door/src/protocol/door-address.ts'
 import {
   encodeFrame,
   type FrameParts,
   FrameReader,
   op,
-} from '../../../../packages/node/src/door/door-frame.ts'
+} from '../../../../packages/door/src/protocol/door-frame.ts'
+import { doorCalls } from '../../../../packages/node/src/door/door-calls.ts'
 import { jsonText } from '../extremes.ts'
 import type { Scene } from '../scene.ts'
 import { type OpenSubject, some } from '../subject.ts'

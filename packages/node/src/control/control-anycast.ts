@@ -1,7 +1,7 @@
 // The control methods for pools of workers: a call to any of them, and the list of who serves what.
 
+import { requireMesh } from '@myelin/door'
 import type { MethodCalls } from '@myelin/feature'
-import { requireMesh } from '../door/door-agent.ts'
 import type { CallParts } from './control-parts.ts'
 import type { AnycastMethods } from './control-protocol.ts'
 import { describeAnswer } from './control-request.ts'

@@ -2,6 +2,7 @@
 // or in a command that has opened the home itself for one call.
 
 import { MyelinError, withDeadline } from '@myelin/base'
+import type { ControlPeer } from '@myelin/door'
 import type { PeerInfo } from '@myelin/fabric'
 import { type MethodCalls, NodeError, parameterFault, peerFault, quoted } from '@myelin/feature'
 import { type AgentId, capabilityNames, decodeJoinToken, type TrustEntry } from '@myelin/identity'
@@ -9,7 +10,6 @@ import { capabilitiesOf, nameText } from '@myelin/identity/x509'
 import { splitPeer } from '@myelin/transport'
 import { readFingerprint } from '../admission/post-quantum-pins.ts'
 import { knownAgents, topologyOf } from '../agent/topology.ts'
-import type { ControlPeer } from '../door/control-peer.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { certifiedKeyFault } from '../health/post-quantum-lines.ts'
 import { forgetMailFor } from '../mailbox/removed-mail.ts'

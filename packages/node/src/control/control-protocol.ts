@@ -4,6 +4,7 @@
 // effect then. Payloads are encoded by their type and written in base64url. Pure.
 
 import type { MetricFamily } from '@myelin/base'
+import type { ControlPeer, ControlReceipt } from '@myelin/door'
 import type {
   NatReport,
   PathOptions,
@@ -20,8 +21,6 @@ import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'
 import type { Services, ServicesOptions } from '../agent/services.ts'
 import type { KnownAgent, Topology } from '../agent/topology.ts'
-import type { ControlPeer } from '../door/control-peer.ts'
-import type { ControlReceipt } from '../door/control-receipt.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
 import type { AnycastOptions } from '../mesh/anycast.ts'
 import type { ListenMethods } from './control-listeners.ts'

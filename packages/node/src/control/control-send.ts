@@ -3,12 +3,12 @@
 // once nothing, because only calls of the control endpoint ask what happened.
 
 import { base64urlDecode, describeError, MyelinError, ok, sleep, withDeadline } from '@myelin/base'
+import { describeReceipt } from '@myelin/door'
 import type { PeerInfo } from '@myelin/fabric'
 import { parameterFault, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { describeReceipt } from '../door/control-receipt.ts'
 import { queueProgress, within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMessage, ControlMethods } from './control-protocol.ts'

@@ -1,5 +1,6 @@
 // The checks of the parameters of those control methods that belong to no feature. Pure.
 
+import { anycastChecks, listenedTypesMax } from '@myelin/door'
 import { mailPathNames, mailPriorities, mailTtlMsMax } from '@myelin/fabric'
 import {
   controlTextBytesMax,
@@ -10,8 +11,6 @@ import {
   wholeCheck,
 } from '@myelin/feature'
 import { checks, type Schema } from '@myelin/wire'
-import { anycastChecks } from '../door/door-options.ts'
-import { listenedTypesMax } from '../door/limits.ts'
 import type { ControlMessage, OwnMethods } from './control-protocol.ts'
 import { controlMailsMax, controlTokenBytesMax, invitationLifetimeMsMax } from './limits.ts'
 

@@ -1,5 +1,7 @@
 // Calls that only the door has, for members of an agent that no frame and no other call reaches.
 
+import type { DoorRights } from '@myelin/door'
+import { AccessChecks, forbidden } from '@myelin/door'
 import { mailPriorities, type SendOptions } from '@myelin/fabric'
 import { controlTextBytesMax, type DoorCaller, peerFault, quoted } from '@myelin/feature'
 import { type Check, checks, isFeatureType } from '@myelin/wire'
@@ -9,9 +11,6 @@ import { mailCalls } from '../control/control-mail.ts'
 import type { CallParts } from '../control/control-parts.ts'
 import { anyAgent } from '../control/control-targets.ts'
 import { ownSchemas } from '../control/own-schemas.ts'
-import { AccessChecks } from './access-checks.ts'
-import { forbidden } from './door-faults.ts'
-import type { DoorRights } from './door-rights.ts'
 import { Targets } from './targets.ts'
 
 type Parts = Pick<CallParts, 'agent' | 'clock' | 'signal'> & { readonly rights: DoorRights }

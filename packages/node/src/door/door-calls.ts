@@ -2,6 +2,15 @@
 
 import { redactAddresses, utf8Encode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
+import type { AskedCall, DoorRights, PermittedMethod } from '@myelin/door'
+import {
+  doorCallBytesMax,
+  doorFrameBytesMax,
+  forbidden,
+  headBytes,
+  misuse,
+  packedFlag,
+} from '@myelin/door'
 import { type AnyFeature, type DoorCaller, parameterFault } from '@myelin/feature'
 import { type CallForm, jsonCall, packedCall } from '@myelin/feature/calls'
 import { type AgentId, decodeJoinToken } from '@myelin/identity'
@@ -16,12 +25,7 @@ import { runnerOf } from '../features/agent-features.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
 import { isBuiltIn, laterMethods } from '../features/later-names.ts'
 import { type CoreCall, coreCalls } from './core-calls.ts'
-import { forbidden, misuse } from './door-faults.ts'
-import { headBytes, packedFlag } from './door-frame.ts'
-import type { DoorRights } from './door-rights.ts'
 import { servicesParams, shownServices } from './door-services.ts'
-import { doorCallBytesMax, doorFrameBytesMax } from './limits.ts'
-import type { AskedCall, PermittedMethod } from './permitted-method.ts'
 
 type Params = Readonly<Record<string, unknown>>
 

@@ -1,8 +1,8 @@
 // The list of services as a program with limits sees it: only its own types, topics and peers. Pure.
 
+import type { DoorRights } from '@myelin/door'
+import { forbidden } from '@myelin/door'
 import type { Services } from '../agent/services.ts'
-import { forbidden } from './door-faults.ts'
-import type { DoorRights } from './door-rights.ts'
 
 type Params = Readonly<Record<string, unknown>>
 

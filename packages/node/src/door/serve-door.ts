@@ -2,18 +2,21 @@
 // that send and receive messages through it. Operators use the control socket beside it.
 
 import { type Logger, packetPayloadBytesMax, silentLogger } from '@myelin/base'
+import {
+  type DoorLimits,
+  DoorProgram,
+  DoorRights,
+  directReadOf,
+  doorAddress,
+  doorProgramsMax,
+  NarrowedAgent,
+  SharedTypes,
+} from '@myelin/door'
 import { type ByteStream, ipc } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { AgentCore } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
-import { doorAddress } from './door-address.ts'
 import { methodFor } from './door-calls.ts'
-import { DoorProgram } from './door-program.ts'
-import { type DoorLimits, DoorRights } from './door-rights.ts'
-import { doorProgramsMax } from './limits.ts'
-import { NarrowedAgent } from './narrowed-agent.ts'
-import { SharedTypes } from './shared-types.ts'
-import { directReadOf } from './standard-input.ts'
 import { Targets } from './targets.ts'
 
 export interface DoorOptions {

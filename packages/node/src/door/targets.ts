@@ -1,10 +1,10 @@
 // Finds the peers that a program names. It names the same ones again and again, mostly by their ids.
 
+import { doorTargetsMax } from '@myelin/door'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { anyAgent, isNamePending, parsePeer, targetOf } from '../control/control-targets.ts'
 import { runnerOf } from '../features/agent-features.ts'
-import { doorTargetsMax } from './limits.ts'
 
 export class Targets {
   readonly #agent: NodeAgent

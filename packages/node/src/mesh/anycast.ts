@@ -3,6 +3,7 @@
 
 import { type Clock, type Random, withDeadline } from '@myelin/base'
 import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
+import type { AnycastOptions } from '@myelin/door'
 import {
   type Fabric,
   FabricError,
@@ -15,7 +16,6 @@ import {
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/mesh'
-import type { AnycastOptions } from '../door/door-agent.ts'
 import type { TopicMembers } from './topic-members.ts'
 
 export type { AnycastOptions }

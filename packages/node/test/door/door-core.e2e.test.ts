@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
-import { op } from '../../src/door/door-frame.ts'
+import { op } from '../../../door/src/protocol/door-frame.ts'
 
 const forbidden = 'NODE_DOOR_FORBIDDEN'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { dialDoor } from '@myelin/fixtures/agents/door-client'
 import { createAgent, openDoor } from '@myelin/node'
-import { encodeFrame, op } from '../../src/door/door-frame.ts'
+import { encodeFrame, op } from '../../../door/src/protocol/door-frame.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
 const path = join(folder, 'door.sock')

@@ -9,7 +9,7 @@ import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-wo
 import { connectControl, localControl, serveControl } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
-import { op, packedFlag } from '../../src/door/door-frame.ts'
+import { op, packedFlag } from '../../../door/src/protocol/door-frame.ts'
 
 async function openWorld() {
   const seen = { made: 0, ended: 0, left: 0, waiting: 0 }

@@ -6,7 +6,7 @@ import { hash, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { mib } from '@myelin/base'
 import { patientMs } from '@myelin/testkit'
-import { encodeFrame, op } from '../../src/door/door-frame.ts'
+import { encodeFrame, op } from '../../../door/src/protocol/door-frame.ts'
 
 const skip = process.platform !== 'linux' && 'the counts depend on the socket buffers of Linux'
 
@@ -53,7 +53,7 @@ test('large payloads bypass the chunks of Node.js, and arrive in order', { skip 
 test('a direct read does not overtake what Node.js has read ahead', { skip }, () => {
   const program = `
     import { once } from 'node:events'
-    import { directReadOf } from '../../src/door/standard-input.ts'
+    import { directReadOf } from '../../../door/src/serving/standard-input.ts'
     await once(process.stdin, 'readable')
     report(directReadOf({ transport: 'stdio' })(Buffer.alloc(1), 0))
     process.stdin.on('data', () => {})`

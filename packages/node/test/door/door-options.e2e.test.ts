@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { attempt, openDoorWorld } from '@myelin/fixtures/agents/door-world'
-import { op } from '../../src/door/door-frame.ts'
+import { op } from '../../../door/src/protocol/door-frame.ts'
 
 test('a message of a program does not leave without the guarantee that it asks for', async () => {
   await using world = await openDoorWorld()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { attempt, listening, openDoorWorld } from '@myelin/fixtures/agents/door-world'
-import { op } from '../../src/door/door-frame.ts'
+import { op } from '../../../door/src/protocol/door-frame.ts'
 
 test('posted messages of mixed sizes keep their order', { timeout: 60_000 }, async () => {
   await using world = await openDoorWorld()

@@ -7,7 +7,7 @@ import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { registerBytes, type Services } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { op, streamedFlag } from '../../src/door/door-frame.ts'
+import { op, streamedFlag } from '../../../door/src/protocol/door-frame.ts'
 
 const world = await openDoorWorld({ hasMesh: true })
 after(() => world[Symbol.asyncDispose]())

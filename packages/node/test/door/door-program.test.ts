@@ -9,7 +9,7 @@ import { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { listening } from '@myelin/fixtures/agents/door-world'
 import { openDoor } from '@myelin/node'
 import { MemoryStream } from '@myelin/transport'
-import { encodeFrame, type FrameParts, op } from '../../src/door/door-frame.ts'
+import { encodeFrame, type FrameParts, op } from '../../../door/src/protocol/door-frame.ts'
 
 const slow = { tags: ['slow'] }
 const json = (value: unknown) => Buffer.from(JSON.stringify(value))

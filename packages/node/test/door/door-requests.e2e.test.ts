@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { eventually } from '@myelin/testkit'
-import { type DoorFrame, op, streamedFlag } from '../../src/door/door-frame.ts'
+import { type DoorFrame, op, streamedFlag } from '../../../door/src/protocol/door-frame.ts'
 import { countWithoutEnd, waitForAbort } from '../messages/request-world.ts'
 
 const json = (value: unknown) => Buffer.from(JSON.stringify(value))

@@ -4,8 +4,8 @@ import { reply } from '@myelin/fabric'
 import { attempt, calling, listening, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { registerBytes } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { encodeFrame, op } from '../../src/door/door-frame.ts'
-import { doorLimitsMax } from '../../src/door/limits.ts'
+import { encodeFrame, op } from '../../../door/src/protocol/door-frame.ts'
+import { doorLimitsMax } from '../../../door/src/protocol/limits.ts'
 
 const forbidden = 'NODE_DOOR_FORBIDDEN'
 const bytes = (text: string) => Buffer.from(text)

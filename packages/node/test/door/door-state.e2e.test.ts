@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
+import { op, packedFlag } from '../../../door/src/protocol/door-frame.ts'
 import { doorCalls } from '../../src/door/door-calls.ts'
-import { op, packedFlag } from '../../src/door/door-frame.ts'
 
 const methods = [...doorCalls()].filter(([name]) => /^(?:vault|cluster|claim)-/.test(name))
 

@@ -6,9 +6,9 @@ import { systemClock as clock } from '@myelin/base/system'
 import { Crossing } from '@myelin/bridges'
 import { attempt, listening, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { registerBytes } from '@myelin/node'
+import { op } from '../../../door/src/protocol/door-frame.ts'
 import { ControlListeners } from '../../src/control/control-listeners.ts'
 import { payloadOf } from '../../src/control/control-send.ts'
-import { op } from '../../src/door/door-frame.ts'
 
 const types = ['assistant-letter', 'assistant-roster', 'cluster-frame', 'vault-parcel', 'tunnel']
 const payload = Buffer.from('x')

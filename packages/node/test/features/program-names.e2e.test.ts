@@ -14,9 +14,9 @@ import {
   localControl,
   type NodeAgent,
 } from '@myelin/node'
+import { op } from '../../../door/src/protocol/door-frame.ts'
 import { codeOptions } from '../../src/configuration/declared-settings.ts'
 import { loadMethods } from '../../src/control/method-table.ts'
-import { op } from '../../src/door/door-frame.ts'
 import { builtInFeatures } from '../../src/features/feature-list.ts'
 import { typeNamesOf } from '../../src/features/name-conflicts.ts'
 

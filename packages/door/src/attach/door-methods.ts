@@ -1,0 +1,50 @@
+// Calls of the door's methods, with MessagePack in both directions.
+
+import { AsyncQueue } from '@myelin/base'
+import type { DoorMethods } from '@myelin/feature'
+import { pack, unpack } from '@myelin/feature/calls'
+import { misuse } from '../protocol/door-faults.ts'
+import { type DoorFrame, op, packedFlag } from '../protocol/door-frame.ts'
+import { doorCreditBytes } from '../protocol/limits.ts'
+import type { DoorLink } from './door-link.ts'
+
+export function methodsAt(link: DoorLink): DoorMethods {
+  const frameOf = (code: number, type: string, params: object) => ({
+    op: code,
+    flags: packedFlag,
+    type,
+    payload: pack(params),
+  })
+  return {
+    call: async (method, params, signal) =>
+      resultOf(await link.ask(frameOf(op.call, method, params), { signal }).catch(explain)),
+    follow: async (method, params, signal) => {
+      const { frames, take, endWith } = frameQueue(link)
+      const opening = link.open(frameOf(op.follow, method, params), { signal, take })
+      endWith((await opening.catch(explain)).ended)
+      return (async function* () {
+        for await (const frame of frames) yield resultOf(frame)
+      })()
+    },
+  }
+}
+
+/** Frames for a reader. The agent gets credit as they are read, which limits their number. */
+export function frameQueue(link: DoorLink) {
+  const frames = new AsyncQueue<DoorFrame>(doorCreditBytes, (frame) => link.credit(frame))
+  const endWith = (end: Promise<unknown>): void =>
+    void end.then(
+      () => frames.close(),
+      (error: unknown) => frames.close(error),
+    )
+  return { frames, take: (frame: DoorFrame): void => void frames.push(frame), endWith }
+}
+
+function resultOf({ payload }: DoorFrame): never {
+  return unpack(new Uint8Array(payload)) as never
+}
+
+function explain(error: unknown): never {
+  if (!/^there is no call|^\S+ has no parameter/.test(Object(error).message)) throw error
+  throw misuse('the running agent is too old for this call; upgrade it, and start it again')
+}

@@ -1,0 +1,4 @@
+/** The attached client. Programs get it as `attachAgent` of `myelin`. */
+
+export { attach } from './attach.ts'
+export type { AttachedCore, AttachOptions } from './attached-agent.ts'

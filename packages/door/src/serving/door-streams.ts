@@ -1,0 +1,199 @@
+// Streams between a program and a peer. Both directions have a window of their own, so a slow reader
+// holds up nobody else.
+
+import { progressBytesPerSecondMin } from '@myelin/base/progress'
+import { failureNumbers } from '@myelin/fabric/lone-session'
+import type { SessionStream } from '@myelin/session'
+import { misuse } from '../protocol/door-faults.ts'
+import { agentNumberMin, type DoorFrame, headBytes, op } from '../protocol/door-frame.ts'
+import { readOptions } from '../protocol/door-options.ts'
+import { doorCreditBytes, doorMovingMs, doorRefusalMs } from '../protocol/limits.ts'
+import { openChannel } from './incoming.ts'
+import { Inflow } from './inflow.ts'
+import type { PermittedStream } from './narrowed-agent.ts'
+import type { Entry, ProgramParts } from './program-parts.ts'
+
+/** Opens a stream to a peer under the number of the frame. */
+export async function openStream(
+  { id, peer, type }: DoorFrame,
+  parts: ProgramParts,
+): Promise<void> {
+  const opened = await parts.agent.stream(peer, type)
+  void new ProgramStream(opened, id, parts).carry()
+}
+
+/** Gives the program the streams that peers open with a type. */
+export function accept({ id, type, options }: DoorFrame, parts: ProgramParts): void {
+  const { agent, questions, write } = parts
+  readOptions('accept', options)
+  const channel = agent.handleStream(type, (opened) => {
+    const number = questions.nextNumber()
+    const stream = new ProgramStream(opened, number, parts)
+    write({ op: op.stream, id: number, number: id, peer: opened.peer, type })
+    return stream.carry()
+  })
+  openChannel(id, undefined, parts, channel)
+}
+
+/** Waits until the stream `number` is delivered. If it is gone, its failure was sent before. */
+export async function confirm(
+  { number, options }: DoorFrame,
+  { find }: ProgramParts,
+): Promise<{ readonly type: string } | undefined> {
+  const type = await find(number)?.delivered?.(readOptions('confirm', options).isBestEffort)
+  return type && { type }
+}
+
+/** A stream under its number. Its failure ends it alone, never the program's connection. */
+class ProgramStream implements Entry {
+  readonly review: () => void
+  readonly #stream: SessionStream
+  readonly #id: number
+  readonly #parts: ProgramParts
+  readonly #inflow: Inflow
+  readonly #outflow: Outflow
+  readonly #isUnconfirmed: boolean
+  #isFinished = false
+  #isOver = false
+
+  /** If the stream cannot get its number, it is cancelled and the error thrown. */
+  constructor(
+    { stream, check, isUnconfirmed = false }: PermittedStream,
+    id: number,
+    parts: ProgramParts,
+  ) {
+    this.review = check
+    this.#isUnconfirmed = isUnconfirmed
+    this.#stream = stream
+    this.#id = id
+    this.#parts = parts
+    this.#inflow = new Inflow(doorCreditBytes, parts.write)
+    const grant = (number: number) => parts.write({ op: op.credit, id, number })
+    this.#outflow = new Outflow(stream, grant, this.#fail)
+    try {
+      check()
+      parts.open(id, this)
+    } catch (error) {
+      this.close()
+      throw error
+    }
+  }
+
+  /** Carries the bytes of the peer to the program, and waits until both directions have ended. */
+  async carry(): Promise<void> {
+    const id = this.#id
+    try {
+      for await (const payload of this.#stream)
+        await this.#inflow.deliver({ op: op.data, id, payload })
+      if (this.#inflow.isClosed) return
+      this.#parts.write({ op: op.end, id })
+      await this.#stream.closed()
+      this.#isOver = true
+      this.#forgetIfDone()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  grant(bytes: number): void {
+    this.#inflow.grant(bytes)
+  }
+
+  data(payload: Buffer): void {
+    this.#outflow.take(payload)
+  }
+
+  end(): void {
+    this.#isFinished = true
+    this.#stream.finish()
+    this.#forgetIfDone()
+  }
+
+  async delivered(isBestEffort = false): Promise<'unconfirmed' | 'moving' | undefined> {
+    const stream = this.#stream
+    const delivered = stream.delivered().then(() => true)
+    const [startBytes, startMs] = [stream.queuedBytes, performance.now()]
+    while (isBestEffort) {
+      const pause = new Promise<void>((resolve) => setTimeout(resolve, doorRefusalMs))
+      if (await Promise.race([delivered, pause])) return undefined
+      if (this.#isUnconfirmed && stream.queuedBytes === 0) return 'unconfirmed'
+      if (performance.now() - startMs < doorMovingMs) continue
+      if (startBytes - stream.queuedBytes >= progressBytesPerSecondMin) return 'moving'
+      if (stream.queuedBytes === 0) break
+    }
+    await delivered
+    return undefined
+  }
+
+  close(given?: number): void {
+    const { FABRIC_HANDLER_FAILED: failed, FABRIC_HANDLER_REFUSED: refused } = failureNumbers
+    const hasHandlerFailed = this.#id >= agentNumberMin && !this.#isFinished
+    const code = given === refused ? refused : hasHandlerFailed || given === failed ? failed : 0
+    this.#inflow.close()
+    // What the program has finished still arrives.
+    if (!this.#isFinished) this.#stream.reset(code)
+    this.#stream.stop(code)
+  }
+
+  /** A program that has not finished may still write, and has to learn that nobody reads it. */
+  #forgetIfDone(): void {
+    if (this.#isOver && this.#isFinished && !this.#inflow.isClosed) this.#parts.forget(this.#id)
+  }
+
+  readonly #fail = (error: unknown): void => {
+    if (!this.#inflow.isClosed) this.#parts.finish(this.#id, error)
+  }
+}
+
+/** Bytes from the program to the peer. Credit returns when the session has taken them. */
+class Outflow {
+  readonly #stream: SessionStream
+  readonly #grant: (bytes: number) => void
+  readonly #fail: (error: unknown) => void
+  #openBytes = 0
+  #takenBytes = 0
+  #isWaiting = false
+
+  constructor(
+    stream: SessionStream,
+    grant: (bytes: number) => void,
+    fail: (error: unknown) => void,
+  ) {
+    this.#stream = stream
+    this.#grant = grant
+    this.#fail = fail
+  }
+
+  take(payload: Buffer): void {
+    const bytes = payload.length + headBytes
+    if (this.#openBytes >= doorCreditBytes) throw misuse('the program sent more than its credit')
+    this.#openBytes += bytes
+    this.#takenBytes += bytes
+    try {
+      this.#write(payload)
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #write(payload: Buffer): void {
+    if (this.#stream.write(payload)) this.#return()
+    else if (!this.#isWaiting) {
+      this.#isWaiting = true
+      this.#stream.drained().then(this.#drained, this.#fail)
+    }
+  }
+
+  readonly #drained = (): void => {
+    this.#isWaiting = false
+    this.#return()
+  }
+
+  /** Returns credit a quarter of the window at a time. */
+  #return(): void {
+    if (this.#isWaiting || this.#takenBytes < doorCreditBytes / 4) return
+    this.#openBytes -= this.#takenBytes
+    this.#grant(this.#takenBytes)
+    this.#takenBytes = 0
+  }
+}

@@ -1,0 +1,121 @@
+// What arrives for a program: messages and requests of a type, publications and mail.
+
+import { readFault } from '../protocol/door-faults.ts'
+import { type DoorFrame, op } from '../protocol/door-frame.ts'
+import { readOptions } from '../protocol/door-options.ts'
+import { Inflow } from './inflow.ts'
+import type { Arrival, ArrivedMail, Channel } from './narrowed-agent.ts'
+import { askCancellably } from './program-answer.ts'
+import type { ProgramParts } from './program-parts.ts'
+import { resultOf } from './questions.ts'
+
+/** Gives the program the messages and requests of a type. */
+export function listen({ id, type, options }: DoorFrame, parts: ProgramParts): void {
+  const { credit, isCancellable = false, ...sharing } = readOptions('listen', options)
+  const inflow = new Inflow(credit, parts.write)
+  const channel = parts.agent.handle(type, sharing, (message) => {
+    const { from: peer, payload, isRequest } = message
+    const frame = { op: isRequest ? op.request : op.message, id, peer, type, payload }
+    if (!message.isAwaited) return inflow.deliver(frame, message)
+    if (isRequest && isCancellable) return askCancellably(frame, message, inflow, parts)
+    return parts.questions.ask(frame, inflow, message).then((answer) => resultOf(answer, message))
+  })
+  openChannel(id, inflow, parts, channel)
+}
+
+export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<void> {
+  const { id } = frame
+  const { credit, ...mesh } = readOptions('subscribe', frame.options)
+  const inflow = new Inflow(credit, parts.write)
+  const take = (publication: Arrival, topic: string) => {
+    const { from: peer, type, payload } = publication
+    const options = type === 'data' ? '' : JSON.stringify({ type })
+    return inflow.deliver({ op: op.message, id, peer, type: topic, options, payload }, publication)
+  }
+  const subscription = parts.agent.subscribe(frame.type, take, mesh)
+  openChannel(id, inflow, parts, subscription)
+  await subscription.ready
+}
+
+/** Gives the program mail that has no handler. It acknowledges each, in any order. */
+export function inbox(frame: DoorFrame, parts: ProgramParts): void {
+  const { credit, types } = readOptions('inbox', frame.options)
+  const reader = parts.agent.inbox(types)
+  const inflow = new Inflow(credit, parts.write)
+  const stop = new AbortController()
+  openChannel(frame.id, inflow, parts, { ...reader, cancel: () => stop.abort() })
+  const read = async () => {
+    for (;;) {
+      // Mail for which the program has no room stays in the inbox, where other readers find it.
+      await inflow.room()
+      const arrived = await reader.next(stop.signal)
+      if (arrived === undefined) return
+      void hand(arrived, frame.id, inflow, parts)
+    }
+  }
+  // After a cancellation, the channel stays open, so that the program keeps the mail that it has.
+  void read().then(
+    () => inflow.isClosed || parts.finish(frame.id),
+    (error: unknown) => inflow.isClosed || stop.signal.aborted || parts.finish(frame.id, error),
+  )
+}
+
+/** Hands one mail to the program, and confirms when its end is on disk. */
+async function hand(
+  arrived: ArrivedMail,
+  id: number,
+  inflow: Inflow,
+  { questions, write }: ProgramParts,
+): Promise<void> {
+  const { from: peer, type, payload, mail } = arrived
+  const { id: mailId, cursor, priority, createdMs, expiresMs, attempts } = mail
+  const options = JSON.stringify({ id: mailId, cursor, priority, createdMs, expiresMs, attempts })
+  try {
+    const frame = { op: op.message, id, peer, type, options, payload }
+    const answer = await questions.ask(frame, inflow, arrived)
+    if (answer.op === op.answer) await mail.ack()
+    else if (readFault(answer.payload).kind === 'recoverable') mail.release()
+    else await mail.refuse()
+    write({ op: op.answer, id: answer.id })
+  } catch {
+    // The program has gone, or the disk failed: the mail is delivered again.
+    mail.release()
+  }
+}
+
+export function openChannel(
+  id: number,
+  inflow: Inflow | undefined,
+  parts: ProgramParts,
+  channel: Channel & { cancel?(): void },
+): void {
+  const close = () => {
+    inflow?.close()
+    channel[Symbol.dispose]()
+  }
+  const review = () => {
+    channel.check()
+    inflow?.review()
+  }
+  try {
+    const cancel = () => channel.cancel?.()
+    parts.open(id, { grant: (bytes) => inflow?.grant(bytes), cancel, review, close })
+  } catch (error) {
+    close()
+    throw error
+  }
+}
+
+export async function endWith(
+  reading: Promise<void>,
+  id: number,
+  inflow: Inflow,
+  { finish }: ProgramParts,
+): Promise<void> {
+  try {
+    await reading
+    if (!inflow.isClosed) finish(id)
+  } catch (error) {
+    if (!inflow.isClosed) finish(id, error)
+  }
+}
