@@ -15,6 +15,7 @@ const exempt = [
   '*.patch',
   'docs/evidence/planted-bugs.md',
   'scripts/test/times.json',
+  '*/released-checks.txt',
 ].map((pattern) => `:!${pattern}`)
 
 process.chdir(resolve(import.meta.dirname, '..'))
