@@ -6,7 +6,7 @@ import type { AgentId } from '@myelin/identity'
 
 export interface StartOptions {
   /** `crashes` is the default. `byzantine` and `lies` mean the same, and the status says `lies`. */
-  readonly tolerates?: Tolerance | 'byzantine'
+  readonly tolerates?: Tolerance | 'byzantine' | undefined
   /**
    * The address of a store that others run, which keeps everything instead of the members:
    * `etcd://host:2379`, `nats://host:4222` or, for tests in one process, `memory://name`.
@@ -47,7 +47,7 @@ export interface Recovery {
 
 export interface LockOptions {
   /** How long the lock stays taken if this agent disappears. The default is 10 s. */
-  readonly ttlMs?: number
+  readonly ttlMs?: number | undefined
   /** Ends the wait. */
   readonly signal?: AbortSignal
 }
@@ -63,9 +63,9 @@ export type ConsensusLevel = 'raft' | 'pbft' | 'dag' | 'gossip'
 
 export interface DecideOptions {
   /** How long the agents have to vote. The default is 10 s. */
-  readonly timeoutMs?: number
+  readonly timeoutMs?: number | undefined
   /** `agreed` is the default, and means the protocol of the cluster, whichever that is. */
-  readonly level?: ConsensusLevel | 'agreed'
+  readonly level?: ConsensusLevel | 'agreed' | undefined
 }
 
 export interface Decision extends StoredDecision {

@@ -2,6 +2,7 @@
 // ignored in silence.
 
 import { utf8Length } from '@myelin/base'
+import { anything, type Check, custom, matching, where, whole } from '@myelin/base/check'
 import {
   is,
   type OptionCheck,
@@ -140,20 +141,13 @@ export const cronPattern = /^(?:@[a-z]+|[!-~]+(?: +[!-~]+){4,5})$/
 export const zonePattern = /^[\w/+-]+$/
 export const tracePattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/
 
-export const whole = (min: number, max: number): OptionRule => ({
-  expects: `a whole number from ${min} to ${max}`,
-  accepts: (value) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
-})
-
-export const text = (expects: string, pattern: RegExp, bytesMax = 2048): OptionRule => ({
-  expects,
-  accepts: (value) =>
-    typeof value === 'string' && utf8Length(value) <= bytesMax && pattern.test(value),
-})
+export function text(expects: string, pattern: RegExp, bytesMax = 2048): Check<string> {
+  return where(matching(pattern, expects), (value) => utf8Length(value) <= bytesMax)
+}
 
 const key = text(`text of 1 to ${limits.keyBytesMax} bytes`, /^\P{Cs}+$/u, limits.keyBytesMax)
-const id = text('the id of a job, which has 32 hexadecimal digits', jobIdPattern)
-const queue = text(
+export const idRule = text('the id of a job, which has 32 hexadecimal digits', jobIdPattern)
+export const queueRule = text(
   `a name of up to ${limits.queueBytesMax} bytes: letters and digits, and inside it _ . : / -`,
   queuePattern,
   limits.queueBytesMax,
@@ -174,19 +168,19 @@ export const stepName = text(
   limits.stepNameBytesMax,
 )
 
-export const storable: OptionRule = {
-  expects: 'a value that a job can store',
-  accepts: (value) => typeof value !== 'symbol' && typeof value !== 'function',
-}
+export const storable = where(
+  anything,
+  (value) => typeof value !== 'symbol' && typeof value !== 'function',
+  'a value that a job can store',
+)
 
 export const receiveRules: OptionRules<ReceiveOptions> = {
   type: stepName,
   question: storable,
-  from: {
-    expects: 'a list of one or more agent ids',
-    accepts: (ids) =>
-      Array.isArray(ids) && ids.length > 0 && ids.every((one) => agentPattern.test(one)),
-  },
+  from: custom(
+    'a list of one or more agent ids',
+    (ids) => Array.isArray(ids) && ids.length > 0 && ids.every((one) => agentPattern.test(one)),
+  ),
   timeoutMs: span,
 }
 
@@ -204,7 +198,7 @@ export const stepRules: OptionRules<StepOptions> = {
   attempts: childRules.attempts,
   backoffMs: span,
   timeLimitMs: childRules.timeLimitMs,
-  rateLimit: queue,
+  rateLimit: queueRule,
   isCleanUp: is.flag,
 }
 
@@ -241,17 +235,22 @@ export const workRules: OptionRules<WorkOptions> = {
 
 export const listRules: OptionRules<ListOptions> = {
   ...callRules,
-  queue,
+  queue: queueRule,
   state: is.oneOf(...jobStates),
-  before: id,
+  before: idRule,
   limit: whole(1, limits.listedMax),
 }
 
 export const deleteRules: OptionRules<DeleteOptions> = {
   ...callRules,
-  queue,
+  queue: queueRule,
   state: is.oneOf(...deletableStates),
   olderThanMs: span,
+}
+
+export const rateRules = {
+  starts: whole(1, limits.rateStartsMax),
+  periodMs: whole(limits.ratePeriodMsMin, limits.ratePeriodMsMax),
 }
 
 /** Throws `JOB_INPUT`, as do the other checks. */
@@ -261,19 +260,17 @@ export const checkOptions: OptionCheck = optionCheck(
 )
 
 export function checkQueue(name: unknown): void {
-  check('the queue', queue, name)
+  check('the queue', queueRule, name)
 }
 
 export function checkRateLimit(limit: RateLimit): void {
-  const starts = whole(1, limits.rateStartsMax)
-  const periodMs = whole(limits.ratePeriodMsMin, limits.ratePeriodMsMax)
-  checkOptions('jobs.setRateLimit', limit, { starts, periodMs })
-  check('"starts"', starts, limit?.starts)
-  check('"periodMs"', periodMs, limit?.periodMs)
+  checkOptions('jobs.setRateLimit', limit, rateRules)
+  check('"starts"', rateRules.starts, limit?.starts)
+  check('"periodMs"', rateRules.periodMs, limit?.periodMs)
 }
 
 export function checkId(given: unknown): void {
-  check('the id', id, given)
+  check('the id', idRule, given)
 }
 
 export function check(name: string, { accepts, expects }: OptionRule, value: unknown): void {

@@ -7,9 +7,9 @@ import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { eventually } from '@myelin/testkit'
 import { type DoorFrame, op, packedFlag } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorCalls } from '../../../packages/node/src/door/door-calls.ts'
+import { doorOffers } from '../../../packages/node/src/door/door-offers.ts'
 
-const methods = [...doorCalls().keys()].filter((name) => name.startsWith('job-'))
+const methods = [...(await doorOffers()).keys()].filter((name) => name.startsWith('job-'))
 
 /** Gives each operation its own frames. Parameters that are a text are MessagePack in hex. */
 function sorting(client: DoorClient) {

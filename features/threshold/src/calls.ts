@@ -2,8 +2,9 @@
 
 import type { Grounds, MemberNews, SharedSettings, Sharing } from '@myelin/authority/members'
 import { utf8Decode, utf8Encode } from '@myelin/base'
+import { type Check, listOf, optional } from '@myelin/base/check'
 import { revocationReasons } from '@myelin/identity/x509'
-import { type Check, checks } from '@myelin/wire'
+import { checks } from '@myelin/wire'
 import { agentId, base64, byKind, hash, label, matching, parsed, shape, within } from './forms.ts'
 import {
   approvalsMax,
@@ -98,7 +99,6 @@ export type Ask = <Kind extends CallKind>(
   call: CallOf<Kind> & { readonly authority?: string },
 ) => Promise<AnswerOf<Kind>>
 
-const { listOf, optional } = checks
 const point = matching(/^[\w-]{43}$/)
 const deal = shape<Deal>({ points: listOf(point, membersMax), proof: matching(/^[\w-]{86}$/) })
 const commitment = shape({ member: within(1, membersMax), hiding: point, binding: point })

@@ -9,9 +9,10 @@ import { Fabric } from '@myelin/fabric'
 import { internalTypes, MessageTypes } from '@myelin/wire'
 import { answers, streams } from '../../../features/a2a/src/operations.ts'
 import { op } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorCalls } from '../../../packages/node/src/door/door-calls.ts'
+import { doorOffers } from '../../../packages/node/src/door/door-offers.ts'
 import { around } from './around.ts'
 
+const calls = [...(await doorOffers()).keys()]
 const root = resolve(import.meta.dirname, '../../..')
 const registration = /\btypes\.register[<(]|\bregisterBytes\(|\.handleStream\(/
 const route = /'((?:GET|POST|PUT|DELETE) [\w/]+)'/g
@@ -63,7 +64,7 @@ export class Targets implements Disposable {
         assistantTools.map(({ name }) => name),
       ),
       ...named('door', Object.keys(op)),
-      ...named('call', [...doorCalls().keys()]),
+      ...named('call', calls),
       ...named('route', [...Object.keys({ ...answers, ...streams }), ...routes]),
     ]
   }

@@ -6,6 +6,7 @@
 // names get one warning, because released programs may pass them. Valid options cost no allocation.
 
 import { warn } from '#platform'
+import { anyText, between, type Check, custom, either, expecting, flag, oneOf } from './check.ts'
 import { BaseError } from './errors.ts'
 import { comparedLengthMax, optionWarningsMax } from './limits.ts'
 import { nearestName } from './nearest-name.ts'
@@ -13,11 +14,8 @@ import { RecentMap } from './recent-map.ts'
 
 export { nearestName }
 
-/** What one option takes. */
-export interface OptionRule {
-  /** Completes the sentence "NAME must be …". */
-  readonly expects: string
-  accepts(value: unknown): boolean
+/** The check of one option. */
+export interface OptionRule extends Check<unknown> {
   /** Whether JavaScript converts this wrong value, so that a program may have worked with it. */
   readonly converts?: (value: unknown) => boolean
   /** Otherwise `null` is left to the call, most of which take it for no value. */
@@ -38,55 +36,36 @@ export type OptionCheck = <Options extends object>(
 
 type Rules = Readonly<Record<string, OptionRule>>
 
-const ofType = (type: string, expects: string): OptionRule => ({
-  expects,
-  accepts: (value) => typeof value === type,
-})
-
 /** The usual rules. The code that uses a number checks its range. */
 export const is = {
   text: {
-    ...ofType('string', 'text'),
+    ...expecting('text', anyText),
     // Numbers, URLs and Buffers have a text of their own.
     converts: (value) =>
       /^(number|bigint)$/.test(typeof value) || (isRecord(value) && 'toJSON' in value),
   } as OptionRule,
-  callback: ofType('function', 'a function'),
-  object: { expects: 'an object', accepts: (value) => Object(value) === value } as OptionRule,
-  list: {
-    expects: 'a list',
-    accepts: (value) => typeof value === 'object' && Symbol.iterator in Object(value),
-  } as OptionRule,
-  bytes: { expects: 'bytes', accepts: ArrayBuffer.isView } as OptionRule,
-  signal: {
-    expects: 'an AbortSignal',
-    // A signal may come from another realm.
-    accepts: (value) => typeof (value as AbortSignal | null)?.aborted === 'boolean',
-  } as OptionRule,
+  callback: custom('a function', (value) => typeof value === 'function'),
+  object: custom('an object', (value) => Object(value) === value),
+  list: custom('a list', (value) => typeof value === 'object' && Symbol.iterator in Object(value)),
+  bytes: custom('bytes', ArrayBuffer.isView),
+  // A signal may come from another realm.
+  signal: custom('an AbortSignal', (value) => typeof Object(value).aborted === 'boolean'),
   flag: {
-    ...ofType('boolean', 'true or false'),
+    ...expecting('true or false', flag),
     converts: (value) => value === 0 || value === 1 || value === 'true',
   } as OptionRule,
   number: {
-    expects: 'a number',
-    accepts: (value) => typeof value === 'number' && !Number.isNaN(value),
+    ...between(-Infinity, Infinity, 'a number'),
     converts: (value) =>
       value instanceof Date || (typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)),
   } as OptionRule,
-  oneOf: (...words: readonly unknown[]): OptionRule => ({
-    expects: `one of ${words.join(', ')}`,
-    accepts: (value) => words.includes(value),
-  }),
-  either: (...rules: readonly OptionRule[]): OptionRule => ({
-    expects: rules.map(({ expects }) => expects).join(' or '),
-    accepts: (value) => rules.some((rule) => rule.accepts(value)),
-  }),
+  oneOf: oneOf as (...words: readonly unknown[]) => OptionRule,
+  either: (...rules: readonly OptionRule[]): OptionRule => rules.reduce(either),
 } as const
 
 /** Roles that are not understood would leave a `member`, who may do everything. */
 export const rolesRule: OptionRule = {
-  expects: "a list, such as ['worker']",
-  accepts: Array.isArray,
+  ...custom("a list, such as ['worker']", Array.isArray),
   refusesNull: true,
   guarantee: (name, value) =>
     (/^role/i.test(name) || nearestName(name, ['roles']) !== undefined) && value !== 'member',
@@ -116,10 +95,10 @@ const warned = new RecentMap<string, true>(optionWarningsMax)
 
 /** Marks an option that its caller relies on: a misspelling of its name is refused. */
 export function guarantee(
-  { expects, accepts }: OptionRule,
+  { expects, accepts, form }: OptionRule,
   isMeant: NonNullable<OptionRule['guarantee']> = true,
 ): OptionRule {
-  return { expects, accepts, guarantee: isMeant }
+  return { ...custom(expects, accepts, form), guarantee: isMeant }
 }
 
 /**

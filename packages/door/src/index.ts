@@ -6,12 +6,19 @@ export { doorAddress, doorPath } from './protocol/door-address.ts'
 export { type AnycastOptions, requireMesh } from './protocol/door-agent.ts'
 export { forbidden, misuse } from './protocol/door-faults.ts'
 export { headBytes, packedFlag } from './protocol/door-frame.ts'
+export {
+  type ControlDeadLetter,
+  type DoorMethodTypes,
+  doorMethods,
+  mailPage,
+} from './protocol/door-methods.ts'
 export { anycastChecks } from './protocol/door-options.ts'
 export {
   doorCallBytesMax,
   doorFrameBytesMax,
   doorProgramsMax,
   doorTargetsMax,
+  listedMailsMax,
   listenedTypesMax,
 } from './protocol/limits.ts'
 export { AccessChecks } from './serving/access-checks.ts'

@@ -23,6 +23,7 @@ export type {
   CallBasics,
   CallValues,
   DoorCaller,
+  DoorTerms,
   FeatureControl,
   MethodCalls,
   MethodSchemas,
@@ -30,13 +31,6 @@ export type {
   RawLines,
 } from './control/methods.ts'
 export { perConnection, withOpen } from './control/methods.ts'
-export {
-  controlTextBytesMax,
-  controlTimeoutMsMax,
-  millisecondsCheck,
-  payloadCheck,
-  wholeCheck,
-} from './control/parameters.ts'
 export type {
   DashboardPart,
   DashboardSection,

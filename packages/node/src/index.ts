@@ -19,7 +19,7 @@
 
 export { nearestName } from '@myelin/base/options'
 export { complianceTables, frameworks, mechanisms } from '@myelin/compliance'
-export type { ControlPeer, ControlReceipt, DoorLimits } from '@myelin/door'
+export type { ControlDeadLetter, ControlPeer, ControlReceipt, DoorLimits } from '@myelin/door'
 export { doorPath, isDoorOpen, listenForDoor } from '@myelin/door'
 export type { AttachOptions } from '@myelin/door/attach'
 export { Refusal } from '@myelin/fabric'
@@ -100,17 +100,15 @@ export { parseToml, type TomlOptions } from './configuration/toml.ts'
 export { parseYaml } from './configuration/yaml.ts'
 export { controlAddress } from './control/control-address.ts'
 export { type Control, connectControl } from './control/control-client.ts'
-export type { ControlHeard } from './control/control-listeners.ts'
-export type { ControlDeadLetter, ControlMail } from './control/control-mail.ts'
 export type { ControlParts } from './control/control-parts.ts'
+export type { ControlMessage, ControlMethod, ControlMethods } from './control/control-protocol.ts'
 export type {
+  ControlHeard,
   ControlInvitation,
-  ControlMessage,
-  ControlMethod,
-  ControlMethods,
+  ControlMail,
   ControlStatus,
   ControlTrust,
-} from './control/control-protocol.ts'
+} from './control/control-results.ts'
 export {
   type ControlServer,
   localControl,

@@ -14,6 +14,7 @@
  * ```
  */
 
+export type { Check, Schema } from '@myelin/base/check'
 export {
   type CompressionName,
   type CompressOptions,
@@ -115,9 +116,7 @@ export {
 export { type JsonTypeOptions, jsonType } from './message-types/json-type.ts'
 export { isMessageTypeName } from './message-types/message-name.ts'
 export {
-  type Check,
   checks,
-  type Schema,
   type SchemaTypeOptions,
   schemaType,
 } from './message-types/message-schema.ts'

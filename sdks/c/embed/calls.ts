@@ -1,6 +1,7 @@
 // The methods that a program calls at an embedded agent.
 
 import { withDeadline } from '@myelin/base'
+import type { Fields } from '@myelin/base/check'
 import { systemClock as clock } from '@myelin/base/system'
 import type { PeerInfo } from '@myelin/fabric'
 import { type CallBasics, parameterFault } from '@myelin/feature'
@@ -15,11 +16,8 @@ import type {
   AskedCall,
   PermittedMethod,
 } from '../../../packages/door/src/serving/permitted-method.ts'
-import {
-  checkParams,
-  type ParameterChecks,
-} from '../../../packages/node/src/control/control-lines.ts'
-import { ownSchemas } from '../../../packages/node/src/control/own-schemas.ts'
+import { checkParams } from '../../../packages/node/src/control/control-lines.ts'
+import { ownMethods } from '../../../packages/node/src/control/own-methods.ts'
 import type { AppAgent } from './app-agent.ts'
 
 /** As for a request. */
@@ -58,7 +56,7 @@ const ownCalls = {
     await agent.trust.remove(peer)
     return { entry }
   },
-} satisfies Partial<Record<keyof typeof ownSchemas, Method>>
+} satisfies Partial<Record<keyof typeof ownMethods, Method>>
 
 /** Those that programs have at any agent, and two by which a class that has only `call` sends and hears. */
 const groupNames = 'create list invite accept decline remove leave propose vote votes send next'
@@ -68,7 +66,7 @@ const vaultNames = `list create join decline keys permit consents check prove fo
 const methods = new Map([
   ...Object.entries<Method>(ownCalls).map(
     ([name, run]) =>
-      [name, { schema: Reflect.get(ownSchemas, name) as ParameterChecks, run }] as const,
+      [name, { schema: Reflect.get(ownMethods, name).params as Fields, run }] as const,
   ),
   ...featureMethods('group', groupNames, groupControl, ({ agent }) => agent.groups),
   ...featureMethods('vault', vaultNames, vaultControl, ({ agent }) => agent.vault),
@@ -88,7 +86,7 @@ function featureMethods(
       const slot = { open: async () => runningOf(call) }
       return Reflect.get(calls, key)(params, { ...call, slot, host: { fabric: call.agent } })
     }
-    return [name, { schema: Reflect.get(schemas, key) as ParameterChecks, run }] as const
+    return [name, { schema: Reflect.get(schemas, key) as Fields, run }] as const
   })
 }
 

@@ -1,11 +1,12 @@
 // The implementation of the control methods for claims.
 
 import { quorumOf } from '@myelin/consensus'
-import { type FeatureCall, type FeatureControl, type MethodCalls, withOpen } from '@myelin/feature'
+import { type FeatureCall, type MethodCalls, withOpen } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { Claims } from './agent-claims.ts'
 import { handoverPath } from './handover-copy.ts'
-import { type ClaimMethods, claimSchemas } from './protocol.ts'
+import { type ClaimMethods, claimMethods } from './protocol.ts'
 import { claimFault, readJson } from './register-life.ts'
 
 type Call = FeatureCall<Claims>
@@ -61,10 +62,10 @@ const calls: MethodCalls<ClaimMethods, OpenCall> = {
   },
 }
 
-export const claimControl: FeatureControl<ClaimMethods, Call> = {
-  schemas: claimSchemas,
-  calls: withOpen<ClaimMethods, Claims, Call>(calls),
-}
+export const claimControl = controlOf<typeof claimMethods, Call>(
+  claimMethods,
+  withOpen<ClaimMethods, Claims, Call>(calls),
+)
 
 function nameOf(call: OpenCall, id: AgentId | undefined): string {
   if (id === undefined) return ''

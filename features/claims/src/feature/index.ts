@@ -98,18 +98,6 @@ export const claims: Feature<Claims, Record<never, never>, Shape> = {
   },
   open: async (host) => (await import('./agent-claims.ts')).openClaims(host),
   control: async () => (await import('./control.ts')).claimControl,
-  doorCalls: {
-    'claim-member': 'whole',
-    'claim-list': 'whole',
-    'claim-take': 'whole',
-    'claim-release': 'whole',
-    'claim-budget': 'whole',
-    'claim-spend': 'whole',
-    'claim-prove': 'whole',
-    'claim-start': 'owner',
-    'claim-end': 'owner',
-  },
-  doorNames: ['claim-list'],
   commandGroups: { claim: 'Unique names and shared budgets, Byzantine fault tolerant' },
   commands: {
     'claim start': async () => (await import('./commands/start.ts')).claimStart,

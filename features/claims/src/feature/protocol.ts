@@ -1,93 +1,123 @@
-// The control protocol for claims. Pure.
+// The methods of claims, which commands and programs share. Pure.
 
 import {
-  controlTextBytesMax,
-  controlTimeoutMsMax,
-  type MethodSchemas,
-  millisecondsCheck,
-} from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { checks } from '@myelin/wire'
+  about,
+  anyText,
+  type Check,
+  count,
+  flag,
+  listOf,
+  oneOf,
+  optional,
+  partial,
+  record,
+  type Schema,
+} from '@myelin/base/check'
+import {
+  agentId,
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  option,
+  shortText,
+  timeLimit,
+} from '@myelin/feature/methods'
 import type { ClaimProof } from '../claim-proof.ts'
 import type { BudgetHolding, Holding } from '../holding.ts'
 
-export interface ControlClaims {
-  readonly members: readonly { readonly agent: AgentId; readonly name: string }[]
-  /** Members that this agent can prove to have lied. */
-  readonly liars: readonly AgentId[]
-  /** How many claims are undecided. */
-  readonly open: number
-  readonly holdings: readonly (Holding & {
-    /** The name of the owner, if it is known here. */
-    readonly ownerName: string
-  })[]
+const agents = listOf(shortText, 1024)
+const named = { name: shortText, forMs: about('How long to wait for a quorum.', timeLimit) }
+const kind = oneOf('name', 'budget')
+const spending = {
+  total: count,
+  spent: count,
+  by: about('The agent that has spent last.', agentId),
+  note: anyText,
 }
+const budget: Schema<BudgetHolding> = {
+  kind: oneOf('budget'),
+  name: anyText,
+  owner: agentId,
+  ...spending,
+}
+const holding = record(
+  { kind, name: anyText, owner: optional(agentId), ownerName: anyText, ...partial(spending) },
+  'ClaimHolding',
+) as Check<Holding & { readonly ownerName: string }>
 
-export interface ClaimMethods {
-  /** `members` are ids, names or addresses. */
-  'claim-start': {
-    params: {
-      readonly members: string[]
-      readonly isPostQuantum?: boolean
-      readonly name?: string
-      /** The files of handovers, by their full paths. They can be larger than a call. */
-      readonly after?: string[]
-    }
-    result: { readonly members: readonly AgentId[] }
-  }
-  'claim-end': {
-    params: { readonly successors: string[] }
-    /** `needed` is the number of handovers that the successor needs. */
-    result: { readonly file: string; readonly needed: number }
-  }
-  'claim-member': { params: Record<never, never>; result: { readonly isMember: boolean } }
-  'claim-list': { params: Record<never, never>; result: ControlClaims }
+export const claimMethods = {
   'claim-take': {
-    params: { readonly name: string; readonly forMs?: number }
-    result: { readonly owner: AgentId; readonly ownerName: string; readonly isOwn: boolean }
-  }
-  'claim-release': {
-    params: { readonly name: string; readonly forMs?: number }
-    result: { readonly name: string }
-  }
-  'claim-budget': {
-    params: { readonly name: string; readonly total: number; readonly forMs?: number }
-    result: BudgetHolding
-  }
-  'claim-spend': {
-    params: {
-      readonly name: string
-      readonly amount: number
-      readonly note?: string
-      readonly forMs?: number
-    }
-    result: BudgetHolding & { readonly isSpent: boolean }
-  }
-  /** Without `kind`, a budget of that name comes first. */
-  'claim-prove': {
-    params: { readonly name: string; readonly kind?: Holding['kind'] }
-    result: ClaimProof
-  }
-}
-
-const text = checks.text(controlTextBytesMax)
-const { count, flag, listOf, optional } = checks
-
-const forMs = optional(millisecondsCheck(controlTimeoutMsMax))
-
-export const claimSchemas: MethodSchemas<ClaimMethods> = {
-  'claim-start': {
-    members: listOf(text, 1024),
-    isPostQuantum: optional(flag),
-    name: optional(text),
-    after: optional(listOf(text, 1024)),
+    describes:
+      'Claims a name for the agent, and so for all of its programs. The `owner` is this agent, or one that was faster.',
+    caller: 'whole',
+    params: named,
+    result: record({ owner: agentId, ownerName: anyText, isOwn: flag }),
   },
-  'claim-end': { successors: listOf(text, 1024) },
-  'claim-member': {},
-  'claim-list': {},
-  'claim-take': { name: text, forMs },
-  'claim-release': { name: text, forMs },
-  'claim-budget': { name: text, total: count, forMs },
-  'claim-spend': { name: text, amount: count, note: optional(text), forMs },
-  'claim-prove': { name: text, kind: optional(checks.oneOf('name', 'budget')) },
-}
+  'claim-release': {
+    describes: 'Gives up a name, so that others can take it.',
+    caller: 'whole',
+    params: named,
+    result: record({ name: anyText }),
+  },
+  'claim-budget': {
+    describes:
+      'Opens a budget from which all members can spend, or changes the total of one that this agent has opened.',
+    caller: 'whole',
+    params: { ...named, total: count },
+    result: record(budget, 'ClaimBudget'),
+  },
+  'claim-spend': {
+    describes: 'Spends from a budget. `isSpent` is false if too little is left.',
+    caller: 'whole',
+    params: { ...named, amount: count, note: optional(shortText) },
+    result: record({ ...budget, isSpent: flag }, 'ClaimSpending'),
+  },
+  'claim-list': {
+    describes: 'Lists the members of the register, and all names and budgets.',
+    caller: 'whole',
+    params: {},
+    result: record({
+      members: listOf(record({ agent: agentId, name: anyText }, 'ClaimMember')),
+      liars: about('The members that have provably contradicted themselves.', listOf(agentId)),
+      open: about('The number of undecided claims.', count),
+      holdings: listOf(holding),
+    }),
+    namesPeers: true,
+  },
+  'claim-prove': {
+    describes:
+      'Returns the proof of a claim, which anyone can check. Without `kind`, a budget of that name comes first.',
+    caller: 'whole',
+    params: { name: shortText, kind: optional(kind) },
+    result: objectOf<ClaimProof>(),
+  },
+  'claim-member': {
+    describes: 'Says whether the agent keeps a register with others.',
+    caller: 'whole',
+    params: {},
+    result: record({ isMember: flag }, 'ClaimMembership'),
+  },
+  'claim-start': {
+    describes: 'Starts a register with other agents, each of which does the same.',
+    caller: 'owner',
+    params: {
+      members: agents,
+      isPostQuantum: option,
+      name: optional(shortText),
+      after: about(
+        'For a successor, the full paths of the files from `claim-end`.',
+        optional(agents),
+      ),
+    },
+    result: record({ members: listOf(agentId) }),
+  },
+  'claim-end': {
+    describes:
+      'Ends the register at this member for good, and writes a `file`. The successor needs `needed` of these.',
+    caller: 'owner',
+    params: { successors: agents },
+    result: record({ file: anyText, needed: count }),
+  },
+} as const satisfies MethodDeclarations
+
+export type ClaimMethods = MethodsOf<typeof claimMethods>

@@ -216,7 +216,7 @@ export class Cluster implements FeatureDuties {
    * Stores a value. With `if`, only if it still has that revision; 0 stands for a key that does not
    * exist. The result says whether it was stored.
    */
-  async put(key: string, value: Uint8Array, options: { readonly if?: number } = {}) {
+  async put(key: string, value: Uint8Array, options: { readonly if?: number | undefined } = {}) {
     const request = { op: 'put', value, ...checkedCondition('cluster.put', key, options) } as const
     const store = await this.#cluster
     // Raft has always taken values of other types too.
@@ -226,7 +226,7 @@ export class Cluster implements FeatureDuties {
     throw refusal('value', 'pass a text as its key, and bytes')
   }
 
-  async delete(key: string, options: { readonly if?: number } = {}) {
+  async delete(key: string, options: { readonly if?: number | undefined } = {}) {
     return await this.#command({
       op: 'delete',
       ...checkedCondition('cluster.delete', key, options),

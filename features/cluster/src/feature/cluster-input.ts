@@ -1,12 +1,12 @@
 // Refuses what the stores of a cluster would keep under another name, or treat differently.
 
+import { count, expecting } from '@myelin/base/check'
 import type { OptionRule } from '@myelin/base/options'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { checkOptions, refusal } from '../cluster-members.ts'
 
 const condition: OptionRule = {
-  expects: 'a revision, or 0 for a key that must not exist',
-  accepts: (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+  ...expecting('a revision, or 0 for a key that must not exist', count),
   // A revision that was not found must not become no condition.
   refusesNull: true,
   guarantee: (name) => /^if|^rev|^expect|^when/i.test(name),

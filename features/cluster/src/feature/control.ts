@@ -2,23 +2,18 @@
 
 import { base64urlDecode, base64urlEncode, emptyBytes } from '@myelin/base'
 import type { StoredDecision } from '@myelin/consensus'
-import { type FeatureCall, type FeatureControl, type MethodCalls, withOpen } from '@myelin/feature'
+import { type FeatureCall, type MethodCalls, withOpen } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import { allMembers, clusterFault } from '../cluster-members.ts'
 import type { Cluster } from './agent-cluster.ts'
 import { nextChanges } from './control-changes.ts'
 import { doorCalls } from './door-calls.ts'
-import { type ClusterDoorMethods, clusterDoorSchemas } from './door-protocol.ts'
+import type { ControlCluster, ControlDecision } from './door-protocol.ts'
 import type { ClusterListeners } from './listeners.ts'
-import {
-  type ClusterMethods,
-  type ControlCluster,
-  type ControlDecision,
-  clusterSchemas,
-} from './protocol.ts'
+import { type ClusterMethods, clusterMethods } from './protocol.ts'
 import { valueBytes } from './value-bytes.ts'
 
-type Methods = ClusterMethods & ClusterDoorMethods
 type Call = FeatureCall<
   Cluster,
   Record<never, never>,
@@ -26,7 +21,7 @@ type Call = FeatureCall<
 >
 type OpenCall = Call & { readonly running: Cluster }
 
-const calls: MethodCalls<Methods, OpenCall> = {
+const calls: MethodCalls<ClusterMethods, OpenCall> = {
   ...doorCalls,
   'cluster-start': async ({ members = [], isNew, from, ...options }, call) => {
     const others = members.map((name) => call.peers.member(name))
@@ -111,10 +106,10 @@ const calls: MethodCalls<Methods, OpenCall> = {
   }),
 }
 
-export const clusterControl: FeatureControl<Methods, Call> = {
-  schemas: { ...clusterSchemas, ...clusterDoorSchemas },
-  calls: withOpen<Methods, Cluster, Call>(calls),
-}
+export const clusterControl = controlOf<typeof clusterMethods, Call>(
+  clusterMethods,
+  withOpen<ClusterMethods, Cluster, Call>(calls),
+)
 
 /** An agent that is to be removed need not be trusted, nor be a member still. */
 async function memberOf(call: OpenCall, written: string): Promise<AgentId> {

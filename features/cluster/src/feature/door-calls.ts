@@ -30,7 +30,10 @@ const heldBy = perConnection(() => ({
   verdicts: new Map<number, PromiseWithResolvers<boolean>>(),
 }))
 
-export const doorCalls: MethodCalls<ClusterDoorMethods, Call> = {
+export const doorCalls: MethodCalls<
+  Pick<ClusterDoorMethods, keyof ClusterDoorMethods & `door/${string}`>,
+  Call
+> = {
   'door/cluster-member': (_params, { running }) => ({ isMember: running.isMember }),
   'door/cluster-get': async ({ key, ...options }, { running }) =>
     (await running.get(key, options)) ?? { revision: 0 },
@@ -55,7 +58,7 @@ export const doorCalls: MethodCalls<ClusterDoorMethods, Call> = {
     wasHeld: (await heldBy(call).locks.get(lock)?.()) ?? false,
   }),
   'door/cluster-propose': async ({ topic, value, forMs, ...level }, { running }) =>
-    await running.propose(topic, value, { ...level, ...(forMs && { timeoutMs: forMs }) }),
+    await running.propose(topic, value, { ...level, timeoutMs: forMs }),
   'door/cluster-decisions': async (_params, { running }) => {
     const decisions = await running.decisions()
     return (async function* () {

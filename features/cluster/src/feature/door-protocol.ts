@@ -1,108 +1,304 @@
-// The methods for programs at the door that carry values, which are bytes here and not base64url, or
-// that last. docs/reference/sdk-methods.md lists them. Pure.
+// The methods of clusters that programs may call. Their values are bytes, and not base64url. Pure.
 
+import {
+  about,
+  anyText,
+  type Checked,
+  count,
+  expecting,
+  finite,
+  flag,
+  listOf,
+  mapOf,
+  oneOf,
+  optional,
+  type RecordOf,
+  record,
+  recordFor,
+  type Schema,
+} from '@myelin/base/check'
 import type { StoredDecision } from '@myelin/consensus'
-import { controlTimeoutMsMax, type MethodSchemas, millisecondsCheck } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { type Check, checks } from '@myelin/wire'
-import type { ConsensusLevel, Decision } from '../cluster-options.ts'
+import {
+  agentId,
+  anyBytes,
+  base64url,
+  controlTimeoutMsMax,
+  type MethodDeclarations,
+  type MethodsOf,
+  milliseconds,
+  option,
+  shortText,
+} from '@myelin/feature/methods'
+import type { Decision } from '../cluster-options.ts'
 import type { ClusterChange } from '../watch/change-feed.ts'
 
-interface Keyed {
-  readonly key: string
-}
-
-interface Written {
-  readonly isDone: boolean
-  readonly revision: number
-}
-
-export interface DoorProposal {
-  readonly proposal: number
-  readonly value: Uint8Array
-  readonly by: AgentId
-}
-
-export interface ClusterDoorMethods {
-  'door/cluster-member': { params: Record<never, never>; result: { readonly isMember: boolean } }
-  'door/cluster-get': {
-    params: Keyed & { readonly isLocal?: boolean }
-    result: { readonly value?: Uint8Array; readonly revision: number }
-  }
-  'door/cluster-put': {
-    params: Keyed & { readonly value: Uint8Array; readonly if?: number }
-    result: Written
-  }
-  'door/cluster-delete': { params: Keyed & { readonly if?: number }; result: Written }
-  'door/cluster-list': {
-    params: { readonly prefix?: string }
-    result: { readonly keys: readonly string[] }
-  }
-  'door/cluster-changes': {
-    params: { readonly prefix?: string; readonly after?: string }
-    result: AsyncIterable<ClusterChange>
-  }
-  /** Begins when the lock is taken, and fails when it is lost. Its end releases the lock. */
-  'door/cluster-lock': {
-    params: Keyed & { readonly ttlMs?: number; readonly timeoutMs?: number }
-    result: AsyncIterable<{ readonly lock: number; readonly fence: number }>
-  }
-  /** Answers when the lock is released. `wasHeld` is false if it was lost before. */
-  'door/cluster-unlock': {
-    params: { readonly lock: number }
-    result: { readonly wasHeld: boolean }
-  }
-  'door/cluster-propose': {
-    params: {
-      readonly topic: string
-      readonly value: Uint8Array
-      readonly forMs?: number
-      readonly level?: ConsensusLevel
-    }
-    result: Decision
-  }
-  'door/cluster-decisions': {
-    params: Record<never, never>
-    result: AsyncIterable<StoredDecision & { readonly id: string }>
-  }
-  'door/cluster-judge': { params: { readonly topic: string }; result: AsyncIterable<DoorProposal> }
-  /** Without `isFor`, the agent does not vote. */
-  'door/cluster-verdict': {
-    params: { readonly proposal: number; readonly isFor?: boolean }
-    result: object
-  }
-}
-
-const { count, flag, oneOf, optional } = checks
 /** The cluster has limits of its own, and the empty text is a key and a cursor. */
-const text: Check<string> = {
-  expects: 'a text',
-  isOptional: false,
-  accepts: (value) => typeof value === 'string',
-}
-const bytes: Check<Uint8Array> = {
-  expects: 'bytes, in JSON as {"$bytes": "…"}',
-  isOptional: false,
-  accepts: (value) => value instanceof Uint8Array,
-}
-const time = optional(millisecondsCheck(7 * controlTimeoutMsMax))
+const key = anyText
+const prefix = optional(anyText, '')
+const value = expecting('bytes, in JSON as {"$bytes": "…"}', anyBytes)
+const time = optional(milliseconds(7 * controlTimeoutMsMax))
+const agents = optional(listOf(shortText, 64))
+const tolerance = oneOf('crashes', 'lies')
+const outcome = oneOf('open', 'accepted', 'rejected')
+const forced = { isForced: about('Goes ahead without the other members.', option) }
+export const level = oneOf('raft', 'pbft', 'dag', 'gossip')
+export const condition = about(
+  'The revision that the key must still have. 0 means that it must not exist.',
+  optional(count),
+)
+export const written = record({ isDone: flag, revision: count }, 'ClusterWrite')
 
-export const clusterDoorSchemas: MethodSchemas<ClusterDoorMethods> = {
-  'door/cluster-member': {},
-  'door/cluster-get': { key: text, isLocal: optional(flag) },
-  'door/cluster-put': { key: text, value: bytes, if: optional(count) },
-  'door/cluster-delete': { key: text, if: optional(count) },
-  'door/cluster-list': { prefix: optional(text) },
-  'door/cluster-changes': { prefix: optional(text), after: optional(text) },
-  'door/cluster-lock': { key: text, ttlMs: time, timeoutMs: time },
-  'door/cluster-unlock': { lock: count },
-  'door/cluster-propose': {
-    topic: text,
-    value: bytes,
-    forMs: time,
-    level: optional(oneOf('raft', 'pbft', 'dag', 'gossip')),
-  },
-  'door/cluster-decisions': {},
-  'door/cluster-judge': { topic: text },
-  'door/cluster-verdict': { proposal: count, isFor: optional(flag) },
+const decision: Schema<StoredDecision> = {
+  by: anyText,
+  topic: anyText,
+  value,
+  voters: listOf(anyText),
+  votes: mapOf(flag),
+  untilMs: finite,
+  outcome,
 }
+const proposal = record({ proposal: count, value, by: agentId }, 'ClusterProposal')
+const changed = record({ agent: agentId, wasMember: option }, 'ClusterMemberChange')
+const agent = record({ agent: agentId }, 'ClusterAgent')
+
+const member = record(
+  {
+    agent: agentId,
+    name: anyText,
+    isLeader: flag,
+    isVoter: flag,
+    lag: about(
+      'How many entries it lacks. Only the leader knows that of the others.',
+      optional(count),
+    ),
+    isReachable: about('False if it has been silent for some seconds.', optional(flag, true)),
+    isForeign: about('True if it says that it is in another cluster.', option),
+    hasLied: about('True if it has contradicted itself.', option),
+  },
+  'ClusterMember',
+)
+export const ballot = {
+  id: anyText,
+  by: anyText,
+  topic: anyText,
+  value: base64url,
+  outcome,
+  votesFor: count,
+  votesAgainst: count,
+  voters: count,
+}
+const status = record(
+  {
+    id: about(
+      'It identifies the cluster, and comes with its first decision at the latest.',
+      optional(anyText),
+    ),
+    tolerates: tolerance,
+    at: about('The external store that keeps everything, if there is one.', optional(anyText)),
+    role: about('It is `none` for an agent in no cluster.', anyText),
+    term: count,
+    committed: count,
+    applied: count,
+    isRecovering: about('True while a damaged or restored log catches up.', flag),
+    checksAuthors: about('With PBFT, whether enough members check who votes.', option),
+    isRemoved: about('True if the cluster has removed this agent.', option),
+    supersededBy: about(
+      'The member that has recovered the cluster as a new one.',
+      optional(anyText),
+    ),
+    members: listOf(member),
+    decisions: about(
+      'Those on which this agent can still vote.',
+      listOf(record(ballot, 'ClusterBallot')),
+    ),
+  },
+  'ClusterStatus',
+)
+
+export const clusterDoorMethods = {
+  'door/cluster-get': {
+    describes:
+      "Reads a value as it is after all that was agreed before the call. With `isLocal`, the agent's own copy answers.",
+    caller: 'whole',
+    params: { key, isLocal: option },
+    result: record({ value: optional(value), revision: count }, 'ClusterEntry'),
+  },
+  'door/cluster-put': {
+    describes: 'Stores a value. `isDone` is false if the condition `if` does not hold.',
+    caller: 'whole',
+    params: { key, value, if: condition },
+    result: written,
+  },
+  'door/cluster-delete': {
+    describes: 'Deletes a key. `isDone` is false if the condition `if` does not hold.',
+    caller: 'whole',
+    params: { key, if: condition },
+    result: written,
+  },
+  'door/cluster-list': {
+    describes: 'Lists the keys with a prefix.',
+    caller: 'whole',
+    params: { prefix },
+    result: record({ keys: listOf(anyText) }),
+  },
+  'door/cluster-changes': {
+    describes: 'Watches the changes from now on, or behind the cursor `after`.',
+    caller: 'whole',
+    params: { prefix, after: optional(anyText) },
+    yields: recordFor<ClusterChange>(
+      {
+        kind: oneOf('set', 'delete', 'reset'),
+        key,
+        value: optional(value),
+        revision: count,
+        cursor: anyText,
+      },
+      'ClusterChange',
+    ),
+  },
+  'door/cluster-lock': {
+    describes:
+      'Waits for a lock, and gives its number and fencing token once. It fails when the lock is lost. Closing it releases the lock, and so does the end of the program.',
+    caller: 'whole',
+    params: { key, ttlMs: time, timeoutMs: time },
+    yields: record({ lock: count, fence: count }, 'ClusterLock'),
+  },
+  'door/cluster-unlock': {
+    describes:
+      'Releases a lock, and answers when that is done. `wasHeld` is false if it was lost before.',
+    caller: 'whole',
+    params: { lock: count },
+    result: record({ wasHeld: flag }),
+  },
+  'door/cluster-propose': {
+    describes: 'Asks all members for a decision, and waits for it.',
+    caller: 'whole',
+    params: { topic: anyText, value, forMs: time, level: optional(level) },
+    result: recordFor<Decision>({ ...decision, level }, 'ClusterOutcome'),
+  },
+  'door/cluster-judge': {
+    describes:
+      'Gives the proposals on a topic, each of which needs a `cluster-verdict`. Only one program of an agent can do so for a topic.',
+    caller: 'whole',
+    params: { topic: anyText },
+    yields: proposal,
+  },
+  'door/cluster-verdict': {
+    describes: 'Votes on a proposal of `cluster-judge`. Without `isFor`, the agent abstains.',
+    caller: 'whole',
+    params: { proposal: count, isFor: option },
+  },
+  'door/cluster-decisions': {
+    describes: 'Gives the recent decisions, and all on which the agent can still vote.',
+    caller: 'whole',
+    params: {},
+    yields: record({ id: anyText, ...decision }, 'ClusterDecision'),
+  },
+  'cluster-vote': {
+    describes:
+      'Votes on a decision. `isCounted` is false if it is over, or the agent has voted already.',
+    caller: 'whole',
+    params: { id: shortText, isFor: flag },
+    result: record({ isCounted: flag }),
+  },
+  'door/cluster-member': {
+    describes: 'Says whether the agent is a member of a cluster.',
+    caller: 'whole',
+    params: {},
+    result: record({ isMember: flag }, 'ClusterMembership'),
+  },
+  'cluster-status': {
+    describes: 'Describes the cluster and its members.',
+    caller: 'whole',
+    params: {},
+    result: status,
+    namesPeers: true,
+  },
+  'cluster-start': {
+    describes:
+      'Founds a cluster with other agents. Without `isNew`, the agent waits until a cluster adds it.',
+    caller: 'owner',
+    params: {
+      members: agents,
+      isNew: flag,
+      from: about('The agents that may add one that waits.', agents),
+      tolerates: optional(tolerance, 'crashes'),
+      at: about('The address of an external store that keeps everything.', optional(shortText)),
+      name: about(
+        'It tells the cluster from an earlier one with the same members.',
+        optional(shortText),
+      ),
+    },
+  },
+  'cluster-add': {
+    describes: 'Adds a member, or replaces another with it.',
+    caller: 'owner',
+    params: { agent: shortText, isLearner: option, replace: optional(shortText) },
+    result: changed,
+  },
+  'cluster-remove': {
+    describes: 'Removes a member.',
+    caller: 'owner',
+    params: { agent: shortText },
+    result: changed,
+  },
+  'cluster-transfer': {
+    describes: 'Makes another voter the leader.',
+    caller: 'owner',
+    params: { agent: shortText },
+    result: agent,
+  },
+  'cluster-leave': {
+    describes: 'Has the cluster remove this agent, and deletes its copy.',
+    caller: 'owner',
+    params: forced,
+    result: record({ agent: agentId, isRemoved: flag, keptAt: optional(anyText) }),
+  },
+  'cluster-recover': {
+    describes:
+      'After a majority is lost, makes this agent the only member of a new cluster with the values of its copy.',
+    caller: 'owner',
+    params: forced,
+    result: record({
+      agent: agentId,
+      entries: count,
+      others: listOf(agentId),
+      hasToleratedLies: flag,
+      keptAt: optional(anyText),
+    }),
+  },
+  'cluster-move': {
+    describes:
+      'Reaches the external store at another address, and returns that without its secrets.',
+    caller: 'owner',
+    params: { at: shortText },
+    result: record({ at: anyText }),
+  },
+  'cluster-grants': {
+    describes: 'Reads a list of grants, or with the id of an `agent` only its row.',
+    caller: 'owner',
+    params: { name: shortText, agent: optional(shortText) },
+    result: record({
+      cluster: anyText,
+      owner: anyText,
+      grants: listOf(record({ agent: anyText, capabilities: count }, 'ClusterGrant')),
+    }),
+  },
+  'cluster-grant': {
+    describes: 'Creates a list of grants, or changes one that this agent owns.',
+    caller: 'owner',
+    params: {
+      name: shortText,
+      action: oneOf('create', 'grant', 'withdraw', 'hand-over'),
+      agent: optional(shortText),
+      capabilities: optional(count),
+    },
+    result: agent,
+  },
+} as const satisfies MethodDeclarations
+
+export type ClusterDoorMethods = MethodsOf<typeof clusterDoorMethods>
+export type ControlCluster = Checked<typeof status>
+export type ControlClusterMember = Checked<typeof member>
+export type ControlDecision = RecordOf<typeof ballot>
+export type DoorProposal = Checked<typeof proposal>

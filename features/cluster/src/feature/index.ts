@@ -8,7 +8,6 @@ import { claims } from '@myelin/claims/feature'
 import { type Feature, type FeatureHost, forwardTo } from '@myelin/feature'
 import type { ChangesOptions, ClusterChange } from '../watch/change-feed.ts'
 import type { Cluster, ClusterNeeds } from './agent-cluster.ts'
-import type { ClusterDoorMethods } from './door-protocol.ts'
 import { ClusterListeners } from './listeners.ts'
 import { asideFolder, clusterFolder, leftFile, nextFolder, restoredFolder } from './names.ts'
 import type { ClusterMethods } from './protocol.ts'
@@ -49,7 +48,7 @@ export interface ClusterMembers {
 
 interface Shape {
   readonly attached: { readonly members: ClusterMembers; readonly listeners: ClusterListeners }
-  readonly methods: ClusterMethods & ClusterDoorMethods
+  readonly methods: ClusterMethods
   readonly core: ClusterNeeds
 }
 
@@ -120,32 +119,6 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
     return (await import('./agent-cluster.ts')).openCluster({ ...host, listeners, decideByClaim })
   },
   control: async () => (await import('./control.ts')).clusterControl,
-  doorCalls: {
-    'cluster-status': 'whole',
-    'cluster-vote': 'whole',
-    'door/cluster-member': 'whole',
-    'door/cluster-get': 'whole',
-    'door/cluster-put': 'whole',
-    'door/cluster-delete': 'whole',
-    'door/cluster-list': 'whole',
-    'door/cluster-changes': 'whole',
-    'door/cluster-lock': 'whole',
-    'door/cluster-unlock': 'whole',
-    'door/cluster-propose': 'whole',
-    'door/cluster-decisions': 'whole',
-    'door/cluster-judge': 'whole',
-    'door/cluster-verdict': 'whole',
-    'cluster-start': 'owner',
-    'cluster-add': 'owner',
-    'cluster-remove': 'owner',
-    'cluster-leave': 'owner',
-    'cluster-recover': 'owner',
-    'cluster-move': 'owner',
-    'cluster-transfer': 'owner',
-    'cluster-grants': 'owner',
-    'cluster-grant': 'owner',
-  },
-  doorNames: ['cluster-status'],
   commandGroups: { cluster: 'Consensus by Raft, or Byzantine fault tolerant by PBFT' },
   commands: {
     'cluster start': async () => (await import('./commands/start.ts')).clusterStart,

@@ -1,18 +1,20 @@
 // The control methods for anonymous credentials.
 
 import { base64urlDecode, base64urlEncode, emptyBytes, ok } from '@myelin/base'
+import { listOf } from '@myelin/base/check'
+import { type FeatureCall, parameterFault, registerBytes } from '@myelin/feature'
 import {
-  controlTextBytesMax,
-  controlTimeoutMsMax,
-  type FeatureCall,
-  type FeatureControl,
-  millisecondsCheck,
-  parameterFault,
-  payloadCheck,
-  registerBytes,
-} from '@myelin/feature'
+  base64url,
+  controlOf,
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  option,
+  shortText,
+  timeLimit,
+} from '@myelin/feature/methods'
 import type { AgentId, CapabilityName } from '@myelin/identity'
-import { checks, featureTypeProblem, isFeatureType } from '@myelin/wire'
+import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { OpenCredentials } from './open.ts'
 import type { HeldCredential } from './ports.ts'
 
@@ -32,12 +34,6 @@ interface Answer {
   readonly payload: string
 }
 
-export interface CredentialMethods {
-  'credential-fetch': { params: Record<never, never>; result: HeldCredential }
-  /** A method of its own, because an agent that ignored a parameter would send the request under its name. */
-  'request-anonymously': { params: AnonymousRequest; result: AsyncIterable<Answer> }
-}
-
 type Call = Pick<
   FeatureCall<OpenCredentials>,
   'peers' | 'signal' | 'timeoutMs' | 'isTimeoutSet' | 'within'
@@ -45,25 +41,33 @@ type Call = Pick<
   readonly slot: { open(): Promise<OpenCredentials> }
 }
 
-const text = checks.text(controlTextBytesMax)
-
-export const credentialControl: FeatureControl<CredentialMethods, Call> = {
-  schemas: {
-    'credential-fetch': {},
-    'request-anonymously': {
-      to: text,
-      type: text,
-      payload: payloadCheck,
-      show: checks.listOf(text, 64),
-      isCustom: checks.optional(checks.flag),
-      timeoutMs: checks.optional(millisecondsCheck(controlTimeoutMsMax)),
+export const credentialMethods = {
+  'credential-fetch': {
+    describes: 'Gets an anonymous credential from the authority.',
+    params: {},
+    result: objectOf<HeldCredential>(),
+  },
+  'request-anonymously': {
+    describes:
+      'Sends a request in an anonymous visit. It is no option of `request`, because an agent that ignored one would reveal its name.',
+    params: {
+      to: shortText,
+      type: shortText,
+      payload: base64url,
+      show: listOf(shortText, 64),
+      isCustom: option,
+      timeoutMs: timeLimit,
     },
+    yields: objectOf<Answer>(),
   },
-  calls: {
-    'credential-fetch': async (_params, { slot }) => (await slot.open()).fetch(),
-    'request-anonymously': requestAnonymously,
-  },
-}
+} as const satisfies MethodDeclarations
+
+export type CredentialMethods = MethodsOf<typeof credentialMethods>
+
+export const credentialControl = controlOf<typeof credentialMethods, Call>(credentialMethods, {
+  'credential-fetch': async (_params, { slot }) => (await slot.open()).fetch(),
+  'request-anonymously': requestAnonymously,
+})
 
 async function* requestAnonymously(message: AnonymousRequest, call: Call): AsyncGenerator<Answer> {
   const { type, timeoutMs = call.timeoutMs } = message

@@ -1,11 +1,12 @@
 // The implementation of the control methods for dark domains.
 
-import { type FeatureControl, type MethodCalls, peerFault, quoted } from '@myelin/feature'
+import { type MethodCalls, peerFault, quoted } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import type { AgentDark } from './agent-dark.ts'
 import type { DarkDaemons } from './dark-daemons.ts'
 import type { DarkDomain, DomainAgent } from './dark-domains.ts'
 import { callersIn, confirmed, heldIn } from './domain-file.ts'
-import { type ControlDarkDomain, type DarkMethods, darkSchemas } from './protocol.ts'
+import { type ControlDarkDomain, type DarkMethods, darkMethods } from './protocol.ts'
 
 interface Call {
   readonly slot: {
@@ -51,10 +52,10 @@ const waiting = Object.entries(calls).map(([name, run]) => [
   },
 ])
 
-export const darkControl: FeatureControl<DarkMethods, Call> = {
-  schemas: darkSchemas,
-  calls: Object.fromEntries(waiting),
-}
+export const darkControl = controlOf<typeof darkMethods, Call>(
+  darkMethods,
+  Object.fromEntries(waiting),
+)
 
 function darkOf({ slot }: Call): AgentDark {
   return slot.attached.network.dark

@@ -1,9 +1,14 @@
 // The control protocol for dark domains. Pure.
 
-import type { MethodSchemas } from '@myelin/feature'
-import { controlTextBytesMax } from '@myelin/feature'
+import { optional } from '@myelin/base/check'
+import {
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  option,
+  shortText,
+} from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
-import { checks } from '@myelin/wire'
 import type { DarkResolution } from './dark-domains.ts'
 
 export interface ControlDarkDomain {
@@ -26,47 +31,47 @@ export interface ControlDarkDomain {
   readonly workBits: number
 }
 
-interface Named {
-  readonly name: string
-}
-
-export interface DarkMethods {
+export const darkMethods = {
   'dark-create': {
-    params: Named & { readonly isPrivate?: boolean | undefined }
-    result: ControlDarkDomain
-  }
+    describes: 'Creates an onion service.',
+    params: { name: shortText, isPrivate: option },
+    result: objectOf<ControlDarkDomain>(),
+  },
   'dark-list': {
-    params: Record<never, never>
-    result: {
+    describes: 'Lists the onion services. `closed` has the stored ones that could not be opened.',
+    params: {},
+    result: objectOf<{
       readonly domains: readonly ControlDarkDomain[]
       /** Stored domains that could not be opened, if there are any. */
       readonly closed?: readonly { readonly name: string; readonly reason: string }[]
-    }
-  }
-  'dark-resolve': { params: { readonly address: string }; result: DarkResolution }
-  /** The address contains a key that is good for this caller only. */
+    }>(),
+  },
+  'dark-resolve': {
+    describes: 'Looks up the address of an onion service.',
+    params: { address: shortText },
+    result: objectOf<DarkResolution>(),
+  },
   'dark-invite': {
-    params: Named & { readonly caller: string }
-    result: { readonly address: string }
-  }
-  'dark-revoke': { params: Named & { readonly caller: string }; result: ControlDarkDomain }
-  /** Without `caller`, all keys that a restore holds back are valid again. */
+    describes: 'Returns an address with a key that is valid for one caller only.',
+    params: { name: shortText, caller: shortText },
+    result: objectOf<{ readonly address: string }>(),
+  },
+  'dark-revoke': {
+    describes: 'Withdraws the key of a caller.',
+    params: { name: shortText, caller: shortText },
+    result: objectOf<ControlDarkDomain>(),
+  },
   'dark-confirm': {
-    params: Named & { readonly caller?: string | undefined }
-    result: { readonly callers: readonly string[]; readonly held: readonly string[] }
-  }
-  /** For a domain that could not be opened, `address` is its name. */
-  'dark-remove': { params: Named; result: { readonly address: string } }
-}
+    describes:
+      'Makes a key that a restore holds back valid again, or without `caller` all of them.',
+    params: { name: shortText, caller: optional(shortText) },
+    result: objectOf<{ readonly callers: readonly string[]; readonly held: readonly string[] }>(),
+  },
+  'dark-remove': {
+    describes: 'Deletes an onion service. For one that could not be opened, `address` is its name.',
+    params: { name: shortText },
+    result: objectOf<{ readonly address: string }>(),
+  },
+} as const satisfies MethodDeclarations
 
-const text = checks.text(controlTextBytesMax)
-
-export const darkSchemas: MethodSchemas<DarkMethods> = {
-  'dark-create': { name: text, isPrivate: checks.optional(checks.flag) },
-  'dark-list': {},
-  'dark-resolve': { address: text },
-  'dark-invite': { name: text, caller: text },
-  'dark-revoke': { name: text, caller: text },
-  'dark-confirm': { name: text, caller: checks.optional(text) },
-  'dark-remove': { name: text },
-}
+export type DarkMethods = MethodsOf<typeof darkMethods>

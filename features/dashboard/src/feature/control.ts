@@ -1,23 +1,32 @@
 // The control method of the dashboard.
 
-import { type FeatureControl, parameterFault } from '@myelin/feature'
+import { parameterFault } from '@myelin/feature'
+import {
+  controlOf,
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+} from '@myelin/feature/methods'
 import type { DashboardService } from './service.ts'
-
-export interface DashboardMethods {
-  /** Starts the server if necessary. The link works once. */
-  dashboard: { params: Record<never, never>; result: { readonly url: string } }
-}
 
 interface Call {
   readonly service: DashboardService | undefined
 }
 
-export const dashboardControl: FeatureControl<DashboardMethods, Call> = {
-  schemas: { dashboard: {} },
-  calls: {
-    dashboard: async (_params, { service }) => {
-      if (service !== undefined) return { url: await service.link() }
-      throw parameterFault('this agent is not running as a service; start it with: myelin up')
-    },
+export const dashboardMethods = {
+  dashboard: {
+    describes:
+      'Starts the server of the dashboard if necessary, and returns a link that works once.',
+    params: {},
+    result: objectOf<{ readonly url: string }>(),
   },
-}
+} as const satisfies MethodDeclarations
+
+export type DashboardMethods = MethodsOf<typeof dashboardMethods>
+
+export const dashboardControl = controlOf<typeof dashboardMethods, Call>(dashboardMethods, {
+  dashboard: async (_params, { service }) => {
+    if (service !== undefined) return { url: await service.link() }
+    throw parameterFault('this agent is not running as a service; start it with: myelin up')
+  },
+})

@@ -1,19 +1,14 @@
 // The methods of the control endpoint for bundles.
 
 import { base64urlDecode, base64urlEncode } from '@myelin/base'
-import {
-  type FeatureCall,
-  type FeatureControl,
-  NodeError,
-  parameterFault,
-  quoted,
-} from '@myelin/feature'
+import { type FeatureCall, NodeError, parameterFault, quoted } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import { type Endpoint, isEndpoint } from '../bundle/endpoint.ts'
 import { bundleFlags } from '../bundle/primary-block.ts'
 import type { BundleNode } from '../node/bundle-node.ts'
 import type { AgentBundles } from './agent-bundles.ts'
 import { nodeOfAgent } from './contacts/session-contacts.ts'
-import { type BundleMethods, bundleSchemas, type ControlBundle } from './protocol.ts'
+import { type BundleMethods, bundleMethods, type ControlBundle } from './protocol.ts'
 import type { settings } from './settings.ts'
 
 /** The service at which bundles from an operator wait until they are received. */
@@ -22,18 +17,15 @@ const lifetimeMsDefault = 24 * 3_600_000
 
 type Call = FeatureCall<AgentBundles, typeof settings>
 
-export const bundleControl: FeatureControl<BundleMethods, Call> = {
-  schemas: bundleSchemas,
-  calls: {
-    bundles: async (_params, call) => listBundles(await bundlesOf(call)),
-    'bundle-send': sendBundle,
-    'bundle-show': async ({ id }, call) => showBundle(await bundlesOf(call), id),
-    'bundle-receive': ({ service, timeoutMs }, call) =>
-      call.within({ timeoutMs, what: 'the wait for a bundle' }, async (signal) =>
-        receiveBundle(await bundlesOf(call), service, signal),
-      ),
-  },
-}
+export const bundleControl = controlOf<typeof bundleMethods, Call>(bundleMethods, {
+  bundles: async (_params, call) => listBundles(await bundlesOf(call)),
+  'bundle-send': sendBundle,
+  'bundle-show': async ({ id }, call) => showBundle(await bundlesOf(call), id),
+  'bundle-receive': ({ service, timeoutMs }, call) =>
+    call.within({ timeoutMs, what: 'the wait for a bundle' }, async (signal) =>
+      receiveBundle(await bundlesOf(call), service, signal),
+    ),
+})
 
 /** Throws `NODE_BUNDLES` for an agent without a bundle node. */
 async function bundlesOf({ slot, host }: Call): Promise<AgentBundles> {

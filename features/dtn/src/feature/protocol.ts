@@ -1,13 +1,17 @@
 // The control protocol for bundles. Pure.
 
+import { optional, text } from '@myelin/base/check'
 import {
+  base64url,
   controlTextBytesMax,
-  controlTimeoutMsMax,
-  type MethodSchemas,
-  millisecondsCheck,
-  payloadCheck,
-} from '@myelin/feature'
-import { checks } from '@myelin/wire'
+  type MethodDeclarations,
+  type MethodsOf,
+  milliseconds,
+  objectOf,
+  option,
+  shortText,
+  timeLimit,
+} from '@myelin/feature/methods'
 import type { HeardAgent } from './radios/agent-radio.ts'
 
 /** A bundle that is stored here. */
@@ -23,10 +27,19 @@ export interface ControlBundle {
   readonly expiresMs: number
 }
 
-export interface BundleMethods {
+/**
+ * Longest lifetime of a bundle that an operator sends: 30 days in ms, which is also the longest
+ * time that nodes keep one.
+ */
+const bundleLifetimeMsMax = 30 * 24 * 3_600_000
+
+const timeoutMs = timeLimit
+
+export const bundleMethods = {
   bundles: {
-    params: Record<never, never>
-    result: {
+    describes: 'Lists the stored bundles, and the neighbours of this node.',
+    params: {},
+    result: objectOf<{
       readonly node: string
       readonly addresses: readonly string[]
       readonly neighbours: readonly string[]
@@ -37,48 +50,28 @@ export interface BundleMethods {
         readonly heard: readonly HeardAgent[]
         readonly counts: Readonly<Record<string, number>>
       }
-    }
-  }
-  'bundle-send': {
-    /** `to` is an endpoint, or the id or name of an agent. `payload` is in base64url. */
-    params: {
-      readonly to: string
-      readonly payload: string
-      readonly lifetimeMs?: number
-      readonly isReported?: boolean
-    }
-    result: { readonly id: string; readonly destination: string }
-  }
-  'bundle-show': {
-    params: { readonly id: string }
-    /** `bytes` is the whole bundle in base64url. */
-    result: { readonly bundle: ControlBundle; readonly bytes: string }
-  }
-  'bundle-receive': {
-    /** Takes the oldest bundle for an endpoint of this node, or waits for one. */
-    params: { readonly service?: string; readonly timeoutMs?: number }
-    result: { readonly id: string; readonly source: string; readonly payload: string }
-  }
-}
-
-/**
- * Longest lifetime of a bundle that an operator sends: 30 days in ms, which is also the longest
- * time that nodes keep one.
- */
-const bundleLifetimeMsMax = 30 * 24 * 3_600_000
-
-const { flag, optional } = checks
-const text = checks.text(controlTextBytesMax)
-const timeoutMs = optional(millisecondsCheck(controlTimeoutMsMax))
-
-export const bundleSchemas: MethodSchemas<BundleMethods> = {
-  bundles: {},
-  'bundle-send': {
-    to: text,
-    payload: payloadCheck,
-    lifetimeMs: optional(millisecondsCheck(bundleLifetimeMsMax)),
-    isReported: optional(flag),
+    }>(),
   },
-  'bundle-show': { id: checks.text(2 * controlTextBytesMax) },
-  'bundle-receive': { service: optional(text), timeoutMs },
-}
+  'bundle-send': {
+    describes: 'Sends a bundle. `to` is an endpoint, or the id or name of an agent.',
+    params: {
+      to: shortText,
+      payload: base64url,
+      lifetimeMs: optional(milliseconds(bundleLifetimeMsMax)),
+      isReported: option,
+    },
+    result: objectOf<{ readonly id: string; readonly destination: string }>(),
+  },
+  'bundle-show': {
+    describes: 'Returns a stored bundle. `bytes` is all of it in base64url.',
+    params: { id: text(2 * controlTextBytesMax) },
+    result: objectOf<{ readonly bundle: ControlBundle; readonly bytes: string }>(),
+  },
+  'bundle-receive': {
+    describes: 'Takes the oldest bundle for an endpoint of this node, or waits for one.',
+    params: { service: optional(shortText), timeoutMs },
+    result: objectOf<{ readonly id: string; readonly source: string; readonly payload: string }>(),
+  },
+} as const satisfies MethodDeclarations
+
+export type BundleMethods = MethodsOf<typeof bundleMethods>

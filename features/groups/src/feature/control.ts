@@ -2,7 +2,8 @@
 
 import { base64urlDecode, base64urlEncode } from '@myelin/base'
 import { timeoutSignal } from '@myelin/base/system'
-import { type FeatureCall, type FeatureControl, type MethodCalls, withOpen } from '@myelin/feature'
+import { type FeatureCall, type MethodCalls, withOpen } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { Group } from '../group.ts'
 import type { Ballot } from '../votes/ballots.ts'
@@ -11,7 +12,7 @@ import {
   type ControlBallot,
   type ControlGroup,
   type GroupMethods,
-  groupSchemas,
+  groupMethods,
 } from './protocol.ts'
 
 type Call = FeatureCall<RunningGroups>
@@ -89,10 +90,10 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
   }),
 }
 
-export const groupControl: FeatureControl<GroupMethods, Call> = {
-  schemas: groupSchemas,
-  calls: withOpen<GroupMethods, RunningGroups, Call>(calls),
-}
+export const groupControl = controlOf<typeof groupMethods, Call>(
+  groupMethods,
+  withOpen<GroupMethods, RunningGroups, Call>(calls),
+)
 
 function describe(group: Group, call: Call): ControlGroup {
   const { id, name, suite, epoch, isMember, isAdmin, unread, unconfirmed, gaps, charter } = group

@@ -1,145 +1,168 @@
-// The control protocol for groups. Pure.
+// The methods of groups. Programs send and receive their messages by door-operations.ts. Pure.
 
 import {
-  controlTextBytesMax,
+  about,
+  anyText,
+  type Checked,
+  count,
+  flag,
+  listOf,
+  oneOf,
+  optional,
+  record,
+  recordFor,
+} from '@myelin/base/check'
+import {
+  agentId,
+  base64url,
   controlTimeoutMsMax,
-  type MethodSchemas,
-  millisecondsCheck,
-  payloadCheck,
-} from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { checks } from '@myelin/wire'
+  type MethodDeclarations,
+  type MethodsOf,
+  milliseconds,
+  shortText,
+  timeLimit,
+} from '@myelin/feature/methods'
 import type { GroupGap } from '../delivery/gaps.ts'
 
-export interface ControlGroup {
-  readonly id: string
-  readonly name: string
-  readonly suite: number
-  readonly epoch: number
-  readonly isMember: boolean
-  readonly isAdmin: boolean
-  readonly unread: number
-  readonly unconfirmed: number
-  readonly gaps: readonly GroupGap[]
-  readonly members: readonly ControlGroupMember[]
-}
+const named = { group: about('The id of the group, or its name if no other has it.', shortText) }
+const ofAgent = { ...named, agent: shortText }
+const agent = record({ agent: agentId }, 'GroupAgent')
 
-export interface ControlGroupMember {
-  readonly agent: AgentId
-  /** The name in the trust store, or the agent's own. Empty if neither is known. */
-  readonly name: string
-  readonly isAdmin: boolean
-}
-
-export interface ControlGroupInvitation {
-  readonly group: string
-  readonly name: string
-  readonly from: AgentId
-  readonly members: number
-  readonly expiresMs: number
-  readonly text: string
-}
-
-export interface ControlGroupMessage {
-  readonly id: string
-  readonly from: AgentId
-  readonly type: string
-  readonly sentMs: number
-  /** base64url. */
-  readonly payload: string
-}
-
-export interface ControlBallot {
-  readonly id: string
-  readonly by: AgentId
-  readonly question: string
-  readonly choices: readonly string[]
-  readonly counts: readonly number[]
-  readonly abstained: number
-  readonly deadlineMs: number
-  readonly isDecided: boolean
-  readonly winner?: string | undefined
-}
-
-interface Named {
-  /** The id of a group, or its name if only one group has it. */
-  readonly group: string
-}
-
-export interface GroupMethods {
-  'group-create': {
-    params: { readonly name: string; readonly suite?: number }
-    result: ControlGroup
-  }
-  'group-list': {
-    params: Record<never, never>
-    result: {
-      readonly groups: readonly ControlGroup[]
-      readonly invitations: readonly ControlGroupInvitation[]
-    }
-  }
-  /** `agent` is an agent id, a name, or a multiaddr that ends in /p2p/<agent id>. */
-  'group-invite': {
-    params: Named & { readonly agent: string; readonly text?: string }
-    result: { readonly agent: AgentId }
-  }
-  /** The answer comes when a member has added this agent. */
-  'group-accept': { params: Named & { readonly timeoutMs?: number }; result: ControlGroup }
-  'group-decline': { params: Named; result: Record<never, never> }
-  'group-send': {
-    params: Named & { readonly type: string; readonly payload: string }
-    result: { readonly id: string; readonly members: number }
-  }
-  /** Returns the next message, or none if the time is up. Each message is returned once. */
-  'group-next': {
-    params: Named & { readonly timeoutMs: number }
-    result: { readonly message?: ControlGroupMessage | undefined }
-  }
-  'group-remove': {
-    params: Named & { readonly agent: string }
-    result: { readonly agent: AgentId }
-  }
-  'group-withdraw': GroupMethods['group-remove']
-  'group-leave': { params: Named; result: Record<never, never> }
-  'group-forget': { params: Named; result: Record<never, never> }
-  'group-propose': {
-    params: Named & {
-      readonly question: string
-      readonly choices?: string[]
-      readonly forMs?: number
-    }
-    result: ControlBallot
-  }
-  'group-vote': {
-    params: Named & { readonly proposal: string; readonly choice: string }
-    result: ControlBallot
-  }
-  'group-votes': { params: Named; result: { readonly ballots: readonly ControlBallot[] } }
-}
-
-const text = checks.text(controlTextBytesMax)
-const { count, listOf, optional } = checks
-
-const timeoutMs = millisecondsCheck(controlTimeoutMsMax)
-
-export const groupSchemas: MethodSchemas<GroupMethods> = {
-  'group-create': { name: text, suite: optional(count) },
-  'group-list': {},
-  'group-invite': { group: text, agent: text, text: optional(text) },
-  'group-accept': { group: text, timeoutMs: optional(timeoutMs) },
-  'group-decline': { group: text },
-  'group-send': { group: text, type: text, payload: payloadCheck },
-  'group-next': { group: text, timeoutMs },
-  'group-remove': { group: text, agent: text },
-  'group-withdraw': { group: text, agent: text },
-  'group-leave': { group: text },
-  'group-forget': { group: text },
-  'group-propose': {
-    group: text,
-    question: text,
-    choices: optional(listOf(text, 16)),
-    forMs: optional(timeoutMs),
+const gap = recordFor<GroupGap>(
+  {
+    from: agentId,
+    to: agentId,
+    id: optional(anyText),
+    epoch: optional(count),
+    reason: oneOf('discarded', 'refused', 'unconfirmed', 'unread', 'unreadable'),
+    atMs: count,
   },
-  'group-vote': { group: text, proposal: text, choice: text },
-  'group-votes': { group: text },
-}
+  'GroupGap',
+)
+const group = record(
+  {
+    id: anyText,
+    name: anyText,
+    suite: count,
+    epoch: count,
+    isMember: flag,
+    isAdmin: flag,
+    unread: count,
+    unconfirmed: count,
+    gaps: about('The latest messages that were not delivered.', listOf(gap)),
+    members: listOf(record({ agent: agentId, name: anyText, isAdmin: flag }, 'GroupMember')),
+  },
+  'GroupInfo',
+)
+const invitation = record(
+  { group: anyText, name: anyText, from: agentId, members: count, expiresMs: count, text: anyText },
+  'GroupInvitation',
+)
+const ballot = record(
+  {
+    id: anyText,
+    by: agentId,
+    question: anyText,
+    choices: listOf(anyText),
+    counts: listOf(count),
+    abstained: count,
+    deadlineMs: count,
+    isDecided: flag,
+    winner: optional(anyText),
+  },
+  'GroupBallot',
+)
+const message = record({
+  id: anyText,
+  from: agentId,
+  type: anyText,
+  sentMs: count,
+  payload: base64url,
+})
+const forPrograms = { caller: 'whole', namesPeers: true } as const
+
+export const groupMethods = {
+  'group-create': {
+    describes: 'Creates a group with this agent as its only member.',
+    ...forPrograms,
+    params: { name: shortText, suite: optional(count) },
+    result: group,
+  },
+  'group-list': {
+    describes: 'Lists the groups, and the open invitations to this agent.',
+    ...forPrograms,
+    params: {},
+    result: record({ groups: listOf(group), invitations: listOf(invitation) }),
+  },
+  'group-invite': {
+    describes: 'Invites an agent to a group. It is added when it has accepted.',
+    ...forPrograms,
+    params: { ...ofAgent, text: optional(shortText) },
+    result: agent,
+  },
+  'group-withdraw': {
+    describes: 'Withdraws an invitation to a group.',
+    ...forPrograms,
+    params: ofAgent,
+    result: agent,
+  },
+  'group-accept': {
+    describes: 'Accepts an invitation, and answers when a member has added this agent.',
+    ...forPrograms,
+    params: { ...named, timeoutMs: timeLimit },
+    result: group,
+  },
+  'group-decline': { describes: 'Declines an invitation.', ...forPrograms, params: named },
+  'group-remove': {
+    describes: 'Removes a member, which cannot read any later message.',
+    ...forPrograms,
+    params: ofAgent,
+    result: agent,
+  },
+  'group-leave': {
+    describes:
+      'Leaves a group. One that has no other member, or has removed this agent, is deleted.',
+    ...forPrograms,
+    params: named,
+  },
+  'group-propose': {
+    describes: 'Asks the members of a group to vote.',
+    ...forPrograms,
+    params: {
+      ...named,
+      question: shortText,
+      choices: optional(listOf(shortText, 16)),
+      forMs: timeLimit,
+    },
+    result: ballot,
+  },
+  'group-vote': {
+    describes: 'Votes on a proposal in a group.',
+    ...forPrograms,
+    params: { ...named, proposal: shortText, choice: shortText },
+    result: ballot,
+  },
+  'group-votes': {
+    describes: 'Lists the proposals of a group with their votes.',
+    ...forPrograms,
+    params: named,
+    result: record({ ballots: listOf(ballot) }),
+  },
+  'group-send': {
+    describes: 'Sends a message to all members of a group.',
+    params: { ...named, type: shortText, payload: base64url },
+    result: record({ id: anyText, members: count }),
+  },
+  'group-next': {
+    describes:
+      'Returns the next message of a group, or none if the time is up. Each is returned once.',
+    params: { ...named, timeoutMs: milliseconds(controlTimeoutMsMax) },
+    result: record({ message: optional(message) }),
+  },
+  'group-forget': { describes: 'Deletes a group and its keys at this agent.', params: named },
+} as const satisfies MethodDeclarations
+
+export type GroupMethods = MethodsOf<typeof groupMethods>
+export type ControlGroup = Checked<typeof group>
+export type ControlBallot = Checked<typeof ballot>
+export type ControlGroupMessage = Checked<typeof message>

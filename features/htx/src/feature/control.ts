@@ -1,14 +1,15 @@
 // The implementation of the control methods for the ticket keys of an agent behind a web site.
 
-import { type FeatureCall, type FeatureControl, withOpen } from '@myelin/feature'
+import { type FeatureCall, withOpen } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import type { OpenHtx } from './agent-htx.ts'
-import { type HtxMethods, htxSchemas } from './protocol.ts'
+import { type HtxMethods, htxMethods } from './protocol.ts'
 
 type Call = Pick<FeatureCall<OpenHtx>, 'slot'>
 
-export const htxControl: FeatureControl<HtxMethods, Call> = {
-  schemas: htxSchemas,
-  calls: withOpen<HtxMethods, OpenHtx, Call>({
+export const htxControl = controlOf<typeof htxMethods, Call>(
+  htxMethods,
+  withOpen<HtxMethods, OpenHtx, Call>({
     'htx-keys': async (_params, { running }) => {
       const keys = await running.keys()
       const held = running.heldNames()
@@ -19,4 +20,4 @@ export const htxControl: FeatureControl<HtxMethods, Call> = {
     'htx-rotate': (options, { running }) => running.rotate(options),
     'htx-revoke': ({ name }, { running }) => running.revoke(name),
   }),
-}
+)

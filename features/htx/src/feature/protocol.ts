@@ -1,30 +1,43 @@
 // The control protocol for the ticket keys of an agent behind a web site. Pure.
 
-import { controlTextBytesMax } from '@myelin/feature'
-import { checks, type Schema } from '@myelin/wire'
-import type { HtxKey, HtxKeyOptions } from './htx-keys.ts'
+import { count, optional } from '@myelin/base/check'
+import {
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  shortText,
+} from '@myelin/feature/methods'
+import type { HtxKey } from './htx-keys.ts'
 
-export interface HtxMethods {
+const name = shortText
+const amount = optional(count)
+
+export const htxMethods = {
   'htx-keys': {
-    params: Record<never, never>
-    /** `held` names the keys that a restore holds back, if there are any. */
-    result: { readonly keys: readonly HtxKey[]; readonly held?: readonly string[] }
-  }
-  'htx-confirm': { params: { readonly name: string }; result: { readonly keys: readonly HtxKey[] } }
-  'htx-issue': { params: HtxKeyOptions & { readonly name: string }; result: HtxKey }
-  'htx-rotate': { params: { readonly graceMs?: number | undefined }; result: HtxKey }
-  'htx-revoke': { params: { readonly name: string }; result: HtxKey }
-}
+    describes: 'Lists the ticket keys.',
+    params: {},
+    result: objectOf<{ readonly keys: readonly HtxKey[]; readonly held?: readonly string[] }>(),
+  },
+  'htx-issue': {
+    describes: 'Creates a ticket key.',
+    params: { name, lifetimeMs: amount, workBits: amount },
+    result: objectOf<HtxKey>(),
+  },
+  'htx-rotate': {
+    describes: 'Replaces the ticket key in the addresses of the agent.',
+    params: { graceMs: amount },
+    result: objectOf<HtxKey>(),
+  },
+  'htx-revoke': {
+    describes: 'Revokes a ticket key.',
+    params: { name },
+    result: objectOf<HtxKey>(),
+  },
+  'htx-confirm': {
+    describes: 'Makes a ticket key that a restore holds back valid again.',
+    params: { name },
+    result: objectOf<{ readonly keys: readonly HtxKey[] }>(),
+  },
+} as const satisfies MethodDeclarations
 
-const name = checks.text(controlTextBytesMax)
-const amount = checks.optional(checks.count)
-
-export const htxSchemas: {
-  readonly [Method in keyof HtxMethods]: Schema<HtxMethods[Method]['params']>
-} = {
-  'htx-keys': {},
-  'htx-issue': { name, lifetimeMs: amount, workBits: amount },
-  'htx-rotate': { graceMs: amount },
-  'htx-revoke': { name },
-  'htx-confirm': { name },
-}
+export type HtxMethods = MethodsOf<typeof htxMethods>

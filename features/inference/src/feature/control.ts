@@ -2,16 +2,18 @@
 
 import { once } from 'node:events'
 import { credentials } from '@myelin/credentials/feature'
+import { type FeatureCall, perConnection } from '@myelin/feature'
 import {
-  controlTextBytesMax,
+  base64url,
+  controlOf,
   controlTimeoutMsMax,
-  type FeatureCall,
-  type FeatureControl,
-  millisecondsCheck,
-  payloadCheck,
-  perConnection,
-} from '@myelin/feature'
-import { checks } from '@myelin/wire'
+  type MethodDeclarations,
+  type MethodsOf,
+  milliseconds,
+  objectOf,
+  shortText,
+  timeLimit,
+} from '@myelin/feature/methods'
 import type { InferenceCaller } from '../caller.ts'
 import type { Serving } from './serving.ts'
 
@@ -20,28 +22,11 @@ export interface Served {
   readonly normMax: number
 }
 
-/** Bytes are in base64url. */
-export type InferenceMethods = {
-  /** Serves the model until the call ends. Its one value comes when peers can ask. */
-  readonly 'inference-serve': { params: { readonly file: string }; result: AsyncIterable<Served> }
-  readonly 'inference-call': {
-    params: {
-      readonly to: string
-      readonly payload: string
-      readonly timeoutMs: number
-      readonly stallMs?: number | undefined
-    }
-    result: { readonly payload: string }
-  }
-  /** The calls of one connection to one peer share a visit, which ends with the connection. */
-  readonly 'inference-call-anonymously': InferenceMethods['inference-call']
-}
-
 const callChecks = {
-  to: checks.text(controlTextBytesMax),
-  payload: payloadCheck,
-  timeoutMs: millisecondsCheck(controlTimeoutMsMax),
-  stallMs: checks.optional(millisecondsCheck(controlTimeoutMsMax)),
+  to: shortText,
+  payload: base64url,
+  timeoutMs: milliseconds(controlTimeoutMsMax),
+  stallMs: timeLimit,
 }
 
 const visitsOf = perConnection(
@@ -51,13 +36,30 @@ const visitsOf = perConnection(
   },
 )
 
-export const inferenceControl: FeatureControl<InferenceMethods, FeatureCall<Serving>> = {
-  schemas: {
-    'inference-serve': { file: payloadCheck },
-    'inference-call': callChecks,
-    'inference-call-anonymously': callChecks,
+export const inferenceMethods = {
+  'inference-serve': {
+    describes: 'Serves a model until the call ends. Its one value comes when peers can ask.',
+    params: { file: base64url },
+    yields: objectOf<Served>(),
   },
-  calls: {
+  'inference-call': {
+    describes: 'Sends an encrypted call to the model of a peer.',
+    params: callChecks,
+    result: objectOf<{ readonly payload: string }>(),
+  },
+  'inference-call-anonymously': {
+    describes:
+      'Sends an encrypted call in an anonymous visit, which the calls of one connection to one peer share.',
+    params: callChecks,
+    result: objectOf<{ readonly payload: string }>(),
+  },
+} as const satisfies MethodDeclarations
+
+export type InferenceMethods = MethodsOf<typeof inferenceMethods>
+
+export const inferenceControl = controlOf<typeof inferenceMethods, FeatureCall<Serving>>(
+  inferenceMethods,
+  {
     async *'inference-serve'({ file }, { slot, signal }) {
       await using served = await (await slot.open()).serve(Buffer.from(file, 'base64url'))
       const { model, normMax } = served.description
@@ -82,4 +84,4 @@ export const inferenceControl: FeatureControl<InferenceMethods, FeatureCall<Serv
       return { payload: Buffer.from(answer).toString('base64url') }
     },
   },
-}
+)

@@ -1,8 +1,9 @@
 // The implementation of the methods in protocol.ts.
 
 import { resolve } from 'node:path'
-import { type FeatureControl, type MethodCalls, NodeError } from '@myelin/feature'
-import { checks } from '@myelin/wire'
+import { whole } from '@myelin/base/check'
+import { type MethodCalls, NodeError } from '@myelin/feature'
+import { controlOf, type HandledMethods, memberCalls } from '@myelin/feature/methods'
 import type { JobStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job } from '../job.ts'
@@ -17,7 +18,6 @@ import {
   type PlaceOptions,
   retryRules,
   span,
-  whole,
   workRules,
 } from '../options.ts'
 import type { Jobs } from './agent-jobs.ts'
@@ -28,13 +28,13 @@ import type { ProgramRun } from './program-run.ts'
 import { takeStep } from './program-steps.ts'
 import { exactValues, fromProgram, lazyValue, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
-import { type AboutJob, type Awaiting, type JobMethods, jobSchemas } from './protocol.ts'
+import { type AboutJob, type Awaiting, jobMethods } from './protocol.ts'
 
 type Call = ProgramCall & { readonly slot: { open(): Promise<Jobs> } }
 
 const programRules = { ...workRules, leaseMs: whole(programLeaseMsMin, spanMsMax) }
 
-const calls: MethodCalls<JobMethods, Call> = {
+const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
   'job-place': async ({ at, keyFile }, call) => {
     checkOptions('jobs', { at }, callRules)
     if (keyFile !== undefined) requireKeyFile(keyFile, at, call)
@@ -99,12 +99,6 @@ const calls: MethodCalls<JobMethods, Call> = {
       }
     })()
   },
-  'job-list': async (options, call) => ({
-    jobs: await (await call.slot.open()).list(permitted(options, call)),
-  }),
-  'job-queues': async (options, call) => ({
-    queues: await (await call.slot.open()).queues(permitted(options, call)),
-  }),
   'job-delete': async ({ id, ...options }, call) => {
     if (id === undefined)
       return { deleted: await (await call.slot.open()).delete(permitted(options, call)) }
@@ -113,19 +107,7 @@ const calls: MethodCalls<JobMethods, Call> = {
     await job.delete({ timeoutMs: options.timeoutMs, signal: call.signal })
     return { deleted: 1 }
   },
-  'job-pause': async ({ queue, ...options }, call) => {
-    await (await call.slot.open()).pause(queue, permitted(options, call))
-    return {}
-  },
-  'job-resume': async ({ queue, ...options }, call) => {
-    await (await call.slot.open()).resume(queue, permitted(options, call))
-    return {}
-  },
-  'job-limit': async ({ queue, limit, ...options }, call) => {
-    await (await call.slot.open()).setRateLimit(queue, limit ?? null, permitted(options, call))
-    return {}
-  },
-  'job-work': async ({ queue, ...given }, call) => {
+  'job-work': async ({ queue, isExact: __, ...given }, call) => {
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)
     const { leaseMs, signal: _, ...options } = permitted(given, call)
@@ -165,34 +147,20 @@ const calls: MethodCalls<JobMethods, Call> = {
   },
 }
 
-/** These also take `isExact`, which chooses the form of their values. */
-const withValues = [
-  'job-submit',
-  'job-send',
-  'job-waits',
-  'job-answer',
-  'job-result',
-  'job-events',
-  'job-work',
-  'job-yield',
-  'job-save',
-  'job-finish',
-] as const
+/** `isExact` chooses the form of the values of a call. */
+const exactCalls = Object.entries(calls).map(([name, run]) => [
+  name,
+  ({ isExact, ...params }: { readonly isExact?: boolean }, call: Call) =>
+    run(params as never, isExact ? { ...call, values: exactValues(call.values) } : call),
+])
 
-function withExact(name: (typeof withValues)[number]) {
-  return ({ isExact, ...params }: { readonly isExact?: boolean }, call: Call): unknown =>
-    calls[name](params as never, isExact ? { ...call, values: exactValues(call.values) } : call)
-}
-
-const isExact = checks.optional(checks.flag)
-
-export const jobControl: FeatureControl<JobMethods, Call> = {
-  schemas: {
-    ...jobSchemas,
-    ...Object.fromEntries(withValues.map((name) => [name, { ...jobSchemas[name], isExact }])),
-  },
-  calls: { ...calls, ...Object.fromEntries(withValues.map((name) => [name, withExact(name)])) },
-}
+export const jobControl = controlOf<typeof jobMethods, Call>(jobMethods, {
+  ...(Object.fromEntries(exactCalls) as typeof calls),
+  ...memberCalls(jobMethods, async (call: Call, options) => [
+    await call.slot.open(),
+    permitted(options, call),
+  ]),
+})
 
 /** The address of a broker makes the agent dial a host with its login, and can name files. */
 function permitted<Options extends PlaceOptions>(

@@ -6,7 +6,7 @@ import type { Replay } from '../steps/replay.ts'
 import type { ValueKind } from '../values.ts'
 import { programFailure } from './program-failure.ts'
 import { fromProgram } from './program-values.ts'
-import type { Finishing, StepCall } from './protocol.ts'
+import type { Finishing, StepCall } from './worker-protocol.ts'
 
 interface Call {
   readonly parts: readonly unknown[]

@@ -8,7 +8,7 @@ import type { StepFailure } from '../steps/step-calls.ts'
 import { causeFrom } from '../steps/step-errors.ts'
 import { programFailure } from './program-failure.ts'
 import { fromProgram, lazyValue, toProgram } from './program-values.ts'
-import type { StepAnswer, StepCall } from './protocol.ts'
+import type { StepAnswer, StepCall } from './worker-protocol.ts'
 
 type Action = (
   replay: Replay,

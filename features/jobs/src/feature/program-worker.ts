@@ -13,7 +13,7 @@ import type { JobsHost } from './host.ts'
 import { stackSeparator } from './program-failure.ts'
 import { ProgramRun } from './program-run.ts'
 import { toProgram } from './program-values.ts'
-import type { WorkNews } from './protocol.ts'
+import type { WorkNews } from './worker-protocol.ts'
 import type { StartedWorker } from './workers.ts'
 
 export type ProgramCall = CallBasics & { readonly host: JobsHost }

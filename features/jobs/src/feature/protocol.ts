@@ -1,272 +1,263 @@
-// The control methods of jobs, which commands and programs at the door share (docs/reference/jobs.md). Pure.
+// The methods of jobs, which commands and programs share (docs/reference/jobs.md). Pure.
 
-import type { MethodSchemas } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { type Check, checks, type Schema } from '@myelin/wire'
-import type { JobStatus, QueueStatus, RateLimit } from '../backend.ts'
-import type { JobSteps, RunningJob } from '../handler.ts'
+import {
+  about,
+  anyText,
+  anything,
+  type Check,
+  count,
+  flag,
+  listOf,
+  oneOf,
+  optional,
+  type RecordOf,
+  record,
+  recordFor,
+  whole,
+} from '@myelin/base/check'
+import {
+  agentId,
+  anyBytes,
+  deferred,
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  option,
+  shortText,
+} from '@myelin/feature/methods'
+import { type JobStatus, jobStates, type QueueStatus, type RateLimit } from '../backend.ts'
 import type { JobEvent } from '../job.ts'
-import { yieldedPartsMax } from '../limits.ts'
 import {
   callRules,
   type DeleteOptions,
   deleteRules,
+  idRule,
   type ListOptions,
   listRules,
   type PlaceOptions,
+  queueRule,
+  rateRules,
   type SubmitOptions,
   submitRules,
-  type WorkOptions,
-  workRules,
+  type WaitOptions,
 } from '../options.ts'
 import type { HistoryEntry } from '../steps/history.ts'
+import { isExact, optionsOf, workerMethods } from './worker-protocol.ts'
 
-export type Asking = PlaceOptions & { readonly timeoutMs?: number | undefined }
-export type AboutJob = Asking & { readonly id: string }
+const asking = optionsOf<PlaceOptions & WaitOptions>(callRules)
+const { queue, id } = deferred({ queue: queueRule, id: idRule })
+const { text: someText, value } = deferred({ text: optional(shortText), value: optional(anything) })
+const aboutQueue = { queue, ...asking }
+const aboutJob = { id, ...asking }
+const parent = about(
+  'The job whose handler waits, so that the agent notices a queue that waits for itself.',
+  someText,
+)
 
-/** `parent` is the job whose handler waits, so that health can tell when a queue waits for itself. */
-export type Awaiting = AboutJob & { readonly parent?: string | undefined }
+/** Counts that fit 32 bits. */
+const small = whole(0, 2 ** 31 - 1)
+const time = optional(count)
+const maybeText = optional(anyText)
 
-export type Submitting = Omit<SubmitOptions, 'signal'> & {
-  readonly queue: string
-  readonly input?: unknown
+const status = recordFor<JobStatus>(
+  {
+    id,
+    queue,
+    state: oneOf(...jobStates),
+    submitter: agentId,
+    worker: about('The agent of the last attempt.', optional(agentId)),
+    workers: about('How many workers serve the queue now.', small),
+    priority: submitRules.priority as Check<number>,
+    attempt: about('How many attempts have begun.', small),
+    attempts: small,
+    failures: small,
+    losses: small,
+    handovers: small,
+    isPaused: flag,
+    steps: small,
+    sleep: about('What a sleeping job waits for.', optional(objectOf())),
+    parent: maybeText,
+    isBlocked: flag,
+    schedule: optional(record({ cron: anyText, timeZone: anyText }, 'JobSchedule')),
+    parts: count,
+    error: about('Why the last attempt has failed.', maybeText),
+    stack: maybeText,
+    createdMs: count,
+    startedMs: time,
+    dueMs: time,
+    endedMs: time,
+    expiresMs: time,
+    trace: maybeText,
+  },
+  'JobStatus',
+)
+const rateLimit = recordFor<RateLimit>(rateRules, 'JobRateLimit')
+const queueWorker = {
+  agent: agentId,
+  concurrency: small,
+  running: small,
+  isFailing: flag,
+  isDraining: flag,
 }
+const queueStatus = recordFor<QueueStatus>(
+  {
+    queue,
+    waiting: count,
+    delayed: count,
+    running: count,
+    done: count,
+    dead: count,
+    cancelled: count,
+    isPaused: flag,
+    rateLimit: optional(rateLimit),
+    workers: listOf(record(queueWorker, 'JobQueueWorker')),
+  },
+  'JobQueue',
+)
+const entries = listOf(
+  recordFor<HistoryEntry>(
+    {
+      kind: oneOf('step', 'sleep', 'wait', 'child', 'message'),
+      name: anyText,
+      state: oneOf('open', 'done', 'failed', 'timed-out', 'cancelled', 'unfinished', 'unread'),
+      startedMs: count,
+      endedMs: time,
+      dueMs: time,
+      error: maybeText,
+      failures: optional(listOf(record({ atMs: count, error: anyText }, 'JobFailure'))),
+      value,
+      from: optional(agentId),
+      type: maybeText,
+      question: value,
+      digest: maybeText,
+      child: maybeText,
+    },
+    'JobHistoryEntry',
+  ),
+)
+const event = record(
+  { kind: oneOf('part', 'rewind'), index: count, value, cursor: anyText },
+  'JobEvent',
+)
 
-export interface Working extends WorkOptions {
-  readonly queue: string
-  /** How long the program may be silent before its jobs go to other workers. */
-  readonly leaseMs?: number | undefined
-}
-
-export interface Finishing {
-  readonly run: number
-  readonly result?: unknown
-  readonly error?: string | undefined
-  readonly isFinal?: boolean | undefined
-}
-
-const stepActions = [
-  'begin',
-  'finish',
-  'sleep',
-  'receive',
-  'child',
-  'deliver',
-  'observe',
-  'suspend',
-  'retry',
-  'due',
-  'again',
-  'postpone',
-  'abandon',
-] as const
-
-export interface StepCall extends Omit<Finishing, 'result'> {
-  readonly action: (typeof stepActions)[number]
-  readonly name?: string | undefined
-  readonly value?: unknown
-  readonly queue?: string | undefined
-  readonly options?: object | undefined
-  readonly delayMs?: number | undefined
-  readonly delivered?: number | undefined
-  readonly isOfSteps?: boolean | undefined
-  /** Whether the program takes `news` and open steps. */
-  readonly isLive?: boolean | undefined
-  /** Whether its handler can go on after this sleep. */
-  readonly isResumable?: boolean | undefined
-  /** Whether another attempt of the step would fail in the same way. */
-  readonly isLasting?: boolean | undefined
-  readonly untilMs?: number | undefined
-}
-
-/** Without `isLive`, it is empty if the step has to run, or the wait is open. */
-export interface StepAnswer {
-  readonly isOpen?: boolean
-  /** Set if the step has to run. */
-  readonly attempt?: number
-  readonly due?: readonly string[]
-  /** Whether the job only cleans up. */
-  readonly isCancelled?: boolean
-  /** Whether an earlier run has sent `abandon` for this call. */
-  readonly isAbandoned?: boolean
-  readonly order?: number
-  readonly value?: unknown
-  readonly from?: AgentId | undefined
-  readonly code?: string
-  readonly message?: string
-  readonly isFinal?: boolean
-  readonly needsDelivery?: boolean
-}
-
-export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof JobSteps> {
-  readonly kind: 'job'
-  readonly run: number
-}
-
-export type WorkNews =
-  | { readonly kind: 'ready'; readonly worker: number }
-  | GivenJob
-  | { readonly kind: 'news' | 'asleep'; readonly run: number }
-  | ({ readonly kind: 'awake'; readonly run: number } & Pick<
-      RunningJob,
-      'attempt' | 'fence' | 'trace'
-    >)
-  | {
-      readonly kind: 'abort'
-      readonly run: number
-      readonly code: string
-      readonly message: string
-    }
-
-export interface JobMethods {
-  /** For commands only, as is the next. `isLent` says that the agent runs inside a `myelin work`. */
-  'job-place': {
-    /** With `keyFile`, an absolute path, it fails if the agent uses another for that backend. */
-    params: PlaceOptions & { readonly keyFile?: string | undefined }
-    result: { readonly isOwn: boolean; readonly isLent: boolean }
-  }
-  /** Cancels the jobs that have not ended, or retries the dead ones. */
-  'job-change-all': {
-    params: Asking & { readonly step: 'cancel' | 'retry'; readonly queue?: string | undefined }
-    result: { readonly changed: number }
-  }
-  'job-submit': { params: Submitting; result: { readonly id: string; readonly queue: string } }
-  'job-status': { params: AboutJob; result: JobStatus }
-  'job-cancel': { params: AboutJob; result: JobStatus }
-  'job-retry': { params: AboutJob & { readonly from?: string | undefined }; result: JobStatus }
-  'job-history': {
-    params: AboutJob & { readonly withResults?: boolean | undefined }
-    result: AsyncIterable<{ readonly entries: readonly HistoryEntry[] }>
-  }
-  'job-waits': { params: AboutJob; result: { readonly waits: readonly HistoryEntry[] } }
-  'job-answer': {
-    params: AboutJob & {
-      readonly wait: string
-      readonly digest?: string | undefined
-      readonly value?: unknown
-    }
-    result: object
-  }
-  'job-send': {
-    params: AboutJob & { readonly type: string; readonly value?: unknown }
-    result: object
-  }
+export const jobMethods = {
+  'job-submit': {
+    describes: 'Adds a job to a queue, and answers when it is stored.',
+    caller: 'whole',
+    params: { queue, input: value, ...optionsOf<SubmitOptions>(submitRules), isExact },
+    result: record({ id, queue }),
+  },
+  'job-status': {
+    describes: 'Says where a job stands.',
+    caller: 'whole',
+    params: aboutJob,
+    result: status,
+  },
   'job-result': {
-    params: Awaiting
-    result: { readonly value: unknown; readonly worker: AgentId; readonly proof: Uint8Array }
-  }
+    describes:
+      'Waits for the result of a job. It fails with `JOB_DEAD` or `JOB_CANCELLED` if there is none.',
+    caller: 'whole',
+    params: { ...aboutJob, parent, isExact },
+    result: record({ value: anything, worker: agentId, proof: anyBytes }, 'JobResult'),
+  },
   'job-events': {
-    params: Omit<Awaiting, 'timeoutMs'> & { readonly after?: string | undefined }
-    result: AsyncIterable<{ readonly events: readonly JobEvent[] }>
-  }
-  'job-list': {
-    params: Omit<ListOptions, 'signal'>
-    result: { readonly jobs: readonly JobStatus[] }
-  }
-  'job-queues': { params: Asking; result: { readonly queues: readonly QueueStatus[] } }
-  /** With `id` it deletes one job, and takes no filter. */
+    describes:
+      'Gives the parts of a job in pages, from the first or behind the cursor `after`. It ends like `job-result`.',
+    caller: 'whole',
+    params: { id, at: asking.at, after: someText, parent, isExact },
+    yields: record({ events: listOf(event as Check<JobEvent>) }),
+  },
+  'job-cancel': {
+    describes: 'Cancels a job, unless it has ended.',
+    caller: 'whole',
+    params: aboutJob,
+    result: status,
+  },
+  'job-retry': {
+    describes:
+      'Gives a dead or cancelled job all its attempts again. With `from`, that step and all later ones run again.',
+    caller: 'whole',
+    params: { ...aboutJob, from: someText },
+    result: status,
+  },
+  'job-send': {
+    describes: 'Sends a message to the waits of a job.',
+    caller: 'whole',
+    params: { ...aboutJob, ...deferred({ type: shortText }), value, isExact },
+  },
+  'job-waits': {
+    describes: 'Lists the open waits of a job.',
+    caller: 'whole',
+    params: { ...aboutJob, isExact },
+    result: record({ waits: entries }),
+  },
+  'job-answer': {
+    describes:
+      'Answers an open wait of a job. With its `digest`, it answers only the question that you have read.',
+    caller: 'whole',
+    params: { ...aboutJob, ...deferred({ wait: shortText }), digest: someText, value, isExact },
+  },
+  'job-history': {
+    describes: 'Gives the steps, waits and children of a job in pages.',
+    caller: 'whole',
+    params: { ...aboutJob, ...deferred({ withResults: option }), isExact },
+    yields: record({ entries }),
+  },
   'job-delete': {
-    params: Omit<DeleteOptions, 'signal'> & { readonly id?: string | undefined }
-    result: { readonly deleted: number }
-  }
-  'job-pause': { params: Asking & { readonly queue: string }; result: object }
-  'job-resume': { params: Asking & { readonly queue: string }; result: object }
+    describes: 'Deletes the job `id`, or else all that fit `queue`, `state` and `olderThanMs`.',
+    caller: 'whole',
+    params: { id: someText, ...optionsOf<DeleteOptions>(deleteRules) },
+    result: record({ deleted: count }),
+  },
+  'job-list': {
+    describes: 'Lists jobs, the newest first. For the next page, pass the last id as `before`.',
+    caller: 'whole',
+    params: optionsOf<ListOptions>(listRules),
+    result: record({ jobs: listOf(status) }),
+    member: { name: 'list', returns: 'jobs' },
+  },
+  'job-queues': {
+    describes:
+      'Lists the queues, each with the number of its jobs in each state, and with its workers.',
+    caller: 'whole',
+    params: asking,
+    result: record({ queues: listOf(queueStatus) }),
+    member: { name: 'queues', returns: 'queues' },
+  },
+  'job-pause': {
+    describes:
+      'Pauses a queue for all its workers. It still accepts jobs, and running ones finish.',
+    caller: 'whole',
+    params: aboutQueue,
+    member: { name: 'pause', args: ['queue'] },
+  },
+  'job-resume': {
+    describes: 'Lets a paused queue start jobs again.',
+    caller: 'whole',
+    params: aboutQueue,
+    member: { name: 'resume', args: ['queue'] },
+  },
   'job-limit': {
-    params: Asking & { readonly queue: string; readonly limit: RateLimit | null }
-    result: object
-  }
-  'job-work': { params: Working; result: AsyncIterable<WorkNews> }
-  'job-yield': {
-    params: {
-      readonly run: number
-      readonly parts: readonly unknown[]
-      readonly step?: string | undefined
-    }
-    result: object
-  }
-  'job-save': { params: { readonly run: number; readonly checkpoint?: unknown }; result: object }
-  'job-step': { params: StepCall; result: StepAnswer }
-  'job-finish': { params: Finishing; result: object }
-  /** With `mayBlock`, the program keeps its jobs until its next beat, however late that is. */
-  'job-beat': {
-    params: { readonly worker: number; readonly mayBlock?: boolean | undefined }
-    result: object
-  }
-  'job-drain': {
-    params: { readonly worker: number; readonly drainMs?: number | undefined }
-    result: object
-  }
-}
-
-const { count, optional } = checks
-/** What the feature checks itself, so that every language gets the errors of `agent.jobs`. */
-const later = {
-  expects: 'anything',
-  isOptional: true,
-  accepts: () => true,
-} as unknown as Check<never>
-
-function kind<Value>(expects: string, accepts: (value: unknown) => boolean): Check<Value> {
-  return { expects, isOptional: false, accepts: (value): value is Value => accepts(value) }
-}
-
-function named<Options>(rules: Options): Schema<Record<Exclude<keyof Options, 'signal'>, never>> {
-  const names = Object.keys(rules as object).filter((name) => name !== 'signal')
-  return Object.fromEntries(names.map((name) => [name, later])) as never
-}
-
-const aboutJob = { ...named(callRules), id: later }
-const ending = {
-  run: count,
-  error: optional(kind<string>('a text', (value) => typeof value === 'string')),
-  isFinal: optional(kind<boolean>('true or false', (value) => typeof value === 'boolean')),
-}
-
-export const jobSchemas: MethodSchemas<JobMethods> = {
-  'job-place': { at: later, keyFile: later },
-  'job-change-all': { ...named(callRules), queue: later, step: checks.oneOf('cancel', 'retry') },
-  'job-submit': { ...named(submitRules), queue: later, input: later },
-  'job-status': aboutJob,
-  'job-cancel': aboutJob,
-  'job-retry': { ...aboutJob, from: later },
-  'job-history': { ...aboutJob, withResults: later },
-  'job-waits': aboutJob,
-  'job-answer': { ...aboutJob, wait: later, digest: later, value: later },
-  'job-send': { ...aboutJob, type: later, value: later },
-  'job-result': { ...aboutJob, parent: later },
-  'job-events': { id: later, at: later, after: later, parent: later },
-  'job-list': named(listRules),
-  'job-queues': named(callRules),
-  'job-delete': { ...named(deleteRules), id: later },
-  'job-pause': { ...named(callRules), queue: later },
-  'job-resume': { ...named(callRules), queue: later },
-  'job-limit': { ...named(callRules), queue: later, limit: later },
-  'job-work': { ...named(workRules), queue: later, leaseMs: later },
-  'job-yield': {
-    run: count,
-    step: later,
-    parts: kind(
-      `a list of at most ${yieldedPartsMax} parts`,
-      (value) => Array.isArray(value) && value.length <= yieldedPartsMax,
-    ),
+    describes:
+      'Limits how many runs of a queue start in any period. Without a `limit`, it removes the limit.',
+    caller: 'whole',
+    params: { ...aboutQueue, ...deferred({ limit: optional<RateLimit | null>(rateLimit, null) }) },
+    member: { name: 'setRateLimit', args: ['queue', 'limit'] },
   },
-  'job-save': { run: count, checkpoint: later },
-  'job-step': {
-    ...ending,
-    action: checks.oneOf(...stepActions),
-    name: later,
-    value: later,
-    queue: later,
-    options: later,
-    delayMs: later,
-    delivered: optional(count),
-    isOfSteps: ending.isFinal,
-    isLive: ending.isFinal,
-    isResumable: ending.isFinal,
-    isLasting: ending.isFinal,
-    untilMs: optional(kind<number>('a whole number', Number.isSafeInteger)),
+  ...workerMethods,
+  'job-place': {
+    describes:
+      'Says whether this agent keeps the queues `at`, and whether it runs inside a worker of the command. With `keyFile`, an absolute path, it fails if the agent uses another.',
+    params: { at: asking.at, keyFile: someText },
+    result: record({ isOwn: flag, isLent: flag }),
   },
-  'job-finish': { ...ending, result: later },
-  'job-beat': { worker: count, mayBlock: ending.isFinal },
-  'job-drain': { worker: count, drainMs: later },
-}
+  'job-change-all': {
+    describes: 'Cancels the jobs that have not ended, or retries the dead ones.',
+    params: { ...asking, queue: someText, step: oneOf('cancel', 'retry') },
+    result: record({ changed: count }),
+  },
+} as const satisfies MethodDeclarations
+
+export type JobMethods = MethodsOf<typeof jobMethods>
+export type AboutJob = RecordOf<typeof aboutJob>
+export type Awaiting = AboutJob & { readonly parent?: string | undefined }

@@ -1,9 +1,13 @@
 // The control protocol for onion routes. Pure.
 
-import type { MethodSchemas } from '@myelin/feature'
-import { controlTextBytesMax } from '@myelin/feature'
+import { flag } from '@myelin/base/check'
+import {
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  shortText,
+} from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
-import { checks } from '@myelin/wire'
 import type { PlaceCounts } from '../route-end.ts'
 
 export interface ControlHiddenPeer {
@@ -12,24 +16,23 @@ export interface ControlHiddenPeer {
   readonly isConnected: boolean
 }
 
-export interface OnionMethods {
+export const onionMethods = {
   'onion-hide': {
-    params: { readonly agent: string; readonly isHidden: boolean }
-    result: { readonly agent: AgentId }
-  }
+    describes: 'Sets whether a peer is reached only through onion routes.',
+    params: { agent: shortText, isHidden: flag },
+    result: objectOf<{ readonly agent: AgentId }>(),
+  },
   'onion-status': {
-    params: Record<never, never>
-    result: {
+    describes: 'Lists the peers that are reached through onion routes.',
+    params: {},
+    result: objectOf<{
       readonly peers: readonly ControlHiddenPeer[]
       /** Routes of others that lead through this agent. */
       readonly routes: number
       /** What it does for dark domains of others. Missing if none has asked. */
       readonly place?: PlaceCounts | undefined
-    }
-  }
-}
+    }>(),
+  },
+} as const satisfies MethodDeclarations
 
-export const onionSchemas: MethodSchemas<OnionMethods> = {
-  'onion-hide': { agent: checks.text(controlTextBytesMax), isHidden: checks.flag },
-  'onion-status': {},
-}
+export type OnionMethods = MethodsOf<typeof onionMethods>

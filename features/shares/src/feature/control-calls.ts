@@ -2,40 +2,18 @@
 
 import { addAbortListener } from 'node:events'
 import type { MethodCalls } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { type Progress, type Sent, sendFiles } from '../files/send-files.ts'
-import { listSource, type Skipped, type Source, type SourceTerms } from '../files/source-files.ts'
+import { type Progress, sendFiles } from '../files/send-files.ts'
+import { listSource } from '../files/source-files.ts'
 import { progressMs } from '../limits.ts'
-import { type Link, pipeLink, splice } from '../link.ts'
+import { pipeLink, splice } from '../link.ts'
 import { openShare } from '../protocol.ts'
-import { askOffers, type Offer } from './offers.ts'
-import { type OwnerMethods, ownerCalls } from './owner-calls.ts'
+import type { ShareMethods } from './methods.ts'
+import { askOffers } from './offers.ts'
+import { ownerCalls } from './owner-calls.ts'
 import { eventsUntil, type ShareCall } from './share-call.ts'
 import { ownerOf, type Remote } from './share-plans.ts'
 
 export type { Remote }
-
-export type SendEvent =
-  | { readonly event: 'resolved'; readonly peer: AgentId }
-  | Progress
-  | (Sent & Partial<Pick<Source, 'excluded'>>)
-  | ({ readonly event: 'skipped' } & Skipped)
-
-export type ShareMethods = OwnerMethods & {
-  /** After the answer, the connection carries MCP. A caller in the agent's process gets `link` instead. */
-  readonly 'share-connect': {
-    params: Remote
-    result: { readonly peer: AgentId; readonly link?: Link }
-  }
-  readonly 'share-send': {
-    params: Remote & Pick<SourceTerms, 'path' | 'links' | 'exclude' | 'allowsSecrets'>
-    result: AsyncIterable<SendEvent>
-  }
-  readonly 'share-offers': {
-    params: Pick<Remote, 'peer'>
-    result: { readonly peer: AgentId; readonly offers: readonly Offer[] }
-  }
-}
 
 export const shareCalls: MethodCalls<ShareMethods, ShareCall> = {
   ...ownerCalls,

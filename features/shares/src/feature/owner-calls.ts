@@ -7,83 +7,18 @@ import type { MethodCalls } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { inputError } from '../errors.ts'
 import { offerCheckMs } from '../limits.ts'
-import type { ShareEvent } from '../service.ts'
-import {
-  type Confinement,
-  confinementOf,
-  lostConfinement,
-  lostPriority,
-  lostWarning,
-} from '../surroundings.ts'
+import { confinementOf, lostConfinement, lostPriority, lostWarning } from '../surroundings.ts'
 import { notOffered, type ShareTerms } from './agent-shares.ts'
+import type { Asking, Change, ForwardEvent, OwnerEvent, ShareMethods, Stored } from './methods.ts'
 import { askOffers } from './offers.ts'
 import { eventsUntil, type ShareCall } from './share-call.ts'
-import type { Plan, PlanTerms, SharePlan } from './share-plans.ts'
+import type { Plan, SharePlan } from './share-plans.ts'
 import * as plans from './share-plans.ts'
 import type { ShareRecord } from './stored/share-records.ts'
 import type { StoredShare } from './stored/stored-report.ts'
 import type { StoredShares } from './stored/stored-shares.ts'
 
-export interface Stored {
-  readonly event: 'stored'
-  readonly share: string
-  readonly peers: readonly AgentId[]
-  readonly isReplaced: boolean
-  /** False unless the agent runs as a daemon. */
-  readonly isRunning: boolean
-  readonly warnings: readonly string[]
-}
-
-export type OwnerEvent =
-  | {
-      readonly event: 'sharing'
-      readonly peers: readonly AgentId[]
-      readonly warnings: readonly string[]
-    }
-  | (ShareEvent & { readonly peer: AgentId; readonly name: string })
-  | Stored
-
-export type ForwardEvent =
-  | {
-      readonly event: 'listening'
-      readonly peer: AgentId
-      readonly port: number
-      readonly warnings?: readonly string[]
-    }
-  | { readonly event: 'failed'; readonly text: string }
-  | Stored
-
-export interface Asking {
-  readonly store?: boolean | undefined
-  /** That of the owner's command, as far as it concerns this share. */
-  readonly confinement?: Confinement | undefined
-}
-
-export interface Change extends Pick<ShareTerms, 'description' | 'connectionsMax'> {
-  readonly share: string
-  readonly addedPeers: readonly string[]
-  readonly droppedPeers: readonly string[]
-  readonly addedRoles: readonly string[]
-  readonly droppedRoles: readonly string[]
-  readonly isPaused?: boolean | undefined
-}
-
-export type OwnerMethods = {
-  readonly [Method in keyof PlanTerms]: {
-    params: PlanTerms[Method] & Asking
-    result: AsyncIterable<Method extends 'share-forward' ? ForwardEvent : OwnerEvent>
-  }
-} & {
-  readonly 'share-list': {
-    params: { readonly share?: string | undefined }
-    result: { readonly shares: readonly StoredShare[] }
-  }
-  readonly 'share-change': { params: Change; result: StoredShare }
-  readonly 'share-remove': {
-    params: { readonly share: string }
-    result: { readonly share: string }
-  }
-}
+type OwnerMethods = Omit<ShareMethods, 'share-connect' | 'share-send' | 'share-offers'>
 
 export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
   'share-command': (terms, call) => share({ method: 'share-command', terms }, terms, call),

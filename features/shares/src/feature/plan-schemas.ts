@@ -1,38 +1,37 @@
 // The checks of what is shared or forwarded, for control calls and for stored shares.
 
-import { wholeCheck } from '@myelin/feature'
-import { type Check, checks } from '@myelin/wire'
+import {
+  anyText,
+  type Check,
+  count,
+  custom,
+  listOf,
+  mapOf,
+  optional,
+  text as sizedText,
+  where,
+  whole,
+} from '@myelin/base/check'
+import { option } from '@myelin/feature/methods'
 import { descriptionBytesMax, listedMax, nameBytesMax } from '../limits.ts'
 import { isShareName } from '../names.ts'
 
-const { optional, listOf, mapOf } = checks
-
-export const text: Check<string> = {
-  expects: 'text without a zero byte',
-  isOptional: false,
-  accepts: (value): value is string => typeof value === 'string' && !value.includes('\0'),
-}
+export const text = where(anyText, (value) => !value.includes('\0'), 'text without a zero byte')
 export const texts: Check<readonly string[]> = listOf(text, listedMax)
-export const name: Check<string> = { expects: 'a name', isOptional: false, accepts: isShareName }
+export const name = custom<string>('a name', isShareName)
 
-const between = (min: number, max: number): Check<number> => ({
-  expects: `a whole number from ${min} to ${max}`,
-  isOptional: false,
-  accepts: (value): value is number =>
-    Number.isInteger(value) && Number(value) >= min && Number(value) <= max,
-})
 const textsByName = mapOf(text, listedMax, nameBytesMax)
 export const changeable = {
-  description: optional(checks.text(descriptionBytesMax)),
-  connectionsMax: optional(wholeCheck(listedMax)),
+  description: optional(sizedText(descriptionBytesMax)),
+  connectionsMax: optional(whole(1, listedMax)),
 }
 const offered = {
   name,
   ...changeable,
   peers: texts,
   roles: texts,
-  umask: optional(between(0, 0o777)),
-  priority: optional(between(-20, 20)),
+  umask: optional(whole(0, 0o777)),
+  priority: optional(whole(-20, 20)),
   authorities: optional(texts),
 }
 const mcp = { ...offered, roots: optional(texts), tools: optional(texts) }
@@ -43,9 +42,9 @@ export const planSchemas = {
   'share-port': {
     ...offered,
     host: text,
-    port: wholeCheck(65_535),
-    isAnyLoopback: optional(checks.flag),
+    port: whole(1, 65_535),
+    isAnyLoopback: option,
   },
-  'share-folder': { ...offered, folder: text, quotaBytes: checks.count },
-  'share-forward': { peer: text, name, port: checks.count },
+  'share-folder': { ...offered, folder: text, quotaBytes: count },
+  'share-forward': { peer: text, name, port: count },
 }

@@ -1,16 +1,16 @@
 // The control methods of a member: those for the authority in its founder's folder, and those for operators.
 
 import type { Charter, MemberChange, MemberMethods, MemberRefusal } from '@myelin/authority/members'
+import { flag, listOf, optional, text } from '@myelin/base/check'
+import { type FeatureCall, type MethodCalls, peerFault, withOpen } from '@myelin/feature'
 import {
-  type FeatureCall,
-  type FeatureControl,
-  type MethodCalls,
-  peerFault,
-  withOpen,
-} from '@myelin/feature'
-import { checks } from '@myelin/wire'
+  controlOf,
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  option,
+} from '@myelin/feature/methods'
 import { groundsChecks } from '../calls.ts'
-import type { WantedMembers } from '../change-leader.ts'
 import { agentId, base64, hash, label, within } from '../forms.ts'
 import { newsOf } from '../judge.ts'
 import type { Approval } from '../ledger.ts'
@@ -47,29 +47,6 @@ export interface MemberStatus {
   readonly waiting: readonly ShownRequest[]
   /** The approvals that can still be used. */
   readonly approved: readonly ShownRequest[]
-}
-
-export type ThresholdMethods = MemberMethods & {
-  /** Returns the ids of this agent and of those with these names. */
-  readonly 'threshold-agents': {
-    params: { readonly names: readonly string[] }
-    result: { readonly agents: readonly string[] }
-  }
-  readonly 'threshold-status': { params: { readonly resume?: boolean }; result: MemberStatus }
-  readonly 'threshold-approve': {
-    params: { readonly id: string; readonly agent?: string | undefined }
-    result: ShownRequest
-  }
-  /** Returns the request for a change of the members, for `threshold-propose` and `threshold-reshare`. */
-  readonly 'threshold-plan': {
-    params: WantedMembers
-    result: { readonly change: MemberChange; readonly isDone: boolean } | MemberRefusal
-  }
-  readonly 'threshold-reshare': {
-    params: { readonly request: string }
-    result: { readonly left: readonly string[] } | MemberRefusal
-  }
-  readonly 'threshold-withdraw': { params: { readonly id: string }; result: object }
 }
 
 type Call = FeatureCall<Membership>
@@ -125,30 +102,79 @@ const calls: MethodCalls<ThresholdMethods, Call & { readonly running: Membership
     }),
 }
 
-export const thresholdControl: FeatureControl<ThresholdMethods, Call> = {
-  schemas: {
-    'threshold-propose': { authority: hash, request: checks.text(requestBytesMax) },
-    'threshold-generate': {
+export const thresholdMethods = {
+  'threshold-propose': {
+    describes:
+      'Approves a request here and shows it to the other members. Repeat it to learn their answers.',
+    params: { authority: hash, request: text(requestBytesMax) },
+    result: objectOf<MemberMethods['threshold-propose']['result']>(),
+  },
+  'threshold-generate': {
+    describes: 'Generates a key for the root or for an approved request.',
+    params: {
       authority: hash,
       label,
-      request: checks.optional(checks.text(requestBytesMax)),
+      request: optional(text(requestBytesMax)),
     },
-    'threshold-sign': { authority: hash, key: hash, message: base64, ...groundsChecks },
-    'threshold-end-recovery': { authority: hash },
-    'threshold-news': { authority: hash, isFresh: checks.flag },
-    'threshold-plan': {
-      members: checks.listOf(agentId, membersMax),
-      threshold: checks.optional(within(2, membersMax)),
-      founder: checks.optional(agentId),
-    },
-    'threshold-reshare': { request: checks.text(requestBytesMax) },
-    'threshold-agents': { names: checks.listOf(checks.text(256), 256) },
-    'threshold-status': { resume: checks.optional(checks.flag) },
-    'threshold-approve': { id: checks.text(64), agent: checks.optional(agentId) },
-    'threshold-withdraw': { id: checks.text(64) },
+    result: objectOf<MemberMethods['threshold-generate']['result']>(),
   },
-  calls: withOpen<ThresholdMethods, Membership, Call>(calls),
-}
+  'threshold-sign': {
+    describes: 'Has the members sign a message together.',
+    params: { authority: hash, key: hash, message: base64, ...groundsChecks },
+    result: objectOf<MemberMethods['threshold-sign']['result']>(),
+  },
+  'threshold-end-recovery': {
+    describes: 'Withdraws all approvals of recoveries.',
+    params: { authority: hash },
+    result: objectOf<MemberMethods['threshold-end-recovery']['result']>(),
+  },
+  'threshold-news': {
+    describes:
+      'Returns the revocations that the members know. With `isFresh`, it asks the others first.',
+    params: { authority: hash, isFresh: flag },
+    result: objectOf<MemberMethods['threshold-news']['result']>(),
+  },
+  'threshold-plan': {
+    describes: 'Returns the request for a change of the members.',
+    params: {
+      members: listOf(agentId, membersMax),
+      threshold: optional(within(2, membersMax)),
+      founder: optional(agentId),
+    },
+    result: objectOf<{ readonly change: MemberChange; readonly isDone: boolean } | MemberRefusal>(),
+  },
+  'threshold-reshare': {
+    describes: 'Carries out an approved change of the members.',
+    params: { request: text(requestBytesMax) },
+    result: objectOf<{ readonly left: readonly string[] } | MemberRefusal>(),
+  },
+  'threshold-agents': {
+    describes: 'Returns the ids of this agent and of those with these names.',
+    params: { names: listOf(text(256), 256) },
+    result: objectOf<{ readonly agents: readonly string[] }>(),
+  },
+  'threshold-status': {
+    describes: 'Describes the authority of this member, and its open requests.',
+    params: { resume: option },
+    result: objectOf<MemberStatus>(),
+  },
+  'threshold-approve': {
+    describes: 'Approves a request that is waiting.',
+    params: { id: text(64), agent: optional(agentId) },
+    result: objectOf<ShownRequest>(),
+  },
+  'threshold-withdraw': {
+    describes: 'Withdraws the approval of a request.',
+    params: { id: text(64) },
+  },
+} as const satisfies MethodDeclarations
+
+export type ThresholdMethods = MethodsOf<typeof thresholdMethods>
+
+export const thresholdControl = controlOf<typeof thresholdMethods, Call>(
+  thresholdMethods,
+  withOpen<ThresholdMethods, Membership, Call>(calls),
+)
 
 /** Another member may have led a change whose end this one has missed. */
 async function currentCharter(member: Member, authority: string): Promise<Charter> {

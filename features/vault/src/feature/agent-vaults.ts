@@ -196,7 +196,7 @@ export class Vaults implements FeatureDuties {
    */
   async ask(
     to: AgentId,
-    { vault, key, purpose }: { vault: string; key: string; purpose?: string },
+    { vault, key, purpose }: { vault: string; key: string; purpose?: string | undefined },
   ): Promise<ProvenEntry | undefined> {
     const question = encodeQuestion({ vault, key, purpose })
     const { from, payload } = await this.#parts.fabric.request(to, questionType, question)

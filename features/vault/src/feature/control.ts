@@ -4,13 +4,13 @@ import { base64urlEncode } from '@myelin/base'
 import { timeoutSignal } from '@myelin/base/system'
 import {
   type FeatureCall,
-  type FeatureControl,
   type MethodCalls,
   NodeError,
   peerFault,
   quoted,
   withOpen,
 } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { VaultChange } from '../changes.ts'
 import { isThere } from '../entry-value.ts'
@@ -19,20 +19,14 @@ import type { VaultRight } from '../rights/permits.ts'
 import type { ListedVault, VaultOffer, Vaults } from './agent-vaults.ts'
 import { decodeControlValue, encodeControlValue } from './control-value.ts'
 import { doorCalls } from './door-calls.ts'
-import { type VaultDoorMethods, vaultDoorSchemas } from './door-protocol.ts'
-import type {
-  ControlVault,
-  ControlVaultChange,
-  ControlVaultOffer,
-  VaultMethods,
-} from './protocol.ts'
-import { vaultSchemas } from './protocol.ts'
+import type { ControlVault, ControlVaultOffer } from './door-protocol.ts'
+import type { ControlVaultChange, VaultMethods } from './protocol.ts'
+import { vaultMethods } from './protocol.ts'
 import { storeChanges, tryChanges } from './vault-import.ts'
 
 type Call = FeatureCall<Vaults>
-type Methods = VaultMethods & VaultDoorMethods
 
-const calls: MethodCalls<Methods, Call & { readonly running: Vaults }> = {
+const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   ...doorCalls,
   'door/vault-open': async ({ vault: name }, call) =>
     await describeOpen(name, await call.running.open(name), call),
@@ -157,10 +151,10 @@ const calls: MethodCalls<Methods, Call & { readonly running: Vaults }> = {
     await (await call.running.get(name)).prove(key),
 }
 
-export const vaultControl: FeatureControl<Methods, Call> = {
-  schemas: { ...vaultSchemas, ...vaultDoorSchemas },
-  calls: withOpen<Methods, Vaults, Call>(calls),
-}
+export const vaultControl = controlOf<typeof vaultMethods, Call>(
+  vaultMethods,
+  withOpen<VaultMethods, Vaults, Call>(calls),
+)
 
 function founderOf(call: Call, written: string | undefined): AgentId | undefined {
   if (written === undefined) return undefined

@@ -18,7 +18,10 @@ import { beginTransaction, commit, readInTransaction, within } from './door-tran
 
 type Call = CallBasics & { readonly running: Vaults }
 
-export const doorCalls: MethodCalls<Omit<VaultDoorMethods, 'door/vault-open'>, Call> = {
+export const doorCalls: MethodCalls<
+  Pick<VaultDoorMethods, Exclude<keyof VaultDoorMethods & `door/${string}`, 'door/vault-open'>>,
+  Call
+> = {
   'door/vault-get': async (asked, call) => {
     const vault = await call.running.get(asked.vault)
     if (asked.transaction !== undefined) {

@@ -1,118 +1,294 @@
-// The methods for programs at the door that carry values, which are plain values here and not base64url.
-// docs/reference/sdk-methods.md lists them. Pure.
+// The methods of vaults that programs may call. Their values are plain values, and not base64url. Pure.
 
-import { controlTextBytesMax, type MethodSchemas } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
-import { type Check, checks } from '@myelin/wire'
+import {
+  about,
+  anyText,
+  anything,
+  type Checked,
+  count,
+  finite,
+  flag,
+  listOf,
+  oneOf,
+  optional,
+  partial,
+  type RecordOf,
+  record,
+  recordFor,
+  where,
+} from '@myelin/base/check'
+import {
+  agentId,
+  anyBytes,
+  controlTextBytesMax,
+  type MethodDeclarations,
+  type MethodsOf,
+  objectOf,
+  option,
+  shortText,
+  timeLimit,
+} from '@myelin/feature/methods'
 import { batchChangesMax } from '../limits.ts'
-import type { ControlVault } from './protocol.ts'
-import { keyCheck as key } from './protocol.ts'
+import type { VaultProof } from '../receipts/proof.ts'
+import type { ConsentRecord } from '../rights/consents.ts'
+import { type VaultRule, vaultRights } from '../rights/permits.ts'
+import type { VaultSuspect } from '../sync/suspects.ts'
 
-export interface DoorChange {
-  readonly kind: 'set' | 'delete' | 'add' | 'append'
-  readonly key: string
-  /** The value for `set`, the amount for `add`, and the bytes for `append`. */
-  readonly value?: unknown
+/** The empty text is a key, too. */
+export const key = where(
+  anyText,
+  (value) => value === '' || shortText.accepts(value),
+  `text of up to ${controlTextBytesMax} bytes`,
+)
+export const named = { vault: about('The name or id of the vault.', shortText) }
+const value = where(anything, (given) => given !== undefined, 'given')
+const prefix = optional(key, '')
+const offered = { ...named, from: about('The founder, by name or id.', optional(shortText)) }
+const scoped = {
+  ...named,
+  within: about('An open transaction that the call must not wait for.', optional(count)),
 }
+const keyed = { ...scoped, key }
 
-/** It has no `value` if there is none, or if a faulty member has stored what is no value. */
-export interface DoorEntry {
-  readonly value?: unknown
-  readonly isUnreadable?: true
-}
-
-export interface DoorEvent extends DoorEntry {
-  readonly key: string
-  readonly kind: DoorChange['kind'] | 'reset'
-  readonly by: AgentId
-  readonly atMs: number
-  readonly amount?: number | undefined
-  readonly cursor?: string | undefined
-}
-
-export interface Placed {
-  readonly vault: string
-  /** An open transaction that the caller is inside, and so must not wait for. */
-  readonly within?: number
-}
-
-interface Keyed extends Placed {
-  readonly key: string
-}
-
-export interface Staged extends Placed {
-  readonly transaction?: number
-  readonly changes?: readonly DoorChange[]
-}
-
-export interface VaultDoorMethods {
-  'door/vault-open': { params: { readonly vault: string }; result: ControlVault }
-  /** In a `transaction`, it makes the `changes` first, and reads with all of them. */
-  'door/vault-get': { params: Keyed & Staged; result: DoorEntry }
-  'door/vault-updates': { params: Keyed; result: { readonly updates: readonly Uint8Array[] } }
-  'door/vault-set': { params: Keyed & { readonly value: unknown }; result: object }
-  'door/vault-delete': { params: Keyed; result: object }
-  'door/vault-add': { params: Keyed & { readonly amount?: number }; result: object }
-  'door/vault-append': { params: Keyed & { readonly update: Uint8Array }; result: object }
-  /** Begins when the transaction has its turn. Closing it stores nothing. */
-  'door/vault-transaction': {
-    params: Placed
-    result: AsyncIterable<{ readonly transaction: number }>
-  }
-  /** Stores the `changes` together, after those of the `transaction` if there is one. */
-  'door/vault-commit': { params: Staged; result: object }
-  'door/vault-history': { params: Keyed; result: AsyncIterable<DoorEvent> }
-  'door/vault-changes': {
-    params: { readonly vault: string; readonly prefix?: string; readonly after?: string }
-    result: AsyncIterable<DoorEvent>
-  }
-  'door/vault-ask': {
-    params: Omit<Keyed, 'within'> & { readonly agent: string; readonly purpose?: string }
-    result: Partial<DoorEvent>
-  }
-}
-
-const { count, finite, listOf, optional } = checks
-const text = checks.text(controlTextBytesMax)
-const value: Check<unknown> = {
-  expects: 'given',
-  isOptional: false,
-  accepts: (given): given is unknown => given !== undefined,
-}
-const bytes: Check<Uint8Array> = {
-  expects: 'bytes',
-  isOptional: false,
-  accepts: (given) => given instanceof Uint8Array,
-}
-const change: Check<DoorChange> = {
-  expects: 'a change with a kind, a key and, except for "delete", a value',
-  isOptional: false,
-  accepts: (given): given is DoorChange => {
-    const { kind, key: name, value: its, ...others } = Object(given)
-    const isKind = its === undefined ? kind === 'delete' : ['set', 'add', 'append'].includes(kind)
-    return isKind && typeof name === 'string' && Object.keys(others).length === 0
-  },
-}
-
-const placed = { vault: text, within: optional(count) }
-const keyed = { ...placed, key }
+const change = where(
+  record(
+    {
+      kind: oneOf('set', 'delete', 'add', 'append'),
+      key: anyText,
+      value: about(
+        'The value to set, the amount to add, or the bytes to append.',
+        optional(anything),
+      ),
+    },
+    'VaultWrite',
+  ),
+  (one) => (one.value === undefined) === (one.kind === 'delete'),
+  'a change with a kind, a key and, except for "delete", a value',
+)
 const staged = {
-  ...placed,
+  ...scoped,
   transaction: optional(count),
   changes: optional(listOf(change, batchChangesMax)),
 }
 
-export const vaultDoorSchemas: MethodSchemas<VaultDoorMethods> = {
-  'door/vault-open': { vault: text },
-  'door/vault-get': { ...staged, key },
-  'door/vault-updates': keyed,
-  'door/vault-set': { ...keyed, value },
-  'door/vault-delete': keyed,
-  'door/vault-add': { ...keyed, amount: optional(finite) },
-  'door/vault-append': { ...keyed, update: bytes },
-  'door/vault-transaction': placed,
-  'door/vault-commit': staged,
-  'door/vault-history': keyed,
-  'door/vault-changes': { vault: text, prefix: optional(key), after: optional(key) },
-  'door/vault-ask': { vault: text, key, agent: text, purpose: optional(text) },
+const entry = {
+  value: about('It is missing if there is none.', optional(anything)),
+  isUnreadable: about('True if a faulty member has stored an invalid value.', option),
 }
+const written = {
+  key,
+  kind: oneOf('set', 'delete', 'add', 'append', 'reset'),
+  by: agentId,
+  atMs: count,
+  amount: about('For `add`, what its writer has added so far.', optional(finite)),
+  cursor: about('Pass it as `after` to continue behind this change.', optional(shortText)),
+}
+const event = record({ ...written, ...entry }, 'VaultChange')
+
+export const lacking = {
+  isAwaitingContent: about('True if a joined copy has not got all the content yet.', option),
+  lack: about(
+    'What the copy knows that it lacks.',
+    optional(oneOf('content', 'key', 'values', 'batches')),
+  ),
+}
+const rule = recordFor<VaultRule>(
+  {
+    may: listOf(oneOf(...vaultRights)),
+    prefix,
+    except: optional(listOf(anyText)),
+    purpose: optional(anyText),
+    untilMs: optional(finite),
+  },
+  'VaultRule',
+)
+const vault = record(
+  {
+    name: anyText,
+    id: anyText,
+    founder: agentId,
+    holdsName: about(
+      'False if the name means another vault too, so that only the id opens this one.',
+      flag,
+    ),
+    members: listOf(record({ agent: agentId, name: anyText, rules: listOf(rule) }, 'VaultMember')),
+    ...lacking,
+  },
+  'VaultInfo',
+)
+const offer = record({ name: anyText, id: anyText, from: agentId, fromName: anyText }, 'VaultOffer')
+const failure = record({ id: anyText, name: optional(anyText), reason: anyText }, 'VaultFailure')
+
+export const vaultDoorMethods = {
+  'door/vault-open': {
+    describes: 'Opens a vault of which the agent has a copy, or creates one.',
+    caller: 'whole',
+    params: named,
+    result: vault,
+    namesPeers: true,
+  },
+  'vault-create': {
+    describes: 'Creates a vault.',
+    caller: 'whole',
+    params: named,
+    result: vault,
+    namesPeers: true,
+  },
+  'vault-join': {
+    describes:
+      'Accepts a vault that was shared with the agent. It waits for the offer if that has not come yet.',
+    caller: 'whole',
+    params: { ...offered, timeoutMs: timeLimit },
+    result: vault,
+    namesPeers: true,
+  },
+  'vault-list': {
+    describes: 'Lists the vaults, the offers of others, and the copies that cannot be opened.',
+    caller: 'whole',
+    params: {},
+    result: record({ vaults: listOf(vault), offers: listOf(offer), unavailable: listOf(failure) }),
+    namesPeers: true,
+  },
+  'vault-decline': {
+    describes: 'Deletes the offer of a vault.',
+    caller: 'whole',
+    params: offered,
+    result: offer,
+  },
+  'door/vault-get': {
+    describes:
+      'Reads a value. In a `transaction`, it makes the `changes` first, and reads with all of them.',
+    caller: 'whole',
+    params: { ...staged, key },
+    result: record(entry, 'VaultEntry'),
+  },
+  'vault-keys': {
+    describes:
+      'Lists the keys with a prefix, sorted. For the next page, pass the last key as `after`.',
+    caller: 'whole',
+    params: { ...named, prefix, after: optional(key), limit: optional(count) },
+    result: record({ keys: listOf(anyText) }),
+  },
+  'door/vault-set': {
+    describes: 'Stores a value, and answers when it is on the disk of the agent.',
+    caller: 'whole',
+    params: { ...keyed, value },
+  },
+  'door/vault-delete': { describes: 'Deletes an entry.', caller: 'whole', params: keyed },
+  'door/vault-add': {
+    describes: 'Adds to a number. What several agents add at the same time is all counted.',
+    caller: 'whole',
+    params: { ...keyed, amount: optional(finite, 1) },
+  },
+  'door/vault-append': {
+    describes: 'Adds an update of a document that a library such as Yjs merges.',
+    caller: 'whole',
+    params: { ...keyed, update: anyBytes },
+  },
+  'door/vault-updates': {
+    describes: 'Returns the updates of a document.',
+    caller: 'whole',
+    params: keyed,
+    result: record({ updates: listOf(anyBytes) }),
+  },
+  'door/vault-transaction': {
+    describes:
+      'Begins a transaction when it has its turn, and gives its number once. Closing it stores nothing.',
+    caller: 'whole',
+    params: scoped,
+    yields: record({ transaction: count }, 'VaultTransaction'),
+  },
+  'door/vault-commit': {
+    describes: 'Stores the `changes` together, after those of the `transaction` if there is one.',
+    caller: 'whole',
+    params: staged,
+  },
+  'door/vault-changes': {
+    describes: 'Watches the changes from now on, or behind the cursor `after`.',
+    caller: 'whole',
+    params: { ...named, prefix, after: optional(key) },
+    yields: event,
+  },
+  'door/vault-history': {
+    describes: 'Gives the changes of an entry, the oldest first.',
+    caller: 'whole',
+    params: keyed,
+    yields: event,
+  },
+  'vault-permit': {
+    describes:
+      'Sets what an agent may do in a vault from now on. An empty list of `rights` revokes them.',
+    caller: 'whole',
+    params: {
+      ...named,
+      agent: shortText,
+      rights: listOf(shortText, 4),
+      prefix: optional(shortText),
+      except: optional(listOf(shortText, 64)),
+      purpose: optional(shortText),
+      forMs: optional(count),
+    },
+    result: record({ agent: agentId, hadRights: option }),
+  },
+  'door/vault-ask': {
+    describes:
+      'Gets one entry from an agent that has a copy. The result is empty if there is none, or it is not permitted.',
+    caller: 'whole',
+    params: { ...named, key, agent: shortText, purpose: optional(shortText) },
+    result: record({ ...partial(written), ...entry }),
+  },
+  'vault-prove': {
+    describes: 'Returns a proof of the newest change of an entry, which anyone can check.',
+    caller: 'whole',
+    params: { ...named, key },
+    result: objectOf<VaultProof>(),
+  },
+  'vault-consents': {
+    describes: 'Lists what the founder has ever permitted.',
+    caller: 'whole',
+    params: named,
+    result: record({ records: listOf(objectOf<ConsentRecord>()) }),
+  },
+  'vault-check': {
+    describes:
+      'Checks whether the copy was changed from outside, and repairs it with the help of connected members.',
+    caller: 'whole',
+    params: named,
+    result: record({
+      batches: count,
+      damaged: count,
+      isWhole: flag,
+      isRepaired: flag,
+      lacksKey: option,
+      suspects: listOf(objectOf<VaultSuspect & { readonly name: string }>()),
+      ...lacking,
+    }),
+    namesPeers: true,
+  },
+  'vault-clean': {
+    describes: 'Deletes the values that were replaced more than `olderThanMs` ago.',
+    caller: 'owner',
+    params: { ...named, olderThanMs: count },
+    result: record({ batches: count, removed: count }),
+  },
+  'vault-forget': {
+    describes: "Deletes the agent's copy of a vault. Others keep theirs.",
+    caller: 'owner',
+    params: named,
+  },
+  'vault-resume': {
+    describes: 'Lets a restored copy give changes to its members again.',
+    caller: 'owner',
+    params: named,
+    result: record({ wasHeld: flag }),
+  },
+} as const satisfies MethodDeclarations
+
+export type VaultDoorMethods = MethodsOf<typeof vaultDoorMethods>
+export type ControlVault = Checked<typeof vault>
+export type ControlVaultOffer = Checked<typeof offer>
+export type DoorChange = Checked<typeof change>
+export type DoorEntry = RecordOf<typeof entry>
+export type DoorEvent = Checked<typeof event>
+export type Placed = RecordOf<typeof scoped>
+export type Staged = RecordOf<typeof staged>

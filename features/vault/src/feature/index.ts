@@ -2,7 +2,6 @@
 
 import { type Feature, forwardTo, type Restoring } from '@myelin/feature'
 import type { Vaults } from './agent-vaults.ts'
-import type { VaultDoorMethods } from './door-protocol.ts'
 import {
   invitationType,
   keyName,
@@ -43,7 +42,7 @@ export interface VaultMembers {
 
 interface Shape {
   readonly attached: { readonly members: VaultMembers }
-  readonly methods: VaultMethods & VaultDoorMethods
+  readonly methods: VaultMethods
 }
 
 export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
@@ -58,33 +57,6 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
   attach: (_host, slot) => ({ members: { vault: forwardTo(slot, methods) } }),
   open: async (host) => (await import('./home-vaults.ts')).openHomeVaults(host),
   control: async () => (await import('./control.ts')).vaultControl,
-  doorCalls: {
-    'vault-list': 'whole',
-    'vault-create': 'whole',
-    'vault-join': 'whole',
-    'vault-decline': 'whole',
-    'vault-keys': 'whole',
-    'vault-permit': 'whole',
-    'vault-consents': 'whole',
-    'vault-check': 'whole',
-    'vault-prove': 'whole',
-    'door/vault-open': 'whole',
-    'door/vault-get': 'whole',
-    'door/vault-updates': 'whole',
-    'door/vault-set': 'whole',
-    'door/vault-delete': 'whole',
-    'door/vault-add': 'whole',
-    'door/vault-append': 'whole',
-    'door/vault-transaction': 'whole',
-    'door/vault-commit': 'whole',
-    'door/vault-history': 'whole',
-    'door/vault-changes': 'whole',
-    'door/vault-ask': 'whole',
-    'vault-forget': 'owner',
-    'vault-resume': 'owner',
-    'vault-clean': 'owner',
-  },
-  doorNames: ['vault-list', 'vault-create', 'vault-join', 'vault-check', 'door/vault-open'],
   dashboard: {
     title: 'Vaults',
     tables: async (running, nameOf) =>

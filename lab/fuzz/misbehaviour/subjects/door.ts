@@ -9,7 +9,7 @@ import {
   FrameReader,
   op,
 } from '../../../../packages/door/src/protocol/door-frame.ts'
-import { doorCalls } from '../../../../packages/node/src/door/door-calls.ts'
+import { doorOffers } from '../../../../packages/node/src/door/door-offers.ts'
 import { jsonText } from '../extremes.ts'
 import type { Scene } from '../scene.ts'
 import { type OpenSubject, some } from '../subject.ts'
@@ -70,7 +70,7 @@ export const openDoor: OpenSubject = async (scene) => {
       program.write({ op: code, peer, type, options, payload, ...numbers })
     },
   }))
-  const calls = [...doorCalls().keys()].map((method) => ({
+  const calls = [...(await doorOffers()).keys()].map((method) => ({
     target: `call ${method}`,
     weight: method === 'join' ? 2 : 0.5,
     send: () => {

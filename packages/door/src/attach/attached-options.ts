@@ -1,5 +1,6 @@
 // The options of an attached agent. One that the door does not carry is refused, and not ignored.
 
+import { between, custom } from '@myelin/base/check'
 import { is, type OptionRules, optionCheck } from '@myelin/base/options'
 import { mailPathNames, mailPriorities, type NextOptions } from '@myelin/fabric'
 import { misuse } from '../protocol/door-faults.ts'
@@ -9,17 +10,14 @@ export const checkOptions = optionCheck(misuse, true)
 
 const { number, signal, text } = is
 const priority = is.oneOf(...mailPriorities)
-const span = {
-  expects: 'a number of ms from 0',
-  accepts: (ms: unknown) => typeof ms === 'number' && ms >= 0,
-}
+const span = between(0, Infinity, 'a number of ms from 0')
 
 export const attachRules: OptionRules<AttachOptions> = {
   home: text,
   socket: text,
   waitMs: span,
   signal,
-  logger: { expects: 'a logger', accepts: (value) => typeof Object(value).log === 'function' },
+  logger: custom('a logger', (value) => typeof Object(value).log === 'function'),
 }
 
 export const sendRules: OptionRules<Sending & Mailing> = {
@@ -46,6 +44,6 @@ export const publishRules: OptionRules<Publishing> = {
 }
 
 export const nextRules: OptionRules<NextOptions> = { signal, timeoutMs: span }
-export const inboxRules = { types: { expects: 'a list of types', accepts: Array.isArray } }
+export const inboxRules = { types: custom('a list of types', Array.isArray) }
 export const handleRules = { isShared: is.flag }
 export const closeRules = { drainMs: span }

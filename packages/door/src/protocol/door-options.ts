@@ -1,6 +1,7 @@
 // The options of frames: JSON objects, mostly absent. Checked strictly, like all parameters. Pure.
 
 import { parseBoundedJson } from '@myelin/base'
+import { type Check, listOf, oneOf, optional, type Schema, whole } from '@myelin/base/check'
 import { optionCheck } from '@myelin/base/options'
 import {
   type MailSendOptions,
@@ -11,9 +12,8 @@ import {
   type PublishOptions,
   type SendOptions,
 } from '@myelin/fabric'
-import { controlTextBytesMax, controlTimeoutMsMax } from '@myelin/feature'
+import { controlTimeoutMsMax, option, shortText } from '@myelin/feature/methods'
 import { balances } from '@myelin/mesh/basics'
-import { type Check, checks, type Schema } from '@myelin/wire'
 import type { AnycastOptions } from './door-agent.ts'
 import { misuse } from './door-faults.ts'
 import { doorCreditBytes, doorCreditBytesMax, doorPatternsMax, listenedTypesMax } from './limits.ts'
@@ -62,8 +62,6 @@ export interface DoorOptions {
 
 const checkOptions = optionCheck(misuse, true)
 
-const { flag, listOf, oneOf, optional } = checks
-const text = checks.text(controlTextBytesMax)
 const priority = optional(oneOf(...mailPriorities))
 const path = optional(oneOf('auto', 'circuit'))
 const credit = { credit: optional(whole(0, doorCreditBytesMax)) }
@@ -71,16 +69,16 @@ const timeoutMs = optional(whole(1, controlTimeoutMsMax))
 
 /** The options of an anycast, which the control socket has too. */
 export const anycastChecks = {
-  balance: optional(checks.oneOf(...balances)),
-  key: optional(text),
-  isRepeatable: optional(flag),
+  balance: optional(oneOf(...balances)),
+  key: optional(shortText),
+  isRepeatable: option,
 }
 
 const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]> } = {
   hello: {
     version: whole(1, 255),
-    types: optional(listOf(text, doorPatternsMax)),
-    peers: optional(listOf(text, doorPatternsMax)),
+    types: optional(listOf(shortText, doorPatternsMax)),
+    peers: optional(listOf(shortText, doorPatternsMax)),
   },
   message: {
     priority,
@@ -88,33 +86,40 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     ttlMs: optional(whole(1, mailTtlMsMax)),
     receipt: optional(oneOf('none', 'sent', 'stored', 'delivered', 'read')),
     path: optional(oneOf('auto', ...mailPathNames)),
-    idempotencyKey: optional(text),
+    idempotencyKey: optional(shortText),
   },
   request: {
     priority,
     path,
-    topic: optional(text),
+    topic: optional(shortText),
     ...anycastChecks,
     timeoutMs,
   },
-  requestStream: { priority, path, timeoutMs, topic: optional(text), ...anycastChecks, ...credit },
+  requestStream: {
+    priority,
+    path,
+    timeoutMs,
+    topic: optional(shortText),
+    ...anycastChecks,
+    ...credit,
+  },
   publish: {
     priority,
-    isMesh: optional(flag),
-    type: optional(text),
+    isMesh: option,
+    type: optional(shortText),
     ifUnheard: optional(oneOf('fail', 'ignore')),
   },
   listen: {
     ...credit,
-    isShared: optional(flag),
-    isCancellable: optional(flag),
-    piecesKey: optional(text),
+    isShared: option,
+    isCancellable: option,
+    piecesKey: optional(shortText),
   },
-  subscribe: { ...credit, isMesh: optional(flag), serves: optional(text) },
+  subscribe: { ...credit, isMesh: option, serves: optional(shortText) },
   accept: credit,
-  confirm: { isBestEffort: optional(flag) },
+  confirm: { isBestEffort: option },
   channel: credit,
-  inbox: { ...credit, types: optional(listOf(text, listenedTypesMax)) },
+  inbox: { ...credit, types: optional(listOf(shortText, listenedTypesMax)) },
 }
 
 /** Reads the options of a frame. Throws `NODE_DOOR` if they are invalid. */
@@ -132,13 +137,4 @@ export function readOptions<Name extends keyof DoorOptions>(
   const given = value as Readonly<Record<string, unknown>>
   checkOptions(name, given, schema)
   return { credit: doorCreditBytes, ...given } as DoorOptions[Name] & { credit: number }
-}
-
-function whole(min: number, max: number): Check<number> {
-  return {
-    expects: `a whole number from ${min} to ${max}`,
-    isOptional: false,
-    accepts: (value): value is number =>
-      Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max,
-  }
 }

@@ -72,3 +72,6 @@ export const doorMovingMs = 1000
 
 /** Message types that one listener can name. */
 export const listenedTypesMax = 64
+
+/** Mails, or dead letters, in one answer. */
+export const listedMailsMax = 1000

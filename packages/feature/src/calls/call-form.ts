@@ -1,10 +1,11 @@
 // The parameters and results of one call at the door, in the form that its program has chosen.
 
 import { utf8Decode, utf8Encode } from '@myelin/base'
+import { isPlainObject } from '@myelin/base/check'
 import { parameterFault } from '../control/faults.ts'
 import type { CallValues } from '../control/methods.ts'
 import { readJson, toJsonForm } from './json-form.ts'
-import { isPlainObject, Packed, pack, unpack } from './packed-form.ts'
+import { Packed, pack, unpack } from './packed-form.ts'
 
 type Params = Readonly<Record<string, unknown>>
 

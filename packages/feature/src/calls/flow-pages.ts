@@ -2,13 +2,12 @@
 // caller asks for its values page by page. So a method is never more than a page ahead of its reader.
 
 import { type Clock, kib } from '@myelin/base'
-import { checks } from '@myelin/wire'
+import { anyObject, count as flow, isPlainObject, where } from '@myelin/base/check'
 import { parameterFault } from '../control/faults.ts'
 import type { MethodSchemas } from '../control/methods.ts'
-import { controlTextBytesMax } from '../control/parameters.ts'
+import { shortText } from '../control/parameters.ts'
 import { type Begun, begin } from './flow.ts'
 import { toJsonForm } from './json-form.ts'
-import { isPlainObject } from './packed-form.ts'
 
 interface Numbered {
   /** The caller chooses it, so that it can close a flow that has not begun yet. */
@@ -41,12 +40,11 @@ const flowsMax = 16
 /** Characters of JSON in a page with several values. */
 const pageLengthMax = 256 * kib
 
-const flow = checks.count
 export const flowSchemas: MethodSchemas<FlowMethods> = {
   follow: {
     flow,
-    method: checks.text(controlTextBytesMax),
-    params: { expects: 'an object', isOptional: false, accepts: isPlainObject },
+    method: shortText,
+    params: where(anyObject, isPlainObject),
   },
   'follow-next': { flow },
   'follow-close': { flow },

@@ -2,9 +2,10 @@
 // What is written here is read as an equal value.
 
 import { base64Decode, base64Encode, isJsonTooDeep, jsonDepthMax } from '@myelin/base'
+import { isPlainObject } from '@myelin/base/check'
 import { encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
 import { parameterFault } from '../control/faults.ts'
-import { isPlainObject, pack, unfit, unpack } from './packed-form.ts'
+import { pack, unfit, unpack } from './packed-form.ts'
 
 const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown }
 

@@ -2,6 +2,7 @@
 // decoded here no longer says whether it was 1 or 1.0. `Packed` carries it without decoding it.
 
 import { ByteWriter, packetPayloadBytesMax, utf8Encode } from '@myelin/base'
+import { isPlainObject } from '@myelin/base/check'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
 import { parameterFault } from '../control/faults.ts'
 
@@ -54,12 +55,6 @@ export function pack(value: unknown): Uint8Array {
   const writer = new ByteWriter(64)
   write(writer, value ?? null, 0)
   return writer.view()
-}
-
-export function isPlainObject(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) return false
-  const prototype = Object.getPrototypeOf(value)
-  return prototype === Object.prototype || prototype === null
 }
 
 export function unfit(value: unknown): Error {

@@ -96,6 +96,16 @@ export type MethodCalls<Methods extends MethodTypes<Methods>, Call> = {
 export interface FeatureControl<Methods extends MethodTypes<Methods>, Call> {
   readonly schemas: MethodSchemas<Methods>
   readonly calls: MethodCalls<Methods, Call>
+  /** The declarations of a built-in feature, from which `schemas` are derived. @internal */
+  readonly methods?: Readonly<Record<string, DoorTerms>>
+}
+
+/** Who may call a method at the door, and how its result is shown there. */
+export interface DoorTerms {
+  /** Without it, the method is only for commands. */
+  readonly caller?: DoorCaller | undefined
+  /** Set if the result names peers, as `agent` and `name`. The door corrects names that could mislead. */
+  readonly namesPeers?: boolean | undefined
 }
 
 /** Which programs at the door may call a method: all, those without narrowed rights, or the owner of the agent. */

@@ -2,6 +2,7 @@
 // as text instead of files.
 
 import { isDeepStrictEqual } from 'node:util'
+import { custom } from '@myelin/base/check'
 import { guarantee, is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
 import { NodeError } from '@myelin/feature'
 import { parseAgentId } from '@myelin/identity'
@@ -45,7 +46,7 @@ const codeRules: OptionRules<CodeOptions> = {
 }
 
 const trustedRules: OptionRules<TrustedPeer> = {
-  agent: { expects: 'an agent id', accepts: (value) => parseAgentId(String(value)).ok },
+  agent: custom('an agent id', (value) => parseAgentId(String(value)).ok),
   name: is.text,
   roles: rolesRule,
   postQuantumKey: guarantee(is.text),

@@ -3,12 +3,12 @@
 import { requireMesh } from '@myelin/door'
 import type { MethodCalls } from '@myelin/feature'
 import type { CallParts } from './control-parts.ts'
-import type { AnycastMethods } from './control-protocol.ts'
 import { describeAnswer } from './control-request.ts'
 import { payloadOf } from './control-send.ts'
+import type { OwnMethods } from './own-methods.ts'
 import { PeerNames } from './peer-names.ts'
 
-export const anycastCalls: MethodCalls<AnycastMethods, CallParts> = {
+export const anycastCalls: MethodCalls<Pick<OwnMethods, 'anycast' | 'services'>, CallParts> = {
   anycast: async (call, { agent, signal, isOwner }) => {
     const { topic, type, balance, key, isRepeatable, timeoutMs } = call
     const options = { balance, key, isRepeatable, timeoutMs, signal }

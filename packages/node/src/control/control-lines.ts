@@ -10,15 +10,13 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
+import { count, type Fields, fieldFault, isRecord } from '@myelin/base/check'
 import { fromJsonForm, packJsonForm } from '@myelin/feature/calls'
-import { type Check, checks } from '@myelin/wire'
 import type { ControlMethod, ControlRequest, ControlResponse } from './control-protocol.ts'
 import { controlLineBytesMax } from './limits.ts'
 
-export type ParameterChecks = Readonly<Record<string, Check<unknown>>>
-
 /** The methods that an agent has, by name. */
-export type MethodChecks = ReadonlyMap<string, { readonly schema: ParameterChecks }>
+export type MethodChecks = ReadonlyMap<string, { readonly schema: Fields }>
 
 /** What is wrong with a line, as the answer for its sender, with the id if there is one. */
 export interface ControlRequestFault {
@@ -34,12 +32,12 @@ export function parseControlRequest(line: Uint8Array, methods: MethodChecks): Pa
   const parsed = parseObject(line)
   if (!parsed.ok) return wrong(null, parsed.fault)
   const { id, method, params = {}, ...rest } = parsed.value
-  if (!checks.count.accepts(id)) return wrong(null, 'id must be a whole number from 0 to 2^53-1')
+  if (!count.accepts(id)) return wrong(null, 'id must be a whole number from 0 to 2^53-1')
   const extra = Object.keys(rest)[0]
   if (extra !== undefined) return wrong(id, `${shown(extra)} is not a member of a request`)
   const known = typeof method === 'string' ? methods.get(method) : undefined
   if (known === undefined) return wrong(id, unknownMethod(methods))
-  if (!isObject(params)) return wrong(id, 'params must be an object')
+  if (!isRecord(params)) return wrong(id, 'params must be an object')
   const problem = checkParams(method as string, known.schema, params)
   if (problem !== undefined) return wrong(id, problem)
   return ok({ id, method: method as ControlMethod, params: params as ControlRequest['params'] })
@@ -50,9 +48,9 @@ export function parseControlResponse(line: Uint8Array): ControlResponse | undefi
   const parsed = parseObject(line)
   if (!parsed.ok) return undefined
   const { id, error } = parsed.value
-  if (id !== null && !checks.count.accepts(id)) return undefined
+  if (id !== null && !count.accepts(id)) return undefined
   if (error === undefined) return { id, result: parsed.value.result }
-  if (!isObject(error)) return undefined
+  if (!isRecord(error)) return undefined
   const { code, message: says, kind } = error
   if (typeof code !== 'string' || typeof says !== 'string') return undefined
   const kinds = ['recoverable', 'protocol', 'usage', 'fatal'] as const
@@ -62,18 +60,15 @@ export function parseControlResponse(line: Uint8Array): ControlResponse | undefi
 /** Returns what is wrong with the parameters, or undefined. */
 export function checkParams(
   method: string,
-  schema: ParameterChecks,
+  schema: Fields,
   params: Readonly<Record<string, unknown>>,
 ): string | undefined {
-  for (const name of Object.keys(params)) {
-    if (!Object.hasOwn(schema, name)) return `${method} has no parameter ${shown(name)}`
-  }
-  for (const [name, check] of Object.entries(schema)) {
-    const value = params[name]
-    if (value === undefined && check.isOptional) continue
-    if (!check.accepts(value)) return `${method}: ${name} must be ${check.expects}`
-  }
-  return undefined
+  const fault = fieldFault(schema, params)
+  if (fault === undefined) return undefined
+  const { name, check } = fault
+  return check
+    ? `${method}: ${name} must be ${check.expects}`
+    : `${method} has no parameter ${shown(name)}`
 }
 
 export function unknownMethod(methods: MethodChecks): string {
@@ -100,7 +95,7 @@ function parseObject(line: Uint8Array): Result<Record<string, unknown>, string> 
   if (parsed.ok) {
     try {
       const value = decoded.includes('{"$') ? fromJsonForm(parsed.value) : parsed.value
-      return isObject(value) ? ok(value) : err('a line must be a JSON object')
+      return isRecord(value) ? ok(value) : err('a line must be a JSON object')
     } catch (error) {
       return err(describeError(error))
     }
@@ -109,10 +104,6 @@ function parseObject(line: Uint8Array): Result<Record<string, unknown>, string> 
   return err(
     isTooDeep ? `a line can be nested at most ${jsonDepthMax} deep` : 'a line must be JSON',
   )
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function shown(name: string): string {

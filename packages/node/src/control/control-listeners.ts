@@ -5,41 +5,15 @@
 import { base64urlEncode, type Clock, emptyBytes, withDeadline } from '@myelin/base'
 import { FabricError, type Publication, type Received } from '@myelin/fabric'
 import { parameterFault, registerBytes } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import type { ControlHeard } from './control-results.ts'
 import { callNameOf } from './control-targets.ts'
+import type { OwnMethods } from './own-methods.ts'
 
 /** A message with the name of its sender. The name is empty if other agents use it too. */
 export interface NamedMessage extends Received {
   readonly name: string
-}
-
-/** A message in the form in which it crosses the control endpoint. */
-export interface ControlHeard {
-  readonly from: AgentId
-  readonly name: string
-  readonly type: string
-  readonly kind: Received['kind']
-  readonly timestampMs: number
-  /** The payload as its type encodes it, in base64url. */
-  readonly payload: string
-}
-
-export interface ListenMethods {
-  /**
-   * Returns the next message of these types, or of any type if none is named. The first call
-   * answers at once and starts to keep messages.
-   */
-  listen: {
-    params: { readonly types?: string[]; readonly waitMs?: number }
-    result: { readonly message?: ControlHeard }
-  }
-  /** Returns the next publication on a topic in the same way. */
-  hear: {
-    params: { readonly topic: string; readonly waitMs?: number }
-    result: { readonly message?: ControlHeard & { readonly topic: string } }
-  }
 }
 
 interface Caller {
@@ -110,9 +84,9 @@ export class ControlListeners {
   }
 
   async next(
-    { types = [], waitMs = 1 }: ListenMethods['listen']['params'],
+    { types = [], waitMs = 1 }: OwnMethods['listen']['params'],
     { clock, signal }: Caller,
-  ): Promise<ListenMethods['listen']['result']> {
+  ): Promise<OwnMethods['listen']['result']> {
     const listener = this.#listeners.get(signal)
     if (listener === undefined) {
       this.#open(types, signal)
@@ -130,9 +104,9 @@ export class ControlListeners {
   }
 
   async hear(
-    { topic, waitMs = 1 }: ListenMethods['hear']['params'],
+    { topic, waitMs = 1 }: OwnMethods['hear']['params'],
     caller: Caller,
-  ): Promise<ListenMethods['hear']['result']> {
+  ): Promise<OwnMethods['hear']['result']> {
     const { signal } = caller
     const topics = this.#subscribers.get(signal) ?? new Map<string, Subscriber>()
     const subscriber = topics.get(topic)

@@ -1,104 +1,26 @@
 // The mailbox at the control endpoint: received mail, dead letters, and the path that mail takes.
 
 import { base64urlEncode, type Clock, hexEncode, withDeadline } from '@myelin/base'
-import type {
-  DeadLetter,
-  InboxMail,
-  MailOptions,
-  PathExplanation,
-  WantedReceipt,
-} from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+import { listedMailsMax } from '@myelin/door'
+import type { InboxMail } from '@myelin/fabric'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import type { ControlMail } from './control-results.ts'
 import { awaitTarget, targetOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
-import { controlMailsMax } from './limits.ts'
-import { holeTo, type PeerHole, type PeerWay, waysTo } from './peer-ways.ts'
-
-/** How a message is sent as mail. */
-export interface ControlMailOptions
-  extends Pick<MailOptions, 'priority' | 'path' | 'ttlMs' | 'idempotencyKey'> {
-  readonly receipt?: WantedReceipt
-}
-
-export interface ControlMail {
-  /** The position in the inbox. */
-  readonly cursor: number
-  readonly id: string
-  readonly from: AgentId
-  /** The name in the trust store, or the agent's own. */
-  readonly name: string
-  readonly type: string
-  readonly priority: string
-  readonly createdMs: number
-  readonly isRead: boolean
-  readonly payload: string
-}
-
-export interface ControlDeadLetter extends Omit<DeadLetter, 'mail'> {
-  readonly type: string
-  readonly id: string
-  readonly bytes: number
-}
-
-/** Mail for one agent that has not arrived yet. */
-export interface ControlOutbox {
-  readonly agent: AgentId
-  readonly name: string
-  readonly messages: number
-  readonly bytes: number
-  readonly reason: string
-}
-
-export interface MailMethods {
-  inbox: {
-    /**
-     * `waitMs` is how long to wait for mail after `after` if there is none. `forMs` is how long the
-     * same unread mail is not given to other callers that use it, unless the mail is acknowledged
-     * earlier.
-     */
-    params: {
-      readonly after?: number
-      readonly limit?: number
-      readonly isUnread?: boolean
-      readonly waitMs?: number
-      readonly forMs?: number
-    }
-    result: {
-      readonly mails: readonly ControlMail[]
-      readonly unread: { readonly messages: number; readonly bytes: number }
-    }
-  }
-  'inbox-ack': {
-    params: { readonly cursor: number }
-    result: { readonly isAcknowledged: boolean }
-  }
-  /** Lists mail that its recipients have not confirmed, with the path that it takes, or why it waits. */
-  outbox: {
-    params: Record<never, never>
-    result: { readonly recipients: readonly ControlOutbox[] }
-  }
-  'dead-letters': {
-    params: { readonly after?: number; readonly limit?: number }
-    result: { readonly letters: readonly ControlDeadLetter[]; readonly count: number }
-  }
-  'dead-letter-end': {
-    /** With `isRevived`, the mail is tried again. Otherwise it is deleted. */
-    params: { readonly number: number; readonly isRevived: boolean }
-    result: { readonly isFound: boolean }
-  }
-  explain: {
-    params: { readonly to: string }
-    result: PathExplanation & PeerHole & { readonly ways: readonly PeerWay[] }
-  }
-}
+import type { OwnMethods } from './own-methods.ts'
+import { holeTo, waysTo } from './peer-ways.ts'
 
 interface MailCallParts {
   readonly agent: NodeAgent
   readonly clock: Clock
   readonly signal: AbortSignal
 }
+
+type MailMethods = Pick<
+  OwnMethods,
+  'inbox' | 'inbox-ack' | 'outbox' | 'dead-letters' | 'dead-letter-end' | 'explain'
+>
 
 type MailCalls = {
   readonly [Method in keyof MailMethods]: (
@@ -123,8 +45,8 @@ export const mailCalls: MailCalls = {
       reason: agent.mail.box.explain(to).reason,
     })),
   }),
-  'dead-letters': ({ after = 0, limit = controlMailsMax }, { agent }) => {
-    const letters = agent.mail.box.deadLetters(after, Math.min(limit, controlMailsMax))
+  'dead-letters': ({ after = 0, limit = listedMailsMax }, { agent }) => {
+    const letters = agent.mail.box.deadLetters(after, Math.min(limit, listedMailsMax))
     const shown = letters.map(({ mail, ...letter }) => ({
       ...letter,
       type: mail.type,

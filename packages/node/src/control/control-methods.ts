@@ -18,8 +18,9 @@ import { queueProgress, within } from './control-deadline.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import { mailCalls } from './control-mail.ts'
 import type { CallParts } from './control-parts.ts'
-import type { ControlCertificate, ControlMethods, OwnMethods } from './control-protocol.ts'
+import type { ControlMethods } from './control-protocol.ts'
 import { request, requestStream } from './control-request.ts'
+import type { ControlCertificate } from './control-results.ts'
 import { payloadOf, publishAndFlush, send } from './control-send.ts'
 import { statusOf } from './control-status.ts'
 import {
@@ -32,6 +33,7 @@ import {
   requireRoles,
 } from './control-targets.ts'
 import { knownName } from './known-name.ts'
+import type { OwnMethods } from './own-methods.ts'
 
 export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   status: (_params, parts) => statusOf(parts),

@@ -5,7 +5,7 @@ import type { CallBasics, CallValues, PeerLookup } from '@myelin/feature'
 import type { FlowPages } from '@myelin/feature/calls'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlListeners } from './control-listeners.ts'
-import type { ReloadOutcome } from './control-protocol.ts'
+import type { ReloadOutcome } from './control-results.ts'
 import type { NetworkEvents } from './network-events.ts'
 import type { PeerKeeper } from './peer-keeper.ts'
 

@@ -31,7 +31,7 @@ import {
 } from './limits.ts'
 import { callControlMethod, flowMethods, loadMethods, type MethodTable } from './method-table.ts'
 import { NetworkEvents } from './network-events.ts'
-import { ownSchemas } from './own-schemas.ts'
+import { ownMethods } from './own-methods.ts'
 import type { PeerKeeper } from './peer-keeper.ts'
 import { TurnWriter } from './turn-writer.ts'
 import { UpgradedSocket } from './upgraded-socket.ts'
@@ -213,7 +213,7 @@ class ControlConnection {
       if (!this.#isHomeRead) parts.agent.refreshHome()
       this.#isHomeRead = true
       const result = refuseFlow(method, await parts.methods.get(method)?.call(params, parts))
-      const isJson = Object.hasOwn(ownSchemas, method) || flowMethods.has(method)
+      const isJson = Object.hasOwn(ownMethods, method) || flowMethods.has(method)
       this.#answer({ id, result: isJson ? result : toJsonForm(result) })
       this.#raw = this.#next
       takers[0]?.(this.#upgrade())

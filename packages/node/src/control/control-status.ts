@@ -3,7 +3,7 @@
 import { resolve } from 'node:path'
 import { ownVersion } from '@myelin/base'
 import type { ControlParts } from './control-parts.ts'
-import type { ControlMachine, ControlStatus } from './control-protocol.ts'
+import type { ControlMachine, ControlStatus } from './control-results.ts'
 import { coreOf, knownMachines } from './known-machines.ts'
 
 const machinesMax = 1024

@@ -1,7 +1,7 @@
 // Limits of the control endpoint.
 
 import { assert, kib, packetPayloadBytesMax } from '@myelin/base'
-import { controlTextBytesMax } from '@myelin/feature'
+import { controlTextBytesMax } from '@myelin/feature/methods'
 
 /** Longest line of the control protocol: the largest payload in base64, and room for the other members. */
 export const controlLineBytesMax = Math.ceil(packetPayloadBytesMax / 3) * 4 + 64 * kib
@@ -22,9 +22,6 @@ export const controlLingerMs = 500
 export const invitationLifetimeMsMax = 30 * 24 * 3_600_000
 
 assert(controlTextBytesMax < controlLineBytesMax, 'a parameter must fit its line')
-
-/** Mails, or dead letters, in one answer. */
-export const controlMailsMax = 1000
 
 /** How long the sender of a message waits for a handler that has received it, in ms. */
 export const handlerPatienceMs = 1000

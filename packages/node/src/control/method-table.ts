@@ -1,6 +1,7 @@
 // All control methods of an agent: its own, and those of its features. Those of features are loaded when
 // a control socket opens, or when one of them is called in this process.
 
+import type { Fields } from '@myelin/base/check'
 import {
   type AnyFeature,
   type FeatureCall,
@@ -8,22 +9,23 @@ import {
   parameterFault,
 } from '@myelin/feature'
 import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
+import { controlOf } from '@myelin/feature/methods'
 import { isDefault } from '../configuration/defaults.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'
 import { builtInFeatures, refuseIfOffInFipsMode } from '../features/feature-list.ts'
 import { isBuiltIn, laterMethods } from '../features/later-names.ts'
 import { within } from './control-deadline.ts'
-import { checkParams, type ParameterChecks, unknownMethod } from './control-lines.ts'
+import { checkParams, unknownMethod } from './control-lines.ts'
 import { ownCalls } from './control-methods.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethod, ControlMethods } from './control-protocol.ts'
 import { anyAgent, awaitTarget, memberOf, requireSole, targetOf } from './control-targets.ts'
 import { knownName } from './known-name.ts'
-import { ownSchemas } from './own-schemas.ts'
+import { ownMethods } from './own-methods.ts'
 
 export interface Method {
-  readonly schema: ParameterChecks
+  readonly schema: Fields
   /** Takes parameters that have passed the schema. */
   call(params: object, parts: CallParts): unknown
 }
@@ -46,7 +48,9 @@ export const flowMethods: MethodTable = new Map(methodsOf(flowSchemas, flowCalls
 
 /** A program's method replaces that of a built-in feature. Throws `NODE_FEATURE` for other names that are taken. */
 export async function loadMethods(features: readonly AnyFeature[]): Promise<MethodTable> {
-  const table = new Map(methodsOf(ownSchemas, ownCalls, (parts) => parts))
+  const table = new Map(
+    methodsOf(controlOf(ownMethods, ownCalls).schemas, ownCalls, (parts) => parts),
+  )
   const controls = await Promise.all(features.map((feature) => feature.control?.()))
   const replaceable = new Set(laterMethods)
   for (const [at, feature] of features.entries()) {
@@ -101,7 +105,7 @@ function methodsOf<Parts>(
   calls: object,
   partsOf: (parts: CallParts, params: object) => Parts,
 ): (readonly [string, Method])[] {
-  return Object.entries(schemas as Record<string, ParameterChecks>).map(([name, schema]) => {
+  return Object.entries(schemas as Record<string, Fields>).map(([name, schema]) => {
     const run = (calls as Calls<Parts>)[name]
     if (run === undefined) throw featureFault(`the control method "${name}" has no call`)
     return [name, { schema, call: (params, parts) => run(params as never, partsOf(parts, params)) }]

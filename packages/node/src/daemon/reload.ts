@@ -8,7 +8,7 @@ import { renewedFiles } from '../certificates/pem-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { declaredSettings } from '../configuration/declared-settings.ts'
 import { settingAt } from '../configuration/setting-paths.ts'
-import type { ReloadOutcome } from '../control/control-protocol.ts'
+import type { ReloadOutcome } from '../control/control-results.ts'
 import { featureList } from '../features/feature-list.ts'
 
 /** Single settings, and groups in which all settings are meant except those listed below. */

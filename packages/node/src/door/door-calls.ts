@@ -1,4 +1,4 @@
-// The control methods that concern a program, with the rights that each needs.
+// Makes the calls of a program, within its rights.
 
 import { redactAddresses, utf8Encode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
@@ -6,108 +6,85 @@ import type { AskedCall, DoorRights, PermittedMethod } from '@myelin/door'
 import {
   doorCallBytesMax,
   doorFrameBytesMax,
+  doorMethods,
   forbidden,
   headBytes,
   misuse,
   packedFlag,
 } from '@myelin/door'
-import { type AnyFeature, type DoorCaller, parameterFault } from '@myelin/feature'
+import { type DoorCaller, parameterFault } from '@myelin/feature'
 import { type CallForm, jsonCall, packedCall } from '@myelin/feature/calls'
 import { type AgentId, decodeJoinToken } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { Services } from '../agent/services.ts'
 import { checkParams } from '../control/control-lines.ts'
-import type { ControlMethod, ControlStatus } from '../control/control-protocol.ts'
+import type { ControlMethod } from '../control/control-protocol.ts'
+import type { ControlStatus } from '../control/control-results.ts'
 import { knownName } from '../control/known-name.ts'
 import { callControlMethod } from '../control/method-table.ts'
 import { PeerNames } from '../control/peer-names.ts'
 import { runnerOf } from '../features/agent-features.ts'
-import { builtInFeatures } from '../features/feature-list.ts'
-import { isBuiltIn, laterMethods } from '../features/later-names.ts'
-import { type CoreCall, coreCalls } from './core-calls.ts'
+import { coreCalls } from './core-calls.ts'
+import { type DoorOffer, doorOffers, findOffer } from './door-offers.ts'
 import { servicesParams, shownServices } from './door-services.ts'
 
-type Params = Readonly<Record<string, unknown>>
-
-const ownCalls: Readonly<Partial<Record<ControlMethod, DoorCaller>>> = {
-  status: 'any',
-  services: 'any',
-  anycast: 'whole',
-  peers: 'whole',
-  ping: 'whole',
-  explain: 'whole',
-  outbox: 'whole',
-  join: 'whole',
-  invite: 'owner',
-  'invite-list': 'owner',
-  'invite-withdraw': 'owner',
-  enrol: 'owner',
-  'trust-list': 'owner',
-  'trust-add': 'owner',
-  'trust-pin': 'owner',
-  'trust-remove': 'owner',
-  topology: 'owner',
-  metrics: 'owner',
+interface Program {
+  readonly agent: NodeAgent
+  readonly rights: DoorRights
 }
+
+type Params = Readonly<Record<string, unknown>>
 
 /** These tell how peers are reached. The keys in their addresses were given to the owner. */
 const hasAddresses: ReadonlySet<ControlMethod> = new Set(['peers', 'ping', 'explain', 'outbox'])
 
-/** The method behind each call and who may make it, also for those that the features offer. */
-export function doorCalls(features: readonly AnyFeature[] = builtInFeatures) {
-  const calls = new Map(features.flatMap((one) => offersOf(one.doorCalls ?? {}, isBuiltIn(one))))
-  for (const [name, offer] of offersOf(ownCalls, true))
-    if (!calls.has(name) || !laterMethods.includes(name)) calls.set(name, offer)
-  return calls
-}
-
-interface DoorOffer {
-  readonly method: ControlMethod
-  readonly caller: DoorCaller | undefined
-  /** The right to a built-in method gives none to a program's method of the same name. */
-  readonly isBuiltIn: boolean
-}
-
-function offersOf(calls: object, isBuiltIn: boolean): [string, DoorOffer][] {
-  return Object.entries(calls).map(([method, caller]) => [
-    method.replace(/^door\//, ''),
-    { method: method as ControlMethod, caller, isBuiltIn },
-  ])
-}
-
 /** The roles that a program at a shared agent may give an issuer: the usual one, or less. */
 const sharedRoles: readonly unknown[] = ['member', 'coordinator', 'worker', 'observer']
 
-const callers = new WeakMap<readonly AnyFeature[], ReturnType<typeof doorCalls>>()
-
 /** Throws if the program may not make the call, or its parameters cannot be read. */
 export function methodFor(
-  { agent, rights }: { agent: NodeAgent; rights: DoorRights },
+  program: Program,
   asked: AskedCall,
   connection: AbortSignal,
 ): PermittedMethod {
-  const { features } = runnerOf(agent)
-  const calls = callers.get(features) ?? doorCalls(features)
-  callers.set(features, calls)
-  // A feature of the program may have had one of these names first.
-  const core = Object.hasOwn(coreCalls, asked.type) ? coreCalls[asked.type] : undefined
-  if (core !== undefined && !calls.has(asked.type))
-    return coreMethod(core, asked, { agent, rights })
-  const { method, caller, isBuiltIn = true } = calls.get(asked.type) ?? {}
-  if (method === undefined || caller === undefined) {
-    const all = [...calls.keys(), ...Object.keys(coreCalls)]
-    throw misuse(`there is no call "${asked.type}"; use one of ${all.join(', ')}`)
+  const { features } = runnerOf(program.agent)
+  const offer = findOffer(asked.type, features)
+  if (offer !== undefined && !(offer instanceof Promise))
+    return permit(offer, asked, { ...program, connection })
+  let method: PermittedMethod | undefined
+  return {
+    check: () => method?.check(),
+    run: async (signal) => {
+      const found = await offer
+      if (found === undefined) {
+        const all = [...(await doorOffers(features)).keys()].join(', ')
+        throw misuse(`there is no call "${asked.type}"; use one of ${all}`)
+      }
+      method = permit(found, asked, { ...program, connection })
+      return await method.run(signal)
+    },
+    encode: (result) => (method as PermittedMethod).encode(result),
   }
+}
+
+function permit(
+  offer: DoorOffer,
+  asked: AskedCall,
+  { agent, rights, connection }: Program & { readonly connection: AbortSignal },
+): PermittedMethod {
+  const { caller, source } = offer
+  const method = offer.method as ControlMethod
   const check = () => requireCaller(asked.type, caller, rights)
   check()
-  const isOwn = isBuiltIn && Object.hasOwn(ownCalls, method)
+  if (source === 'door') return { ...coreMethod(asked, { agent, rights }), check }
+  const isOwn = source === 'own'
   const isPacked = (asked.flags & packedFlag) !== 0
   if (isOwn && asked.payload.length > doorCallBytesMax)
     throw misuse(`the parameters of "${method}" can have at most ${doorCallBytesMax} bytes`)
   const { params: given, values, encode } = read(isPacked ? packedCall : jsonCall, asked.payload)
   const allowed = method === 'services' ? servicesParams(given, rights) : given
   const params = method === 'join' && !rights.isOwner ? sharedJoin(agent, given) : allowed
-  const hasNames = isOwn || features.some(({ doorNames }) => doorNames?.includes(method))
+  const hasNames = isOwn || offer.namesPeers
   const names = new PeerNames(agent)
   const nameOf = (id: AgentId) => names.of(id, knownName(agent, id))
   const payloadOf = (result: unknown) => {
@@ -122,7 +99,7 @@ export function methodFor(
     const answer = rights.isOwner || !hasAddresses.has(method) ? text : redactAddresses(text)
     return isPacked ? encode(JSON.parse(answer)) : utf8Encode(answer)
   }
-  const parts = { agent, clock, connection, values, nameOf, isBuiltIn }
+  const parts = { agent, clock, connection, values, nameOf, isBuiltIn: source !== 'program' }
   return {
     check,
     run: (signal) =>
@@ -138,18 +115,15 @@ export function methodFor(
 }
 
 function coreMethod(
-  { caller, schema, run }: CoreCall,
   { type, flags, payload }: AskedCall,
-  { agent, rights }: { agent: NodeAgent; rights: DoorRights },
-): PermittedMethod {
-  const check = () => requireCaller(type, caller, rights)
-  check()
+  { agent, rights }: Program,
+): Omit<PermittedMethod, 'check'> {
+  const name = type as keyof typeof doorMethods
   const { params, encode } = read(flags & packedFlag ? packedCall : jsonCall, payload)
-  const problem = checkParams(type, schema, params)
+  const problem = checkParams(name, doorMethods[name].params, params)
   if (problem !== undefined) throw parameterFault(problem)
   return {
-    check,
-    run: async (signal) => await run(params as never, { agent, rights, clock, signal }),
+    run: async (signal) => await coreCalls[name](params as never, { agent, rights, clock, signal }),
     // Reasons and advice can quote the addresses of peers, with their keys.
     encode: (result) =>
       encode(rights.isOwner ? result : JSON.parse(redactAddresses(JSON.stringify(result)))),

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { checkParams } from '../../src/control/control-lines.ts'
 import { loadMethods } from '../../src/control/method-table.ts'
-import { doorCalls } from '../../src/door/door-calls.ts'
+import { doorOffers } from '../../src/door/door-offers.ts'
 import { builtInFeatures } from '../../src/features/feature-list.ts'
 
 const texts = ['', 'a', 'a b', 'none', 'x'.repeat(65), 'x'.repeat(1025), '\0', '\ud800']
@@ -16,7 +16,7 @@ const lists = [[], ['a'], [''], [1], [change], [{ kind: 'set' }], Array(17).fill
 const probes = [undefined, null, true, ...texts, ...numbers, ...lists, {}, new Uint8Array(1)]
 
 async function presentLines() {
-  const lines = [...(await doorCalls())].map(([name, { caller }]) => `${name} is for ${caller}`)
+  const lines = [...(await doorOffers())].map(([name, { caller }]) => `${name} is for ${caller}`)
   for (const [method, { schema }] of await loadMethods(builtInFeatures))
     for (const [name, check] of Object.entries(schema)) {
       const faults = probes.map((probe) =>

@@ -6,9 +6,9 @@ import { test } from 'node:test'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { op, packedFlag } from '../../../door/src/protocol/door-frame.ts'
-import { doorCalls } from '../../src/door/door-calls.ts'
+import { doorOffers } from '../../src/door/door-offers.ts'
 
-const methods = [...doorCalls()].filter(([name]) => /^(?:vault|cluster|claim)-/.test(name))
+const methods = [...(await doorOffers())].filter(([name]) => /^(?:vault|cluster|claim)-/.test(name))
 
 async function resultOf(client: DoorClient, method: string, params: object) {
   client.send({ ...calling(method, params), id: 2 })

@@ -3,6 +3,21 @@
 // 0x11, neural update 0x20, coordination 0x30).
 
 import { assert, ok } from '@myelin/base'
+import {
+  bytes,
+  type Check,
+  count,
+  either,
+  finite,
+  flag,
+  fraction,
+  listOf,
+  mapOf,
+  oneOf,
+  optional,
+  text,
+  where,
+} from '@myelin/base/check'
 import { WireError } from '../errors.ts'
 import {
   detailBytesMax,
@@ -26,22 +41,7 @@ import {
   weightSync,
 } from '../nnp/neural-data.ts'
 import { jsonType } from './json-type.ts'
-import {
-  bytes,
-  type Check,
-  count,
-  either,
-  finite,
-  flag,
-  fraction,
-  listOf,
-  mapOf,
-  oneOf,
-  optional,
-  type SchemaTypeOptions,
-  schemaType,
-  text,
-} from './message-schema.ts'
+import { type SchemaTypeOptions, schemaType } from './message-schema.ts'
 import { type MessageType, MessageTypes, type MessageTypesOptions } from './message-types.ts'
 
 /** A task for an agent. */
@@ -140,12 +140,11 @@ const identifier = text(identifierBytesMax)
 const parameter = either(either(finite, text(detailBytesMax)), flag)
 const ping: { nonce: Check<Uint8Array> } = { nonce: bytes(pingNonceBytes) }
 
-const record: Check<Uint8Array> = {
-  expects: `a peer record of 1 to ${discoveryRecordBytesMax} bytes`,
-  isOptional: false,
-  accepts: (value): value is Uint8Array =>
-    value instanceof Uint8Array && value.length > 0 && value.length <= discoveryRecordBytesMax,
-}
+const record = where(
+  bytes(),
+  ({ length }) => length > 0 && length <= discoveryRecordBytesMax,
+  `a peer record of 1 to ${discoveryRecordBytesMax} bytes`,
+)
 
 /** Permissions can be limited to single layers of a network. */
 const aboutLayer = { resource: ({ layer }: { readonly layer: number }) => `layer/${layer}` }

@@ -3,23 +3,27 @@
 // `unknown_field`. On the wire, fields have names in snake_case (`deadlineMs` is `deadline_ms`), as
 // in the envelope.
 
-import { err, ok, type Result, utf8Length } from '@myelin/base'
+import { err, ok, type Result } from '@myelin/base'
+import {
+  bytes,
+  type Check,
+  count,
+  either,
+  finite,
+  flag,
+  fraction,
+  isPlainObject,
+  listOf,
+  mapOf,
+  oneOf,
+  optional,
+  type Schema,
+  text,
+} from '@myelin/base/check'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { decodeMsgpack, encodeMsgpack } from '../encoding/msgpack.ts'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
-
-/** Checks one value, and describes valid ones for the error message of the sender. */
-export interface Check<Value> {
-  readonly expects: string
-  readonly isOptional: boolean
-  accepts(value: unknown): value is Value
-}
-
-/** A check for each field of a payload. Fields that may be absent have an optional check. */
-export type Schema<Payload> = {
-  readonly [Field in keyof Payload]-?: Check<Exclude<Payload[Field], undefined>>
-}
 
 /** Options of `schemaType`. */
 export interface SchemaTypeOptions<Payload> {
@@ -73,7 +77,7 @@ export function schemaType<Payload extends object>(
   function decode(bytes: Uint8Array): Result<Payload, string> {
     const decoded = decodeMsgpack(bytes)
     if (!decoded.ok) return decoded
-    if (!isMap(decoded.value)) return err('payload_not_a_map')
+    if (!isPlainObject(decoded.value)) return err('payload_not_a_map')
     const map = decoded.value
     for (const key of Object.keys(map)) if (!known.has(key)) return err('unknown_field')
     const payload: Record<string, unknown> = {}
@@ -100,97 +104,6 @@ export function schemaType<Payload extends object>(
   }
 }
 
-/** Accepts text of 1 to `bytesMax` bytes in UTF-8. */
-export function text(bytesMax: number): Check<string> {
-  const accepts = (value: unknown): value is string =>
-    typeof value === 'string' &&
-    value.length > 0 &&
-    value.isWellFormed() &&
-    utf8Length(value) <= bytesMax
-  return { expects: `text of 1 to ${bytesMax} bytes`, isOptional: false, accepts }
-}
-
-export function oneOf<Word extends string>(...words: readonly Word[]): Check<Word> {
-  const accepts = (value: unknown): value is Word => words.includes(value as Word)
-  return { expects: `one of ${words.join(', ')}`, isOptional: false, accepts }
-}
-
-/** Accepts whole numbers from 0 to 2^53-1, such as rounds, counts and milliseconds. */
-export const count: Check<number> = {
-  expects: 'a whole number from 0 to 2^53-1',
-  isOptional: false,
-  accepts: (value): value is number => Number.isSafeInteger(value) && (value as number) >= 0,
-}
-
-export const finite: Check<number> = {
-  expects: 'a finite number',
-  isOptional: false,
-  accepts: (value): value is number => Number.isFinite(value),
-}
-
-/** Accepts numbers from 0 to 1. */
-export const fraction: Check<number> = {
-  expects: 'a number from 0 to 1',
-  isOptional: false,
-  accepts: (value): value is number => typeof value === 'number' && value >= 0 && value <= 1,
-}
-
-/** Accepts bytes of any length, or of exactly `length`. */
-export function bytes(length?: number): Check<Uint8Array> {
-  const accepts = (value: unknown): value is Uint8Array =>
-    value instanceof Uint8Array && (length === undefined || value.length === length)
-  const expects = length === undefined ? 'a Uint8Array' : `a Uint8Array of ${length} bytes`
-  return { expects, isOptional: false, accepts }
-}
-
-/** Accepts a list of at most `lengthMax` valid items. */
-export function listOf<Item>(item: Check<Item>, lengthMax: number): Check<Item[]> {
-  const accepts = (value: unknown): value is Item[] =>
-    Array.isArray(value) && value.length <= lengthMax && value.every(item.accepts)
-  return { expects: `a list of at most ${lengthMax}: ${item.expects}`, isOptional: false, accepts }
-}
-
-/** Accepts a map of at most `lengthMax` entries with short names and valid values. */
-export function mapOf<Value>(
-  value: Check<Value>,
-  lengthMax: number,
-  nameBytesMax: number,
-): Check<Record<string, Value>> {
-  const name = text(nameBytesMax)
-  const accepts = (map: unknown): map is Record<string, Value> => {
-    if (!isMap(map)) return false
-    const entries = Object.entries(map)
-    return (
-      entries.length <= lengthMax &&
-      entries.every(([key, item]) => name.accepts(key) && value.accepts(item))
-    )
-  }
-  return { expects: `at most ${lengthMax} entries: ${value.expects}`, isOptional: false, accepts }
-}
-
-/** Accepts either of two kinds. */
-export function either<A, B>(a: Check<A>, b: Check<B>): Check<A | B> {
-  const accepts = (value: unknown): value is A | B => a.accepts(value) || b.accepts(value)
-  return { expects: `${a.expects} or ${b.expects}`, isOptional: false, accepts }
-}
-
-export const flag: Check<boolean> = {
-  expects: 'a boolean',
-  isOptional: false,
-  accepts: (value): value is boolean => typeof value === 'boolean',
-}
-
-/** Lets the field be absent. */
-export function optional<Value>(check: Check<Value>): Check<Value> {
-  return { ...check, isOptional: true }
-}
-
-function isMap(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
-  const prototype = Object.getPrototypeOf(value)
-  return prototype === Object.prototype || prototype === null
-}
-
 function snakeCase(field: string): string {
   return field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
 }
@@ -210,6 +123,7 @@ export const checks = {
   listOf,
   mapOf,
   oneOf,
-  optional,
+  /** Lets the field be absent. */
+  optional: <Value>(check: Check<Value>): Check<Value> => optional(check),
   text,
 } as const

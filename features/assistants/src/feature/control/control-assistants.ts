@@ -2,15 +2,16 @@
 
 import { randomUUID } from 'node:crypto'
 import { type Clock, silentLogger } from '@myelin/base'
-import type { FeatureCall, FeatureControl, MethodCalls } from '@myelin/feature'
+import type { FeatureCall, MethodCalls } from '@myelin/feature'
 import { parameterFault } from '@myelin/feature'
+import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { LocalService } from '../http/local-service.ts'
 import type { AgentAssistants, RunningAssistants } from '../machine/agent-assistants.ts'
 import { networkView } from '../mcp/network-view.ts'
-import { assistantSchemas } from './assistant-protocol.ts'
-import { type TeamMethods, teamSchemas } from './team-protocol.ts'
-import { type TokenMethods, tokenSchemas } from './token-protocol.ts'
+import { assistantMethods } from './assistant-protocol.ts'
+import { type TeamMethods, teamMethods } from './team-protocol.ts'
+import { type TokenMethods, tokenMethods } from './token-protocol.ts'
 
 type Methods = AssistantMethods & TeamMethods & TokenMethods
 
@@ -108,10 +109,10 @@ const calls: MethodCalls<Methods, Call> = {
   }),
 }
 
-export const assistantControl: FeatureControl<Methods, Call> = {
-  schemas: { ...assistantSchemas, ...teamSchemas, ...tokenSchemas },
+export const assistantControl = controlOf(
+  { ...assistantMethods, ...teamMethods, ...tokenMethods },
   calls,
-}
+)
 
 async function teamOf({ slot }: Call): ReturnType<AgentAssistants['team']> {
   return await (await slot.open()).team()

@@ -1,6 +1,7 @@
 // The control protocol for the tokens with which assistants connect over HTTP.
 
-import { checks, type Schema } from '@myelin/wire'
+import { optional, text } from '@myelin/base/check'
+import { type MethodDeclarations, type MethodsOf, objectOf } from '@myelin/feature/methods'
 
 /** An assistant that may connect over HTTP. */
 export interface ControlMcpToken {
@@ -10,28 +11,23 @@ export interface ControlMcpToken {
   readonly createdMs: number
 }
 
-export interface TokenMethods {
+export const tokenMethods = {
   'mcp-tokens': {
-    params: Record<never, never>
-    result: { readonly tokens: readonly ControlMcpToken[] }
-  }
-  /** Creates the token of an assistant, in place of an earlier one. It is never shown again. */
+    describes: 'Lists the assistants that may connect over HTTP.',
+    params: {},
+    result: objectOf<{ readonly tokens: readonly ControlMcpToken[] }>(),
+  },
   'mcp-token-create': {
-    params: { readonly name: string; readonly client?: string; readonly project?: string }
-    result: { readonly name: string; readonly url: string; readonly token: string }
-  }
+    describes:
+      'Creates the token of an assistant, and replaces an earlier one. It is never shown again.',
+    params: { name: text(64), client: optional(text(64)), project: optional(text(200)) },
+    result: objectOf<{ readonly name: string; readonly url: string; readonly token: string }>(),
+  },
   'mcp-token-remove': {
-    params: { readonly name: string }
-    result: { readonly wasThere: boolean }
-  }
-}
+    describes: 'Deletes the token of an assistant.',
+    params: { name: text(64) },
+    result: objectOf<{ readonly wasThere: boolean }>(),
+  },
+} as const satisfies MethodDeclarations
 
-const { optional, text } = checks
-
-export const tokenSchemas: {
-  readonly [Method in keyof TokenMethods]: Schema<TokenMethods[Method]['params']>
-} = {
-  'mcp-tokens': {},
-  'mcp-token-create': { name: text(64), client: optional(text(64)), project: optional(text(200)) },
-  'mcp-token-remove': { name: text(64) },
-}
+export type TokenMethods = MethodsOf<typeof tokenMethods>

@@ -9,7 +9,7 @@ import type { AgentAssistants } from '../machine/agent-assistants.ts'
 import { networkView } from '../mcp/network-view.ts'
 import type { LocalRoutes, LocalServer } from './local-server.ts'
 import type { McpRoutes } from './mcp-routes.ts'
-import type { McpNewcomer, McpToken, McpTokens } from './mcp-tokens.ts'
+import type { McpToken, McpTokens } from './mcp-tokens.ts'
 
 export interface LocalServiceDaemon {
   /** The version of Myelin. */
@@ -73,8 +73,16 @@ export class LocalService implements AsyncDisposable {
     return tokens.list().map(({ hash: _, ...shown }) => shown)
   }
 
-  async createToken({ name: wanted, client = 'mcp', project = '' }: Partial<McpNewcomer>) {
-    const name = requireAssistantName(wanted ?? '')
+  async createToken({
+    name: wanted,
+    client = 'mcp',
+    project = '',
+  }: {
+    name: string
+    client?: string | undefined
+    project?: string | undefined
+  }) {
+    const name = requireAssistantName(wanted)
     const { server, tokens, mcp } = await this.#open()
     const old = tokens.list().find((one) => one.name === name)
     const token = await tokens.issue({ name, client, project }, server.port)

@@ -10,7 +10,8 @@ import {
   storedLine,
 } from '@myelin/command'
 import { removedText, supersededText } from '../../cluster-members.ts'
-import type { ClusterMethods, ControlClusterMember } from '../protocol.ts'
+import type { ControlClusterMember } from '../door-protocol.ts'
+import type { ClusterMethods } from '../protocol.ts'
 
 export const clusterStatus = defineCommand({
   name: 'cluster status',

@@ -11,7 +11,7 @@ import { encodeOrRefuse } from '../../handler-run.ts'
 import { isParts, streamParts } from '../../part-stream.ts'
 import { decodeValue, encodeValue } from '../../values.ts'
 import { failureText } from '../program-failure.ts'
-import type { Finishing, GivenJob } from '../protocol.ts'
+import type { Finishing, GivenJob } from '../worker-protocol.ts'
 import { currentJob } from './job-calls.ts'
 
 /** How far a generator runs ahead of the agent. */

@@ -5,7 +5,7 @@ import type { Subscription } from '@myelin/fabric'
 import type { DoorMethods, ProgramDoor } from '@myelin/feature'
 import { type JobErrorCode, jobError } from '../../errors.ts'
 import type { WorkTerms } from '../job-worker.ts'
-import type { WorkNews } from '../protocol.ts'
+import type { WorkNews } from '../worker-protocol.ts'
 import { runJob } from './attached-run.ts'
 
 /** The agent outlives a program that hangs, and gives its jobs to others after this time. */

@@ -6,7 +6,7 @@ import type { Environment, Group, ProcessGroups } from '@myelin/command/processe
 import { reasonLengthMax } from '../../limits.ts'
 import { warnOfKeptDaemon } from '../../warnings.ts'
 import type { jobVariables } from '../names.ts'
-import type { GivenJob } from '../protocol.ts'
+import type { GivenJob } from '../worker-protocol.ts'
 import { outputOf } from './command-output.ts'
 import { bytesOf } from './job-output.ts'
 import { OutputLines } from './output-lines.ts'

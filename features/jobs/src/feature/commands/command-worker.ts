@@ -5,12 +5,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { systemClock } from '@myelin/base/system'
 import { type Output, printableReason } from '@myelin/command'
 import { failureText } from '../program-failure.ts'
-import type { GivenJob, Working } from '../protocol.ts'
+import type { JobMethods } from '../protocol.ts'
+import type { GivenJob } from '../worker-protocol.ts'
 import { type CommandTerms, runCommand } from './command-run.ts'
 import { inTurn, type JobCalls } from './job-agent.ts'
 
 export interface CommandWorkerTerms extends CommandTerms {
-  readonly asked: Working & { readonly leaseMs: number }
+  readonly asked: JobMethods['job-work']['params'] & { readonly leaseMs: number }
   readonly drainMs: number
   readonly retryAfterMs: number | undefined
   readonly output: Output

@@ -4,7 +4,7 @@
 import { resolve } from 'node:path'
 import type { AgentCalls, AgentChoice, CommandHost } from '@myelin/command'
 import type { PlaceOptions } from '../../options.ts'
-import { type JobMethods, jobSchemas } from '../protocol.ts'
+import { type JobMethods, jobMethods } from '../protocol.ts'
 
 type Calls = AgentCalls<JobMethods>
 
@@ -21,7 +21,7 @@ export async function withGivenSettings(
   const defaults = { at: await given('at'), keepMs: await given('keepMs') }
   const filled = <Params extends object>(method: keyof JobMethods, params: Params): Params => {
     const open = Object.entries(defaults).filter(
-      ([name]) => name in jobSchemas[method] && Object(params)[name] === undefined,
+      ([name]) => name in jobMethods[method].params && Object(params)[name] === undefined,
     )
     return { ...params, ...Object.fromEntries(open) }
   }

@@ -15,7 +15,7 @@ import {
   usageError,
 } from '@myelin/command'
 import { reconnectBackoff } from '../../limits.ts'
-import type { ShareMethods } from '../control-calls.ts'
+import type { ShareMethods } from '../methods.ts'
 
 export interface SharesCommandHost extends CommandHost, ServiceHost<object> {
   /** The control socket of the agent that the command line means, whether it runs or not. */

@@ -1,7 +1,7 @@
 // myelin offers: lists what one peer offers to this agent.
 
 import { agentOptions, printable, printableReason } from '@myelin/command'
-import type { ShareMethods } from '../control-calls.ts'
+import type { ShareMethods } from '../methods.ts'
 import { asCaller, define } from './agent-calls.ts'
 
 export const offers = define({

@@ -11,8 +11,7 @@ import {
 } from '@myelin/command'
 import { connectionsByDefault, listedMax, peersAtFullUse } from '../../limits.ts'
 import { isShareName, type ShareKind } from '../../names.ts'
-import type { ShareMethods } from '../control-calls.ts'
-import type { OwnerEvent, Stored } from '../owner-calls.ts'
+import type { OwnerEvent, ShareMethods, Stored } from '../methods.ts'
 import type { Offered, PlanTerms, Remote } from '../share-plans.ts'
 import {
   asCaller,

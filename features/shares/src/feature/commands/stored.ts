@@ -9,7 +9,7 @@ import {
   usageError,
 } from '@myelin/command'
 import { listedMax } from '../../limits.ts'
-import type { ShareMethods } from '../control-calls.ts'
+import type { ShareMethods } from '../methods.ts'
 import type { StoredShare } from '../stored/stored-report.ts'
 import { define, orTooOld } from './agent-calls.ts'
 import { eventLine, repeated } from './sharing.ts'

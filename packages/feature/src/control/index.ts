@@ -1,0 +1,36 @@
+/**
+ * Declares the methods of the built-in features.
+ *
+ * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
+ * import { type MethodDeclarations, shortText } from '@myelin/feature/methods'
+ *
+ * export const lampMethods = {
+ *   'lamp-on': { describes: 'Turns a lamp on.', caller: 'whole', params: { lamp: shortText } },
+ * } as const satisfies MethodDeclarations
+ * ```
+ */
+
+export {
+  controlOf,
+  deferred,
+  type HandledMethods,
+  internal,
+  type MemberNames,
+  type MethodDeclaration,
+  type MethodDeclarations,
+  type MethodsOf,
+  memberCalls,
+  objectOf,
+} from './declarations.ts'
+export {
+  agentId,
+  anyBytes,
+  base64url,
+  controlTextBytesMax,
+  controlTimeoutMsMax,
+  milliseconds,
+  option,
+  shortText,
+  timeLimit,
+} from './parameters.ts'
