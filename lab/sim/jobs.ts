@@ -68,7 +68,7 @@ class Trial {
       for (const step of this.#due.splice(0)) await step()
     }
     const all = { queue, state: undefined, before: undefined, limit: 1000 }
-    const statuses = (await fleet.backend?.list(all)) ?? []
+    const statuses = (await fleet.backend?.operations.list(all)) ?? []
     must(statuses.length === this.#jobs.size, 'a job is missing', simulation)
     for (const status of statuses) this.#judge(status)
     const handovers = statuses.reduce((sum, one) => sum + one.handovers, 0)

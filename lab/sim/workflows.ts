@@ -5,10 +5,11 @@
 
 import { sleep } from '@myelin/base'
 import type { SeededRandom, Simulation } from '@myelin/testkit'
-import type { JobStatus, QueueBackend } from '../../features/jobs/src/backend.ts'
+import type { JobStatus } from '../../features/jobs/src/backend.ts'
 import type { RunningJob } from '../../features/jobs/src/handler.ts'
 import { termsOf } from '../../features/jobs/src/job-order.ts'
 import { newJobId } from '../../features/jobs/src/job-rules.ts'
+import type { ManagedBackend } from '../../features/jobs/src/keeper/queue-operations.ts'
 import { signMessage } from '../../features/jobs/src/steps/signed-message.ts'
 import { decodeValue, encodeValue } from '../../features/jobs/src/values.ts'
 import { type Fleet, leaseMs, queue, type WorkerProcess, withFleet } from './jobs/fleet.ts'
@@ -38,7 +39,7 @@ class Trial {
   readonly #faults: string[] = []
   readonly #facts = { runs: 0, calls: 0, retries: 0, messages: 0, kills: 0, absences: 0 }
   /** These wait for the keeper, and run between the events. */
-  readonly #due: ((backend: QueueBackend) => unknown)[] = []
+  readonly #due: ((backend: ManagedBackend) => unknown)[] = []
 
   constructor(simulation: Simulation, fleet: Fleet) {
     this.#simulation = simulation
@@ -62,18 +63,23 @@ class Trial {
       while (fleet.backend !== undefined && this.#due.length > 0)
         await this.#due.shift()?.(fleet.backend)
     }
-    const backend = fleet.backend as QueueBackend
-    const all = await backend.list({ queue, state: undefined, before: undefined, limit: 1000 })
+    const backend = fleet.backend as ManagedBackend
+    const all = await backend.operations.list({
+      queue,
+      state: undefined,
+      before: undefined,
+      limit: 1000,
+    })
     for (const job of this.#rules.judge(all)) await this.#judge(backend, job)
     must(this.#faults.length === 0, this.#faults.join('; '), simulation)
     return { ...this.#facts, jobs: all.length }
   }
 
-  async #stopSchedule(backend: QueueBackend): Promise<void> {
+  async #stopSchedule(backend: ManagedBackend): Promise<void> {
     if (!(await this.#rules.stop(backend))) this.#within(1000, (later) => this.#stopSchedule(later))
   }
 
-  async #judge(backend: QueueBackend, job: JobStatus): Promise<void> {
+  async #judge(backend: ManagedBackend, job: JobStatus): Promise<void> {
     const { id, state, parent = id, failures } = job
     if (this.#cancelled.has(parent) && state === 'cancelled') return void this.#cancelled.add(id)
     if (state !== 'done' || failures > 0) return void this.#faults.push(JSON.stringify(job))
@@ -135,7 +141,7 @@ class Trial {
     return depth
   }
 
-  async #submit(backend: QueueBackend, depth: number): Promise<void> {
+  async #submit(backend: ManagedBackend, depth: number): Promise<void> {
     const id = newJobId(this.#simulation.wallMs, this.#random)
     const orderingKey = this.#random.chance(0.6) ? this.#rules.keyFor(id) : undefined
     await backend.submit({
@@ -146,17 +152,22 @@ class Trial {
     if (this.#random.chance(0.25)) this.#within(troubleMs / 2, (later) => this.#cancel(later, id))
   }
 
-  async #cancel(backend: QueueBackend, id: string): Promise<void> {
+  async #cancel(backend: ManagedBackend, id: string): Promise<void> {
     this.#cancelled.add(id)
     await backend.cancel(id)
     const family = new Set([id])
-    const all = await backend.list({ queue, state: undefined, before: undefined, limit: 1000 })
+    const all = await backend.operations.list({
+      queue,
+      state: undefined,
+      before: undefined,
+      limit: 1000,
+    })
     for (const job of all.toReversed())
       if (family.has(job.parent ?? '') && family.add(job.id) && job.endedMs === undefined)
         this.#faults.push(`${job.id} has outlived its parent`)
   }
 
-  async #answer(backend: QueueBackend, id: string): Promise<void> {
+  async #answer(backend: ManagedBackend, id: string): Promise<void> {
     const content = { type: 'answer', value: encodeValue('message', ++this.#facts.messages) }
     const message = await signMessage(
       { id, task: await backend.task(id) },
@@ -189,7 +200,7 @@ class Trial {
     )
   }
 
-  #within(delayMs: number, step: (backend: QueueBackend) => unknown): void {
+  #within(delayMs: number, step: (backend: ManagedBackend) => unknown): void {
     this.#simulation.schedule(this.#random.between(0, delayMs), () => this.#due.push(step))
   }
 }

@@ -342,14 +342,8 @@ export interface QueueBackend {
   /** The same. It stores nothing and resolves with false if a later entry concerns the wait. */
   answer(answer: SentAnswer): Promise<boolean>
   journal(query: JournalQuery): Promise<JournalPage>
-  /** The newest first. */
-  list(filter: JobFilter): Promise<readonly JobStatus[]>
-  queues(): Promise<readonly QueueStatus[]>
   /** Deletes those of the jobs that are still in the given state, and returns their number. */
   delete(jobs: readonly JobInState[]): Promise<number>
-  setPaused(queue: string, isPaused: boolean): Promise<void>
-  /** The starts under an earlier limit still count. */
-  setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void>
   serve(consumer: Consumer): JobSource
   /** For a backend that can fetch pages before they are asked for. */
   openReader?(): PageReader

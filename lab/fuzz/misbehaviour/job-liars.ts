@@ -12,6 +12,7 @@ import {
 } from '../../../features/jobs/src/backend.ts'
 import { jobError } from '../../../features/jobs/src/errors.ts'
 import { keyedJobId, newJobId } from '../../../features/jobs/src/job-rules.ts'
+import { queueOperations } from '../../../features/jobs/src/keeper/queue-operations.ts'
 import { resultLeaf, signResults, taskDigest } from '../../../features/jobs/src/result-proof.ts'
 import {
   beat,
@@ -73,7 +74,7 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
     () => void talk.say(submitterCalls.read, { id: id(), from: { fence: 1, index: 1 } }),
     () => talk.say(random.pick([submitterCalls.cancel, submitterCalls.retry]), id()),
     () =>
-      talk.say(submitterCalls.setRateLimit, {
+      talk.say(queueOperations.setRateLimit.call, {
         queue: 'unused',
         limit: { starts: 9, periodMs: 100 },
       }),
@@ -81,10 +82,11 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
     () => talk.say(submitterCalls.input, { id: id(), isWhole: random.chance(0.5) }),
     () => talk.say(submitterCalls.send, { id: id(), name: 'a', data: value }),
     () => talk.say(submitterCalls.status, id()),
-    () => talk.say(submitterCalls.list, { queue, state, before: id(), limit: 10 }),
-    () => talk.say(submitterCalls.queues, undefined),
+    () => talk.say(queueOperations.list.call, { queue, state, before: id(), limit: 10 }),
+    () => talk.say(queueOperations.queues.call, undefined),
     () => talk.say(submitterCalls.delete, deletion()),
-    () => talk.say(submitterCalls.setPaused, { queue: 'unused', isPaused: random.chance(0.5) }),
+    () =>
+      talk.say(queueOperations.setPaused.call, { queue: 'unused', isPaused: random.chance(0.5) }),
     () => talk.say(workerCalls.limit, 1),
   ])
 }
@@ -137,7 +139,7 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
     () => talk.say(workerCalls.drain, undefined),
     () => talk.say(beat, undefined),
     () => work({ ...guessed, input: value, checkpoint: undefined }),
-    () => talk.say(submitterCalls.queues, undefined),
+    () => talk.say(queueOperations.queues.call, undefined),
   ])
 }
 

@@ -23,7 +23,7 @@ export class QueueRules {
 
   async start({ backend }: Fleet): Promise<void> {
     const schedule = { cron: '*/10 * * * * *', timeZone: 'UTC' }
-    await backend?.setRateLimit(queue, limit)
+    await backend?.operations.setRateLimit({ queue, limit })
     await backend?.submit({ ...termsOf(queue, 'tick', {}), id: scheduleId, keepMs: 1e8, schedule })
   }
 

@@ -204,7 +204,7 @@ export interface Feature<
    * Loads the members that a built-in feature adds to the agent of `attachAgent`.
    * @internal
    */
-  atDoor?(door: ProgramDoor): Promise<ShapePart<Shape, 'atDoor'>>
+  atDoor?(door: ProgramDoor<MethodsOf<Shape>>): Promise<ShapePart<Shape, 'atDoor'>>
   /** Loads its methods for the control socket. */
   control?(): Promise<FeatureControl<MethodsOf<Shape>, FeatureCall<Running, Settings, Shape>>>
   /**

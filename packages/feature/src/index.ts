@@ -17,6 +17,7 @@
  * ```
  */
 
+export type { MethodTypes } from '@myelin/command'
 export { registerBytes } from './byte-types.ts'
 export { parameterFault, peerFault, quoted } from './control/faults.ts'
 export type {

@@ -15,7 +15,6 @@ import {
   type Page,
   type PageQuery,
   type Position,
-  type QueueBackend,
   type QueueStatus,
   type RateLimit,
 } from '../backend.ts'
@@ -31,6 +30,7 @@ import type {
 import { hasNews, hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { viewOf } from '../keeper/journal-state.ts'
+import type { ManagedBackend, QueueOperations } from '../keeper/queue-operations.ts'
 import { checkResult, taskDigest } from '../result-proof.ts'
 import { outlineOf } from '../steps/entries.ts'
 import { concernsAnswer } from '../steps/signed-message.ts'
@@ -63,7 +63,8 @@ export interface BrokerBackendParts
   readonly rules: DeedRules
 }
 
-export class BrokerBackend implements QueueBackend {
+export class BrokerBackend implements ManagedBackend, QueueOperations {
+  readonly operations: QueueOperations = this
   readonly link: BrokerLink
   readonly overview: BrokerOverview
   readonly #parts: BrokerBackendParts
@@ -280,11 +281,11 @@ export class BrokerBackend implements QueueBackend {
     }
   }
 
-  setPaused(queue: string, isPaused: boolean): Promise<void> {
+  setPaused({ queue, isPaused }: { queue: string; isPaused: boolean }): Promise<void> {
     return this.#registry.setFlag(pauseFlag(queue), isPaused)
   }
 
-  setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void> {
+  setRateLimit({ queue, limit }: { queue: string; limit: RateLimit | undefined }): Promise<void> {
     return this.#rates.set(queue, limit)
   }
 

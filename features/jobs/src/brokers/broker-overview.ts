@@ -1,7 +1,8 @@
 // The queues of a broker with their workers, for `queues` and for monitors.
 
 import { withDeadline } from '@myelin/base'
-import type { JobState, QueueBackend, QueueStatus } from '../backend.ts'
+import type { JobState, QueueStatus } from '../backend.ts'
+import type { QueueOperations } from '../keeper/queue-operations.ts'
 import { tallyOf } from '../keeper/queue-tallies.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
 import type { BrokerLink } from './broker-link.ts'
@@ -14,7 +15,7 @@ export class BrokerOverview {
   readonly #link: BrokerLink
   readonly #registry: WorkerRegistry
   readonly #rates: BrokerRates
-  readonly #list: QueueBackend['list']
+  readonly #list: QueueOperations['list']
   #last: Overview | undefined
   #reading: Promise<void> | undefined
   #readMs = Number.NEGATIVE_INFINITY
@@ -22,7 +23,7 @@ export class BrokerOverview {
   constructor(
     link: BrokerLink,
     { registry, rates }: { readonly registry: WorkerRegistry; readonly rates: BrokerRates },
-    list: QueueBackend['list'],
+    list: QueueOperations['list'],
   ) {
     this.#link = link
     this.#registry = registry

@@ -203,7 +203,7 @@ export class Jobs {
     const backend = await this.backends.of(options.at, options)
     return await this.#retrier.call(
       backend,
-      () => backend.list({ queue, state, before, limit }),
+      () => backend.operations.list({ queue, state, before, limit }),
       options,
     )
   }
@@ -220,7 +220,7 @@ export class Jobs {
   async queues(options: PlaceOptions & WaitOptions = {}): Promise<readonly QueueStatus[]> {
     checkOptions('jobs.queues', options, callRules)
     const backend = await this.backends.of(options.at, options)
-    return await this.#retrier.call(backend, () => backend.queues(), options)
+    return await this.#retrier.call(backend, () => backend.operations.queues(), options)
   }
 
   /**
@@ -289,7 +289,11 @@ export class Jobs {
     if (limit !== null) checkRateLimit(limit)
     const copy = limit === null ? undefined : { starts: limit.starts, periodMs: limit.periodMs }
     const backend = await this.backends.of(options.at, options)
-    await this.#retrier.call(backend, () => backend.setRateLimit(queue, copy), options)
+    await this.#retrier.call(
+      backend,
+      () => backend.operations.setRateLimit({ queue, limit: copy }),
+      options,
+    )
   }
 
   /** The arguments have been checked. */
@@ -377,7 +381,11 @@ export class Jobs {
     checkQueue(queue)
     checkOptions(`jobs.${step}`, options, callRules)
     const backend = await this.backends.of(options.at, options)
-    await this.#retrier.call(backend, () => backend.setPaused(queue, step === 'pause'), options)
+    await this.#retrier.call(
+      backend,
+      () => backend.operations.setPaused({ queue, isPaused: step === 'pause' }),
+      options,
+    )
   }
 
   #orderOf(queue: string, input: unknown, options: SubmitOptions): JobOrder {

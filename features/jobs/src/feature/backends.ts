@@ -5,6 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import type { QueueBackend } from '../backend.ts'
 import { closed, jobError } from '../errors.ts'
 import type { LocalBackend } from '../keeper/local-backend.ts'
+import type { ManagedBackend } from '../keeper/queue-operations.ts'
 import type { WaitOptions } from '../options.ts'
 import { BrokerBackends } from './broker-backends.ts'
 import type { JobsHost } from './host.ts'
@@ -18,7 +19,7 @@ export class Backends {
   readonly #host: JobsHost
   readonly #own: LocalBackend
   /** A backend that is dropped here goes on serving the jobs that have it. */
-  readonly #others = new RecentMap<AgentId, QueueBackend>(backendsCachedMax)
+  readonly #others = new RecentMap<AgentId, ManagedBackend>(backendsCachedMax)
   /** The backends of other agents that have a stream. */
   readonly #open = new Set<QueueBackend>()
   #isClosed = false
@@ -33,7 +34,7 @@ export class Backends {
   async of(
     at: string | undefined = this.#host.settings.jobs.at,
     wait: WaitOptions = {},
-  ): Promise<QueueBackend> {
+  ): Promise<ManagedBackend> {
     if (this.#isClosed) throw closed('agent')
     if (at === undefined) return this.#own
     if (isBrokerAddress(at)) return await this.brokers.of(at)

@@ -1,7 +1,8 @@
 // Deletes many jobs, with the calls that every backend has.
 
-import { isEnd, type JobInState, type JobStatus, jobStates, type QueueBackend } from '../backend.ts'
+import { isEnd, type JobInState, type JobStatus, jobStates } from '../backend.ts'
 import { hasCode } from '../errors.ts'
+import type { ManagedBackend } from '../keeper/queue-operations.ts'
 import { listedMax } from '../limits.ts'
 import type { DeleteOptions } from '../options.ts'
 import type { Retrier } from '../retrier.ts'
@@ -13,7 +14,7 @@ const batchLength = 250
 
 /** Resolves with the number of jobs that it has deleted. */
 export async function deleteAll(
-  backend: QueueBackend,
+  backend: ManagedBackend,
   retrier: Retrier,
   options: DeleteOptions,
 ): Promise<number> {
@@ -32,7 +33,7 @@ export async function deleteAll(
     for (let before: string | undefined; ; ) {
       const filter = { queue, state, before, limit: listedMax }
       const page: readonly JobStatus[] | undefined = await retrier
-        .call(backend, () => backend.list(filter), options)
+        .call(backend, () => backend.operations.list(filter), options)
         .catch((error: unknown) => {
           // The last job of the page before has gone, so the listing begins again.
           if (filter.before === undefined || !hasCode(error, 'JOB_UNKNOWN')) throw error

@@ -10,12 +10,8 @@ import type { WorkerLink } from '../keeper/dispatcher.ts'
 import type { Keeper } from '../keeper/keeper.ts'
 import { keeperWasAway, type Loss, type Registration, workerLost } from '../keeper/leases.ts'
 import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
-import {
-  briefInputBytesMax,
-  reasonLengthMax,
-  stepNameBytesMax,
-  workersPerPeerMax,
-} from '../limits.ts'
+import { allQueueOperations } from '../keeper/queue-operations.ts'
+import { briefInputBytesMax, stepNameBytesMax, workersPerPeerMax } from '../limits.ts'
 import { beat, keeperNotices, submitterCalls, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import { PageChains } from '../rpc/page-chains.ts'
@@ -112,18 +108,12 @@ export class KeeperServer {
     rpc.serve(submitterCalls.retryFrom, ({ id, from }) =>
       keeperOf(id).act(caller, id, 'retry', from),
     )
-    rpc.serve(submitterCalls.list, (filter, { hold }) => {
-      hold(filter.limit * listedBytes)
-      return backend.openIfUsed()?.list(caller, filter) ?? []
-    })
-    rpc.serve(submitterCalls.queues, () => backend.openIfUsed()?.queues(caller) ?? [])
     rpc.serve(submitterCalls.delete, (jobs) => backend.openIfUsed()?.delete(caller, jobs) ?? 0)
-    rpc.serve(submitterCalls.setRateLimit, ({ queue, limit }) =>
-      backend.open().setRateLimit(caller, queue, limit),
-    )
-    rpc.serve(submitterCalls.setPaused, ({ queue, isPaused }) =>
-      backend.open().setPaused(caller, queue, isPaused),
-    )
+    for (const { call, run, answerBytes } of allQueueOperations)
+      rpc.serve(call, (params, { hold }) => {
+        if (answerBytes !== undefined) hold(answerBytes(params))
+        return run(backend, caller, params)
+      })
   }
 
   #serveWorker(rpc: RpcStream, agent: AgentId): void {
@@ -221,9 +211,6 @@ export class KeeperServer {
     return this.#parts.host.judge.gateOf(agent)?.maySend(type, resourceOf(queue)) === true
   }
 }
-
-/** About the most that one status takes. */
-const listedBytes = 300 + 4 * reasonLengthMax
 
 function entryBytes(entries: readonly JournalEntry[]): number {
   return entries.reduce((sum, { data }) => sum + stepNameBytesMax + data.length, 0)

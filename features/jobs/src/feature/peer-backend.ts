@@ -5,7 +5,6 @@ import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
   InputQuery,
-  JobFilter,
   JobInState,
   JobOrder,
   JobSource,
@@ -14,12 +13,11 @@ import type {
   PageQuery,
   PageReader,
   QueueBackend,
-  QueueStatus,
-  RateLimit,
 } from '../backend.ts'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { belongsToQueue, foreignId } from '../job-rules.ts'
 import type { JournalPage, JournalQuery, SentAnswer, SentMessage } from '../journal.ts'
+import { type ManagedBackend, operationsBy } from '../keeper/queue-operations.ts'
 import { rpcIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
 import { ReadAhead } from '../rpc/page-chains.ts'
@@ -39,7 +37,8 @@ interface BackendOwner {
   isClosed(): boolean
 }
 
-export class PeerBackend implements QueueBackend {
+export class PeerBackend implements ManagedBackend {
+  readonly operations = operationsBy(({ call }, params) => this.#call(call, params))
   readonly #host: JobsHost
   readonly #keeper: AgentId
   readonly #owner: BackendOwner
@@ -130,24 +129,8 @@ export class PeerBackend implements QueueBackend {
     return this.#call(calls.journal, query)
   }
 
-  list(filter: JobFilter): Promise<readonly JobStatus[]> {
-    return this.#call(calls.list, filter)
-  }
-
-  queues(): Promise<readonly QueueStatus[]> {
-    return this.#call(calls.queues, undefined)
-  }
-
   delete(jobs: readonly JobInState[]): Promise<number> {
     return this.#call(calls.delete, jobs)
-  }
-
-  setPaused(queue: string, isPaused: boolean): Promise<void> {
-    return this.#call(calls.setPaused, { queue, isPaused })
-  }
-
-  setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void> {
-    return this.#call(calls.setRateLimit, { queue, limit })
   }
 
   serve(consumer: Consumer): JobSource {

@@ -21,7 +21,6 @@ import {
   deferred,
   type MethodDeclarations,
   type MethodsOf,
-  objectOf,
   option,
   shortText,
 } from '@myelin/feature/methods'
@@ -75,7 +74,10 @@ const status = recordFor<JobStatus>(
     handovers: small,
     isPaused: flag,
     steps: small,
-    sleep: about('What a sleeping job waits for.', optional(objectOf())),
+    sleep: about(
+      'What a sleeping job waits for.',
+      optional(record({ messages: listOf(anyText), children: small }, 'JobSleep')),
+    ),
     parent: maybeText,
     isBlocked: flag,
     schedule: optional(record({ cron: anyText, timeZone: anyText }, 'JobSchedule')),

@@ -4,16 +4,12 @@ import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
   InputQuery,
-  JobFilter,
   JobInState,
   JobOrder,
   JobSource,
   JobStatus,
   Page,
   PageQuery,
-  QueueBackend,
-  QueueStatus,
-  RateLimit,
 } from '../backend.ts'
 import { closed, hasCode, jobError, unknownJob } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
@@ -22,6 +18,7 @@ import type { Caller } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import type { Keeper } from './keeper.ts'
 import type { Registration } from './leases.ts'
+import { type ManagedBackend, operationsBy } from './queue-operations.ts'
 
 export interface LocalBackendParts {
   readonly self: AgentId
@@ -32,7 +29,8 @@ export interface LocalBackendParts {
   opened(): void
 }
 
-export class LocalBackend implements QueueBackend {
+export class LocalBackend implements ManagedBackend {
+  readonly operations = operationsBy((one, params) => one.run(this, this.#caller, params))
   readonly #parts: LocalBackendParts
   readonly #caller: Caller
   readonly #sources = new Set<LocalSource>()
@@ -121,24 +119,8 @@ export class LocalBackend implements QueueBackend {
     return await this.#keeperOf(query.id).journals.page(this.#caller, query)
   }
 
-  async list(filter: JobFilter): Promise<readonly JobStatus[]> {
-    return (await this.openIfUsed()?.list(this.#caller, filter)) ?? []
-  }
-
-  async queues(): Promise<readonly QueueStatus[]> {
-    return this.openIfUsed()?.queues() ?? []
-  }
-
   async delete(jobs: readonly JobInState[]): Promise<number> {
     return (await this.openIfUsed()?.delete(this.#caller, jobs)) ?? 0
-  }
-
-  async setPaused(queue: string, isPaused: boolean): Promise<void> {
-    await this.open().setPaused(this.#caller, queue, isPaused)
-  }
-
-  async setRateLimit(queue: string, limit: RateLimit | undefined): Promise<void> {
-    await this.open().setRateLimit(this.#caller, queue, limit)
   }
 
   serve(consumer: Consumer): JobSource {

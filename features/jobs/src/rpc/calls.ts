@@ -29,23 +29,11 @@ import {
   nameField,
   orderField,
   partsField,
-  rateLimitField,
   type Version,
 } from './records.ts'
 
 const { id, queue, count, time, span, position, hold, plainOrder, view, journalView } = forms
-const {
-  entries,
-  message,
-  status,
-  queueStatus,
-  page,
-  report,
-  leaseTerms,
-  assignment,
-  filter,
-  greeting,
-} = forms
+const { entries, message, status, page, report, leaseTerms, assignment, greeting } = forms
 
 /** Without a `result`, it is a notice, which gets no answer. */
 export interface Call<Params, Result = never> {
@@ -58,14 +46,14 @@ export interface Call<Params, Result = never> {
   readonly legacy?: Call<Params, Result>
 }
 
-const call = <Params, Result = never>(
+export const call = <Params, Result = never>(
   number: number,
   params: Field<Params>,
   result?: Field<Result>,
 ): Call<Params, Result> => ({ number, params, ...(result && { result }) })
 
 /** A call whose fields differ between the versions. Its number rises by 64 with each. */
-function versioned<Params, Result>(
+export function versioned<Params, Result>(
   formIn: (version: Version) => Call<Params, Result>,
 ): Call<Params, Result> {
   const after = (legacy: Call<Params, Result>, version: Version): Call<Params, Result> => ({
@@ -77,26 +65,22 @@ function versioned<Params, Result>(
   return after(after({ ...formIn(1), version: 1 }, 2), 3)
 }
 
-/** On a stream of the type `myelin-job-submit`. */
+/** On a stream of the type `myelin-job-submit`, as are those of keeper/queue-operations.ts. */
 export const submitterCalls = {
   submit: call(1, plainOrder, nothing),
   read: call(2, record<PageQuery>({ id, from: optional(position) }), page),
   status: versioned((version) => call(3, id, status(version))),
   cancel: versioned((version) => call(4, id, status(version))),
   retry: versioned((version) => call(5, id, status(version))),
-  list: versioned((version) => call(6, filter, listOf(status(version), limits.listedMax))),
-  queues: versioned((version) => call(7, nothing, listOf(queueStatus(version), 100_000))),
   delete: call(
     8,
     listOf(record<JobInState>({ id, state: oneOf(jobStates) }), limits.listedMax),
     count,
   ),
-  setPaused: call(9, record({ queue, isPaused: flag }), nothing),
   task: call(10, id, bytes(32)),
   send: call(11, record<SentMessage>(message), nothing),
   /** For an order that `submit` cannot express, so that an earlier keeper refuses it. */
   submitExtended: call(12, orderField, nothing),
-  setRateLimit: call(13, record({ queue, limit: optional(rateLimitField) }), nothing),
   readNext: call(14, record<ChainedQuery>({ id, from: optional(position), chain: count }), page),
   /** For an order with `isAttemptsSet`. To an earlier keeper, that makes no difference. */
   submitCounted: call(15, orderField, nothing),

@@ -4,12 +4,13 @@ import { withDeadline } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import { encodePayload } from '@myelin/fabric'
-import type { AnyFeature, ProgramDoor } from '@myelin/feature'
+import type { AnyFeature, DoorMethods, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import type { ControlPeer } from '../protocol/control-peer.ts'
 import { misuse } from '../protocol/door-faults.ts'
 import { op } from '../protocol/door-frame.ts'
+import type { DoorMethodTypes } from '../protocol/door-methods.ts'
 import type { AttachedCore, AttachedHandler, AttachOptions, Sharing } from './attached-agent.ts'
 import { AttachedHandlers } from './attached-handlers.ts'
 import { DoorInbox } from './attached-inbox.ts'
@@ -19,6 +20,10 @@ import { readTopic, subscribe } from './attached-subscription.ts'
 import { Attachment } from './attachment.ts'
 import { methodsAt } from './door-methods.ts'
 import { searchDoor } from './door-search.ts'
+
+type CoreMethods = DoorMethodTypes & {
+  peers: { params: object; result: { readonly peers: readonly ControlPeer[] } }
+}
 
 const { checkOptions } = rules
 const drainMsDefault = 10_000
@@ -37,8 +42,8 @@ export async function attach(
   const types = typesAt(attachment)
   const handlers = new AttachedHandlers(types, logger)
   const { send, request, requestStream, publish } = sendingOf(attachment, types)
-  const call = async <Result>(method: string, params = {}, signal?: AbortSignal) =>
-    await methodsAt(await attachment.reach(signal)).call<Result>(method, params, signal)
+  const call: DoorMethods<CoreMethods>['call'] = async (method, params, signal) =>
+    await methodsAt<CoreMethods>(await attachment.reach(signal)).call(method, params, signal)
   const handle = (type: string, handler: AttachedHandler<never>, sharing: Sharing = {}) => {
     checkOptions('handle', sharing, rules.handleRules)
     requireType(types, type)
@@ -81,9 +86,9 @@ export async function attach(
       const payload = encodePayload(types, type, value)
       return await call('broadcast', { type, payload, priority: terms.priority }, terms.signal)
     },
-    peers: async () => (await call<{ peers: ControlPeer[] }>('peers')).peers,
+    peers: async () => (await call('peers', {})).peers,
     disconnect: async (agent) => void (await call('disconnect', { agent })),
-    health: () => call('health'),
+    health: () => call('health', {}),
     mail: {
       send: (async (to: string, type: string, value: unknown, terms: { receipt?: 'none' } = {}) => {
         checkOptions('mail.send', terms, rules.sendRules)
@@ -113,7 +118,7 @@ async function featureMembers(
   attachment: Attachment,
   features: readonly AnyFeature[],
 ): Promise<object> {
-  const door: ProgramDoor = {
+  const door: ProgramDoor<object> = {
     clock,
     logger: attachment.logger,
     closeSignal: attachment.closeSignal,
@@ -135,7 +140,7 @@ function typesAt(attachment: Attachment): MessageTypes {
     told.add(name)
     attachment.keep(`the type "${name}"`, async (link) => {
       // A program without the right to the type learns that when it uses it.
-      await methodsAt(link)
+      await methodsAt<CoreMethods>(link)
         .call('type-add', { type: name })
         .catch(() => {})
       return { ended: link.ended }

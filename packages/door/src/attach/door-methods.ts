@@ -1,18 +1,20 @@
 // Calls of the door's methods, with MessagePack in both directions.
 
 import { AsyncQueue } from '@myelin/base'
-import type { DoorMethods } from '@myelin/feature'
+import type { DoorMethods, MethodTypes } from '@myelin/feature'
 import { pack, unpack } from '@myelin/feature/calls'
 import { misuse } from '../protocol/door-faults.ts'
 import { type DoorFrame, op, packedFlag } from '../protocol/door-frame.ts'
 import { doorCreditBytes } from '../protocol/limits.ts'
 import type { DoorLink } from './door-link.ts'
 
-export function methodsAt(link: DoorLink): DoorMethods {
+export function methodsAt<Methods extends MethodTypes<Methods>>(
+  link: DoorLink,
+): DoorMethods<Methods> {
   const frameOf = (code: number, type: string, params: object) => ({
     op: code,
     flags: packedFlag,
-    type,
+    type: type.replace(/^door\//, ''),
     payload: pack(params),
   })
   return {

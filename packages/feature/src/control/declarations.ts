@@ -48,20 +48,6 @@ export type MethodsOf<Declared extends MethodDeclarations> = {
   }
 }
 
-/** The methods that need a handler written by hand. */
-export type HandledMethods<Declared extends MethodDeclarations> = MethodsOf<{
-  [Name in keyof Declared as Declared[Name] extends { readonly member: object }
-    ? never
-    : Name]: Declared[Name]
-}>
-
-/** The names of the members to which the other methods are forwarded. */
-export type MemberNames<Declared extends MethodDeclarations> = {
-  [Name in keyof Declared]: Declared[Name] extends { readonly member: { name: infer Its } }
-    ? Its
-    : never
-}[keyof Declared]
-
 /** Stands for an object whose fields only TypeScript knows. Other languages get it as a map. */
 export function objectOf<Value>(): Check<Value> {
   return anyObject as Check<Value>
@@ -93,24 +79,4 @@ function mapValues<Value>(
   map: (value: Value) => unknown,
 ): object {
   return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, map(value)]))
-}
-
-/** Makes the handlers of the methods that have a `member`. */
-export function memberCalls<Declared extends MethodDeclarations, Call>(
-  methods: Declared,
-  open: (call: Call, options: object) => Promise<readonly [running: object, options: object]>,
-): Omit<MethodCalls<MethodsOf<Declared>, Call>, keyof HandledMethods<Declared>> {
-  const calls = Object.entries(methods).flatMap(([method, { member, params: checks }]) => {
-    if (member === undefined) return []
-    const { name, args = [], returns } = member
-    const run = async (params: Readonly<Record<string, unknown>>, call: Call) => {
-      const rest = Object.entries(params).filter(([key]) => !args.includes(key))
-      const [running, options] = await open(call, Object.fromEntries(rest))
-      const given = [...args.map((key) => params[key] ?? checks[key]?.default), options]
-      const result = await Reflect.apply(Reflect.get(running, name), running, given)
-      return returns === undefined ? (result ?? {}) : { [returns]: result }
-    }
-    return [[method, run]]
-  })
-  return Object.fromEntries(calls)
 }

@@ -14,15 +14,13 @@
 export {
   controlOf,
   deferred,
-  type HandledMethods,
   internal,
-  type MemberNames,
   type MethodDeclaration,
   type MethodDeclarations,
   type MethodsOf,
-  memberCalls,
   objectOf,
 } from './declarations.ts'
+export { attachedMembers, type HandledMethods, type MemberNames, memberCalls } from './members.ts'
 export {
   agentId,
   anyBytes,

@@ -25,13 +25,16 @@ const explanationMs = 1000
 export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
   readonly id: string
   readonly queue: string
-  readonly #door: ProgramDoor
+  readonly #door: ProgramDoor<JobMethods>
   readonly #at: string | undefined
   #isCancelledHere = false
   /** A later job with the same idempotency key has the same id, and is not this one. */
   #isDeleted = false
 
-  constructor(door: ProgramDoor, job: { id: string; queue: string; at: string | undefined }) {
+  constructor(
+    door: ProgramDoor<JobMethods>,
+    job: { id: string; queue: string; at: string | undefined },
+  ) {
     this.#door = door
     this.id = job.id
     this.queue = job.queue
@@ -74,13 +77,12 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
       try {
         const params = { ...this.#named(), after, parent: currentJob.getStore(), isExact: true }
         const methods = await this.#door.reach(signal)
-        type Page = { readonly events: readonly JobEvent<Uint8Array>[] }
-        for await (const { events } of await methods.follow<Page>('job-events', params, signal))
+        for await (const { events } of await methods.follow('job-events', params, signal))
           for (const event of events) {
             signal.throwIfAborted()
             after = event.cursor
             if (event.kind === 'rewind') yield event
-            else yield { ...event, value: decodeValue('part', event.value) as Part }
+            else yield { ...event, value: decodeValue('part', event.value as Uint8Array) as Part }
           }
         return
       } catch (thrown) {
@@ -152,8 +154,11 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
     this.#isDeleted = true
   }
 
-  #call<Method extends keyof JobMethods>(method: Method, params: Parameters<typeof callJobs>[2]) {
-    return callJobs(this.#door, method, { ...params, ...this.#named() })
+  #call<Method extends keyof JobMethods>(
+    method: Method,
+    params: Omit<JobMethods[Method]['params'], 'id' | 'at'> & WaitOptions,
+  ) {
+    return callJobs(this.#door, method, { ...params, ...this.#named() } as never)
   }
 
   #named(): { readonly id: string; readonly at: string | undefined } {

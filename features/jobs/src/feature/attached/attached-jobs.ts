@@ -1,13 +1,13 @@
 // `agent.jobs` over the methods of the door. The agent keeps the queues and leases, and signs and checks results.
 
 import type { ProgramDoor } from '@myelin/feature'
+import { attachedMembers, type MemberNames } from '@myelin/feature/methods'
 import { jobError } from '../../errors.ts'
 import type { JobHandler } from '../../handler.ts'
 import {
   callRules,
   checkOptions,
   deleteRules,
-  listRules,
   type PlaceOptions,
   type SubmitOptions,
   submitRules,
@@ -17,14 +17,14 @@ import {
 import { encodeValue } from '../../values.ts'
 import type { Jobs } from '../agent-jobs.ts'
 import { checkWork, type JobWorker, jobWorker } from '../job-worker.ts'
+import { type JobMethods, jobMethods } from '../protocol.ts'
 import { AttachedJob } from './attached-job.ts'
 import { AttachedWorker } from './attached-worker.ts'
 import { callJobs } from './job-calls.ts'
 
 type Handle<Result, Part> = Promise<AttachedJob<Result, Part>>
 
-export interface AttachedJobs
-  extends Pick<Jobs, 'delete' | 'list' | 'pause' | 'queues' | 'resume' | 'setRateLimit'> {
+export interface AttachedJobs extends Pick<Jobs, 'delete' | MemberNames<typeof jobMethods>> {
   /** Starts a worker, which comes back after a restart of the agent. Its handler has no steps. */
   work<Input = unknown, Saved = unknown>(
     queue: string,
@@ -44,14 +44,14 @@ export interface AttachedJobs
   ): Handle<Result, Part>
 }
 
-export function attachedJobs(door: ProgramDoor): AttachedJobs {
-  const setPaused =
-    (step: 'pause' | 'resume'): Jobs['pause'] =>
-    async (queue, options = {}) => {
-      checkOptions(`jobs.${step}`, options, callRules)
-      await callJobs(door, `job-${step}`, { ...options, queue })
-    }
+export function attachedJobs(door: ProgramDoor<JobMethods>): AttachedJobs {
   return {
+    ...attachedMembers<Jobs, typeof jobMethods>(jobMethods, {
+      owner: 'jobs',
+      checkOptions,
+      refusal: (message) => jobError('JOB_INPUT', message),
+      call: (method, params) => callJobs(door, method, params),
+    }),
     submit: async (queue, value, options = {}) => {
       checkOptions('jobs.submit', options, submitRules)
       const input = encodeValue('input', value)
@@ -69,25 +69,9 @@ export function attachedJobs(door: ProgramDoor): AttachedJobs {
       const worker = new AttachedWorker(door, terms)
       return jobWorker(worker.ready, (drainMs) => worker.close(drainMs))
     },
-    list: async (options = {}) => {
-      checkOptions('jobs.list', options, listRules)
-      return (await callJobs(door, 'job-list', { ...options })).jobs
-    },
-    queues: async (options = {}) => {
-      checkOptions('jobs.queues', options, callRules)
-      return (await callJobs(door, 'job-queues', { ...options })).queues
-    },
     delete: async (options) => {
       checkOptions('jobs.delete', options, deleteRules)
       return (await callJobs(door, 'job-delete', { ...options })).deleted
-    },
-    pause: setPaused('pause'),
-    resume: setPaused('resume'),
-    setRateLimit: async (queue, limit, options = {}) => {
-      checkOptions('jobs.setRateLimit', options, callRules)
-      // The door reads a missing limit as null.
-      if (limit === undefined) throw jobError('JOB_INPUT', 'pass a limit, or null to remove it')
-      await callJobs(door, 'job-limit', { ...options, queue, limit })
     },
   }
 }

@@ -11,6 +11,7 @@ import { encodeOrRefuse } from '../../handler-run.ts'
 import { isParts, streamParts } from '../../part-stream.ts'
 import { decodeValue, encodeValue } from '../../values.ts'
 import { failureText } from '../program-failure.ts'
+import type { JobMethods } from '../protocol.ts'
 import type { Finishing, GivenJob } from '../worker-protocol.ts'
 import { currentJob } from './job-calls.ts'
 
@@ -18,7 +19,7 @@ import { currentJob } from './job-calls.ts'
 const unconfirmed = { partsMax: 256, bytesMax: mib }
 
 interface RunParts {
-  readonly methods: DoorMethods
+  readonly methods: DoorMethods<JobMethods>
   readonly stop: AbortController
   /** The reason of `stop` when the channel of the worker has ended. */
   readonly loss: Error

@@ -5,6 +5,7 @@ import type { Subscription } from '@myelin/fabric'
 import type { DoorMethods, ProgramDoor } from '@myelin/feature'
 import { type JobErrorCode, jobError } from '../../errors.ts'
 import type { WorkTerms } from '../job-worker.ts'
+import type { JobMethods } from '../protocol.ts'
 import type { WorkNews } from '../worker-protocol.ts'
 import { runJob } from './attached-run.ts'
 
@@ -14,21 +15,21 @@ const beatsPerLease = 4
 
 export class AttachedWorker {
   readonly ready: Promise<void>
-  readonly #door: ProgramDoor
+  readonly #door: ProgramDoor<JobMethods>
   readonly #terms: WorkTerms
   readonly #kept: Subscription
   /** Undefined while the agent is away. */
-  #tell: ((method: string, params?: object) => Promise<unknown>) | undefined
+  #tell: ((method: 'job-beat' | 'job-drain', params?: object) => Promise<unknown>) | undefined
   #isClosing = false
 
-  constructor(door: ProgramDoor, terms: WorkTerms) {
+  constructor(door: ProgramDoor<JobMethods>, terms: WorkTerms) {
     const { queue, options } = terms
     this.#door = door
     this.#terms = terms
     this.#kept = door.keep(`the worker of "${queue}"`, async (methods, signal) => {
       if (this.#isClosing) return { ended: Promise.resolve() }
       const params = { ...options, queue, leaseMs, isExact: true }
-      const news = await methods.follow<WorkNews>('job-work', params, signal)
+      const news = await methods.follow('job-work', params, signal)
       return { ended: this.#serve(methods, news, signal) }
     })
     this.ready = this.#kept.ready
@@ -41,7 +42,7 @@ export class AttachedWorker {
   }
 
   async #serve(
-    methods: DoorMethods,
+    methods: DoorMethods<JobMethods>,
     all: AsyncIterable<WorkNews>,
     signal: AbortSignal,
   ): Promise<void> {

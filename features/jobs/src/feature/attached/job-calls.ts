@@ -12,19 +12,23 @@ export const currentJob = new AsyncLocalStorage<string>()
 
 /** It is sent at most once. */
 export async function callJobs<Method extends keyof JobMethods>(
-  door: ProgramDoor,
+  door: ProgramDoor<JobMethods>,
   method: Method,
-  { signal, ...params }: WaitOptions & Readonly<Record<string, unknown>>,
+  { signal, ...params }: JobMethods[Method]['params'] & Pick<WaitOptions, 'signal'>,
 ): Promise<JobMethods[Method]['result']> {
   try {
-    return await (await door.reach(signal)).call(method, params, signal)
+    return await (await door.reach(signal)).call(
+      method,
+      params as JobMethods[Method]['params'],
+      signal,
+    )
   } catch (error) {
     throw asJobError(door, error)
   }
 }
 
 /** An agent that ends or is away is `JOB_UNREACHABLE`. */
-export function asJobError(door: ProgramDoor, error: unknown): unknown {
+export function asJobError(door: ProgramDoor<JobMethods>, error: unknown): unknown {
   if (!(error instanceof MyelinError)) return error
   const { code, message } = error
   if (!/_CLOSED$|^NODE_DAEMON_ABSENT$/.test(code))

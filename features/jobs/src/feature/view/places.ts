@@ -2,9 +2,10 @@
 
 import { withDeadline } from '@myelin/base'
 import { readAgentId } from '@myelin/identity'
-import type { JobStatus, QueueBackend } from '../../backend.ts'
+import type { JobStatus } from '../../backend.ts'
 import { hasCode, jobError } from '../../errors.ts'
 import type { JobParts } from '../../job-parts.ts'
+import type { ManagedBackend } from '../../keeper/queue-operations.ts'
 import { checkId, checkOptions, type ListOptions, listRules } from '../../options.ts'
 import type { QueueLoad } from '../../overview.ts'
 import { Retrier } from '../../retrier.ts'
@@ -84,7 +85,7 @@ export function placeNamed(places: readonly Place[], name: string | undefined): 
 
 function placeOf(jobs: Jobs, { clock }: JobsHost, { name, at, queues, trouble }: Store): Place {
   const retrier = new Retrier(clock)
-  const ask = async <Value>(call: (backend: QueueBackend) => Promise<Value>): Promise<Value> => {
+  const ask = async <Value>(call: (backend: ManagedBackend) => Promise<Value>): Promise<Value> => {
     const away = trouble?.()
     if (away !== undefined) throw new Error(away)
     const backend = await jobs.backends.of(at)
@@ -101,12 +102,12 @@ function placeOf(jobs: Jobs, { clock }: JobsHost, { name, at, queues, trouble }:
   return {
     name,
     at,
-    queues: () => ask<readonly ShownQueue[]>(queues ?? ((backend) => backend.queues())),
+    queues: () => ask<readonly ShownQueue[]>(queues ?? ((backend) => backend.operations.queues())),
     partsOf: (id) => jobs.partsOf(id, { at }),
     list: async (options) => {
       checkOptions('jobs.list', options, listRules)
       const { queue, state, before, limit } = options
-      return await ask((backend) => backend.list({ queue, state, before, limit }))
+      return await ask((backend) => backend.operations.list({ queue, state, before, limit }))
     },
     status,
     find: (id) =>
