@@ -143,6 +143,7 @@ function contextOf(
     random,
     channelBinding,
     resumptions,
+    isLoopback: environment.isLoopback,
     proofs: environment.postQuantum && { own: environment.postQuantum() },
   }
 }

@@ -100,6 +100,12 @@ export interface SessionEnvironment {
   readonly requireHybrid: boolean
   /** Whether messages in shared memory stay unencrypted, if the peer wants it, too. */
   readonly isMemoryPlain?: boolean | undefined
+  /**
+   * Lets the agent have a session with itself. It turns off the check for reflected handshakes, so
+   * set it only for streams whose two ends never leave the process.
+   * @internal
+   */
+  readonly isLoopback?: boolean | undefined
   readonly nonces: NonceCache
   /** Remembers the newest record of each peer. */
   readonly newest: NewestRecords

@@ -59,6 +59,8 @@ export interface HandshakeContext {
   readonly resumptions?: Resumptions | undefined
   /** Set if this side takes part in post-quantum authentication. */
   readonly proofs?: { readonly own: OwnBinding | undefined } | undefined
+  /** Whether the peer may be this agent. @internal */
+  readonly isLoopback?: boolean | undefined
 }
 
 /** The outcome of a handshake: the peer, what was agreed, and the secrets of both directions. */

@@ -363,7 +363,7 @@ function checkPeer(
   const decoded = decodePeerRecord(encoded)
   if (!decoded.ok) return 'SESSION_PEER_RECORD'
   const record = decoded.value
-  if (record.agent === context.keys.agent) return 'SESSION_REFLECTED'
+  if (record.agent === context.keys.agent && !context.isLoopback) return 'SESSION_REFLECTED'
   if (!isKeyOfRecord(context, noise, record, proof)) return 'SESSION_STATIC_KEY'
   return isRecordValid(record, context, nowMs) ? record : 'SESSION_PEER_RECORD_EXPIRED'
 }
