@@ -136,10 +136,11 @@ export function judgeOf(gate: Pick<Gate, 'incoming'>): MailJudge {
 
 /** Judges mail as `send` does, by the rights that its recipient has at present. */
 function refusalOf(
-  { connections, gateOf }: AgentMailParts,
+  { connections, gateOf, signer }: AgentMailParts,
   to: AgentId,
   type: string,
 ): Error | undefined {
+  if (to === signer.agent) return undefined
   const gate = connections().links.any(to)?.gate ?? gateOf?.(to)
   try {
     if (gate !== undefined) requireMailAllowed(gate, to, type)
@@ -154,9 +155,11 @@ function refusalOf(
  * Mail of an agent that has been blocked since is not delivered.
  */
 function gateOfMail(
-  { connections, guard, gateOf, isShut }: AgentMailParts,
+  { connections, guard, gateOf, isShut, signer }: AgentMailParts,
   from: AgentId,
 ): Pick<Gate, 'incoming' | 'touches'> {
+  // Roles are for peers. No path accepts mail that claims to come from this agent.
+  if (from === signer.agent) return { incoming: () => 'allowed', touches: () => 'allowed' }
   const gate = () =>
     connections().links.any(from)?.gate ?? gateOf?.(from) ?? guard.gate(from, { roles: [] })
   return {
@@ -174,12 +177,14 @@ class StoredMessage implements Deliverable {
   readonly payload: Uint8Array
   readonly timestampMs: number
   readonly priority: InboxMail['priority']
+  readonly origin: object | undefined
   readonly #end: GivenMail['end']
   #reason: ReceiptReason | undefined
   #delayMs: number | undefined
   #isReleased = false
 
-  constructor({ mail, end }: GivenMail) {
+  constructor({ mail, origin, end }: GivenMail) {
+    this.origin = origin
     this.type = mail.type
     this.payload = mail.payload
     this.timestampMs = mail.createdMs

@@ -213,7 +213,7 @@ export interface Agent extends AsyncDisposable {
   /**
    * Subscribes to a topic, to all topics below a prefix (`news/*`) or to all topics (`*`). What
    * connected peers publish goes to the handler; without a handler, read the subscription with `for
-   * await`. An agent does not receive its own publications.
+   * await`. A program does not receive its own publications.
    */
   subscribe<Payload = unknown>(topic: string, handler: PublicationHandler<Payload>): Subscription
   subscribe<Payload = unknown>(

@@ -71,6 +71,7 @@ export interface FabricParts {
 }
 
 export interface FabricWorks extends MessengerParts {
+  readonly targets: Targets
   readonly dispatcher: Dispatcher
   readonly deliverySender: DeliverySender
   readonly deliveryReceiver: DeliveryReceiver

@@ -86,6 +86,8 @@ export class Fabric extends FabricPeers implements Agent {
   readonly earlyArrivals: EarlyArrivals
   /** The kinds of side sessions that the agent accepts, and the transport that dials them. @internal */
   readonly sides: Pick<FabricParts, 'transport'> & { readonly accepted: Set<SideSessions> }
+  /** What `LocalPrograms` builds on. @internal */
+  readonly internals: { readonly parts: FabricParts; readonly works: FabricWorks }
   readonly #parts: FabricWorks
   readonly #messenger: Messenger
   readonly #closing: AbortController
@@ -100,6 +102,7 @@ export class Fabric extends FabricPeers implements Agent {
     this.#closing = closing
     this.closeSignal = closing.signal
     this.#parts = works
+    this.internals = { parts, works }
     this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
     this.sendMail = mailSender(works, parts.gateOfAbsent)
     this.earlyArrivals = new EarlyArrivals(this, works.clock)

@@ -26,6 +26,8 @@ export interface PeerChoice {
   order(): readonly AgentId[]
   /** Counts the request for a peer, until disposed. It is called in the same turn as `order`. */
   count(peer: AgentId): Disposable
+  /** Calls the other programs of this agent, if `order` may contain its id. @internal */
+  readonly local?: Pick<Fabric, 'request' | 'requestStream'> | undefined
   /** The error if no peer was reached. */
   none(cause: unknown): Error
 }
@@ -60,7 +62,7 @@ export class Failover {
   async request(choice: PeerChoice, payload: unknown, options: FailoverOptions): Promise<Received> {
     using counted = new DisposableStack()
     return await this.#tryEach(choice, options, counted, (peer, limits) =>
-      this.#fabric.request(peer, choice.subject.type, payload, limits),
+      this.#via(choice, peer).request(peer, choice.subject.type, payload, limits),
     )
   }
 
@@ -78,7 +80,12 @@ export class Failover {
     using counted = new DisposableStack()
     try {
       const ask = async (peer: AgentId, { isRepeatable: _, ...limits }: FailoverOptions) => {
-        const values = this.#fabric.requestStream(peer, choice.subject.type, payload, limits)
+        const values = this.#via(choice, peer).requestStream(
+          peer,
+          choice.subject.type,
+          payload,
+          limits,
+        )
         return { values, first: await values.next() }
       }
       const { values, first } = await this.#tryEach(choice, { ...options, signal }, counted, ask)
@@ -114,7 +121,8 @@ export class Failover {
       using attempt = new DisposableStack()
       attempt.use(choice.count(peer))
       tried.add(peer)
-      if (!this.#fabric.isConnected(peer)) {
+      const isPeer = this.#via(choice, peer) === this.#fabric
+      if (isPeer && !this.#fabric.isConnected(peer)) {
         const isHurried = open.length > 1 && !slow.has(peer)
         cause = await this.#connect(
           peer,
@@ -128,7 +136,7 @@ export class Failover {
         if (cause !== undefined) continue
       }
       // Any peer can offer itself.
-      if (this.#fabric.audience.includes(peer, choice.subject) !== true) continue
+      if (isPeer && this.#fabric.audience.includes(peer, choice.subject) !== true) continue
       try {
         const timeoutMs = options.timeoutMs && Math.max(1, leftMs())
         const answer = await this.#ask(peer, { ...options, timeoutMs }, ask)
@@ -149,6 +157,10 @@ export class Failover {
       kind: 'recoverable',
     })
     for (const one of this.#repeatable) if (one.peer === peer) one.stop.abort(reason)
+  }
+
+  #via({ local }: PeerChoice, peer: AgentId): NonNullable<PeerChoice['local']> {
+    return local !== undefined && peer === this.#fabric.id ? local : this.#fabric
   }
 
   #isAvoided(peer: AgentId): boolean {

@@ -196,3 +196,6 @@ export const latePauseMsMax = 20_000
 
 /** The default time limit of a request, in ms, which is also that of a session. */
 export const requestTimeoutMs = 60_000
+
+/** Programs that have left while other programs of the agent have not yet taken their messages. */
+export const loopbacksUnreadMax = 64

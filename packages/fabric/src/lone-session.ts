@@ -4,6 +4,7 @@
 export { type CallOptions, firstAnswer } from './connections/first-answer.ts'
 export type { SideSessions } from './connections/reception.ts'
 export { failureNumbers } from './errors.ts'
+export { originOf } from './messages/handler-input.ts'
 export {
   ask,
   encodePayload,

@@ -50,7 +50,7 @@ export interface MessengerParts {
   readonly requestTimeoutMs?: number | undefined
   readonly guard: Pick<Guard, 'gate'>
   readonly types: MessageTypes
-  readonly targets: Targets
+  readonly targets: Pick<Targets, 'whenResolved' | 'through' | 'resolve' | 'other'>
   readonly connections: Pick<Connections, 'openLink' | 'links' | 'requireReachable'>
   readonly shedding: Shedding
   readonly circuitPath: Pick<CircuitPath, 'open'>

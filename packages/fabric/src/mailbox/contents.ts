@@ -50,6 +50,7 @@ export interface MailboxParts {
 
 export interface ContentsParts extends MailboxParts {
   readonly paths: PathChoice
+  readonly own: MailDispatcherParts['own']
   readonly counts: MailCounts
   /** Readers that wait for mail without a handler. */
   readonly waiting: Set<() => void>

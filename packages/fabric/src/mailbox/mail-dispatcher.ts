@@ -15,6 +15,7 @@ import type { DeadLetters } from './dead-letters.ts'
 import type { InboxQuota } from './inbox-quota.ts'
 import * as limits from './limits.ts'
 import type { OwedReceipts } from './owed-receipts.ts'
+import type { OwnMail } from './own-mail.ts'
 import {
   type InboxMail,
   isUrgentPriority,
@@ -48,7 +49,8 @@ export interface MailDispatcherParts {
   /** Whether messages of a type have a handler. */
   handles(type: string): boolean
   /** The handlers that take mail of some senders only, by type. */
-  readonly handlerSenders: ReadonlyMap<string, SenderFilter>
+  readonly handlerSenders: Pick<ReadonlyMap<string, SenderFilter>, 'get'>
+  readonly own: OwnMail
   /** Gives a mail to its handler, which calls `end` when it is done. */
   handle(given: GivenMail): void
 }
@@ -61,6 +63,8 @@ export interface GivenMail {
   readonly mail: InboxMail
   /** How often the mail was delivered before. */
   readonly attempts: number
+  /** Identifies the sending program, if that is a program of this agent. */
+  readonly origin?: object | undefined
   /**
    * Ends the mail. Without a reason it is read; with one it will not be handled. `full` means that
    * it has to be delivered again and did not fail. Returns whether the call counts.
@@ -205,7 +209,7 @@ export class MailDispatcher {
     if (!this.#parts.handles(type)) return from
     const handled = this.#parts.handlerSenders.get(type)
     if (handled === undefined) return 'none'
-    return (sender) => !handled(sender) && from?.(sender) !== false
+    return (sender, origin) => !handled(sender, origin) && from?.(sender, origin) !== false
   }
 
   /** Calls `wake` whenever there may be mail to claim. */
@@ -254,6 +258,7 @@ export class MailDispatcher {
     return {
       mail,
       attempts: this.#attempts.get(cursor) ?? 0,
+      origin: this.#parts.own.originOf(mail),
       end: (reason, delayMs) => this.#ended(given, reason, delayMs),
     }
   }
@@ -288,13 +293,14 @@ export class MailDispatcher {
 
   /** The mail has been read, or becomes a dead letter. */
   #close(shelf: Shelf, mail: InboxMail, reason?: ReceiptReason): void {
-    const { store, quota, receipts, dead, clock } = this.#parts
+    const { store, quota, receipts, dead, clock, own } = this.#parts
     const { cursor, from: peer, payload } = mail
     if (!store.finish(cursor)) return
     quota.remove(peer, payload.length)
     if (this.#attempts.delete(cursor)) store.note(`tries/${cursor}`, undefined)
     shelf.pauses.get(cursor)?.cancel()
     shelf.pauses.delete(cursor)
+    own.finished(mail, reason === undefined)
     if (reason === undefined) receipts.owe(mail, 'read')
     else {
       dead.bury({ side: 'in', peer, reason, atMs: clock.wallMs(), mail })
@@ -302,10 +308,10 @@ export class MailDispatcher {
     }
   }
 
-  #return(shelf: Shelf, { from, cursor, priority }: InboxMail, delayMs: number): void {
+  #return(shelf: Shelf, { from, cursor, priority, sequence }: InboxMail, delayMs: number): void {
     const back = () => {
       shelf.pauses.delete(cursor)
-      shelf.putBack({ from, cursor, priority })
+      shelf.putBack({ from, cursor, priority, sequence })
       this.pump()
     }
     if (delayMs === 0) back()
@@ -341,7 +347,11 @@ export class MailDispatcher {
   #shelf(type: string): Shelf {
     const known = this.#shelves.get(type)
     if (known !== undefined) return known
-    const shelf = new Shelf(type, { store: this.#parts.store, searchLater: () => this.#takeRest() })
+    const shelf = new Shelf(type, {
+      store: this.#parts.store,
+      searchLater: () => this.#takeRest(),
+      originOf: (mail) => this.#parts.own.originOf(mail),
+    })
     this.#shelves.set(type, shelf)
     return shelf
   }

@@ -11,6 +11,7 @@ import { type Contents, type MailboxParts, readContents } from './contents.ts'
 import type { MailCounts, MailJudge } from './incoming.ts'
 import { answerPathsMax } from './limits.ts'
 import type { MailOptions } from './mail-options.ts'
+import { OwnMail } from './own-mail.ts'
 import { PathChoice, type PathExplanation } from './path-choice.ts'
 import type {
   DeadLetter,
@@ -44,6 +45,10 @@ export interface MailboxStats extends MailCounts {
 
 /** Stores mail until its recipient has confirmed it, and keeps received mail until it was read. */
 export class Mailbox {
+  /** Whose mail a handler takes for which `limitHandler` was not called. @internal */
+  usualSenders: ((type: string) => SenderFilter | undefined) | undefined
+  /** @internal */
+  readonly own: OwnMail
   /** The paths that receipts for agents have to take. */
   readonly #answerPaths = new RecentMap<AgentId, MailPathName>(answerPathsMax)
   readonly #parts: MailboxParts
@@ -62,7 +67,10 @@ export class Mailbox {
 
   constructor(parts: MailboxParts) {
     this.#parts = parts
-    this.#paths = new PathChoice(parts.options?.prefer)
+    this.own = new OwnMail(parts.signer.agent, parts.store, (batch) =>
+      this.take(batch, () => 'none'),
+    )
+    this.#paths = new PathChoice(parts.options?.prefer, this.own)
     const { store } = parts
     this.#contents = this.#read()
     this.#epoch = store.epoch
@@ -107,6 +115,17 @@ export class Mailbox {
     const path =
       options.path === undefined || options.path === 'auto' ? this.usualPath(to) : undefined
     return this.#contents.outgoing.send(to, type, payload, path ? { ...options, path } : options)
+  }
+
+  /** Sends mail from the program `origin` to the other programs of this agent. @internal */
+  sendOwn(
+    origin: object,
+    { type, payload }: Pick<InboxMail, 'type' | 'payload'>,
+    options: MailOptions,
+  ): Promise<Receipt | undefined> {
+    const { own } = this
+    const { outgoing } = this.#contents
+    return outgoing.send(own.agent, type, payload, options, (mail) => own.posted(mail, origin))
   }
 
   /**
@@ -364,7 +383,10 @@ export class Mailbox {
       paths: this.#paths,
       counts: this.#counts,
       waiting: this.#waiting,
-      handlerSenders: this.#handlerSenders,
+      own: this.own,
+      handlerSenders: {
+        get: (type) => this.#handlerSenders.get(type) ?? this.usualSenders?.(type),
+      },
       post: (to, receipts) => this.returnReceipts(to, receipts),
     })
   }

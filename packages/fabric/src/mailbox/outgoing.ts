@@ -45,6 +45,14 @@ export interface OutgoingOptions {
   readonly ttlMs?: number
 }
 
+interface Draft {
+  readonly type: string
+  readonly payload: Uint8Array
+  readonly options: MailOptions
+  /** Called with the mail when it has its number, unless its idempotency key is known. */
+  readonly posted?: ((mail: Mail) => void) | undefined
+}
+
 export class OutgoingMail {
   readonly #parts: OutgoingParts
   readonly #options: Required<OutgoingOptions>
@@ -131,21 +139,18 @@ export class OutgoingMail {
     type: string,
     payload: Uint8Array,
     options: MailOptions,
+    posted?: (mail: Mail) => void,
   ): Promise<Receipt | undefined> {
     // There is no `async` here, so the only promise of a mail is that of its receipt.
     try {
-      return this.#send(to, type, payload, options)
+      return this.#send(to, { type, payload, options, posted })
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
-  #send(
-    to: AgentId,
-    type: string,
-    payload: Uint8Array,
-    options: MailOptions,
-  ): Promise<Receipt | undefined> {
+  #send(to: AgentId, draft: Draft): Promise<Receipt | undefined> {
+    const { type, payload, options } = draft
     checkOptions('mail.send', options, mailRules)
     const { receipt = 'stored', priority = 'normal', idempotencyKey: key, signal } = options
     this.#closing.signal.throwIfAborted()
@@ -159,7 +164,7 @@ export class OutgoingMail {
       return Promise.resolve(known.receipt)
     const level = known === undefined ? receipt : this.#keys.levelToAwait(to, known, receipt)
     const lane = laneOf(recipient, known?.priority ?? priority)
-    const sequence = known?.sequence ?? this.#post(recipient, lane, { type, payload, options })
+    const sequence = known?.sequence ?? this.#post(recipient, lane, draft)
     const durable = this.#pumpWhenDurable(recipient)
     if (level === 'none') return durable as Promise<undefined>
     if (known === undefined || level === known.level)
@@ -208,11 +213,7 @@ export class OutgoingMail {
     this.#pumpWhenDurable(recipient).catch(() => {})
   }
 
-  #post(
-    recipient: Recipient,
-    lane: Lane,
-    { type, payload, options }: { type: string; payload: Uint8Array; options: MailOptions },
-  ): number {
+  #post(recipient: Recipient, lane: Lane, { type, payload, options, posted }: Draft): number {
     const { store, clock } = this.#parts
     const { ttlMs = this.#options.ttlMs, path, retries, idempotencyKey: key } = options
     requireOptions(ttlMs, retries, payload)
@@ -239,6 +240,7 @@ export class OutgoingMail {
     recipient.bytes += payload.length
     if (key !== undefined) this.#keys.sent(to, mail)
     if (retries !== undefined) lane.retries.set(sequence, retries)
+    posted?.(mail)
     return sequence
   }
 

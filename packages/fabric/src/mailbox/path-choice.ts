@@ -3,6 +3,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import { type RouteCost, type RoutePreference, scoreOf } from './navigator.ts'
+import type { OwnMail } from './own-mail.ts'
 import type { MailPath, MailPathName, PathState } from './ports.ts'
 import { usualCostOf } from './usual-costs.ts'
 
@@ -34,8 +35,10 @@ export interface PathExplanation {
 export class PathChoice {
   readonly #paths: MailPath[] = []
   readonly #preference: RoutePreference
+  readonly #own: OwnMail | undefined
 
-  constructor(preference: RoutePreference = 'balanced') {
+  constructor(preference: RoutePreference = 'balanced', own?: OwnMail) {
+    this.#own = own
     this.#preference = preference
   }
 
@@ -55,6 +58,7 @@ export class PathChoice {
     wish: PathWish = 'auto',
     bytes = usualMailBytes,
   ): MailPath | 'wait' | undefined {
+    if (agent === this.#own?.agent) return this.#own.path
     const paths =
       wish === 'auto' ? this.#ranked(agent, bytes) : this.#paths.filter(({ name }) => name === wish)
     for (const path of paths) {
@@ -67,6 +71,7 @@ export class PathChoice {
 
   /** Why none of the paths that a wish allows is open. Undefined if one is. */
   obstacle(agent: AgentId, wish: PathWish): string | undefined {
+    if (agent === this.#own?.agent) return undefined
     const allowed = wish === 'auto' ? automatic : [wish]
     const states = this.#paths
       .filter(({ name }) => allowed.includes(name))
@@ -91,7 +96,7 @@ export class PathChoice {
 
   /** Tells all paths that there is mail for the agent, until disposed. */
   need(agent: AgentId): Disposable {
-    const needs = this.#paths.map((path) => path.need?.(agent))
+    const needs = agent === this.#own?.agent ? [] : this.#paths.map((path) => path.need?.(agent))
     return {
       [Symbol.dispose]: () => {
         for (const need of needs) need?.[Symbol.dispose]()

@@ -4,6 +4,7 @@
 import { type Timer, TransientMap } from '@myelin/base'
 import { Backlog, type SenderFilter } from './backlog.ts'
 import { mailBatchBytesMax, mailPassedAtOnceMax, mailReturnsMax } from './limits.ts'
+import type { MailHead } from './own-mail.ts'
 import { type InboxMail, type Mail, type MailStore, mailPriorities } from './ports.ts'
 
 /** A mail that was delivered and is not finished. */
@@ -16,6 +17,7 @@ export interface ShelfParts {
   readonly store: MailStore
   /** A search has only passed over mail so far. It has to be repeated when other work has run. */
   searchLater(): void
+  originOf(mail: MailHead): object | undefined
 }
 
 /** Priorities are indexes of `mailPriorities` here. */
@@ -41,10 +43,10 @@ export class Shelf {
     const earlier = this.#peekBacklog(priority, wants)
     if (earlier !== undefined) return earlier
     const [next] = this.#read(priority, 1)
-    if (next === undefined || wants === undefined || wants(next.from)) return next
+    if (next === undefined || wants === undefined || this.#isWanted(next, wants)) return next
     for (const mail of this.#read(priority, mailPassedAtOnceMax)) {
-      if (wants(mail.from)) return mail
-      this.#backlog(priority).add(mail)
+      if (this.#isWanted(mail, wants)) return mail
+      this.putBack(mail)
       this.#positions[priority] = mail.cursor
     }
     this.#parts.searchLater()
@@ -76,15 +78,19 @@ export class Shelf {
     if (wants === undefined) return mails
     const wanted: InboxMail[] = []
     for (const mail of mails)
-      if (wants(mail.from)) wanted.push(mail)
-      else this.#backlog(priority).add(mail)
+      if (this.#isWanted(mail, wants)) wanted.push(mail)
+      else this.putBack(mail)
     if (wanted.length === 0) this.#parts.searchLater()
     return wanted
   }
 
   /** Takes back a mail that has to be delivered again. */
-  putBack(mail: Pick<InboxMail, 'from' | 'cursor' | 'priority'>): void {
-    this.#backlog(mailPriorities.indexOf(mail.priority)).add(mail)
+  putBack(mail: MailHead): void {
+    this.#backlog(mailPriorities.indexOf(mail.priority)).add(mail, this.#parts.originOf(mail))
+  }
+
+  #isWanted(mail: InboxMail, wants: SenderFilter): boolean {
+    return wants(mail.from, this.#parts.originOf(mail))
   }
 
   #backlog(priority: number): Backlog {

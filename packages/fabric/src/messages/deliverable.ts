@@ -30,6 +30,8 @@ export interface Deliverable
   readonly isAcknowledged?: boolean
   /** The source of the message limits how many there are at once, and keeps their order. */
   readonly isBounded?: boolean
+  /** Identifies the sending program, if that is a program of this agent. */
+  readonly origin?: object | undefined
 }
 
 /** The texts that a peer gets. They do not reveal internal details. */

@@ -162,6 +162,16 @@ export class Dispatcher {
     return this.#handlers.has(type) || this.#readers.has(type) || this.#pieceHandlers.has(type)
   }
 
+  /** The handler or reader that would get a message of a type. */
+  recipientOf(type: string): object | undefined {
+    if (isPieceType(type)) return this.#pieceHandlers.get(type)
+    return this.#handlers.get(type) ?? this.#readers.get(type) ?? this.#lastHandler
+  }
+
+  takesStreams(type: string): boolean {
+    return this.#streamHandlers.has(type)
+  }
+
   /** Handles a message of a session. */
   dispatch(message: Deliverable, from: AgentId, gate: Pick<Gate, 'incoming' | 'touches'>): void {
     if (

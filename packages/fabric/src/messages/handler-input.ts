@@ -40,6 +40,7 @@ export class Input implements HandlerInput {
   readonly priority: Priority
   readonly isAwaited: boolean
   readonly #caller: Caller | undefined
+  readonly #origin: object | undefined
   readonly #signals: HandlerSignals
   #controller: AbortController | undefined
   #isFinished = false
@@ -53,7 +54,13 @@ export class Input implements HandlerInput {
     this.priority = message.priority
     this.isAwaited = message.kind === 'request' || message.isAcknowledged === true
     this.#caller = message.served
+    this.#origin = message.origin
     this.#signals = signals
+  }
+
+  /** The program of this agent that has sent a message. Undefined for the messages of peers. */
+  static originOf(input: HandlerInput): object | undefined {
+    return #origin in input ? input.#origin : undefined
   }
 
   /** Called when the handler has ended. It is static, so that handlers do not see it. */
@@ -89,3 +96,5 @@ export class Input implements HandlerInput {
     return controller
   }
 }
+
+export const originOf: typeof Input.originOf = (input) => Input.originOf(input)

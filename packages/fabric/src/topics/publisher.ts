@@ -254,7 +254,10 @@ export class Publisher {
   }
 }
 
-function outcomeOf({ topic, subscribers, failed }: Tally, options: PublishOptions): PublishOutcome {
+export function outcomeOf(
+  { topic, subscribers, failed }: Tally,
+  options: PublishOptions,
+): PublishOutcome {
   options.signal?.throwIfAborted()
   const delivered = subscribers - failed.length
   if (delivered <= 0 && options.ifUnheard !== 'ignore') throw unheard(topic, failed[0]?.reason)

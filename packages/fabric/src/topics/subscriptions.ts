@@ -27,6 +27,8 @@ interface Listener {
   readonly handler: PublicationHandler<unknown>
 }
 
+type Subscribable = Pick<Subscriptions, 'subscribe'>
+
 export class Subscriptions {
   readonly #parts: SubscriptionParts
   readonly #table = new TopicTable<Listener>()
@@ -57,11 +59,11 @@ export class Subscriptions {
    * Publishers wait while the program does not read: each publication counts as unread until it is
    * taken.
    */
-  read(pattern: string, signal?: AbortSignal): TopicReader {
+  read(pattern: string, signal?: AbortSignal, source: Subscribable = this): TopicReader {
     signal?.throwIfAborted()
     type Item = { readonly publication: Publication; taken(): void }
     const queue = new AsyncQueue<Item>(publicationsUnreadMax, (item) => item.taken())
-    const subscription = this.subscribe(pattern, (publication) => {
+    const subscription = source.subscribe(pattern, (publication) => {
       const { promise, resolve } = Promise.withResolvers<void>()
       if (queue.push({ publication, taken: resolve })) return promise
       throw new FabricError(
@@ -159,13 +161,13 @@ export class Subscriptions {
 }
 
 /** Naming the fields is several times as fast as spreading them. */
-function publicationOf(received: Received, topic: string): Publication {
+export function publicationOf(received: Received, topic: string): Publication {
   const { type, payload, from, kind, timestampMs, priority, isAwaited } = received
   return { type, payload, from, kind, timestampMs, priority, isAwaited, topic } as Publication
 }
 
 /** A handler that fails does not affect the others. The first failure is logged. */
-function tellAll(listeners: Iterable<Listener>, publication: Publication): unknown {
+export function tellAll(listeners: Iterable<Listener>, publication: Publication): unknown {
   let results: Promise<unknown>[] | undefined
   let failure: { readonly reason: unknown } | undefined
   for (const { handler } of listeners) {
@@ -193,7 +195,7 @@ async function settle(
 }
 
 /** A message with the payload of a publication and the flow-control credit of its carrier. */
-class PublishedMessage implements Deliverable {
+export class PublishedMessage implements Deliverable {
   readonly kind = 'message'
   readonly type: string
   readonly payload: Uint8Array
