@@ -90,7 +90,12 @@ export const gate: readonly string[] = Object.entries({
   'packages/node/test/backup': ['backup', 'restore-after'],
   'packages/node/test/connections': ['dead-paths', 'slow-links'],
   'packages/node/test/control': ['control.e2e'],
-  'packages/node/test/door': ['door-order.e2e', 'door-requests.e2e', 'door-rights.e2e'],
+  'packages/node/test/door': [
+    'door-order.e2e',
+    'door-requests.e2e',
+    'door-rights.e2e',
+    'door-siblings.e2e',
+  ],
   'packages/node/test/home': ['home-database'],
   'packages/node/test/mailbox': [
     'mail-rows.e2e',

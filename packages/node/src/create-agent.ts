@@ -26,7 +26,6 @@ import { isAuditInUse } from './audit/late-audit.ts'
 import { explicitValue } from './configuration/defaults.ts'
 import type { ConfiguredLogger } from './configuration/log-setup.ts'
 import { poolOfView } from './configuration/pool-defaults.ts'
-import { openOwnControl } from './control/own-control.ts'
 import { Introductions } from './discovery/introductions.ts'
 import { featureList } from './features/feature-list.ts'
 import type { SettingsOf } from './features/feature-types.ts'
@@ -161,6 +160,10 @@ async function compose(
     hasOwnStore: options.store !== undefined,
     hasOwnEngine: options.policyEngine !== undefined,
   }
+  // The door closes after the fabric, so that attached programs can answer during the drain.
+  const hosting = options.control
+    ? opened.use(new (await import('./hosting/own-control.ts')).OwnControl({ clock, logger }))
+    : undefined
   // From here on the agent closes what was opened.
   const agent: ConfiguredAgent = new ConfiguredAgent(parts, state, opened.move())
   agent.libp2p = libp2p
@@ -171,6 +174,7 @@ async function compose(
   try {
     // The features add the members that its class lacks.
     const whole = agent as ConfiguredAgent & AgentMembers
+    hosting?.prepare(whole)
     const named = withEarlierNames(whole, { fabric: agent.fabric, memory, refreshHome })
     const isRemoved = (id: AgentId) => belongings.access.isRemoved(id)
     agent.use(
@@ -182,7 +186,7 @@ async function compose(
     else if (isolated !== undefined) ways.push(isolated.transport)
     await remember(logger)
     await startAgent({ creation, belongings, introductions, named, holes })
-    if (options.control) agent.use(await openOwnControl(named, { clock, logger }))
+    await hosting?.open(named)
     // A tick runs after all promise callbacks, so the lines behind the caller's `await` come first.
     process.nextTick(release)
     return named

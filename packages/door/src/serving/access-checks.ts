@@ -1,14 +1,13 @@
 // Checks the peers, types and topics that a program at the door names against its rights. Only
 // narrowed-agent.ts and core-calls.ts use it. A refusal is a `NODE_DOOR_FORBIDDEN`.
 
-import { registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import { wholeTypeOf } from '@myelin/wire/values'
 import type { DoorAgent, DoorTargets } from '../protocol/door-agent.ts'
 import { forbidden } from '../protocol/door-faults.ts'
 import type { DoorRights } from './door-rights.ts'
-import { payloadValue } from './payloads.ts'
+import { payloadValue, registerPlaceholder } from './payloads.ts'
 
 export interface AccessParts {
   readonly agent: Pick<DoorAgent, 'types'>
@@ -56,7 +55,7 @@ export class AccessChecks {
 
   register(type: string): void {
     this.useType(type)
-    registerBytes(this.#agent, wholeTypeOf(type))
+    registerPlaceholder(this.#agent, wholeTypeOf(type))
   }
 
   /** For a type that the program has named itself. A peer must not be able to turn a feature off. */

@@ -41,6 +41,8 @@ export interface DoorProgramParts {
   readonly readWaiting?: ReadWaiting | undefined
   /** What the answer to `hello` announces beyond what every door can do. */
   readonly extensions?: readonly string[]
+  /** Called at the first `hello`. A connection that only probes the socket sends none. */
+  onGreeted?(): void
   onClosed(): void
   isClosing?(): boolean
 }
@@ -211,6 +213,7 @@ export class DoorProgram {
       throw misuse(`the agent speaks version ${doorVersion} of the protocol, not ${version}`)
     // What the program has sent before leaves under the rights that it had then.
     this.#parts?.posts.flush()
+    if (this.#parts === undefined) this.#given.onGreeted?.()
     this.#parts ??= this.#makeParts()
     if (types !== undefined || peers !== undefined) {
       agent.narrow({ types, peers })

@@ -34,7 +34,7 @@ import type { SharedTypes, Sharing } from './shared-types.ts'
 
 export interface NarrowedAgentParts extends AccessParts {
   readonly agent: DoorAgent
-  readonly shared: SharedTypes
+  readonly shared: Pick<SharedTypes, 'add'>
   readonly runner: {
     readonly features: readonly AnyFeature[]
     open(feature: AnyFeature): Promise<object>

@@ -7,13 +7,27 @@ import { wholeTypeOf } from '@myelin/wire/values'
 import type { DoorAgent } from '../protocol/door-agent.ts'
 import { misuse } from '../protocol/door-faults.ts'
 
+const placeholders = new WeakSet<object>()
+
+/** Registers a type as bytes for a program, unless the agent knows it. */
+export function registerPlaceholder(agent: Pick<DoorAgent, 'types'>, type: string): void {
+  if (agent.types.get(type) !== undefined) return
+  registerBytes(agent, type)
+  placeholders.add(agent.types.get(type) as object)
+}
+
+/** Whether a type is registered only because a program at the door has named it. */
+export function isPlaceholder({ types }: Pick<DoorAgent, 'types'>, type: string): boolean {
+  return placeholders.has(types.get(type) as object)
+}
+
 /** Decodes a payload of the program. Throws `NODE_DOOR` if it does not fit its type. */
 export function payloadValue(
   agent: Pick<DoorAgent, 'types'>,
   type: string,
   payload: Uint8Array,
 ): unknown {
-  registerBytes(agent, wholeTypeOf(type))
+  registerPlaceholder(agent, wholeTypeOf(type))
   const decoded = agent.types.get(type)?.decode(payload) ?? ok(payload)
   if (decoded.ok) return decoded.value
   throw misuse(`the payload does not fit the type "${type}": ${decoded.fault}`)

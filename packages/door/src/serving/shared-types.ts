@@ -2,6 +2,7 @@
 // that agree to share a type take turns.
 
 import { FabricError, type HandlerInput } from '@myelin/fabric'
+import { originOf } from '@myelin/fabric/lone-session'
 import type { AgentId } from '@myelin/identity'
 import { isPieceType, wholeTypeOf } from '@myelin/wire/values'
 import type { DoorAgent } from '../protocol/door-agent.ts'
@@ -17,6 +18,8 @@ export interface Sharing {
 export interface TypeHandler extends Sharing {
   /** Whether the program may have messages of the sender. */
   takes(from: AgentId): boolean
+  /** Identifies the program, which never gets its own messages. */
+  readonly program?: object | undefined
   handle(message: HandlerInput): unknown
 }
 
@@ -44,6 +47,11 @@ export class SharedTypes {
     return { [Symbol.dispose]: () => this.#remove(type, handler) }
   }
 
+  /** Whether a program other than `origin` takes a type. Undefined if the type is not handled here. */
+  takes(type: string, from: AgentId, origin: object): boolean | undefined {
+    return this.#types.get(type)?.handlers.some((one) => takes(one, from, origin))
+  }
+
   #begin(type: string, handlers: TypeHandler[]): void {
     // Mail that waits is delivered as soon as there is a handler.
     this.#limitMail(type, handlers)
@@ -60,13 +68,14 @@ export class SharedTypes {
 
   #give(type: string, handlers: TypeHandler[], message: HandlerInput): unknown {
     const { from } = message
+    const origin = originOf(message)
     let key = pieceKeyOf(message.payload)
-    if (key === undefined) return nextOf(handlers, from).handle(message)
+    if (key === undefined) return nextOf(handlers, from, origin).handle(message)
     if (key === anyKey && isPieceType(type)) {
       const ofWhole = this.#types.get(wholeTypeOf(type))?.handlers ?? []
-      key = nextOf(ofWhole, from, true).piecesKey
+      key = nextOf(ofWhole, from, origin, true).piecesKey
     }
-    const handler = handlers.find((one) => one.piecesKey === key && one.takes(from))
+    const handler = handlers.find((one) => one.piecesKey === key && takes(one, from, origin))
     if (handler === undefined) throw programGone()
     return handler.handle(message)
   }
@@ -84,15 +93,27 @@ export class SharedTypes {
 
   /** Mail that no program may have waits in the inbox, and holds up no other. */
   #limitMail(type: string, handlers: readonly TypeHandler[]): void {
-    this.#agent.mail.box.limitHandler(type, (from) => handlers.some((one) => one.takes(from)))
+    const isTaken = (from: AgentId, origin?: object) =>
+      handlers.some((one) => takes(one, from, origin))
+    this.#agent.mail.box.limitHandler(type, isTaken)
   }
 }
 
-function nextOf(handlers: TypeHandler[], from: AgentId, needsKey = false): TypeHandler {
+function takes(handler: TypeHandler, from: AgentId, origin: object | undefined): boolean {
+  return (origin === undefined || origin !== handler.program) && handler.takes(from)
+}
+
+function nextOf(
+  handlers: TypeHandler[],
+  from: AgentId,
+  origin: object | undefined,
+  needsKey = false,
+): TypeHandler {
   const only = handlers[0]
-  if (handlers.length === 1 && !needsKey && only?.takes(from)) return only
+  if (handlers.length === 1 && !needsKey && only !== undefined && takes(only, from, origin))
+    return only
   const next = handlers.findIndex(
-    (handler) => handler.takes(from) && (!needsKey || handler.piecesKey !== undefined),
+    (handler) => takes(handler, from, origin) && (!needsKey || handler.piecesKey !== undefined),
   )
   if (next < 0) throw programGone()
   // The one that takes it goes to the end of the line.

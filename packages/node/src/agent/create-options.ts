@@ -57,7 +57,7 @@ export interface CreateAgentOptions extends PartialConfiguration {
   readonly cipher?: Aead<string> | undefined
   /** Shuts the agent in a dark domain. `agent.network.dark.open` sets it. */
   readonly isolation?: Isolation | undefined
-  /** Lets the commands reach this agent, as `myelin peers --home DIR` does; needs `home`. */
+  /** Lets commands such as `myelin peers --home DIR` reach this agent, and programs attach to it. It needs `home`. */
   readonly control?: boolean
   /** Called before the first door opens: handlers that are added here miss no message. */
   readonly prepare?: (agent: NodeAgent) => void

@@ -125,7 +125,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     createAgent: state.create,
     openKeys: (store: Store) => openAgentKeys({ store, passphrase, random, place: undefined }),
     get mesh() {
-      return agent.mesh
+      return agent.mesh?.plain
     },
     get relay() {
       return agent.relay

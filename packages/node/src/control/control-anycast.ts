@@ -2,6 +2,7 @@
 
 import { requireMesh } from '@myelin/door'
 import type { MethodCalls } from '@myelin/feature'
+import { commandMembers } from '../programs/command-programs.ts'
 import type { CallParts } from './control-parts.ts'
 import { describeAnswer } from './control-request.ts'
 import { payloadOf } from './control-send.ts'
@@ -12,7 +13,7 @@ export const anycastCalls: MethodCalls<Pick<OwnMethods, 'anycast' | 'services'>,
   anycast: async (call, { agent, signal, isOwner }) => {
     const { topic, type, balance, key, isRepeatable, timeoutMs } = call
     const options = { balance, key, isRepeatable, timeoutMs, signal }
-    const answer = await requireMesh(agent).anycast(
+    const answer = await requireMesh(commandMembers(agent)).anycast(
       topic,
       type,
       payloadOf(agent, call, isOwner).value,

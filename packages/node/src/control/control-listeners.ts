@@ -8,6 +8,7 @@ import { parameterFault, registerBytes } from '@myelin/feature'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlHeard } from './control-results.ts'
+import { commandMembers } from '../programs/command-programs.ts'
 import { callNameOf } from './control-targets.ts'
 import type { OwnMethods } from './own-methods.ts'
 
@@ -111,7 +112,9 @@ export class ControlListeners {
     const topics = this.#subscribers.get(signal) ?? new Map<string, Subscriber>()
     const subscriber = topics.get(topic)
     if (subscriber === undefined) {
-      const publications = this.#agent.topics.subscribe(topic, { signal })
+      const publications = commandMembers(this.#agent, 'listener').topics.subscribe(topic, {
+        signal,
+      })
       if (topics.size === 0) {
         this.#subscribers.set(signal, topics)
         signal.addEventListener('abort', () => this.#subscribers.delete(signal), { once: true })

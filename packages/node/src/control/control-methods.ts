@@ -13,6 +13,7 @@ import { knownAgents, topologyOf } from '../agent/topology.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { certifiedKeyFault } from '../health/post-quantum-lines.ts'
 import { forgetMailFor } from '../mailbox/removed-mail.ts'
+import { commandMembers } from '../programs/command-programs.ts'
 import { anycastCalls } from './control-anycast.ts'
 import { queueProgress, within } from './control-deadline.ts'
 import type { ControlListeners } from './control-listeners.ts'
@@ -345,7 +346,7 @@ async function publish(
       const reached = agent.trust.list().map((entry) => withDeadline(reach(entry.agent), bounds))
       await Promise.allSettled(reached)
       return await publishAndFlush(parts, () =>
-        agent.topics.publish(topic, value, { type, signal }),
+        commandMembers(agent).topics.publish(topic, value, { type, signal }),
       )
     },
   )

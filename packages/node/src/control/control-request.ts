@@ -6,20 +6,25 @@ import { isFixedLimit, within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethods } from './control-protocol.ts'
 import { connectBy, payloadOf } from './control-send.ts'
-import { awaitTarget } from './control-targets.ts'
+import { awaitTarget, commandProgram } from './control-targets.ts'
 
 type Params = ControlMethods['request']['params']
 type Answer = ControlMethods['request']['result']
 
 export async function request(message: Params, parts: CallParts): Promise<Answer> {
-  return describeAnswer(await parts.agent.request(...(await prepare(message, parts))), parts)
+  const local = localRequest(message, parts)
+  const answer = local
+    ? local.program.request(...local.asked)
+    : parts.agent.request(...(await prepare(message, parts)))
+  return describeAnswer(await answer, parts)
 }
 
 /** A peer of release 0.1 is asked for one value, because it has no more. */
 export async function* requestStream(message: Params, parts: CallParts): AsyncGenerator<Answer> {
-  const asked = await prepare(message, parts)
+  const local = localRequest(message, parts)
+  const asked = local?.asked ?? (await prepare(message, parts))
   try {
-    for await (const value of parts.agent.requestStream(...asked))
+    for await (const value of (local?.program ?? parts.agent).requestStream(...asked))
       yield describeAnswer(value, parts)
   } catch (error) {
     if (!(error instanceof FabricError) || error.code !== 'FABRIC_PEER_OUTDATED') throw error
@@ -33,6 +38,21 @@ export function describeAnswer(
 ): Answer {
   const bytes = agent.types.get(type)?.encode(payload) ?? emptyBytes
   return { from, type, payload: base64urlEncode(bytes) }
+}
+
+/** Undefined unless the request is for a program of this agent. */
+function localRequest(message: Params, { agent, signal }: CallParts) {
+  const { to, type, timeoutMs } = message
+  const program = commandProgram(agent, to)
+  if (program?.reaches(type) !== true) return undefined
+  const { value } = payloadOf(agent, message)
+  const asked: Awaited<ReturnType<typeof prepare>> = [
+    agent.id,
+    type,
+    value,
+    { ...(timeoutMs && { timeoutMs }), path: undefined, signal },
+  ]
+  return { program, asked }
 }
 
 /** Connects, and returns the arguments of the request with the time that is left. */

@@ -9,10 +9,11 @@ import { parameterFault, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import { commandMembers } from '../programs/command-programs.ts'
 import { queueProgress, within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMessage, ControlMethods } from './control-protocol.ts'
-import { awaitTarget } from './control-targets.ts'
+import { awaitTarget, commandProgram } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 import { handlerPatienceMs } from './limits.ts'
 
@@ -29,7 +30,11 @@ export async function send(
   const { type, path, timeoutMs } = message
   const payload = payloadOf(agent, message)
   const wait = { signal: parts.signal, timeoutMs, path, isDurable: wanted !== undefined }
-  const target = await awaitTarget(agent, message.to, wait)
+  const program = commandProgram(agent, message.to)
+  const isMail = wanted !== undefined || path === 'mix'
+  const local = (isMail ? program?.takesMail(type) : program?.reaches(type)) ? program : undefined
+  const target = local ? agent.id : await awaitTarget(agent, message.to, wait)
+  const sender = local ? commandMembers(agent) : agent
   const progress = queueProgress(agent, target)
   // Mixes carry only mail.
   const receipt = wanted ?? (path === 'mix' ? 'stored' : undefined)
@@ -41,7 +46,7 @@ export async function send(
     const limit = { timeoutMs: timeoutMs ?? ttlMs, progress, what: `the receipt of ${target}` }
     // A caller that stops waiting has still sent the mail.
     const answer = await within(parts, limit, () =>
-      agent.send(target, type, payload.value, options),
+      sender.send(target, type, payload.value, options),
     ).catch(explainLateReceipt)
     return answer === undefined ? sent : { ...sent, receipt: describeReceipt(answer) }
   }
@@ -52,6 +57,17 @@ export async function send(
     )
   const limit = { timeoutMs, progress, what: `the connection to ${target}` }
   return await within(parts, limit, async (signal) => {
+    if (local !== undefined) {
+      const handled = local.send(target, type, payload.value, {
+        delivery: 'at-least-once',
+        ttlMs: message.ttlMs,
+      })
+      // As between agents, only `at-least-once` waits for a slow handler.
+      const waits =
+        delivery === 'at-least-once' ? [] : [sleep(parts.clock, handlerPatienceMs, signal)]
+      await Promise.race([handled, ...waits])
+      return { agent: target, name: agent.name, bytes: payload.bytes.length }
+    }
     const { name } = await connectBy(agent, target, { path, signal })
     const sent = { agent: target, name, bytes: payload.bytes.length }
     if (delivery === undefined) {

@@ -2,6 +2,7 @@
 // is a `NODE_CONTROL` of kind usage. A valid one that leads to no agent is a `NODE_PEER`.
 
 import type { Fabric } from '@myelin/fabric'
+import type { LocalProgram } from '@myelin/fabric/local'
 import { parameterFault, peerFault, quoted } from '@myelin/feature'
 import {
   type AgentId,
@@ -18,6 +19,7 @@ import type { NodeAgent } from '../agent/node-agent.ts'
 import type { AgentCore } from '../core.ts'
 import type { NameWait } from '../discovery/name-search.ts'
 import { runnerOf } from '../features/agent-features.ts'
+import { commandPrograms } from '../programs/command-programs.ts'
 import { knownName } from './known-name.ts'
 
 /**
@@ -62,6 +64,17 @@ function isKnown(agent: NodeAgent, id: AgentId): boolean {
 function mayShowPass({ configuration, memory, security }: NodeAgent, id: AgentId): boolean {
   const isRemembered = memory.get(id) !== undefined && !security.access.isRemoved(id)
   return isRemembered && configuration.mesh.admission !== 'ignore'
+}
+
+/** Whether a text is the id of this agent, or its name while no peer has that name too. */
+export function isOwnAgent(agent: NodeAgent, written: string): boolean {
+  if (written !== agent.name) return written === agent.id
+  return !targetsOf(agent).names?.candidates(written).length
+}
+
+/** The commands as a program of this agent. Undefined unless `to` means this agent, and it has a door. */
+export function commandProgram(agent: NodeAgent, to: string): LocalProgram | undefined {
+  return isOwnAgent(agent, to) ? commandPrograms.get(agent)?.program : undefined
 }
 
 /** Finds an agent as `targetOf` does. It may also be this one. */

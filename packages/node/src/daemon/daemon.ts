@@ -5,7 +5,8 @@ import { type Clock, type Logger, MyelinError, type Random } from '@myelin/base'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { doorPath } from '@myelin/door'
-import { type Received, reply } from '@myelin/fabric'
+import { type Handler, type Received, reply } from '@myelin/fabric'
+import { forPeersOnly } from '@myelin/fabric/local'
 import { type AnyFeature, NodeError } from '@myelin/feature'
 import type { MetricsServer } from '@myelin/gateway'
 import type { AgentId } from '@myelin/identity'
@@ -246,17 +247,17 @@ export function answerUsualTypes(agent: NodeAgent, show?: DaemonOptions['show'])
   const listeners = new ControlListeners(agent, show)
   const answer = <Answer>(message: Received, value: Answer) =>
     listeners.offer(message)?.then(() => value) ?? value
-  addUnlessThere(() => agent.handle('echo', (message) => answer(message, message.payload)))
-  addUnlessThere(() =>
-    agent.handle('ping', (message) => answer(message, reply('pong', message.payload))),
+  addUnlessThere(agent, 'echo', (message) => answer(message, message.payload))
+  addUnlessThere(agent, 'ping', (message) =>
+    answer(message, reply('pong', message.payload as never)),
   )
-  addUnlessThere(() => agent.handle('*', (message) => listeners.take(message)))
+  addUnlessThere(agent, '*', (message) => listeners.take(message))
   return listeners
 }
 
-function addUnlessThere(add: () => Disposable): void {
+function addUnlessThere(agent: NodeAgent, type: string, handler: Handler<unknown>): void {
   try {
-    add()
+    agent.handle(type, forPeersOnly(handler))
   } catch (error) {
     if (!(error instanceof MyelinError) || error.code !== 'FABRIC_HANDLER_EXISTS') throw error
   }

@@ -3,7 +3,13 @@
 import { doorTargetsMax } from '@myelin/door'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { anyAgent, isNamePending, parsePeer, targetOf } from '../control/control-targets.ts'
+import {
+  anyAgent,
+  isNamePending,
+  isOwnAgent,
+  parsePeer,
+  targetOf,
+} from '../control/control-targets.ts'
 import { runnerOf } from '../features/agent-features.ts'
 
 export class Targets {
@@ -18,6 +24,7 @@ export class Targets {
   find(written: string): AgentId {
     const known = this.#known.get(written)
     if (known !== undefined) return known
+    if (isOwnAgent(this.#agent, written)) return this.#agent.id
     const target = targetOf(this.#agent, written)
     // The agent itself refuses an id that is no longer trusted. A name can come to mean another agent.
     if (target === written) {
@@ -37,6 +44,7 @@ export class Targets {
     try {
       const known = this.#known.get(written)
       if (known !== undefined) return known
+      if (isOwnAgent(this.#agent, written)) return this.#agent.id
       if (written.includes('/')) return parsePeer(written).id
       const isKey = runnerOf(this.#agent).isKeyName(written)
       return isKey ? this.find(written) : anyAgent(this.#agent, written)

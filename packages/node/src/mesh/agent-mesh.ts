@@ -63,6 +63,8 @@ export interface AgentMeshParts {
 export class AgentMesh implements AsyncDisposable {
   /** What this agent does to hide others, as it announces it. */
   readonly offer: RelayOffer
+  /** The mesh as features use it, which never reaches the programs of this agent. @internal */
+  readonly plain: AgentMesh = this
   readonly #parts: AgentMeshParts
   readonly #listeners = new Set<(event: MembershipEvent) => void>()
   readonly #membership: AnyMembership

@@ -16,9 +16,13 @@ import {
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/mesh'
+import { type LocalPool, localPool } from './local-pool.ts'
 import type { TopicMembers } from './topic-members.ts'
 
 export type { AnycastOptions }
+
+/** The options of a call, and the programs beside its caller. */
+type CallOptions = AnycastOptions & { readonly [localPool]?: LocalPool }
 
 export interface AnycastParts {
   readonly fabric: Fabric
@@ -113,8 +117,8 @@ export class Anycast {
     throw misuse(`"${topic}" has more subscribers than a bounded view knows; ${mend}`)
   }
 
-  #choice(topic: string, type: string, options: AnycastOptions): PeerChoice {
-    checkOptions('mesh.anycast', options, anycastRules)
+  #choice(topic: string, type: string, options: CallOptions): PeerChoice {
+    checkOptions<AnycastOptions>('mesh.anycast', options, anycastRules)
     requireTopic(topic)
     const { key, isFor = () => true, timeoutMs = Infinity } = options
     const balance = balanceOf(options)
@@ -124,8 +128,15 @@ export class Anycast {
       throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
     }
     const tag = tagOf(topicId(topic))
-    const members = () => this.#parts.members.reachable(tag).filter(({ agent }) => isFor(agent))
+    const local = options[localPool]
+    const self = { agent: this.#parts.fabric.id, state: 'alive', roundTripMs: 0 } as Member
+    const members = () => {
+      const peers = this.#parts.members.reachable(tag)
+      const all = local?.serves(topic, type) ? [...peers, self] : peers
+      return all.filter(({ agent }) => isFor(agent))
+    }
     return {
+      local,
       subject: { type, about: resourceOfTopic(topic) },
       isSticky: key !== undefined,
       order: () => {

@@ -1,0 +1,31 @@
+// What all doors of an agent, its hosting program and its commands share.
+
+import { SharedTypes } from '@myelin/door'
+import { LocalPrograms } from '@myelin/fabric/local'
+import type { NodeAgent } from '../agent/node-agent.ts'
+import type { AgentCore } from '../core.ts'
+import { commandPrograms } from './command-programs.ts'
+import { membersOf } from './program-members.ts'
+
+export interface AgentPrograms {
+  readonly programs: LocalPrograms
+  readonly shared: SharedTypes
+  /** The paths of the sockets on which its doors listen. */
+  readonly sockets: Set<string>
+}
+
+const byAgent = new WeakMap<object, AgentPrograms>()
+
+export function programsOf(agent: NodeAgent): AgentPrograms {
+  const known = byAgent.get(agent)
+  if (known !== undefined) return known
+  const shared = new SharedTypes(agent)
+  const programs = new LocalPrograms((agent as unknown as AgentCore).fabric, shared)
+  const made = { programs, shared, sockets: new Set<string>() }
+  byAgent.set(agent, made)
+  const program = programs.add()
+  const [sender, listener] = [membersOf(agent, program), membersOf(agent, programs.add())]
+  commandPrograms.set(agent, { program, sender, listener })
+  agent.closeSignal.addEventListener('abort', () => void program.close())
+  return made
+}
