@@ -255,6 +255,30 @@ const ofBothBuilds: readonly Difference[] = [
     error: /result JOB_DEAD/,
     remedy: 'Await the step, or set `legacySteps`.',
   },
+  {
+    ...corrected,
+    from: releases,
+    programs: ['siblings_topic.py'],
+    program: 'publishes or broadcasts at an agent that it shares with other programs',
+    now: '[Those programs](../guides/attaching.md#programs-of-one-agent) get it too, and count as one recipient.',
+    remedy: "To ignore it, compare `from` with the agent's id.",
+  },
+  {
+    ...corrected,
+    from: releases,
+    programs: ['siblings_request.py'],
+    program: 'sends to its own agent, which it shares with other programs',
+    now: 'Another program gets it, and mail waits for one. The call does not fail.',
+    remedy: 'Nothing.',
+  },
+  {
+    ...corrected,
+    from: releases,
+    programs: ['siblings-door.mjs'],
+    program: 'creates an agent with `control: true`',
+    now: 'Its home also has `door.sock`, to which programs of the same user can attach.',
+    remedy: 'Nothing.',
+  },
 ]
 
 export const differences: readonly Difference[] = [
