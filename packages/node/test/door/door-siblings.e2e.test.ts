@@ -352,3 +352,25 @@ with Agent(sys.argv[1], attach=True) as office:
   await promisify(execFile)('python3', ['-B', '-c', source, world.home], { env, timeout: 30_000 })
   assert.deepEqual(seen, ['12', { a: 1 }])
 })
+
+test('the last message of a program arrives, and its requests are cancelled', async () => {
+  await using world = await openOffice()
+  const [leaving, staying] = [await world.attach(), await world.attach()]
+  const received: unknown[] = []
+  await staying.handle('json', ({ payload, kind, signal }) => {
+    received.push(payload)
+    if (kind === 'message') return undefined
+    return new Promise((resolve) => signal.addEventListener('abort', resolve)).then(() =>
+      received.push('cancelled'),
+    )
+  }).ready
+  const asked = assert.rejects(leaving.request('office', 'json', 'asked'))
+  await leaving.send('office', 'json', 'attached')
+  await leaving.close()
+  await asked
+  await eventually(() => received.length === 3)
+  await world.office.send('office', 'json', 'hosting')
+  await world.office.close()
+  await eventually(() => received.length === 4)
+  assert.deepEqual(received, ['asked', 'attached', 'cancelled', 'hosting'])
+})
