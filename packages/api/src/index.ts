@@ -80,6 +80,7 @@ export {
   attachAgent,
   type BackupKind,
   type BackupManifest,
+  type CommonAgent,
   type Configuration,
   type ConfigurationFault,
   type ConfigurationFile,

@@ -27,6 +27,8 @@ export interface FeatureShape {
   readonly attached?: Attachment
   /** What `atDoor` returns. */
   readonly atDoor?: object
+  /** The members that `attached` and `atDoor` both have, with types that fit both. */
+  readonly common?: object
   /** The type of `attached.network` for programs, if it depends on that of their agent. */
   readonly generic?: GenericNetwork
   /** Its control methods, each with `params` and `result`. */

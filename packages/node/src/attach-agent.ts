@@ -1,11 +1,14 @@
 // The entry to the attached client, which only a program that attaches loads.
 
-import type { AttachedCore, AttachOptions } from '@myelin/door/attach'
+import type { AttachedCore, AttachOptions, CommonCore } from '@myelin/door/attach'
 import { builtInFeatures } from './features/feature-list.ts'
 import type { BuiltInFeature, PartsOf } from './features/feature-types.ts'
 
 /** What `attachAgent` returns. Its members work like those of `createAgent`. */
 export interface AttachedAgent extends AttachedCore, PartsOf<BuiltInFeature, 'atDoor'> {}
+
+/** What the agents of `createAgent` and `attachAgent` both have, so that a function can take either. */
+export interface CommonAgent extends CommonCore, PartsOf<BuiltInFeature, 'common'> {}
 
 /**
  * Attaches this program to a running agent, such as that of `myelin up`. Without `home`, it is the

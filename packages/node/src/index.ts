@@ -55,7 +55,7 @@ export type { JoinOptions, JoinTokenOptions } from './agent/joining.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
 export type { Services, ServicesOptions } from './agent/services.ts'
 export type { KnownAgent, Topology } from './agent/topology.ts'
-export type { AttachedAgent } from './attach-agent.ts'
+export type { AttachedAgent, CommonAgent } from './attach-agent.ts'
 export { attachAgent } from './attach-agent.ts'
 export {
   type BackupKind,

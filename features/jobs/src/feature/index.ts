@@ -61,6 +61,7 @@ export interface JobMembers {
 interface Shape {
   readonly attached: { readonly members: JobMembers }
   readonly atDoor: { readonly jobs: AttachedJobs }
+  readonly common: { readonly jobs: AttachedJobs }
   readonly core: JobsCore
   readonly methods: JobMethods
   readonly commandHost: WorkHost

@@ -94,6 +94,8 @@ export interface AttachedTopics {
   ): Subscription & AsyncIterable<Carried<Publication<Payload>>>
 }
 
+export type CommonCore = Omit<AttachedCore, 'peers'>
+
 /** The members of an attached agent that belong to no feature. */
 export interface AttachedCore extends AsyncDisposable {
   readonly id: AgentId
