@@ -2,6 +2,7 @@
 // Myelin.
 
 import { A2A_ERROR_CODE, toJsonRpcError } from '@a2a-js/sdk/errors'
+import { isRecord } from '@myelin/base/check'
 import { type Exchange, readBody, readCall, writeJson, writeStream } from './http-answer.ts'
 import { answers, type StreamedAnswer, streams } from './operations.ts'
 import type { A2aService, Call } from './service.ts'
@@ -36,8 +37,8 @@ export async function runRpc(
   service: A2aService,
   callOf: () => Call,
 ): Promise<RpcOutcome> {
-  if (!isObject(body) || body.jsonrpc !== '2.0' || !isId(body.id) || !isText(body.method)) {
-    const id = isObject(body) && isId(body.id) ? body.id : null
+  if (!isRecord(body) || body.jsonrpc !== '2.0' || !isId(body.id) || !isText(body.method)) {
+    const id = isRecord(body) && isId(body.id) ? body.id : null
     const message = 'a request has the members jsonrpc "2.0", id, method and params'
     return { response: failure(id, { code: A2A_ERROR_CODE.INVALID_REQUEST, message }) }
   }
@@ -83,7 +84,7 @@ async function* responsesOf(
 /** `error` is one of JSON-RPC already, or whatever an operation has thrown. */
 export function failure(id: Id | undefined, error: unknown) {
   const known = error instanceof SyntaxError ? notJson : error
-  const isRpc = isObject(known) && !(known instanceof Error)
+  const isRpc = isRecord(known) && !(known instanceof Error)
   return { jsonrpc: '2.0', id: id ?? null, error: isRpc ? known : toJsonRpcError(known) }
 }
 
@@ -93,8 +94,4 @@ const isText = (value: unknown): value is string => typeof value === 'string'
 
 function isId(value: unknown): value is Id | undefined {
   return value === undefined || value === null || isText(value) || Number.isSafeInteger(value)
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

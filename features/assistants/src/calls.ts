@@ -2,6 +2,7 @@
 // it holds for every way in: the library, MCP, the control socket and the page of the dashboard. The
 // last two carry JSON, and call by name.
 
+import { between, expecting, matching, anyText as someText, where } from '@myelin/base/check'
 import { type Check, checks, type Schema } from '@myelin/wire'
 import type { Assistant, Newcomer } from './assistant.ts'
 import { AssistantError } from './errors.ts'
@@ -35,27 +36,22 @@ type Calls<Target> = {
 const { count, flag, listOf, optional, text } = checks
 const id = text(64)
 const ids = listOf(id, idsMax)
-const anyText: Check<string> = {
-  expects: 'text',
-  isOptional: false,
-  accepts: (value): value is string => typeof value === 'string',
-}
+const anyText = expecting('text', someText)
 const letterText = text(letterTextBytesMax)
 const address = text(addressBytesMax)
 const trace = optional(text(64))
 const choices = optional(listOf(text(choiceBytesMax), choicesMax))
-const pattern: Check<string> = {
-  expects: `one path or name of at most ${patternBytesMax} bytes of UTF-8; make a call for each`,
-  isOptional: false,
-  accepts: (value): value is string =>
-    anyText.accepts(value) &&
+const pattern = where(
+  anyText,
+  (value) =>
     value.length <= letterTextBytesMax &&
     !/\p{Cc}/u.test(value) &&
     // An absolute path gets shorter when it counts from the top of its project.
     text(/^(?:[/\\]|file:|[a-z]:)/i.test(value) ? pathBytesMax : patternBytesMax).accepts(
       leasePattern(value),
     ),
-}
+  `one path or name of at most ${patternBytesMax} bytes of UTF-8; make a call for each`,
+)
 
 const draftSchema = {
   id: optional(letterId),
@@ -233,20 +229,16 @@ function checkFields(name: string, schema: Schema<Record<string, unknown>>, para
 /** Accepts text that fits also as the plain line that is kept of it. */
 function line(bytesMax: number): Check<string> {
   const fitting = text(bytesMax)
-  const accepts = (value: unknown): value is string =>
-    fitting.accepts(value) && fitting.accepts(plainLine(value))
-  return { ...fitting, accepts }
+  return where(fitting, (value) => fitting.accepts(plainLine(value)))
 }
 
 function emptyText(): Check<string> {
-  return { expects: 'empty', isOptional: false, accepts: (value): value is string => value === '' }
+  return matching(/^$/, 'empty')
 }
 
 /** The agent shortens what is more than it grants. */
 function atLeast(min: number): Check<number> {
-  const accepts = (value: unknown): value is number => typeof value === 'number' && value >= min
-  const expects = Number.isFinite(min) ? `a number from ${min}` : 'a number'
-  return { expects, isOptional: false, accepts }
+  return between(min, Infinity, Number.isFinite(min) ? `a number from ${min}` : 'a number')
 }
 
 function wrong(message: string): AssistantError {

@@ -3,8 +3,9 @@
 // every earlier lease, so a system that remembers the highest number can refuse a holder that has
 // lost its lease without noticing. Pure: the caller keeps the rows.
 
+import { custom } from '@myelin/base/check'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import { type Check, checks, type Schema } from '@myelin/wire'
+import { checks, type Schema } from '@myelin/wire'
 import {
   addressBytesMax,
   clockSkewMsMax,
@@ -51,11 +52,10 @@ export type LeaseDecision =
   | { readonly isHeld: false; readonly by: readonly Lease[] }
 
 /** Accepts the id of an agent, an assistant or an owner. */
-export const agentId: Check<AgentId> = {
-  expects: 'an agent id',
-  isOptional: false,
-  accepts: (value): value is AgentId => typeof value === 'string' && parseAgentId(value).ok,
-}
+export const agentId = custom<AgentId>(
+  'an agent id',
+  (value) => typeof value === 'string' && parseAgentId(value).ok,
+)
 
 /** What a lease must be like, wherever it comes from and wherever it goes. */
 export const leaseSchema: Schema<Omit<Lease, 'isForeign'>> = {

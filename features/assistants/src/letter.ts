@@ -3,6 +3,7 @@
 // statements that prove who the author is.
 
 import { err, hexEncode, ok, type Random, type Result } from '@myelin/base'
+import { matching } from '@myelin/base/check'
 import {
   type AgentId,
   agentIdOf,
@@ -11,7 +12,7 @@ import {
   publicKeyOf,
   signEnvelope,
 } from '@myelin/identity'
-import { type Check, checks, schemaType } from '@myelin/wire'
+import { checks, schemaType } from '@myelin/wire'
 import { type Author, authorOf, type Credentials } from './credentials.ts'
 import {
   choiceBytesMax,
@@ -60,11 +61,7 @@ export interface Parcel extends Credentials {
 export type LetterFault = 'letter_malformed' | 'letter_signature' | 'letter_author'
 
 /** The id of a letter. */
-export const letterId: Check<string> = {
-  expects: '32 hexadecimal digits',
-  isOptional: false,
-  accepts: (value): value is string => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value),
-}
+export const letterId = matching(/^[0-9a-f]{32}$/, '32 hexadecimal digits')
 const contentType = schemaType<LetterContent>({
   name: 'assistant-letter',
   schema: {

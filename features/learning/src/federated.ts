@@ -6,6 +6,7 @@
 // cannot recognise a careful lie, but it limits what one update can do.
 
 import { err, type Logger, ok, type Result } from '@myelin/base'
+import { whole } from '@myelin/base/check'
 import { demand } from './errors.ts'
 import { datasetExamplesMax, networkParametersMax, updateWeightRmsMax } from './limits.ts'
 import { releaseSum, vectorMean, vectorSum } from './vectors/vector-sum.ts'
@@ -55,7 +56,7 @@ function judgeUpdate(
   const { length, examplesMax = datasetExamplesMax, rmsMax = updateWeightRmsMax } = bounds
   const { weights, examples } = update
   if (weights.length !== length) return err('update_length_mismatch')
-  if (!isCount(examples, examplesMax)) return err('update_examples_invalid')
+  if (!whole(1, examplesMax).accepts(examples)) return err('update_examples_invalid')
   const squaresMax = rmsMax * rmsMax * length
   if (estimate !== undefined && estimate(weights) < surelyBelow * squaresMax) return ok(update)
   let squares = 0
@@ -64,10 +65,6 @@ function judgeUpdate(
   if (!Number.isFinite(squares)) return err('update_not_finite')
   if (squares > squaresMax) return err('update_norm_excessive')
   return ok(update)
-}
-
-function isCount(examples: number, most: number): boolean {
-  return Number.isSafeInteger(examples) && examples >= 1 && examples <= most
 }
 
 /**
@@ -158,7 +155,8 @@ export function averageWeights(updates: readonly WeightUpdate[]): Float32Array {
   const length = updates[0]?.weights.length ?? 0
   demand(length > 0, 'LEARNING_AVERAGE_EMPTY', 'there is no update to average; pass at least one')
   const areWhole = updates.every(
-    ({ weights, examples }) => weights.length === length && isCount(examples, datasetExamplesMax),
+    ({ weights, examples }) =>
+      weights.length === length && whole(1, datasetExamplesMax).accepts(examples),
   )
   const quick =
     areWhole && length >= vectorValuesMin

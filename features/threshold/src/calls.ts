@@ -2,10 +2,22 @@
 
 import type { Grounds, MemberNews, SharedSettings, Sharing } from '@myelin/authority/members'
 import { utf8Decode, utf8Encode } from '@myelin/base'
-import { type Check, listOf, optional } from '@myelin/base/check'
+import {
+  byKind,
+  type Check,
+  count,
+  flag,
+  listOf,
+  matching,
+  oneOf,
+  optional,
+  record,
+  recordFor,
+  text,
+  whole,
+} from '@myelin/base/check'
 import { revocationReasons } from '@myelin/identity/x509'
-import { checks } from '@myelin/wire'
-import { agentId, base64, byKind, hash, label, matching, parsed, shape, within } from './forms.ts'
+import { agentId, base64, hash, label, parsed } from './forms.ts'
 import {
   approvalsMax,
   callBytesMax,
@@ -100,8 +112,8 @@ export type Ask = <Kind extends CallKind>(
 ) => Promise<AnswerOf<Kind>>
 
 const point = matching(/^[\w-]{43}$/)
-const deal = shape<Deal>({ points: listOf(point, membersMax), proof: matching(/^[\w-]{86}$/) })
-const commitment = shape({ member: within(1, membersMax), hiding: point, binding: point })
+const deal = recordFor<Deal>({ points: listOf(point, membersMax), proof: matching(/^[\w-]{86}$/) })
+const commitment = record({ member: whole(1, membersMax), hiding: point, binding: point })
 const about = { authority: hash, sharing: optional(hash) }
 const inRound = { ...about, round: hash }
 export const groundsChecks = {
@@ -110,8 +122,8 @@ export const groundsChecks = {
   proof: optional(base64),
 }
 const callForm = byKind<Call>({
-  propose: { ...about, request: checks.text(requestBytesMax) },
-  deal: { ...inRound, label, request: optional(checks.text(requestBytesMax)) },
+  propose: { ...about, request: text(requestBytesMax) },
+  deal: { ...inRound, label, request: optional(text(requestBytesMax)) },
   share: { ...inRound, deals: listOf(deal, membersMax) },
   finish: inRound,
   secret: { ...inRound, digest: hash },
@@ -121,20 +133,20 @@ const callForm = byKind<Call>({
   'end-recovery': about,
   receive: { ...inRound, change: hash, dealers: listOf(agentId, membersMax) },
   subshares: { ...inRound, change: hash },
-  standing: { ...about, settles: checks.flag },
+  standing: { ...about, settles: flag },
 })
-const revocation = shape({
+const revocation = record({
   key: hash,
   serialNumber: matching(/^[4-7][0-9a-f]{31}$/),
-  revokedMs: checks.count,
-  reason: checks.oneOf(...Object.keys(revocationReasons)),
+  revokedMs: count,
+  reason: oneOf(...Object.keys(revocationReasons)),
 })
 const news = {
   revocations: listOf(revocation, rootRevocationsMax),
   distrusted: listOf(hash, keysMax),
 }
 const points = listOf(point, membersMax)
-const facts = shape({
+const facts = record({
   label,
   family,
   settings,
@@ -142,28 +154,28 @@ const facts = shape({
   verifyingShares: points,
   serialNumber: optional(hash),
   certified: optional(hash),
-  isInUse: optional(checks.flag),
-  hasSigned: optional(checks.flag),
+  isInUse: optional(flag),
+  hasSigned: optional(flag),
 })
 const answerForms: { readonly [Kind in CallKind]: Check<AnswerOf<Kind>> } = {
-  propose: shape({ isApproved: checks.flag, canDeal: optional(checks.flag) }),
+  propose: recordFor({ isApproved: flag, canDeal: optional(flag) }),
   deal,
-  share: shape({}),
-  'end-recovery': shape({}),
-  finish: shape({ publicKey: base64 }),
-  secret: shape({ secret: point }),
-  commit: shape({ hiding: point, binding: point }),
-  sign: shape({ share: point }),
-  news: shape({ ...news, isRestored: optional(checks.flag) }),
-  receive: shape({ digest: hash }),
-  subshares: shape({
+  share: record({}),
+  'end-recovery': record({}),
+  finish: record({ publicKey: base64 }),
+  secret: record({ secret: point }),
+  commit: record({ hiding: point, binding: point }),
+  sign: record({ share: point }),
+  news: record({ ...news, isRestored: optional(flag) }) as Check<AnswerOf<'news'>>,
+  receive: record({ digest: hash }),
+  subshares: record({
     ...news,
-    keys: listOf(shape({ facts, points, secret: point }), keysMax),
-    approved: listOf(checks.text(requestBytesMax), approvalsMax),
-  }),
-  standing: shape({ sharing, pending: optional(hash) }),
+    keys: listOf(record({ facts, points, secret: point }), keysMax),
+    approved: listOf(text(requestBytesMax), approvalsMax),
+  }) as Check<AnswerOf<'subshares'>>,
+  standing: record({ sharing, pending: optional(hash) }),
 }
-const refusalForm = shape<{ fault: string; blames?: string }>({
+const refusalForm = recordFor<{ fault: string; blames?: string }>({
   fault: matching(/^[a-z_]{1,40}$/),
   blames: optional(agentId),
 })

@@ -9,6 +9,17 @@ import {
   tokenLifetimeMsMax,
 } from '@myelin/authority/members'
 import { hexEncode, utf8Length } from '@myelin/base'
+import {
+  byKind,
+  count,
+  listOf,
+  matching,
+  oneOf,
+  optional,
+  record,
+  text as textOf,
+  whole,
+} from '@myelin/base/check'
 import { capabilityNames, capabilityText } from '@myelin/identity'
 import {
   certificateProfiles,
@@ -17,22 +28,20 @@ import {
   postQuantumKeyIn,
   readGeneralName,
 } from '@myelin/identity/x509'
-import { checks } from '@myelin/wire'
-import { agentId, base64, byKind, bytesOf, hash, matching, parsed, shape, within } from './forms.ts'
+import { agentId, base64, bytesOf, hash, parsed } from './forms.ts'
 import { issuerLifetimeMsMax, leafLifetimeMsMax, membersMax, requestBytesMax } from './limits.ts'
 import { insist } from './refusal.ts'
 
-const { optional, listOf, oneOf } = checks
-const text = checks.text(512)
+const text = textOf(512)
 export const family = matching(/^[a-z][a-z0-9-]{0,39}$/)
-const capabilities = within(0, 0xffffffff)
-const leafLifetime = optional(within(1, leafLifetimeMsMax))
+const capabilities = whole(0, 0xffffffff)
+const leafLifetime = optional(whole(1, leafLifetimeMsMax))
 const nameFields = [
   ...['country', 'state', 'locality', 'organization'],
   ...['organizationalUnit', 'commonName', 'serialNumber'],
 ]
-const subject = shape(Object.fromEntries(nameFields.map((name) => [name, optional(text)])))
-const grant = shape({
+const subject = record(Object.fromEntries(nameFields.map((name) => [name, optional(text)])))
+const grant = record({
   issuer: family,
   profile: oneOf('agent', 'spiffe', 'client', 'server'),
   subject,
@@ -40,32 +49,32 @@ const grant = shape({
   capabilities: optional(capabilities),
   lifetimeMs: leafLifetime,
 })
-export const settings = shape({
+export const settings = record({
   profile: oneOf('root', 'intermediate'),
   algorithm: oneOf('ed25519'),
   subject,
   capabilities,
-  lifetimeMs: within(1, issuerLifetimeMsMax),
-  pathLength: optional(within(0, 16)),
+  lifetimeMs: whole(1, issuerLifetimeMsMax),
+  pathLength: optional(whole(0, 16)),
   parent: optional(family),
-  policy: shape({
+  policy: record({
     organization: optional(text),
     hosts: optional(listOf(text, altNamesMax)),
     lifetimeMsMax: leafLifetime,
   }),
 })
-const once = { nonce: hash, expiresMs: checks.count }
+const once = { nonce: hash, expiresMs: count }
 // With a threshold of one, each share would be the whole key.
-const quorum = { members: listOf(agentId, membersMax), threshold: within(2, membersMax) }
+const quorum = { members: listOf(agentId, membersMax), threshold: whole(2, membersMax) }
 const charter = { ...once, ...quorum, settings, url: optional(text) }
-export const sharing = optional(shape({ number: checks.count, digest: hash }))
+export const sharing = optional(record({ number: count, digest: hash }))
 const requestForm = byKind<MemberRequest>({
   authority: charter,
   members: {
     ...quorum,
-    before: shape({ id: hash, charter: byKind({ authority: charter }), sharing }),
+    before: record({ id: hash, charter: byKind({ authority: charter }), sharing }),
   },
-  recovery: { sinceMs: checks.count, expiresMs: checks.count },
+  recovery: { sinceMs: count, expiresMs: count },
   issuer: { family, settings },
   token: { ...once, grant },
   certificate: { ...once, grant, key: hash },

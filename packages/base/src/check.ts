@@ -22,7 +22,13 @@ export type Form =
   | { readonly kind: 'flag' | 'bytes' | 'object' }
   | { readonly kind: 'text'; readonly words?: readonly string[] }
   | { readonly kind: 'integer' | 'number'; readonly min: number; readonly max: number }
-  | { readonly kind: 'list' | 'map'; readonly item: Check<unknown>; readonly lengthMax: number }
+  | { readonly kind: 'list'; readonly item: Check<unknown>; readonly lengthMax: number }
+  | {
+      readonly kind: 'map'
+      readonly key: Check<string>
+      readonly item: Check<unknown>
+      readonly lengthMax: number
+    }
   | { readonly kind: 'record'; readonly fields: Fields; readonly name?: string | undefined }
   | { readonly kind: 'union'; readonly of: readonly Check<unknown>[] }
 
@@ -60,6 +66,9 @@ export function custom<Value>(
 // ── Single values ────────────────────────────────────────────────────────────────────────────────────────
 
 export const anything = /* @__PURE__ */ custom<unknown>('anything', () => true)
+
+/** Accepts any value but `undefined`. */
+export const given = /* @__PURE__ */ custom<unknown>('given', (value) => value !== undefined)
 
 export const flag = /* @__PURE__ */ custom<boolean>(
   'a boolean',
@@ -104,6 +113,9 @@ export function whole(
 /** Accepts whole numbers from 0 to 2^53-1, such as rounds, counts and milliseconds. */
 export const count = /* @__PURE__ */ whole(0, 2 ** 53 - 1, 'a whole number from 0 to 2^53-1')
 
+/** Accepts whole numbers from 1 to 2^53-1. */
+export const positiveCount = /* @__PURE__ */ whole(1, 2 ** 53 - 1)
+
 /** Accepts numbers from `min` to `max`, also with a fraction. */
 export function between(
   min: number,
@@ -147,17 +159,25 @@ export function mapOf<Value>(
   lengthMax = Infinity,
   nameBytesMax = Infinity,
 ): Check<Record<string, Value>> {
-  const name = text(nameBytesMax)
+  return mapBy(text(nameBytesMax), item, lengthMax)
+}
+
+/** Accepts a map of at most `lengthMax` entries with valid keys and values. */
+export function mapBy<Value>(
+  key: Check<string>,
+  item: Check<Value>,
+  lengthMax: number,
+): Check<Record<string, Value>> {
   const accepts = (map: unknown) => {
     if (!isPlainObject(map)) return false
     const entries = Object.entries(map)
     return (
       entries.length <= lengthMax &&
-      entries.every(([key, value]) => name.accepts(key) && item.accepts(value))
+      entries.every(([name, value]) => key.accepts(name) && item.accepts(value))
     )
   }
   const expects = `at most ${lengthMax} entries: ${item.expects}`
-  return custom(expects, accepts, { kind: 'map', item, lengthMax })
+  return custom(expects, accepts, { kind: 'map', key, item, lengthMax })
 }
 
 /** Accepts any object that is no list. */
@@ -182,6 +202,13 @@ export function openRecord<Of extends Fields>(fields: Of): Check<RecordOf<Of>> {
 /** Makes a `record` for a type that exists already. The compiler checks that no field is missing. */
 export function recordFor<Value>(fields: Schema<Value>, name?: string): Check<Value> {
   return record(fields as Fields, name) as Check<Value>
+}
+
+/** Accepts an object with a `kind`, and with the fields of that kind and no others. */
+export function byKind<Value>(kinds: Readonly<Record<string, Fields>>): Check<Value> {
+  const of = Object.entries(kinds).map(([kind, fields]) => record({ kind: oneOf(kind), ...fields }))
+  const accepts = (value: unknown) => of.some((one) => one.accepts(value))
+  return custom('an object with a kind', accepts, { kind: 'union', of })
 }
 
 /** Accepts either of two kinds. */

@@ -1,7 +1,8 @@
 // The question which message types an agent handles, and under which topics it takes anycasts
 // (docs/guides/anycast.md). The question has empty lists. The answer is a claim of the peer. Pure.
 
-import { type Check, checks, isMessageTypeName, schemaType } from '@myelin/wire'
+import { anyText, where } from '@myelin/base/check'
+import { checks, isMessageTypeName, schemaType } from '@myelin/wire'
 import { servedTopicsMax, servedTypesMax } from './limits.ts'
 import { isTopic } from './topics/topic.ts'
 
@@ -24,8 +25,8 @@ export function servicesType() {
   return schemaType<Served>({
     name: 'mesh-services',
     schema: {
-      types: checks.listOf(nameCheck('a message type', isMessageTypeName), servedTypesMax),
-      topics: checks.listOf(nameCheck('a topic', isTopic), servedTopicsMax),
+      types: checks.listOf(where(anyText, isMessageTypeName, 'a message type'), servedTypesMax),
+      topics: checks.listOf(where(anyText, isTopic, 'a topic'), servedTopicsMax),
     },
   })
 }
@@ -40,9 +41,4 @@ export function servedOf(types: Iterable<string>, topics: readonly ServedTopic[]
     types: [...known].sort().slice(0, servedTypesMax),
     topics: [...new Set(callable.map(({ topic }) => topic))].sort().slice(0, servedTopicsMax),
   }
-}
-
-function nameCheck(expects: string, isValid: (name: string) => boolean): Check<string> {
-  const accepts = (value: unknown): value is string => typeof value === 'string' && isValid(value)
-  return { expects, isOptional: false, accepts }
 }

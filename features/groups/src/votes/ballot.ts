@@ -12,6 +12,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
+import { custom, isRecord, listOf, whole } from '@myelin/base/check'
 import { sha256, verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
 import { choiceBytesMax, choicesMax, membersMax, questionBytesMax, timeMsMax } from '../limits.ts'
@@ -151,11 +152,14 @@ function proposalOf(fields: Fields): Result<Proposal, BallotFault> {
     isId(group) &&
     isAgent(by) &&
     isText(question, questionBytesMax) &&
-    isList(choices, choicesMax, (choice): choice is string => isText(choice, choiceBytesMax)) &&
+    listOf(
+      custom<string>('a choice', (one) => isText(one, choiceBytesMax)),
+      choicesMax,
+    ).accepts(choices) &&
     choices.length >= 2 &&
     new Set(choices).size === choices.length &&
-    isTime(deadlineMs) &&
-    isList(voters, membersMax, isAgent) &&
+    whole(0, timeMsMax).accepts(deadlineMs) &&
+    listOf(custom<AgentId>('an agent id', isAgent), membersMax).accepts(voters) &&
     new Set(voters).size === voters.length
   return isSound
     ? ok({ id, group, by, question, choices, deadlineMs, voters })
@@ -166,8 +170,8 @@ function voteOf({ proposal, by, choice, atMs, signature }: Fields): Result<Vote,
   const isSound =
     isId(proposal) &&
     isAgent(by) &&
-    isTime(choice) &&
-    isTime(atMs) &&
+    whole(0, timeMsMax).accepts(choice) &&
+    whole(0, timeMsMax).accepts(atMs) &&
     typeof signature === 'string' &&
     signature.length === 128
   return isSound ? ok({ proposal, by, choice, atMs, signature }) : err('group_ballot_malformed')
@@ -176,10 +180,6 @@ function voteOf({ proposal, by, choice, atMs, signature }: Fields): Result<Vote,
 function parse(bytes: Uint8Array): Fields {
   const parsed = parseBoundedJson(utf8Decode(bytes) ?? '')
   return parsed.ok && isRecord(parsed.value) ? parsed.value : {}
-}
-
-function isRecord(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isId(value: unknown): value is string {
@@ -192,18 +192,6 @@ function isAgent(value: unknown): value is AgentId {
 
 function isText(value: unknown, bytesMax: number): value is string {
   return typeof value === 'string' && value !== '' && utf8Encode(value).length <= bytesMax
-}
-
-function isTime(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= timeMsMax
-}
-
-function isList<Item>(
-  value: unknown,
-  lengthMax: number,
-  isItem: (item: unknown) => item is Item,
-): value is Item[] {
-  return Array.isArray(value) && value.length <= lengthMax && value.every(isItem)
 }
 
 export function signatureText(signature: Uint8Array): string {

@@ -1,6 +1,7 @@
 // The messages between a participant and the agent above it, which is the coordinator or a beacon. Each is the body of a
 // `coordination` message. None names its author: that is always the sender whom the session or the mail has proved.
 
+import { custom } from '@myelin/base/check'
 import { type Coordination, checks, type Schema, schemaType } from '@myelin/wire'
 import type { DeviceLimits, DeviceState } from '../sessions/device.ts'
 import { failureLengthMax } from './limits.ts'
@@ -81,11 +82,7 @@ export interface Envelope {
 
 const { bytes, count, flag, oneOf, optional, text } = checks
 /** Any number passes, so that its sender can be told what is wrong with it. */
-const number = {
-  expects: 'a number',
-  isOptional: false,
-  accepts: (value: unknown): value is number => typeof value === 'number',
-}
+const number = custom<number>('a number', (value) => typeof value === 'number')
 const ofAttempt = { attempt: count, round: count }
 const reason = oneOf(...reasons)
 const prefix = 'device-'

@@ -6,6 +6,7 @@
 // stays until that training has ended.
 
 import { hexEncode, Mutex, type Store } from '@myelin/base'
+import { positiveCount } from '@myelin/base/check'
 import { demand } from '../errors.ts'
 import { type LoadedAccount, loadAccount, saveAccount } from '../privacy/account-file.ts'
 import { PrivacyLedger } from '../privacy/ledger.ts'
@@ -122,7 +123,7 @@ export class SwarmBudget {
       key: accountPath(this.#plan),
       mend: 'restore it, or begin another training in another folder',
       read: ({ version: found, round, steps }, isWhole) =>
-        isWhole && found === version && isCount(round) && isCount(steps)
+        isWhole && found === version && positiveCount.accepts(round) && positiveCount.accepts(steps)
           ? { round, steps }
           : undefined,
     })
@@ -139,8 +140,4 @@ export class SwarmBudget {
   #costOf(round: number): number {
     return this.#stepsOf(round) - this.#stepsOf(round - 1)
   }
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) > 0
 }

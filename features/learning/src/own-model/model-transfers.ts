@@ -2,12 +2,13 @@
 // one upload, which waits for the message that names its examples.
 
 import { type Clock, describeError, MyelinError } from '@myelin/base'
+import { count } from '@myelin/base/check'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { GlobalModel } from './global-model.ts'
 import type { ModelEvent } from './model-events.ts'
 import { ArrivingFile } from './transfer/arriving-file.ts'
-import { areCopies, isCount } from './transfer/copies.ts'
+import { areCopies } from './transfer/copies.ts'
 import { FileStream, type SessionStream, streamTypes } from './transfer/file-stream.ts'
 import type { UnnamedFiles } from './transfer/unnamed-file.ts'
 
@@ -107,7 +108,7 @@ export class ModelTransfers implements AsyncDisposable {
   async #download(stream: FileStream, worker: AgentId): Promise<void> {
     const { hash, from, base } = await stream.line()
     const model = this.#parts.downloadOf(worker)
-    if (model === undefined || model.version.hash !== hash || !isCount(from))
+    if (model === undefined || model.version.hash !== hash || !count.accepts(from))
       return stream.say({ refused: 'too-late' })
     stream.expect()
     const { file, version } = model
@@ -131,7 +132,7 @@ export class ModelTransfers implements AsyncDisposable {
       this.#parts.onFault(worker, taskId, reason)
       stream.say({ refused: 'rejected', reason })
     }
-    if (!isCount(bytes) || bytes > terms.bytesMax)
+    if (!count.accepts(bytes) || bytes > terms.bytesMax)
       return refuse('the update is far larger than the model; send only its tensors')
     if (typeof hash !== 'string' || !areCopies(copies, bytes, terms.base.length))
       return refuse('the description of the update cannot be read')

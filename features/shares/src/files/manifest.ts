@@ -1,8 +1,9 @@
 // The list of files, folders and links with which a transfer begins. The receiver makes nothing else.
 
 import { createHash } from 'node:crypto'
+import { matching } from '@myelin/base/check'
 import { printable } from '@myelin/command'
-import { type Check, checks, type Schema } from '@myelin/wire'
+import { checks, type Schema } from '@myelin/wire'
 import { ShareError } from '../errors.ts'
 import { blockBytes, entriesMax, nameBytesMax, pathBytesMax, pathsBytesMax } from '../limits.ts'
 import type { Link } from '../link.ts'
@@ -30,11 +31,7 @@ export interface Manifest {
   readonly entries: readonly Entry[]
 }
 
-export const digestCheck: Check<string> = {
-  expects: '64 hexadecimal digits',
-  isOptional: false,
-  accepts: (value): value is string => typeof value === 'string' && /^[0-9a-f]{64}$/.test(value),
-}
+export const digestCheck = matching(/^[0-9a-f]{64}$/, '64 hexadecimal digits')
 
 /** A link has its path in `link`. An older receiver would take it for a folder, but refuses a line without `path`. */
 type EntryLine = Partial<Entry> & { readonly link?: string }

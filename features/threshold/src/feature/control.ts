@@ -1,7 +1,7 @@
 // The control methods of a member: those for the authority in its founder's folder, and those for operators.
 
 import type { Charter, MemberChange, MemberMethods, MemberRefusal } from '@myelin/authority/members'
-import { flag, listOf, optional, text } from '@myelin/base/check'
+import { flag, listOf, optional, text, whole } from '@myelin/base/check'
 import { type FeatureCall, type MethodCalls, peerFault, withOpen } from '@myelin/feature'
 import {
   controlOf,
@@ -11,7 +11,7 @@ import {
   option,
 } from '@myelin/feature/methods'
 import { groundsChecks } from '../calls.ts'
-import { agentId, base64, hash, label, within } from '../forms.ts'
+import { agentId, base64, hash, label } from '../forms.ts'
 import { newsOf } from '../judge.ts'
 import type { Approval } from '../ledger.ts'
 import { membersMax, requestBytesMax } from '../limits.ts'
@@ -138,7 +138,7 @@ export const thresholdMethods = {
     describes: 'Returns the request for a change of the members.',
     params: {
       members: listOf(agentId, membersMax),
-      threshold: optional(within(2, membersMax)),
+      threshold: optional(whole(2, membersMax)),
       founder: optional(agentId),
     },
     result: objectOf<{ readonly change: MemberChange; readonly isDone: boolean } | MemberRefusal>(),

@@ -8,6 +8,7 @@ import {
   count,
   finite,
   flag,
+  given,
   listOf,
   oneOf,
   optional,
@@ -41,7 +42,6 @@ export const key = where(
   `text of up to ${controlTextBytesMax} bytes`,
 )
 export const named = { vault: about('The name or id of the vault.', shortText) }
-const value = where(anything, (given) => given !== undefined, 'given')
 const prefix = optional(key, '')
 const offered = { ...named, from: about('The founder, by name or id.', optional(shortText)) }
 const scoped = {
@@ -172,7 +172,7 @@ export const vaultDoorMethods = {
   'door/vault-set': {
     describes: 'Stores a value, and answers when it is on the disk of the agent.',
     caller: 'whole',
-    params: { ...keyed, value },
+    params: { ...keyed, value: given },
   },
   'door/vault-delete': { describes: 'Deletes an entry.', caller: 'whole', params: keyed },
   'door/vault-add': {

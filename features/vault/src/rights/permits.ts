@@ -2,6 +2,7 @@
 // before for the same agent, and says up to which batches the old one counts.
 
 import { err, ok, type Result } from '@myelin/base'
+import { count } from '@myelin/base/check'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { type BatchPlace, instanceBytes, shortIdBytes } from '../batches/batch.ts'
@@ -72,7 +73,7 @@ export function decodePermits(content: Uint8Array): Result<readonly Permit[], 'p
 function readPermit(value: unknown): Permit | undefined {
   if (typeof value !== 'object' || value === null) return undefined
   const { version, agent, rules, cuts, keys = [] } = value as Record<string, unknown>
-  if (!isCount(version) || version === 0 || version > permitVersionMax) return undefined
+  if (!count.accepts(version) || version === 0 || version > permitVersionMax) return undefined
   if (typeof agent !== 'string') return undefined
   if (!Array.isArray(rules) || !Array.isArray(cuts) || rules.length > rulesMax) return undefined
   if (!rules.every(isRule) || !parseAgentId(agent).ok) return undefined
@@ -95,7 +96,7 @@ function isRule(value: unknown): value is VaultRule {
     except.length <= rulesMax &&
     except.every((one) => typeof one === 'string' && isText(one)) &&
     isText(purpose) &&
-    (untilMs === undefined || isCount(untilMs))
+    (untilMs === undefined || count.accepts(untilMs))
   )
 }
 
@@ -129,12 +130,8 @@ function readCut(value: unknown): Cut | undefined {
   const isSound =
     instance instanceof Uint8Array &&
     instance.length === instanceBytes &&
-    isCount(seq) &&
+    count.accepts(seq) &&
     id instanceof Uint8Array &&
     id.length === shortIdBytes
   return isSound ? { instance, seq, id } : undefined
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }

@@ -21,6 +21,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
+import { anyText, count, listOf } from '@myelin/base/check'
 import { sha256 } from '@myelin/crypto'
 import { publicKeyFrom, type SigningKey } from '@myelin/identity'
 import { type Certificate, decodeCertificate, isSelfIssued } from '@myelin/identity/x509'
@@ -156,9 +157,13 @@ function parseFields(text: string): Readonly<Record<string, unknown>> | undefine
 function readPayload(payload: Uint8Array): TrustBundle | undefined {
   const fields = parseFields(utf8Decode(payload) ?? '')
   const { generation, issuedMs, roots, distrusted } = fields ?? {}
-  if (!isCount(generation) || !isCount(issuedMs) || !isTexts(roots, bundleRootsMax))
+  if (
+    !count.accepts(generation) ||
+    !count.accepts(issuedMs) ||
+    !listOf(anyText, bundleRootsMax).accepts(roots)
+  )
     return undefined
-  if (!isTexts(distrusted, bundleDistrustedMax)) return undefined
+  if (!listOf(anyText, bundleDistrustedMax).accepts(distrusted)) return undefined
   const certificates = roots.flatMap((root) => {
     const certificate = decodeCertificate(base64urlDecode(root) ?? new Uint8Array(0))
     return certificate.ok && isSelfIssued(certificate.value) ? [certificate.value] : []
@@ -166,16 +171,6 @@ function readPayload(payload: Uint8Array): TrustBundle | undefined {
   const isWhole = certificates.length === roots.length && roots.length > 0
   if (!isWhole || !distrusted.every((key) => /^[0-9a-f]{64}$/.test(key))) return undefined
   return { generation, issuedMs, roots: certificates, distrusted }
-}
-
-function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
-}
-
-function isTexts(value: unknown, max: number): value is string[] {
-  return (
-    Array.isArray(value) && value.length <= max && value.every((text) => typeof text === 'string')
-  )
 }
 
 function isSignedByOne(

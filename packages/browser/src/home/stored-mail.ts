@@ -2,6 +2,7 @@
 // the table `entries`, under `mail-aside/`, and the other mail goes on.
 
 import { hexEncode, type Logger, type Random } from '@myelin/base'
+import { positiveCount } from '@myelin/base/check'
 import {
   decodeMail,
   encodeMail,
@@ -24,7 +25,6 @@ export interface StoredMail {
 
 type Check = (names: readonly unknown[], value: unknown) => boolean
 
-const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) > 0
 const isAgent = (value: unknown) => typeof value === 'string' && parseAgentId(value).ok
 const isLane = ([to, priority]: readonly unknown[]) =>
   isAgent(to) && mailPriorities.some((known) => known === priority)
@@ -32,14 +32,19 @@ const isLane = ([to, priority]: readonly unknown[]) =>
 /** By the first part of the key; `names` are its other parts. */
 const checks: Readonly<Record<MailKey[0], Check>> = {
   note: ([name], text) => typeof name === 'string' && typeof text === 'string',
-  next: (names, next) => isLane(names) && isCount(next),
+  next: (names, next) => isLane(names) && positiveCount.accepts(next),
   out: (names, mail) => isLane(names) && isMail(mail) && mail.sequence === names[2],
   in: ([cursor], mail) =>
-    isCount(cursor) && isMail(mail) && Object(mail).cursor === cursor && isAgent(Object(mail).from),
-  read: ([cursor]) => isCount(cursor),
+    positiveCount.accepts(cursor) &&
+    isMail(mail) &&
+    Object(mail).cursor === cursor &&
+    isAgent(Object(mail).from),
+  read: ([cursor]) => positiveCount.accepts(cursor),
   dead: ([number], letter) =>
-    isCount(number) && Object(letter).number === number && isMail(Object(letter).mail),
-  letters: (_, count) => isCount(count),
+    positiveCount.accepts(number) &&
+    Object(letter).number === number &&
+    isMail(Object(letter).mail),
+  letters: (_, count) => positiveCount.accepts(count),
 }
 
 /** Begins a store if there is none. */
@@ -96,6 +101,6 @@ function isMail(value: unknown): value is Mail {
 
 /** A mail that waited keeps its number. */
 function standInFor({ key }: MailEntry, random: Random): MailEntry | undefined {
-  if (key[0] !== 'out' || !isLane(key.slice(1)) || !isCount(key[3])) return undefined
+  if (key[0] !== 'out' || !isLane(key.slice(1)) || !positiveCount.accepts(key[3])) return undefined
   return { key, value: standInMail({ priority: key[2], sequence: key[3] }, random) }
 }

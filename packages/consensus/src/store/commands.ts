@@ -1,21 +1,18 @@
 // The commands of the coordination store, and their results. They are MessagePack in the log.
 
+import {
+  type Fields,
+  flag,
+  given,
+  invalidField,
+  isRecord,
+  listOf,
+  optional,
+} from '@myelin/base/check'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { commandDepthMax } from '../limits.ts'
 import type { GrantChange } from './grant-lists.ts'
-import {
-  type Fields,
-  hasFields,
-  isFlag,
-  isNumber,
-  isPresent,
-  isRecord,
-  isText,
-  isVoter,
-  listOf,
-  losesMark,
-  optional,
-} from './store-fields.ts'
+import { losesMark, number, text, voter } from './store-fields.ts'
 
 export type StoreCommand = {
   /**
@@ -97,21 +94,21 @@ export interface StoreResult {
 
 const commandFields = new Map<unknown, Fields>(
   Object.entries({
-    put: { key: isText, value: isPresent },
-    delete: { key: isText },
-    lock: { key: isText, owner: isText, ttlMs: isNumber, forMs: optional(isNumber) },
-    unlock: { key: isText, owner: isText },
+    put: { key: text, value: given },
+    delete: { key: text },
+    lock: { key: text, owner: text, ttlMs: number, forMs: optional(number) },
+    unlock: { key: text, owner: text },
     propose: {
-      id: isText,
-      by: isText,
-      topic: isText,
-      value: isPresent,
-      voters: listOf(isVoter),
-      ttlMs: isNumber,
+      id: text,
+      by: text,
+      topic: text,
+      value: given,
+      voters: listOf(voter),
+      ttlMs: number,
     },
-    vote: { id: isText, by: isVoter, isFor: isFlag },
+    vote: { id: text, by: voter, isFor: flag },
     grants: {},
-    time: { over: optional(listOf(isNumber)) },
+    time: { over: optional(listOf(number)) },
   } satisfies Record<StoreCommand['op'], Fields>),
 )
 
@@ -130,8 +127,8 @@ export function decodeCommand(bytes: Uint8Array): StoreCommand | undefined {
   // Members and logs of version 0.1 have to give the same state.
   for (const name of ['key', 'topic'])
     if (losesMark(command[name])) command[name] = command[name].slice(1)
-  if (!hasFields(command, commandFields.get(command.op) ?? {})) return undefined
-  return (isNumber(command.nowMs) ? command : { ...command, nowMs: 0 }) as StoreCommand
+  if (invalidField(commandFields.get(command.op) ?? {}, command) !== undefined) return undefined
+  return (number.accepts(command.nowMs) ? command : { ...command, nowMs: 0 }) as StoreCommand
 }
 
 export function encodeResult({ isDone, revision, owner, id, isFull }: StoreResult): Uint8Array {

@@ -1,9 +1,10 @@
 // Lists of capabilities by agent, each of which only its owner changes: the rules of the contract in
 // packages/authority/contracts/Grants.sol. They need the author of a command, so only PBFT has them. Pure.
 
+import { anything, listOf, openRecord, where } from '@myelin/base/check'
 import { grantListsOfMemberMax, grantNameLengthMax, grantsOfMemberMax } from '../limits.ts'
 import type { CommandOrigin } from '../replica/ports.ts'
-import { hasFields, isNumber, isText, listOf } from './store-fields.ts'
+import { number, text } from './store-fields.ts'
 
 export type GrantChange =
   | { readonly action: 'create' }
@@ -39,9 +40,9 @@ export type SavedGrants = readonly (Omit<OwnList, 'masks'> & {
   readonly masks: readonly (readonly [string, number])[]
 })[]
 
-const isRow = (row: unknown) => Array.isArray(row) && isText(row[0]) && isNumber(row[1])
-const listFields = { name: isText, founder: isText, owner: isText, masks: listOf(isRow) }
-export const isSavedGrants = listOf((list) => hasFields(list, listFields))
+const row = where(listOf(anything), ([agent, mask]) => text.accepts(agent) && number.accepts(mask))
+const listFields = { name: text, founder: text, owner: text, masks: listOf(row) }
+export const savedGrants = listOf(openRecord(listFields))
 
 const namePattern = new RegExp(`^[\\w.-]{1,${grantNameLengthMax}}$`)
 export const isGrantName = (name: unknown): name is string =>

@@ -9,8 +9,9 @@
 // Other software can write there too, so what is malformed counts as missing.
 
 import { base64Decode, base64Encode, utf8Decode, utf8Encode } from '@myelin/base'
+import { isRecord } from '@myelin/base/check'
 import type { StoredDecision } from './decision.ts'
-import { isRecord, isText } from './store-fields.ts'
+import { text } from './store-fields.ts'
 
 export const folders = ['values/', 'locks/', 'decisions/', 'members/'] as const
 
@@ -48,7 +49,7 @@ export function readDecision(bytes: Uint8Array | undefined): OpenDecision | unde
     typeof topic === 'string' &&
     typeof ttlMs === 'number' &&
     Array.isArray(voters) &&
-    voters.every(isText) &&
+    voters.every(text.accepts) &&
     isRecord(votes)
   if (!isWhole || value === undefined) return undefined
   if (outcome !== 'open' && outcome !== 'accepted' && outcome !== 'rejected') return undefined

@@ -3,20 +3,11 @@
 // version 1 get the same hash for the same state.
 
 import { ByteWriter, concatBytes } from '@myelin/base'
+import { anyObject, custom, given, listOf, openRecord, optional } from '@myelin/base/check'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import type { StoredDecision } from './decision.ts'
-import { GrantLists, isSavedGrants, type SavedGrants } from './grant-lists.ts'
-import {
-  type Fields,
-  hasFields,
-  isNumber,
-  isPresent,
-  isRecord,
-  isText,
-  isVoter,
-  listOf,
-  optional,
-} from './store-fields.ts'
+import { GrantLists, type SavedGrants, savedGrants } from './grant-lists.ts'
+import { number, text, voter } from './store-fields.ts'
 import { bytesOfValue } from './store-room.ts'
 import { type SavedTerms, Terms } from './terms.ts'
 import { readRows, writeRows } from './value-rows.ts'
@@ -68,31 +59,30 @@ const placeOfTime = 7
 const valuesName = encodeMsgpack('values')
 const noRows = encodeMsgpack([])
 
-const isList = Array.isArray
-const isNumeric = (value: unknown) => typeof value === 'number'
-const termFields = { revision: isNumber, name: isText, forMs: isNumber, witnesses: isList }
-const termsFields = { terms: listOf((term) => hasFields(term, termFields)), times: listOf(isList) }
-const snapshotFields: Fields = {
-  values: isList,
-  locks: isList,
-  decisions: isList,
-  aside: optional(isList),
-  grants: optional(isSavedGrants),
-  terms: optional((terms) => hasFields(terms, termsFields)),
+const list = custom<unknown[]>('a list', Array.isArray)
+const numeric = custom<number>('a number', (value) => typeof value === 'number')
+const term = openRecord({ revision: number, name: text, forMs: number, witnesses: list })
+const savedState = openRecord({
+  values: list,
+  locks: list,
+  decisions: list,
+  aside: optional(list),
+  grants: optional(savedGrants),
+  terms: optional(openRecord({ terms: listOf(term), times: listOf(list) })),
+})
+const rowChecks = {
+  values: openRecord({ value: given, revision: number }),
+  locks: openRecord({ owner: text, fence: number, untilMs: numeric }),
+  decisions: openRecord({
+    by: text,
+    topic: text,
+    value: given,
+    voters: listOf(voter),
+    votes: anyObject,
+    untilMs: numeric,
+    outcome: text,
+  }),
 }
-const rowFields = {
-  values: { value: isPresent, revision: isNumber },
-  locks: { owner: isText, fence: isNumber, untilMs: isNumeric },
-  decisions: {
-    by: isText,
-    topic: isText,
-    value: isPresent,
-    voters: listOf(isVoter),
-    votes: isRecord,
-    untilMs: isNumeric,
-    outcome: isText,
-  },
-} satisfies Record<string, Fields>
 
 export function emptyState(): StoreState {
   const rows = { values: new ValueTable<StoredValue>(), locks: new Map(), decisions: new Map() }
@@ -167,13 +157,13 @@ function withoutValues(
 /** Adds the values that it finds to those that were read before. */
 function decodeWhole(snapshot: Uint8Array, values: StoreState['values']): StoreState | undefined {
   const decoded = decodeMsgpack(snapshot, unlimited)
-  if (!decoded.ok || !hasFields(decoded.value, snapshotFields)) return undefined
+  if (!decoded.ok || !savedState.accepts(decoded.value)) return undefined
   const saved = decoded.value as Readonly<Record<string, unknown>>
   const aside = (saved.aside ?? []) as unknown[]
-  const read = <Row>(table: keyof typeof rowFields, rows = new Map<string, Row>()) => {
+  const read = <Row>(table: keyof typeof rowChecks, rows = new Map<string, Row>()) => {
     for (const row of saved[table] as unknown[])
-      if (isList(row) && isText(row[0]) && hasFields(row[1], rowFields[table]))
-        rows.set(row[0], row[1])
+      if (list.accepts(row) && text.accepts(row[0]) && rowChecks[table].accepts(row[1]))
+        rows.set(row[0], row[1] as Row)
       else aside.push(row)
     return rows
   }
@@ -181,7 +171,7 @@ function decodeWhole(snapshot: Uint8Array, values: StoreState['values']): StoreS
   let valuesBytes = 0
   for (const [key, row] of values) valuesBytes += bytesOfValue(key, row)
   return {
-    nowMs: isNumber(saved.nowMs) ? saved.nowMs : Number.POSITIVE_INFINITY,
+    nowMs: number.accepts(saved.nowMs) ? saved.nowMs : Number.POSITIVE_INFINITY,
     values,
     valuesBytes,
     locks: read<StoredLock>('locks'),

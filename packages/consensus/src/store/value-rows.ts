@@ -5,7 +5,7 @@
 import { ByteReader, type ByteWriter, utf8Decode, utf8Encode } from '@myelin/base'
 import { encodeMsgpack } from '@myelin/wire'
 import { bytesPerStep, keysPerStep } from '../limits.ts'
-import { isText } from './store-fields.ts'
+import { text } from './store-fields.ts'
 
 interface Row {
   readonly value: Uint8Array
@@ -57,7 +57,7 @@ export function readRows(
     const value = reader.take(readHead(reader, binaries))
     for (const byte of beforeRevision) expect(reader, reader.u8() === byte)
     const revision = readHead(reader, integers)
-    if (!isText(key) || !reader.isValid) return undefined
+    if (!text.accepts(key) || !reader.isValid) return undefined
     take?.(key, { value, revision })
   }
   return reader.isValid ? reader.rest() : undefined

@@ -1,16 +1,13 @@
 // The requests with which agents prepare hole punching in their sessions (docs/reference/session-protocol.md §25).
 
-import { type Check, checks, type MessageType, schemaType } from '@myelin/wire'
+import { whole } from '@myelin/base/check'
+import { checks, type MessageType, schemaType } from '@myelin/wire'
 import { secretBytes } from './hole-cipher.ts'
 import { localAddressesMax, sparePorts } from './limits.ts'
 
-const { bytes, count, listOf, oneOf, optional, text } = checks
+const { bytes, listOf, oneOf, optional, text } = checks
 const address = text(64)
-const port: Check<number> = {
-  expects: 'a port',
-  isOptional: false,
-  accepts: (value): value is number => count.accepts(value) && value < 65_536,
-}
+const port = whole(0, 65_535, 'a port')
 
 /** Asks a peer to observe this agent. The answer has only `ports`. */
 export interface Observe {

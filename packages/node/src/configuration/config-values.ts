@@ -1,6 +1,8 @@
 // Checks one value against one setting, and says what a correct value looks like. Texts from the
 // environment or a flag are converted to the setting's kind. Pure.
 
+import { anyText, type Check, expecting, listOf, matching, oneOf, whole } from '@myelin/base/check'
+import { is } from '@myelin/base/options'
 import type { ChoiceSetting, IntegerSetting, ListSetting, Setting, TextForm } from '@myelin/feature'
 import { quote } from '@myelin/feature'
 import { listItemsMax, textLengthMax } from './limits.ts'
@@ -22,7 +24,7 @@ export function checkValue(setting: Setting, value: unknown): Verdict {
       return checkInteger(setting, value)
     case 'flag': {
       const flag = typeof value === 'string' ? readFlag(value) : value
-      return typeof flag === 'boolean' ? right(flag) : wrong(value, expectation(setting))
+      return is.flag.accepts(flag) ? right(flag) : wrong(value, expectation(setting))
     }
     case 'choice':
       return checkChoice(setting, value)
@@ -38,24 +40,37 @@ export function checkWrittenValue(setting: Setting, written: string): Verdict {
 
 /** Describes a correct value, for errors and for the reference. */
 export function expectation(setting: Setting): string {
+  return checkOf(setting).expects
+}
+
+/** The check of a value that has been converted to the kind of its setting. */
+function checkOf(setting: Setting): Check<unknown> {
   switch (setting.kind) {
     case 'text':
-      return setting.form?.says ?? 'a text'
-    case 'integer':
-      return `a whole number of ${setting.unit} from ${setting.min} to ${setting.max}`
+      return textOf(setting.form)
+    case 'integer': {
+      const { min, max, unit } = setting
+      return whole(min, max, `a whole number of ${unit} from ${min} to ${max}`)
+    }
     case 'flag':
-      return 'true or false'
+      return is.flag
     case 'choice':
-      return `one of ${setting.choices.join(', ')}`
+      return oneOf(...setting.choices)
     case 'list': {
-      const item = setting.choices ? `of ${setting.choices.join(', ')}` : formOf(setting)
-      return `a list ${item}${setting.itemsMin === 1 ? ', not empty' : ''}, without duplicates`
+      const { choices, form, itemsMin, itemsMax = listItemsMax } = setting
+      const items = choices
+        ? `of ${choices.join(', ')}`
+        : form
+          ? `in which each item is ${form.says}`
+          : 'of texts'
+      const expects = `a list ${items}${itemsMin === 1 ? ', not empty' : ''}, without duplicates`
+      return expecting(expects, listOf(choices ? oneOf(...choices) : textOf(form), itemsMax))
     }
   }
 }
 
-function formOf(setting: ListSetting): string {
-  return setting.form === undefined ? 'of texts' : `in which each item is ${setting.form.says}`
+function textOf(form: TextForm | undefined): Check<string> {
+  return form === undefined ? anyText : matching(form.pattern, form.says)
 }
 
 function checkText(value: unknown, form: TextForm | undefined, expected: string): Verdict {
@@ -71,8 +86,8 @@ function checkText(value: unknown, form: TextForm | undefined, expected: string)
   }
   const read = form?.read?.(value) ?? value
   if (typeof read !== 'string') return { ok: false, ...read }
-  if (form === undefined || form.pattern.test(read)) return right(read)
-  if (form.isPrivate !== true) return wrong(value, expected)
+  if (textOf(form).accepts(read)) return right(read)
+  if (form?.isPrivate !== true) return wrong(value, expected)
   return { ok: false, problem: 'the value is not allowed', expected }
 }
 
@@ -84,18 +99,15 @@ function checkChoice(setting: ChoiceSetting, value: unknown): Verdict {
 }
 
 function checkInteger(setting: IntegerSetting, given: unknown): Verdict {
-  const expected = expectation(setting)
+  const { expects: expected, accepts } = checkOf(setting)
   const value = typeof given === 'string' ? (readInteger(setting, given) ?? given) : given
   const ambiguity = typeof value === 'string' ? ambiguityOf(setting, value) : undefined
   if (ambiguity !== undefined) return { ok: false, ...ambiguity }
-  if (typeof value === 'bigint') return outOfRange(value, expected)
+  if (accepts(value)) return right(value === 0 ? 0 : value)
+  if (typeof value === 'bigint' || Number.isInteger(value))
+    return { ok: false, problem: `${quote(value)} is out of range`, expected }
   if (typeof value !== 'number') return wrong(value, expected)
-  if (!Number.isInteger(value)) {
-    return { ok: false, problem: `${value} is not a whole number`, expected }
-  }
-  return value < setting.min || value > setting.max
-    ? outOfRange(value, expected)
-    : right(value === 0 ? 0 : value)
+  return { ok: false, problem: `${value} is not a whole number`, expected }
 }
 
 function checkList(setting: ListSetting, value: unknown): Verdict {
@@ -145,8 +157,4 @@ function right(value: unknown): Verdict {
 
 function wrong(value: unknown, expected: string): Verdict {
   return { ok: false, problem: `${quote(value)} is not allowed`, expected }
-}
-
-function outOfRange(value: number | bigint, expected: string): Verdict {
-  return { ok: false, problem: `${quote(value)} is out of range`, expected }
 }

@@ -2,6 +2,7 @@
 // receiver has in its base, the weights that it holds already.
 
 import { Buffer } from 'node:buffer'
+import { count } from '@myelin/base/check'
 import { layoutOf, type TensorPlace } from '../../tensors/safetensors.ts'
 
 /** So many bytes from `at` on are those from `from` on, in the file itself or in the base. */
@@ -48,17 +49,14 @@ export function areCopies(list: unknown, bytes: number, baseBytes: number): list
   if (!Array.isArray(list) || list.length > copiesMax) return false
   let end = 0
   return list.every((copy: unknown) => {
-    if (!Array.isArray(copy) || !copy.slice(0, 3).every(isCount) || copy.length !== 4) return false
+    if (!Array.isArray(copy) || !copy.slice(0, 3).every(count.accepts) || copy.length !== 4)
+      return false
     const [at, length, from, source] = copy as unknown as Copy
     const isInOrder = at >= end && at + length <= bytes
     end = at + length
     const sourceBytes = source === 'base' ? baseBytes : source === 'file' ? at : -1
     return isInOrder && from + length <= sourceBytes
   })
-}
-
-export function isCount(value: unknown): value is number {
-  return Number.isSafeInteger(value) && (value as number) >= 0
 }
 
 export function isSame(a: Uint8Array, b: Uint8Array): boolean {

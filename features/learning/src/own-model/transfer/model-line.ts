@@ -2,6 +2,7 @@
 // (model-pieces.ts). It keeps the last weights, and what it has of the next ones.
 
 import { concatBytes, emptyBytes, MyelinError } from '@myelin/base'
+import { count } from '@myelin/base/check'
 import type { Agent, WorkerAgent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, TaskAssignment } from '@myelin/wire'
@@ -13,7 +14,7 @@ import {
   modelPieceBytes,
 } from '../../limits.ts'
 import { ArrivingFile, hashOf } from './arriving-file.ts'
-import { areCopies, type Copy, copiesOf, foundIn, isCount } from './copies.ts'
+import { areCopies, type Copy, copiesOf, foundIn } from './copies.ts'
 import { broken, FileStream, streamTypes } from './file-stream.ts'
 
 /** How long a message with weights may take on a slow line. */
@@ -47,7 +48,7 @@ export class ModelLine {
     const { modelBytes: bytes, modelHash: hash } = parameters
     if (typeof hash !== 'string') this.#weights = undefined
     if (bytes === undefined) return body
-    const isPossible = isCount(bytes) && bytes > 0 && bytes <= modelFileBytesMax
+    const isPossible = count.accepts(bytes) && bytes > 0 && bytes <= modelFileBytesMax
     demand(isPossible, 'LEARNING_TASK_INVALID', 'a task has weights of an impossible size')
     if (typeof hash !== 'string') return await this.#fetchPieces(from, bytes)
     if (this.#weights?.hash === hash) return this.#weights.file
@@ -68,7 +69,7 @@ export class ModelLine {
     return await this.#inStream(to, 'upload', async (stream) => {
       stream.say({ taskId, bytes: file.length, ...terms })
       const { from, ...refusal } = await stream.line()
-      if (!isCount(from)) return tooLate(refusal)
+      if (!count.accepts(from)) return tooLate(refusal)
       await stream.send(file, from, terms.copies, () => {})
       stream.finish()
       const answer = await stream.line()

@@ -2,6 +2,7 @@
 // that they get.
 
 import { hexEncode, ownVersion, utf8Decode, utf8Encode } from '@myelin/base'
+import { whole } from '@myelin/base/check'
 import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
@@ -9,7 +10,7 @@ import { classesMax, columnsMax, inputsMax, partsMax, vectorLengthMax } from '..
 import { type Question, questionKinds, type Setup, SiteError } from '../questions.ts'
 import { inputCount, outputCount, type TableSchema } from '../schema.ts'
 import type { Quality, SiteReport } from '../table-report.ts'
-import { areTexts, fieldsOf, parseJson, readSchema } from '../use/stored-schema.ts'
+import { fieldsOf, parseJson, readSchema, texts } from '../use/stored-schema.ts'
 
 export const actions = {
   /** From a site, each second: a `Presence`. */
@@ -103,7 +104,7 @@ export function questionOf({ parameters, weights }: Task, setup: string | undefi
   const numbers = numbersOf(weights)
   if (setup === undefined || parameters.setup !== setup) throw new Refusal('it has another setup')
   const isNoise = typeof noise === 'number' && noise >= 0 && noise < 1e9
-  const areCounts = isWhole(passes, 1, 1e6) && isWhole(part, 0, partsMax - 1)
+  const areCounts = whole(1, 1e6).accepts(passes) && whole(0, partsMax - 1).accepts(part)
   if (
     !kind ||
     !numbers ||
@@ -123,8 +124,11 @@ export function setupOf(body: Uint8Array): Setup {
   const { schema: given, parts, heldOutShare } = fieldsOf(fields.layout)
   const schema = readSchema(given)
   const isLayout =
-    schema.ok && isBounded(schema.value) && isWhole(parts, 1, partsMax) && isShare(heldOutShare)
-  const isKnown = typeof id === 'string' && isWhole(seed, 0, 2 ** 32) && isNames(categorical)
+    schema.ok &&
+    isBounded(schema.value) &&
+    whole(1, partsMax).accepts(parts) &&
+    isShare(heldOutShare)
+  const isKnown = typeof id === 'string' && whole(0, 2 ** 32).accepts(seed) && isNames(categorical)
   if (
     !isKnown ||
     !isNames(columns) ||
@@ -143,7 +147,7 @@ export function presenceOf(body: Uint8Array): Presence {
     throw new Refusal('the message is malformed')
   if (!isNames(columns)) throw new Refusal(`a table can have up to ${columnsMax} columns`)
   return {
-    version: isWhole(version, 1, 2 ** 16) ? version : 1,
+    version: whole(1, 2 ** 16).accepts(version) ? version : 1,
     name: name.slice(0, 64),
     columns,
     run,
@@ -156,9 +160,9 @@ export function presenceOf(body: Uint8Array): Presence {
 /** Keeps only figures that can be shown. */
 export function siteReportOf(body: Uint8Array, name: string): SiteReport | undefined {
   const fields = fieldsIn(body)
-  if (!isWhole(fields.rows, 0, 2 ** 53)) return undefined
+  if (!whole(0, 2 ** 53).accepts(fields.rows)) return undefined
   const [together, alone] = [fields.together, fields.alone].map(qualityIn)
-  const leftOut = isWhole(fields.leftOut, 1, 2 ** 53) && { leftOut: fields.leftOut }
+  const leftOut = whole(1, 2 ** 53).accepts(fields.leftOut) && { leftOut: fields.leftOut }
   return {
     name,
     rows: fields.rows,
@@ -174,15 +178,11 @@ function qualityIn(value: unknown): Quality | undefined {
     const metric = fieldsOf(metrics)[name]
     return Number.isFinite(metric) ? [[name, metric]] : []
   })
-  return isWhole(rows, 1, 2 ** 53) ? { rows, metrics: Object.fromEntries(known) } : undefined
+  return whole(1, 2 ** 53).accepts(rows) ? { rows, metrics: Object.fromEntries(known) } : undefined
 }
 
 function isBounded(schema: TableSchema): boolean {
   return inputCount(schema) <= inputsMax && outputCount(schema) <= classesMax
-}
-
-function isWhole(value: unknown, min: number, max: number): value is number {
-  return Number.isInteger(value) && Number(value) >= min && Number(value) <= max
 }
 
 function isShare(value: unknown): value is number {
@@ -190,5 +190,5 @@ function isShare(value: unknown): value is number {
 }
 
 function isNames(value: unknown): value is readonly string[] {
-  return areTexts(value) && value.length <= columnsMax
+  return texts.accepts(value) && value.length <= columnsMax
 }

@@ -1,6 +1,21 @@
 // Checks the parts that the file of a model and that of a report have in common. Both may come from others.
 
 import { err, ok, parseBoundedJson, type Result } from '@myelin/base'
+import {
+  anyText,
+  type Check,
+  type Fields,
+  finite,
+  flag,
+  fraction,
+  invalidField,
+  listOf,
+  oneOf,
+  openRecord,
+  partial,
+  where,
+  whole,
+} from '@myelin/base/check'
 import { dateOrders } from '@myelin/tables'
 import type { PrivacyBudget } from '../../privacy/ledger.ts'
 import { inputsMax } from '../limits.ts'
@@ -24,18 +39,13 @@ export function parseJson(text: string | undefined): unknown {
   return parsed.ok ? parsed.value : undefined
 }
 
-export function isBudget(value: unknown): value is PrivacyBudget {
-  const { epsilon, delta } = fieldsOf(value)
-  return isNumber(epsilon) && epsilon >= 0 && isNumber(delta) && delta >= 0 && delta < 1
-}
+const budget = openRecord({
+  epsilon: where(finite, (value) => value >= 0),
+  delta: where(fraction, (value) => value < 1),
+})
+export const isBudget: Check<PrivacyBudget>['accepts'] = budget.accepts
 
-export function isNumber(value: unknown): value is number {
-  return Number.isFinite(value)
-}
-
-export function areTexts(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === 'string')
-}
+export const texts = listOf(anyText)
 
 /** Returns a copy that has only the known fields. */
 export function readSchema(value: unknown): Result<TableSchema, string> {
@@ -49,7 +59,7 @@ export function readSchema(value: unknown): Result<TableSchema, string> {
   }
   const target = readTarget(stated)
   if (target === undefined) return err('its target cannot be read')
-  const rules = readFields(given, {}, { missing: areTexts, decimal: isMark })
+  const rules = readFields(given, partial({ missing: texts, decimal: mark }))
   if (rules === undefined) return err('its rules of reading cannot be read')
   const own = inputs.filter(({ kind }) => kind !== 'cycle')
   if (new Set([...own, target].map(({ name }) => name)).size <= own.length)
@@ -60,78 +70,54 @@ export function readSchema(value: unknown): Result<TableSchema, string> {
   return ok({ inputs, target, ...(given !== undefined && { rules }) })
 }
 
-type Checks = Readonly<Record<string, (value: unknown) => boolean>>
+const mark = oneOf('.', ',')
+const positive = where(finite, (value) => value > 0)
+const rising = where(
+  listOf(finite),
+  (all) => all.length >= 2 && all.every((one, at) => at === 0 || one > (all[at - 1] as number)),
+)
+const labels = where(texts, (all) => new Set(all.map(keyOf)).size === all.length)
+const date = openRecord(partial({ order: oneOf(...dateOrders), isUtc: flag }))
 
-const isText = (value: unknown) => typeof value === 'string'
-const isFlag = (value: unknown) => typeof value === 'boolean'
-const isMark = (value: unknown) => value === '.' || value === ','
-const isPositive = (value: unknown) => isNumber(value) && value > 0
-const isRising = (value: unknown): value is number[] =>
-  Array.isArray(value) &&
-  value.length >= 2 &&
-  value.every((one, at) => isNumber(one) && (at === 0 || one > value[at - 1]))
-const dateChecks: Checks = {
-  order: (value) => dateOrders.some((one) => one === value),
-  isUtc: isFlag,
-}
-const isDate = (value: unknown) =>
-  value instanceof Object && readFields(value, {}, dateChecks) !== undefined
-
-const named: Checks = { kind: isText, name: isText }
-const scaled: Checks = { ...named, mean: isNumber, scale: isPositive }
-const numberRules: Checks = {
-  unit: isText,
-  decimal: isMark,
-  date: isDate,
-  marker: isNumber,
-  skipsTexts: isFlag,
-  range: (value) => isRising(value) && value.length === 2,
-  isCut: isFlag,
-}
-const cycle: Checks = {
-  ...named,
-  date: isDate,
-  period: (value) => Object.keys(cycles).some((one) => one === value),
-  points: (value) => Number.isInteger(value) && Number(value) >= 2 && Number(value) <= inputsMax,
-}
+const named = { kind: anyText, name: anyText }
+const scaled = { ...named, mean: finite, scale: positive }
+const numberRules = partial({
+  unit: anyText,
+  decimal: mark,
+  date,
+  marker: finite,
+  skipsTexts: flag,
+  range: where(rising, ({ length }) => length === 2),
+  isCut: flag,
+})
+const cycle = { ...named, date, period: oneOf(...Object.keys(cycles)), points: whole(2, inputsMax) }
 
 /** Copies the fields in the order of their checks, because commitments and secrets depend on the JSON. */
-function readFields<Value = object>(
-  value: unknown,
-  needed: Checks,
-  optional: Checks = {},
-): Value | undefined {
+function readFields<Value = object>(value: unknown, checks: Fields): Value | undefined {
   const fields = fieldsOf(value)
-  const checks = [
-    ...Object.entries(needed),
-    ...Object.entries(optional).filter(([key]) => fields[key] !== undefined),
-  ]
-  if (!checks.every(([key, fits]) => fits(fields[key]))) return undefined
-  return Object.fromEntries(checks.map(([key]) => [key, fields[key]])) as Value
+  if (invalidField(checks, fields) !== undefined) return undefined
+  const present = Object.keys(checks).filter((key) => fields[key] !== undefined)
+  return Object.fromEntries(present.map((key) => [key, fields[key]])) as Value
 }
 
 function readInput(value: unknown): InputColumn | undefined {
   const { kind, edges } = fieldsOf(value)
-  if (kind === 'category') return readFields(value, { ...named, categories: areLabels })
+  if (kind === 'category') return readFields(value, { ...named, categories: labels })
   if (kind === 'cycle') return readFields(value, cycle)
   if (kind !== 'number') return undefined
-  const column = readFields<InputColumn>(
-    value,
-    { ...scaled, hasGaps: isFlag },
-    { ...numberRules, edges: isRising, bound: isPositive },
-  )
-  return column && (edges === undefined || isRising(scaledEdges(column))) ? column : undefined
+  const column = readFields<InputColumn>(value, {
+    ...scaled,
+    hasGaps: flag,
+    ...numberRules,
+    ...partial({ edges: rising, bound: positive }),
+  })
+  return column && (edges === undefined || rising.accepts(scaledEdges(column))) ? column : undefined
 }
 
 function readTarget(value: unknown): TargetColumn | undefined {
   const { kind, classes } = fieldsOf(value)
   if (kind !== 'classes')
-    return kind === 'number' ? readFields(value, scaled, numberRules) : undefined
-  const weights = (all: unknown) =>
-    Array.isArray(all) && all.length === fieldsOf(classes).length && all.every(isPositive)
-  return readFields(value, { ...named, classes: areLabels }, { weights, isUnbiased: isFlag })
-}
-
-function areLabels(value: unknown): value is readonly string[] {
-  return areTexts(value) && new Set(value.map(keyOf)).size === value.length
+    return kind === 'number' ? readFields(value, { ...scaled, ...numberRules }) : undefined
+  const weights = where(listOf(positive), ({ length }) => length === fieldsOf(classes).length)
+  return readFields(value, { ...named, classes: labels, ...partial({ weights, isUnbiased: flag }) })
 }
