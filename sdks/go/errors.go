@@ -12,6 +12,8 @@ const (
 	// CodeClosed means that there is no agent: it could not be started or reached, it has gone, or the
 	// connection was closed.
 	CodeClosed = "DOOR_CLOSED"
+	// CodeAbsent means that nothing was sent, because the agent of [DialReconnecting] has stayed away.
+	CodeAbsent = "NODE_DAEMON_ABSENT"
 	// CodeProtocol means that the other side does not speak the protocol.
 	CodeProtocol = "DOOR_PROTOCOL"
 	// CodeTooLarge means that a message does not fit into a frame.
@@ -48,6 +50,10 @@ func Refuse(reason string) error {
 
 // errOutdated is the result of what an agent of release 0.1 would not understand.
 var errOutdated = &Error{Code: CodeProtocol, Message: "the agent is of release 0.1; upgrade the command myelin", Kind: "usage"}
+
+var errClosed = &Error{Code: CodeClosed, Message: "the connection was closed", Kind: "usage"}
+
+var errStopped = &Error{Code: CodeClosed, Message: "the reading was stopped", Kind: "usage"}
 
 func gone(cause error) error {
 	return &Error{Code: CodeClosed, Message: fmt.Sprintf("the agent has gone: %v", cause), Kind: "recoverable"}

@@ -17,7 +17,11 @@ type Answers struct{ flow *flow }
 // ahead of the reader. The context and [Timeout] limit the whole answer.
 func (a *Agent) RequestStream(ctx context.Context, peer, messageType string, payload []byte, options ...Option) (*Answers, error) {
 	f := &frame{op: opRequest, flags: streamedFlag, peer: peer, typ: messageType, payload: payload}
-	opened, err := a.openFlow(ctx, f, withDeadline(ctx, options))
+	c, err := a.reach(ctx)
+	if err != nil {
+		return nil, err
+	}
+	opened, err := c.openFlow(ctx, f, withDeadline(ctx, options))
 	if err != nil {
 		return nil, err
 	}
@@ -42,11 +46,19 @@ type Values struct{ flow *flow }
 // Follow calls a method that streams, such as vault-changes or cluster-lock. It returns when the
 // method has begun, which then runs until the context ends or you close the result.
 func (a *Agent) Follow(ctx context.Context, method string, parameters any) (*Values, error) {
+	c, err := a.reach(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.follow(ctx, method, parameters)
+}
+
+func (c *connection) follow(ctx context.Context, method string, parameters any) (*Values, error) {
 	f, err := methodFrame(opFollow, method, parameters)
 	if err != nil {
 		return nil, err
 	}
-	opened, err := a.openFlow(ctx, f, nil)
+	opened, err := c.openFlow(ctx, f, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +79,7 @@ func (v *Values) Close() { v.flow.close() }
 
 // A flow holds the frames that arrive for one reader. Its credit bounds them.
 type flow struct {
-	agent *Agent
+	connection *connection
 	// stop ends it early.
 	stop *frame
 
@@ -80,17 +92,17 @@ type flow struct {
 	unwatch func() bool
 }
 
-func (a *Agent) openFlow(ctx context.Context, f *frame, options []Option) (_ *flow, err error) {
-	if !a.isRecent {
+func (c *connection) openFlow(ctx context.Context, f *frame, options []Option) (_ *flow, err error) {
+	if !c.isRecent {
 		return nil, errOutdated
 	}
-	w := &flow{agent: a}
+	w := &flow{connection: c}
 	w.changed = sync.NewCond(&w.mutex)
 	options = append(options[:len(options):len(options)], With("credit", flowCreditBytes))
 	if f.op == opFollow {
-		_, err = a.operate(ctx, f, options, w)
+		_, err = c.operate(ctx, f, options, w)
 	} else {
-		err = a.begin(ctx, f, options, w, nil)
+		err = c.begin(ctx, f, options, w, nil)
 	}
 	if err != nil {
 		return nil, err
@@ -122,21 +134,19 @@ func (w *flow) next() (*frame, error) {
 	}
 	w.mutex.Unlock()
 	if credit > 0 {
-		_ = w.agent.write(&frame{op: opCredit, id: first.id, number: uint32(credit)})
+		_ = w.connection.write(&frame{op: opCredit, id: first.id, number: uint32(credit)})
 	}
 	return first, nil
 }
 
-func (w *flow) close() {
-	w.abort(&Error{Code: CodeClosed, Message: "the reading was stopped", Kind: "usage"})
-}
+func (w *flow) close() { w.abort(errStopped) }
 
 // abort tells the agent before the reader, so that nothing that the reader then does overtakes it.
 func (w *flow) abort(reason error) {
-	if w.agent.remove(w.stop.id) == nil {
+	if w.connection.remove(w.stop.id) == nil {
 		return
 	}
-	_ = w.agent.write(w.stop)
+	_ = w.connection.write(w.stop)
 	w.mutex.Lock()
 	w.frames = nil
 	w.mutex.Unlock()
@@ -146,7 +156,7 @@ func (w *flow) abort(reason error) {
 func (w *flow) take(f *frame) {
 	switch f.op {
 	case opAnswer:
-		w.agent.end(f.id, nil)
+		w.connection.end(f.id, nil)
 	case opPart, opMessage:
 		w.mutex.Lock()
 		defer w.mutex.Unlock()

@@ -54,7 +54,8 @@ func (a *Agent) jobOf(ctx context.Context, method string, parameters map[string]
 // fails with JOB_DEAD or JOB_CANCELLED. If the context ends, the job goes on.
 func (j *Job) Result(ctx context.Context, target any) error {
 	var result struct{ Value json.RawMessage }
-	if err := j.agent.Call(ctx, "job-result", j.parameters(), &result); err != nil || target == nil {
+	wait := func() error { return j.agent.Call(ctx, "job-result", j.parameters(), &result) }
+	if err := j.agent.reconnector.resume(ctx, wait); err != nil || target == nil {
 		return err
 	}
 	return decodeValue(result.Value, target)
@@ -83,8 +84,8 @@ type Parts struct {
 	// Cursor stands behind the last part that was read. Pass it as the option after to go on there.
 	Cursor string
 
-	values *Values
-	page   []jobEvent
+	pages *jobPages
+	page  []jobEvent
 }
 
 type jobEvent struct {
@@ -95,11 +96,11 @@ type jobEvent struct {
 
 // Parts reads the parts from the first, until the context ends or you close the result.
 func (j *Job) Parts(ctx context.Context, options ...Option) (*Parts, error) {
-	values, err := j.agent.Follow(ctx, "job-events", parametersOf(j.parameters(), options))
+	pages, err := openJobPages(ctx, j.agent, parametersOf(j.parameters(), options))
 	if err != nil {
 		return nil, err
 	}
-	return &Parts{values: values}, nil
+	return &Parts{pages: pages}, nil
 }
 
 // Next waits for the next part, and decodes it into the target. At the end it returns io.EOF if the job
@@ -107,11 +108,10 @@ func (j *Job) Parts(ctx context.Context, options ...Option) (*Parts, error) {
 func (p *Parts) Next(target any) error {
 	for {
 		for len(p.page) == 0 {
-			var value struct{ Events []jobEvent }
-			if err := p.values.Next(&value); err != nil {
+			var err error
+			if p.page, err = p.pages.next(); err != nil {
 				return err
 			}
-			p.page = value.Events
 		}
 		event := p.page[0]
 		if event.Kind == "rewind" && p.OnRewind == nil {
@@ -128,7 +128,7 @@ func (p *Parts) Next(target any) error {
 }
 
 // Close stops reading. The job goes on.
-func (p *Parts) Close() { p.values.Close() }
+func (p *Parts) Close() { p.pages.close() }
 
 // decodeValue reads a missing value, which is undefined in TypeScript, as null.
 func decodeValue(value json.RawMessage, target any) error {

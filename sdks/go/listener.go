@@ -2,7 +2,8 @@ package myelin
 
 import (
 	"context"
-	"encoding/json"
+	"slices"
+	"strconv"
 	"sync"
 )
 
@@ -39,21 +40,25 @@ type Handler func(ctx context.Context, message *Message) ([]byte, error)
 
 // Listener is a channel on which messages arrive.
 type Listener struct {
-	agent  *Agent
+	// One of these three is set.
 	handle Handler
-	// stream is set instead of handle.
 	stream StreamedHandler
+	accept func(*Stream)
 	// outer is closed after this one.
 	outer *Listener
-	id    uint32
-	done  chan struct{}
-	err   error
+	// opening and options open it on a connection.
+	opening     frame
+	options     []Option
+	reconnector *reconnector
+	done        chan struct{}
 
-	mutex sync.Mutex
+	mutex      sync.Mutex
+	channel    *channel
+	isFinished bool
+	err        error
 	// queue is bounded by the credit.
-	queue   []*frame
-	isBusy  bool
-	handled int
+	queue  []func()
+	isBusy bool
 }
 
 // Handle calls the handler for messages and requests of the type. Messages are handled one after the
@@ -65,16 +70,10 @@ func (a *Agent) Handle(ctx context.Context, messageType string, handler Handler,
 // HandleStreamed is like [Agent.Handle] for a handler that answers with any number of values, which
 // the caller reads with [Agent.RequestStream].
 func (a *Agent) HandleStreamed(ctx context.Context, messageType string, handler StreamedHandler, options ...Option) (*Listener, error) {
-	if !a.isRecent {
-		return nil, errOutdated
-	}
 	return a.handle(ctx, messageType, &Listener{stream: handler}, options)
 }
 
 func (a *Agent) handle(ctx context.Context, messageType string, listener *Listener, options []Option) (*Listener, error) {
-	if a.isRecent {
-		options = append([]Option{With("isCancellable", true)}, options...)
-	}
 	return a.openListener(ctx, &frame{op: opListen, typ: messageType}, listener, options)
 }
 
@@ -118,22 +117,75 @@ func (a *Agent) listen(ctx context.Context, f *frame, handler Handler, options [
 }
 
 func (a *Agent) openListener(ctx context.Context, f *frame, listener *Listener, options []Option) (*Listener, error) {
-	listener.agent, listener.done = a, make(chan struct{})
-	if _, err := a.operate(ctx, f, options, listener); err != nil {
+	listener.opening, listener.options = *f, slices.Clone(options)
+	listener.reconnector, listener.done = a.reconnector, make(chan struct{})
+	c, err := a.reach(ctx)
+	if err == nil {
+		listener.channel, err = listener.open(ctx, c)
+	}
+	if err != nil {
 		return nil, err
 	}
-	listener.id = f.id
+	name := "the inbox"
+	if f.op != opInbox {
+		name = "the listener of " + strconv.Quote(f.peer+f.typ)
+	}
+	a.reconnector.register(name, listener)
 	return listener, nil
+}
+
+func (l *Listener) open(ctx context.Context, c *connection) (*channel, error) {
+	f, options := l.opening, l.options
+	if l.stream != nil && !c.isRecent {
+		return nil, errOutdated
+	}
+	if f.op == opListen && c.isRecent {
+		options = append([]Option{With("isCancellable", true)}, options...)
+	}
+	opened := &channel{listener: l, connection: c}
+	if _, err := c.operate(ctx, &f, options, opened); err != nil {
+		return nil, err
+	}
+	opened.id = f.id
+	return opened, nil
+}
+
+func (l *Listener) restore(c *connection) error {
+	l.mutex.Lock()
+	isNeeded := !l.isFinished && (l.channel.connection != c || l.channel.isEnded.Load())
+	l.mutex.Unlock()
+	if !isNeeded {
+		return nil
+	}
+	opened, err := l.open(context.Background(), c)
+	if err != nil {
+		return err
+	}
+	l.mutex.Lock()
+	l.channel = opened
+	isFinished := l.isFinished
+	l.mutex.Unlock()
+	if isFinished {
+		_ = opened.close()
+	}
+	return nil
 }
 
 // Close stops listening.
 func (l *Listener) Close() error {
-	l.agent.end(l.id, nil)
-	err := l.agent.write(&frame{op: opClose, id: l.id})
-	if err == nil && l.outer != nil {
+	l.finish(nil)
+	l.reconnector.unregister(l)
+	l.mutex.Lock()
+	current := l.channel
+	l.mutex.Unlock()
+	// A listener of an agent that is away is closed by not restoring it.
+	if err := current.close(); err != nil && l.reconnector == nil {
+		return err
+	}
+	if l.outer != nil {
 		return l.outer.Close()
 	}
-	return err
+	return nil
 }
 
 // Done is closed when no more messages arrive. Err says why.
@@ -149,20 +201,19 @@ func (l *Listener) Err() error {
 	}
 }
 
-func (l *Listener) end(err error) {
-	l.err = err
-	close(l.done)
-}
-
-func (l *Listener) take(f *frame) {
-	if f.op == opRequest {
-		// Its cancellation can follow at once.
-		go l.run(f, newQuestion(l.agent, f))
-		return
-	}
+func (l *Listener) finish(err error) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.queue = append(l.queue, f)
+	if !l.isFinished {
+		l.isFinished, l.err = true, err
+		close(l.done)
+	}
+}
+
+func (l *Listener) enqueue(run func()) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.queue = append(l.queue, run)
 	if !l.isBusy {
 		l.isBusy = true
 		go l.work()
@@ -181,54 +232,6 @@ func (l *Listener) work() {
 		next := l.queue[0]
 		l.queue = l.queue[1:]
 		l.mutex.Unlock()
-		l.run(next, nil)
+		next()
 	}
-}
-
-// run handles a message, or with a question a request.
-func (l *Listener) run(f *frame, asked *question) {
-	message := &Message{Peer: f.peer, Type: f.typ, Payload: f.payload, IsRequest: asked != nil}
-	if f.options != "" {
-		// Not all details are there for every kind of message.
-		_ = json.Unmarshal([]byte(f.options), &message.Details)
-	}
-	result := &frame{op: opAnswer, id: f.number}
-	var err error
-	switch {
-	case asked == nil && l.stream == nil:
-		_, err = l.handle(l.agent.ctx, message)
-	case asked == nil:
-		err = l.stream(l.agent.ctx, message, func([]byte) error { return context.Cause(l.agent.ctx) })
-	case l.stream == nil:
-		result.payload, err = l.handle(asked, message)
-	default:
-		result.op, err = opEnd, asked.stream(l.stream, message)
-	}
-	if asked != nil {
-		asked.finish()
-	}
-	if f.number != 0 {
-		if err != nil {
-			result = &frame{op: opFail, id: f.number, payload: failureOf(err)}
-		}
-		if err := result.check(); err != nil {
-			result = &frame{op: opFail, id: f.number, payload: failureOf(err)}
-		}
-		_ = l.agent.write(result)
-	}
-	l.returnCredit(f.id, f.size())
-}
-
-// returnCredit tells the agent a quarter of the credit at a time.
-func (l *Listener) returnCredit(id uint32, bytes int) {
-	l.mutex.Lock()
-	l.handled += bytes
-	handled := l.handled
-	if handled < creditBytes/4 {
-		l.mutex.Unlock()
-		return
-	}
-	l.handled = 0
-	l.mutex.Unlock()
-	_ = l.agent.write(&frame{op: opCredit, id: id, number: uint32(handled)})
 }

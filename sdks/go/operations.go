@@ -8,7 +8,7 @@ import (
 // Send sends a message to a peer, by its agent id or its name. Without options it may be lost; see
 // [AtLeastOnce] and [Agent.Mail].
 func (a *Agent) Send(ctx context.Context, peer, messageType string, payload []byte, options ...Option) error {
-	_, err := a.operate(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options, nil)
+	_, err := a.operate(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options)
 	return err
 }
 
@@ -16,7 +16,7 @@ func (a *Agent) Send(ctx context.Context, peer, messageType string, payload []by
 // come before Mail returns: none, sent, stored, delivered or read.
 func (a *Agent) Mail(ctx context.Context, peer, messageType string, payload []byte, receipt string, options ...Option) (*Receipt, error) {
 	options = append([]Option{With("receipt", receipt)}, options...)
-	answer, err := a.operate(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options, nil)
+	answer, err := a.operate(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options)
 	if err != nil || len(answer.payload) == 0 {
 		return nil, err
 	}
@@ -43,10 +43,14 @@ type Answer struct {
 // Request sends a message to a peer and waits for the answer. The handler learns the deadline of the
 // context, unless [Timeout] gives one, and is cancelled when the context ends.
 func (a *Agent) Request(ctx context.Context, peer, messageType string, payload []byte, options ...Option) (*Answer, error) {
-	if a.isRecent {
+	c, err := a.reach(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if c.isRecent {
 		options = withDeadline(ctx, options)
 	}
-	answer, err := a.operate(ctx, &frame{op: opRequest, peer: peer, typ: messageType, payload: payload}, options, nil)
+	answer, err := c.operate(ctx, &frame{op: opRequest, peer: peer, typ: messageType, payload: payload}, options, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +65,7 @@ func (a *Agent) Anycast(ctx context.Context, topic, messageType string, payload 
 
 // Publish sends a message to all peers that have subscribed to the topic, and returns their number.
 func (a *Agent) Publish(ctx context.Context, topic string, payload []byte, options ...Option) (int, error) {
-	answer, err := a.operate(ctx, &frame{op: opPublish, typ: topic, payload: payload}, options, nil)
+	answer, err := a.operate(ctx, &frame{op: opPublish, typ: topic, payload: payload}, options)
 	if err != nil {
 		return 0, err
 	}
@@ -72,7 +76,7 @@ func (a *Agent) Publish(ctx context.Context, topic string, payload []byte, optio
 // SendToGroup sends an encrypted message to the members of a group.
 func (a *Agent) SendToGroup(ctx context.Context, group, messageType string, payload []byte) error {
 	f := &frame{op: opMessage, flags: groupFlag, peer: group, typ: messageType, payload: payload}
-	_, err := a.operate(ctx, f, nil, nil)
+	_, err := a.operate(ctx, f, nil)
 	return err
 }
 
@@ -92,11 +96,19 @@ func (a *Agent) Join(ctx context.Context, token string) error {
 // Call calls a method of the agent, such as status, peers or vault-get; docs/reference/sdk-protocol.md
 // lists them. Parameters and result are JSON values, and both may be nil.
 func (a *Agent) Call(ctx context.Context, method string, parameters, result any) error {
+	c, err := a.reach(ctx)
+	if err != nil {
+		return err
+	}
+	return c.call(ctx, method, parameters, result)
+}
+
+func (c *connection) call(ctx context.Context, method string, parameters, result any) error {
 	f, err := methodFrame(opCall, method, parameters)
 	if err != nil {
 		return err
 	}
-	answer, err := a.operate(ctx, f, nil, nil)
+	answer, err := c.operate(ctx, f, nil, nil)
 	if err != nil || result == nil {
 		return err
 	}

@@ -12,9 +12,9 @@ import (
 type StreamedHandler func(ctx context.Context, message *Message, yield func(value []byte) error) error
 
 // A question is a request that this program handles, and the context of its handler. Once it is
-// answered, it stands for the context of the connection, so work that the handler has started goes on.
+// answered, it stands for the context of the Agent, so work that the handler has started goes on.
 type question struct {
-	agent      *Agent
+	connection *connection
 	number     uint32
 	isStreamed bool
 	deadline   time.Time
@@ -24,8 +24,8 @@ type question struct {
 	isAnswered atomic.Bool
 }
 
-func newQuestion(agent *Agent, f *frame) *question {
-	q := &question{agent: agent, number: f.number, isStreamed: f.flags&streamedFlag != 0}
+func newQuestion(c *connection, f *frame) *question {
+	q := &question{connection: c, number: f.number, isStreamed: f.flags&streamedFlag != 0}
 	q.running, q.cancel = context.WithCancelCause(context.Background())
 	var options struct{ TimeoutMs, Credit float64 }
 	_ = json.Unmarshal([]byte(f.options), &options)
@@ -33,9 +33,9 @@ func newQuestion(agent *Agent, f *frame) *question {
 		q.deadline = time.Now().Add(time.Duration(options.TimeoutMs) * time.Millisecond)
 	}
 	q.room.free = int(options.Credit)
-	agent.mutex.Lock()
-	defer agent.mutex.Unlock()
-	agent.entries[f.number] = q
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.entries[f.number] = q
 	return q
 }
 
@@ -59,14 +59,14 @@ func (q *question) yield(value []byte) error {
 	if err := part.check(); err != nil {
 		return err
 	}
-	if q.running.Err() != nil || q.room.take(q.running, q.agent.ctx, part.size()) != nil {
+	if q.running.Err() != nil || q.room.take(q.running, q.connection.ctx, part.size()) != nil {
 		return context.Cause(q.current())
 	}
-	return q.agent.write(part)
+	return q.connection.write(part)
 }
 
 func (q *question) finish() {
-	q.agent.remove(q.number)
+	q.connection.remove(q.number)
 	q.isAnswered.Store(q.running.Err() == nil)
 }
 
@@ -82,8 +82,11 @@ func (q *question) take(f *frame) {
 func (q *question) end(reason error) { q.cancel(reason) }
 
 func (q *question) current() context.Context {
-	if q.running.Err() == nil && (q.isAnswered.Load() || q.agent.ctx.Err() != nil) {
-		return q.agent.ctx
+	if q.running.Err() == nil && q.isAnswered.Load() {
+		return q.connection.life
+	}
+	if q.running.Err() == nil && q.connection.ctx.Err() != nil {
+		return q.connection.ctx
 	}
 	return q.running
 }

@@ -12,10 +12,10 @@ const streamChunkBytes = 64 * 1024
 // Stream carries bytes in order, in both directions. It is an io.ReadWriteCloser.
 type Stream struct {
 	// Peer is the agent id or the name of the other side.
-	Peer  string
-	agent *Agent
-	id    uint32
-	room  window
+	Peer       string
+	connection *connection
+	id         uint32
+	room       window
 
 	mutex   sync.Mutex
 	changed *sync.Cond
@@ -30,8 +30,8 @@ type Stream struct {
 	failure error
 }
 
-func newStream(agent *Agent, id uint32, peer string) *Stream {
-	stream := &Stream{Peer: peer, agent: agent, id: id}
+func newStream(c *connection, id uint32, peer string) *Stream {
+	stream := &Stream{Peer: peer, connection: c, id: id}
 	stream.room.free = creditBytes
 	stream.changed = sync.NewCond(&stream.mutex)
 	return stream
@@ -39,31 +39,23 @@ func newStream(agent *Agent, id uint32, peer string) *Stream {
 
 // OpenStream opens a stream to a peer.
 func (a *Agent) OpenStream(ctx context.Context, peer, messageType string) (*Stream, error) {
-	stream := newStream(a, 0, peer)
+	c, err := a.reach(ctx)
+	if err != nil {
+		return nil, err
+	}
+	stream := newStream(c, 0, peer)
 	f := &frame{op: opStream, peer: peer, typ: messageType}
-	if _, err := a.operate(ctx, f, nil, stream); err != nil {
+	if _, err := c.operate(ctx, f, nil, stream); err != nil {
 		return nil, err
 	}
 	stream.id = f.id
 	return stream, nil
 }
 
-// acceptor is a listener for streams.
-type acceptor struct {
-	Listener
-	handler func(*Stream)
-}
-
 // Accept calls the handler, in a goroutine of its own, for each stream that a peer opens with the
 // type. The stream is closed when the handler returns.
 func (a *Agent) Accept(ctx context.Context, messageType string, handler func(*Stream)) (*Listener, error) {
-	listener := &acceptor{Listener{agent: a, done: make(chan struct{})}, handler}
-	f := &frame{op: opAccept, typ: messageType}
-	if _, err := a.operate(ctx, f, nil, listener); err != nil {
-		return nil, err
-	}
-	listener.id = f.id
-	return &listener.Listener, nil
+	return a.openListener(ctx, &frame{op: opAccept, typ: messageType}, &Listener{accept: handler}, nil)
 }
 
 // Read reads bytes of the peer. It returns io.EOF after the last ones.
@@ -90,7 +82,7 @@ func (s *Stream) Read(target []byte) (int, error) {
 	}
 	s.mutex.Unlock()
 	if credit > 0 {
-		_ = s.agent.write(&frame{op: opCredit, id: s.id, number: uint32(credit)})
+		_ = s.connection.write(&frame{op: opCredit, id: s.id, number: uint32(credit)})
 	}
 	return count, nil
 }
@@ -101,13 +93,13 @@ func (s *Stream) Write(bytes []byte) (int, error) {
 	for written < len(bytes) {
 		chunk := bytes[written:min(len(bytes), written+streamChunkBytes)]
 		f := &frame{op: opData, id: s.id, payload: chunk}
-		if err := s.room.take(context.Background(), s.agent.ctx, f.size()); err != nil {
+		if err := s.room.take(context.Background(), s.connection.ctx, f.size()); err != nil {
 			return written, err
 		}
 		if err := s.writeFailure(); err != nil {
 			return written, err
 		}
-		if err := s.agent.write(f); err != nil {
+		if err := s.connection.write(f); err != nil {
 			return written, err
 		}
 		written += len(chunk)
@@ -150,9 +142,9 @@ func (s *Stream) CloseWrite() error {
 		return failure
 	}
 	if isOver {
-		s.agent.remove(s.id)
+		s.connection.remove(s.id)
 	}
-	return s.agent.write(&frame{op: opEnd, id: s.id})
+	return s.connection.write(&frame{op: opEnd, id: s.id})
 }
 
 // Close calls CloseWrite and stops reading. What was written still arrives, and the peer takes it for
@@ -166,11 +158,11 @@ func (s *Stream) Close() error {
 
 // Reset ends both directions at once. What was written can be lost, unless CloseWrite came before.
 func (s *Stream) Reset() error {
-	if s.agent.remove(s.id) == nil {
+	if s.connection.remove(s.id) == nil {
 		return nil
 	}
 	s.end(&Error{Code: CodeClosed, Message: "the stream was closed", Kind: "usage"})
-	return s.agent.write(&frame{op: opClose, id: s.id})
+	return s.connection.write(&frame{op: opClose, id: s.id})
 }
 
 func (s *Stream) take(f *frame) {
@@ -184,7 +176,7 @@ func (s *Stream) take(f *frame) {
 	case opEnd:
 		s.err = io.EOF
 		if s.isWritten {
-			s.agent.remove(s.id)
+			s.connection.remove(s.id)
 		}
 	}
 	s.changed.Broadcast()

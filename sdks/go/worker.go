@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,9 +34,9 @@ type RunningJob struct {
 	// Trace is the traceparent of this attempt, or empty.
 	Trace string
 
-	agent *Agent
-	ctx   context.Context
-	run   int64
+	connection *connection
+	ctx        context.Context
+	run        int64
 }
 
 // Yield adds a part to the output. It waits while the keeper is behind.
@@ -48,7 +49,7 @@ func (j *RunningJob) Save(checkpoint any) error {
 
 func (j *RunningJob) report(method, name string, value any) (err error) {
 	if j.ctx.Err() == nil {
-		err = j.agent.Call(j.ctx, method, map[string]any{"run": j.run, name: value}, nil)
+		err = j.connection.call(j.ctx, method, map[string]any{"run": j.run, name: value}, nil)
 	}
 	if j.ctx.Err() != nil {
 		return context.Cause(j.ctx)
@@ -58,58 +59,108 @@ func (j *RunningJob) report(method, name string, value any) (err error) {
 
 // Worker takes jobs from a queue.
 type Worker struct {
-	agent    *Agent
-	values   *Values
-	number   json.RawMessage
-	isClosed atomic.Bool
-	done     chan struct{}
-	err      error
-}
+	agent      *Agent
+	handler    JobHandler
+	parameters map[string]any
+	isClosed   atomic.Bool
+	finishing  sync.Once
+	done       chan struct{}
+	err        error
 
-type workEvent struct {
-	RunningJob
-	Kind, Code, Message string
-	Run                 int64
-	Worker              json.RawMessage
+	mutex   sync.Mutex
+	session *workerSession
+	// isLast means that no further session begins.
+	isLast bool
 }
 
 // Work calls the handler, in a goroutine of its own, for each job that it gets from the queue. Its
 // options are [Concurrency], [At], graceMs and leaseMs. The context limits only the start.
 func (a *Agent) Work(ctx context.Context, queue string, handler JobHandler, options ...Option) (*Worker, error) {
-	lasting, stop := context.WithCancel(context.Background())
-	defer context.AfterFunc(ctx, stop)()
 	parameters := parametersOf(map[string]any{"queue": queue, "leaseMs": leaseMsDefault}, options)
-	values, err := a.Follow(lasting, "job-work", parameters)
-	var ready workEvent
+	worker := &Worker{agent: a, handler: handler, parameters: parameters, done: make(chan struct{})}
+	c, err := a.reach(ctx)
 	if err == nil {
-		err = values.Next(&ready)
+		err = worker.open(ctx, c)
 	}
 	if err != nil {
-		stop()
 		return nil, err
 	}
-	worker := &Worker{agent: a, values: values, number: ready.Worker, done: make(chan struct{})}
-	// The agent has taken it, so it is a whole number, of whatever type.
-	var leaseMs time.Duration
-	written, _ := json.Marshal(parameters["leaseMs"])
-	if json.Unmarshal(written, &leaseMs) == nil && leaseMs > 0 {
-		go worker.beat(leaseMs * time.Millisecond / 4)
-	}
-	a.workers.Store(worker, nil)
-	go worker.work(handler)
+	a.reconnector.register("the worker of "+strconv.Quote(queue), worker)
 	return worker, nil
+}
+
+func (w *Worker) open(ctx context.Context, c *connection) error {
+	session, err := openWorkerSession(ctx, c, w.parameters)
+	if err != nil {
+		return err
+	}
+	w.mutex.Lock()
+	isUnwanted := w.isLast
+	if !isUnwanted {
+		w.session = session
+	}
+	w.mutex.Unlock()
+	if isUnwanted {
+		session.values.Close()
+	}
+	w.agent.workers.Store(session, nil)
+	go func() {
+		err := session.work(w.handler)
+		w.agent.workers.Delete(session)
+		if w.agent.reconnector == nil {
+			w.finish(err)
+		}
+	}()
+	return nil
+}
+
+func (w *Worker) restore(c *connection) error {
+	w.mutex.Lock()
+	isNeeded := !w.isLast && w.session.isOver()
+	w.mutex.Unlock()
+	if !isNeeded {
+		return nil
+	}
+	return w.open(context.Background(), c)
+}
+
+func (w *Worker) finish(err error) {
+	w.finishing.Do(func() {
+		if err != io.EOF && !w.isClosed.Load() {
+			w.err = err
+		}
+		close(w.done)
+	})
+}
+
+// lastSession returns the session, and lets no other follow it.
+func (w *Worker) lastSession() *workerSession {
+	w.agent.reconnector.unregister(w)
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	w.isLast = true
+	return w.session
 }
 
 // Drain takes no more jobs, waits at most this long for those that run, and closes the worker.
 func (w *Worker) Drain(ctx context.Context, limit time.Duration) error {
 	defer w.Close()
-	return w.agent.Call(ctx, "job-drain", map[string]any{"worker": w.number, "drainMs": limit.Milliseconds()}, nil)
+	session := w.lastSession()
+	if w.agent.reconnector != nil && session.isOver() {
+		return nil
+	}
+	return session.connection.call(ctx, "job-drain", map[string]any{"worker": session.number, "drainMs": limit.Milliseconds()}, nil)
 }
 
 // Close aborts the running jobs, which go to other workers.
 func (w *Worker) Close() error {
 	w.isClosed.Store(true)
-	w.values.Close()
+	session := w.lastSession()
+	session.values.Close()
+	go func() {
+		<-session.done
+		w.finish(nil)
+	}()
 	return nil
 }
 
@@ -119,8 +170,9 @@ func (a *Agent) closeWorkers() {
 	told := make(chan struct{})
 	go func() {
 		defer close(told)
-		a.workers.Range(func(worker, _ any) bool {
-			_ = a.write(worker.(*Worker).values.flow.stop)
+		a.workers.Range(func(key, _ any) bool {
+			session := key.(*workerSession)
+			_ = session.connection.write(session.values.flow.stop)
 			return true
 		})
 	}()
@@ -143,58 +195,11 @@ func (w *Worker) Err() error {
 	}
 }
 
-func (w *Worker) beat(interval time.Duration) {
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-			_ = w.agent.Call(w.agent.ctx, "job-beat", map[string]any{"worker": w.number}, nil)
-		case <-w.done:
-			return
-		}
-	}
-}
-
-func (w *Worker) work(handler JobHandler) {
-	working, stop := context.WithCancelCause(context.Background())
-	defer close(w.done)
-	defer w.agent.workers.Delete(w)
-	defer stop(&Error{Code: "JOB_CLOSED", Message: "the worker is closed", Kind: "usage"})
-	var aborts sync.Map
-	for {
-		var event workEvent
-		if err := w.values.Next(&event); err != nil {
-			if err != io.EOF && !w.isClosed.Load() {
-				w.err = err
-			}
-			w.values.Close()
-			return
-		}
-		switch event.Kind {
-		case "job":
-			ctx, abort := context.WithCancelCause(working)
-			aborts.Store(event.Run, abort)
-			job := &event.RunningJob
-			job.agent, job.ctx, job.run = w.agent, ctx, event.Run
-			go func() {
-				defer abort(nil)
-				defer aborts.Delete(job.run)
-				job.finish(handler(ctx, job))
-			}()
-		case "abort":
-			if abort, isRunning := aborts.Load(event.Run); isRunning {
-				abort.(context.CancelCauseFunc)(&Error{Code: event.Code, Message: event.Message, Kind: "recoverable"})
-			}
-		}
-	}
-}
-
 func (j *RunningJob) finish(result any, err error) {
 	// Another attempt would fail at the same value.
 	isFinal := err == nil || CodeOf(err) == CodeRefused
 	if err == nil {
-		if err = j.agent.Call(j.agent.ctx, "job-finish", map[string]any{"run": j.run, "result": result}, nil); err == nil {
+		if err = j.connection.call(j.connection.ctx, "job-finish", map[string]any{"run": j.run, "result": result}, nil); err == nil {
 			return
 		}
 	}
@@ -202,5 +207,5 @@ func (j *RunningJob) finish(result any, err error) {
 	if refusal, isKnown := err.(*Error); isKnown && refusal.Code == CodeRefused {
 		reason = refusal.Message
 	}
-	_ = j.agent.Call(j.agent.ctx, "job-finish", map[string]any{"run": j.run, "error": reason, "isFinal": isFinal}, nil)
+	_ = j.connection.call(j.connection.ctx, "job-finish", map[string]any{"run": j.run, "error": reason, "isFinal": isFinal}, nil)
 }

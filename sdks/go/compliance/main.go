@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"os"
 	"strconv"
@@ -28,6 +29,7 @@ type driver struct {
 	messages  chan *myelin.Message
 	release   chan struct{}
 	stumble   sync.Once
+	events    events
 	// cancel ends the request of ask, part and stop use what is being read.
 	cancel func() error
 	part   func() (string, error)
@@ -149,6 +151,32 @@ var commands = map[string]command{
 		err := d.Call(ctx, w[0], parameters, &result)
 		return string(result), err
 	}},
+	"reconnect": {3, func(d *driver, ctx context.Context, w []string, _ []byte) (_ string, err error) {
+		limits := myelin.Limits{Types: list(w[1]), Peers: list(w[2])}
+		d.Agent, err = myelin.DialReconnecting(ctx, w[0], limits, slog.New(slog.NewTextHandler(d.events, nil)))
+		return "", err
+	}},
+	"event": {0, func(d *driver, _ context.Context, _ []string, _ []byte) (string, error) {
+		event := <-d.events
+		select {
+		case <-d.Done():
+			return "done", nil
+		default:
+			return event, nil
+		}
+	}},
+}
+
+// events takes the lines of a log.
+type events chan string
+
+func (e events) Write(line []byte) (int, error) {
+	for text, event := range map[string]string{"reconnecting": "lost", "is back": "back", "refuses": "refused"} {
+		if bytes.Contains(line, []byte(text)) {
+			e <- event
+		}
+	}
+	return len(line), nil
 }
 
 func main() {
@@ -161,7 +189,7 @@ func main() {
 			return
 		}
 		line = strings.TrimSuffix(line, "\n")
-		if strings.HasPrefix(line, "connect ") || strings.HasPrefix(line, "start ") {
+		if strings.HasPrefix(line, "connect ") || strings.HasPrefix(line, "reconnect ") || strings.HasPrefix(line, "start ") {
 			// Handlers of the connection before can still run.
 			d = newDriver()
 		}
@@ -173,6 +201,7 @@ func newDriver() *driver {
 	return &driver{
 		listeners: map[string]io.Closer{},
 		messages:  make(chan *myelin.Message, 1000),
+		events:    make(events, 1000),
 		release:   make(chan struct{}),
 	}
 }
