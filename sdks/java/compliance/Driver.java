@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Logger;
 import myelin.Agent;
 import myelin.Answer;
 import myelin.Json;
@@ -32,13 +33,20 @@ import myelin.Stream;
 public final class Driver {
     /** How many words stand before the text, which may contain spaces. */
     private static final Map<String, Integer> WORDS = new HashMap<>();
+    private static final Logger LOG = Logger.getLogger("myelin");
+    private static final BlockingQueue<String> EVENTS = new LinkedBlockingQueue<>();
 
     static {
         for (String name : List.of("start", "close", "next", "release", "write", "end", "read", "cancel", "part", "stop",
-                "job-result", "job-status", "job-cancel")) WORDS.put(name, 0);
+                "job-result", "job-status", "job-cancel", "event")) WORDS.put(name, 0);
         for (String name : List.of("send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job", "work"))
             WORDS.put(name, 2);
-        for (String name : List.of("connect", "burst", "mail", "request")) WORDS.put(name, 3);
+        for (String name : List.of("connect", "burst", "mail", "request", "reconnect")) WORDS.put(name, 3);
+        LOG.setFilter(record -> {
+            Map<String, String> events = Map.of("reconnecting", "lost", "is back", "back", "refuses to restore", "refused");
+            for (String text : events.keySet()) if (record.getMessage().contains(text)) return !EVENTS.add(events.get(text));
+            return true;
+        });
     }
 
     final Agent agent;
@@ -65,7 +73,8 @@ public final class Driver {
             String text = parts[words + 1] == null ? "" : parts[words + 1];
             try {
                 String result = "";
-                if (name.equals("connect")) driver = new Driver(connect(arguments));
+                if (name.endsWith("connect")) driver = new Driver(connect(arguments, name.equals("reconnect")));
+                else if (name.equals("event")) result = EVENTS.take();
                 else if (name.equals("start")) driver = new Driver(Agent.start(text.isEmpty() ? new String[0] : text.split(" ")));
                 else result = driver.run(name, arguments, text);
                 results.println(("ok " + result).trim());
@@ -81,11 +90,12 @@ public final class Driver {
         return error.getCause() == null ? error.toString() : codeOf(error.getCause());
     }
 
-    private static Agent connect(String[] words) {
+    private static Agent connect(String[] words, boolean isReconnecting) {
         Map<String, Object> limits = new LinkedHashMap<>();
         if (!words[1].equals("-")) limits.put("types", List.of(words[1].split(",")));
         if (!words[2].equals("-")) limits.put("peers", List.of(words[2].split(",")));
-        return Agent.connect(Path.of(words[0]), limits);
+        EVENTS.clear();
+        return isReconnecting ? Agent.connectReconnecting(Path.of(words[0]), limits) : Agent.connect(Path.of(words[0]), limits);
     }
 
     private String run(String name, String[] words, String text) throws Exception {

@@ -1,17 +1,15 @@
 package myelin;
 
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * An agent that identifies itself, finds others and talks to them, encrypted from end to end. The work is done
@@ -28,25 +26,20 @@ public final class Agent implements AutoCloseable {
 
     private static final byte[] EMPTY = new byte[0];
 
-    private final Link link;
+    private final Reconnector links;
     /** The agent that this program has started, or null. */
     private final Process process;
-    private final Map<?, ?> greeting;
 
-    private Agent(Link link, Process process, Map<String, Object> limits) {
-        this.link = link;
+    /** With a socket, it reconnects there. */
+    private Agent(Link link, Process process, Map<String, Object> limits, Path socket) {
         this.process = process;
-        Map<String, Object> options = Json.object("version", 1);
-        options.putAll(limits);
         try {
-            Frame answer = link.operate(Frame.of(Frame.HELLO, "", "", options, EMPTY), null).join();
-            greeting = (Map<?, ?>) Json.read(answer.payload());
-            link.isRecent = greeting.get("extensions") instanceof List<?> names && names.contains("requests");
-            link.openWindow(((Number) greeting.get("windowBytes")).longValue());
-        } catch (CompletionException error) {
-            close();
-            throw (MyelinException) error.getCause();
+            link.greet(limits);
+        } catch (MyelinException error) {
+            awaitExit();
+            throw error;
         }
+        links = new Reconnector(link, socket, limits);
     }
 
     /**
@@ -60,8 +53,8 @@ public final class Agent implements AutoCloseable {
         words.addAll(List.of(flags));
         try {
             Process process = new ProcessBuilder(words).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-            Link link = new Link(Channels.newChannel(process.getInputStream()), new Pipe(process.getOutputStream()));
-            return new Agent(link, process, Map.of());
+            Link link = new Link(Channels.newChannel(process.getInputStream()), new Pipe(process.getOutputStream()), Link.newThreads());
+            return new Agent(link, process, Map.of(), null);
         } catch (IOException error) {
             throw MyelinException.closed(error.getMessage());
         } catch (MyelinException error) {
@@ -77,23 +70,22 @@ public final class Agent implements AutoCloseable {
 
     /** The limits types and peers are lists of what the program may use. */
     public static Agent connect(Path socket, Map<String, Object> limits) {
-        try {
-            SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-            try {
-                channel.connect(UnixDomainSocketAddress.of(socket));
-            } catch (IOException error) {
-                channel.close();
-                throw error;
-            }
-            return new Agent(new Link(channel, channel), null, limits);
-        } catch (IOException error) {
-            throw MyelinException.closed(socket + ": " + error.getMessage());
-        }
+        return new Agent(Link.dial(socket, Link.newThreads()), null, limits, null);
+    }
+
+    /**
+     * The same for a program that outlives restarts of its agent. Whenever the connection ends, it connects with the
+     * same socket again and restores listeners and workers, until {@link #close}. An operation in flight then fails,
+     * and is never sent again. A new one waits 10 s for the agent, and then fails with NODE_DAEMON_ABSENT. The result
+     * and the parts of a job resume. The logger "myelin" gets each loss, return and refused restoration.
+     */
+    public static Agent connectReconnecting(Path socket, Map<String, Object> limits) {
+        return new Agent(Link.dial(socket, Link.newThreads()), null, new LinkedHashMap<>(limits), socket);
     }
 
     /** The agent id, by which peers know the agent. */
     public String id() {
-        return (String) greeting.get("agent");
+        return links.current().agentId();
     }
 
     /** Sends a message to a peer, by its agent id or name. Without options it may be lost. */
@@ -102,7 +94,7 @@ public final class Agent implements AutoCloseable {
     }
 
     public CompletableFuture<Void> send(String peer, String type, byte[] payload, Map<String, Object> options) {
-        return link.operate(Frame.of(Frame.MESSAGE, peer, type, options, payload), null).thenApply(answer -> null);
+        return operate(Frame.of(Frame.MESSAGE, peer, type, options, payload)).thenApply(answer -> null);
     }
 
     /**
@@ -111,7 +103,7 @@ public final class Agent implements AutoCloseable {
      */
     public CompletableFuture<Map<String, Object>> mail(String peer, String type, byte[] payload, String receipt) {
         Map<String, Object> options = Map.of("receipt", receipt);
-        return link.operate(Frame.of(Frame.MESSAGE, peer, type, options, payload), null).thenApply(Frame::result);
+        return operate(Frame.of(Frame.MESSAGE, peer, type, options, payload)).thenApply(Frame::result);
     }
 
     /** Asks a peer. */
@@ -121,12 +113,13 @@ public final class Agent implements AutoCloseable {
 
     /** Asks a peer, for example with the option timeoutMs. */
     public CompletableFuture<Answer> request(String peer, String type, byte[] payload, Map<String, Object> options) {
-        return link.stoppable(new Link.Operation(Frame.of(Frame.REQUEST, peer, type, options, payload), null), Frame::answer);
+        Frame frame = Frame.of(Frame.REQUEST, peer, type, options, payload);
+        return links.on(link -> link.stoppable(new Link.Operation(frame, null), Frame::answer));
     }
 
     /** Asks a peer that answers with any number of values. The option timeoutMs limits the whole answer. */
     public Values<Answer> requestStream(String peer, String type, byte[] payload, Map<String, Object> options) {
-        return Inflow.request(link, peer, type, payload, options);
+        return new PendingValues<>(links.on(link -> CompletableFuture.completedFuture(Inflow.request(link, peer, type, payload, options))));
     }
 
     /** Asks one other agent that serves the topic. It has the options of a request, and balance, key and isRepeatable. */
@@ -136,14 +129,14 @@ public final class Agent implements AutoCloseable {
 
     /** Sends a message to all peers that have subscribed to the topic. The result is their number. */
     public CompletableFuture<Long> publish(String topic, byte[] payload) {
-        return link.operate(Frame.of(Frame.PUBLISH, "", topic, Map.of(), payload), null)
+        return operate(Frame.of(Frame.PUBLISH, "", topic, Map.of(), payload))
                 .thenApply(answer -> (Long) answer.result().get("delivered"));
     }
 
     /** Sends an encrypted message to the members of a group. */
     public CompletableFuture<Void> sendToGroup(String group, String type, byte[] payload) {
         Frame frame = new Frame(Frame.MESSAGE, 1, 0, 0, group, type, "", payload);
-        return link.operate(frame, null).thenApply(answer -> null);
+        return operate(frame).thenApply(answer -> null);
     }
 
     /** Handles messages and requests of the type. With the option isShared, several programs take turns. */
@@ -152,19 +145,19 @@ public final class Agent implements AutoCloseable {
     }
 
     public CompletableFuture<Listener> handle(String type, Handler handler, Map<String, Object> options) {
-        return listen(type, options, new Messages(link, handler));
+        return listen(type, options, Messages.of(links, handler, null));
     }
 
     /** The same for a handler that answers with any number of values. */
     public CompletableFuture<Listener> handleStreamed(String type, StreamedHandler handler, Map<String, Object> options) {
-        if (!link.isRecent) return CompletableFuture.failedFuture(MyelinException.outdated());
-        return listen(type, options, new Messages(link, null, handler));
+        if (!links.current().isRecent) return CompletableFuture.failedFuture(MyelinException.outdated());
+        return listen(type, options, Messages.of(links, null, handler));
     }
 
     /** Handles the type, and joins the pool that anycast calls under the topic. The agent has to be in a mesh. */
     public CompletableFuture<Listener> serve(String topic, String type, Handler handler) {
         Frame entering = Frame.of(Frame.SUBSCRIBE, "", topic, Map.of("serves", type), EMPTY);
-        return handle(type, handler).thenCompose(handling -> listen(entering, new Messages(link, handler))
+        return handle(type, handler).thenCompose(handling -> listen(entering, Messages.of(links, handler, null))
                 .whenComplete((place, error) -> {
                     if (error != null) handling.close();
                 })
@@ -176,40 +169,46 @@ public final class Agent implements AutoCloseable {
 
     /** Handles what peers publish under the topic, which may end in /*. */
     public CompletableFuture<Listener> subscribe(String topic, Handler handler) {
-        return listen(Frame.of(Frame.SUBSCRIBE, "", topic, Map.of(), EMPTY), new Messages(link, handler));
+        return listen(Frame.of(Frame.SUBSCRIBE, "", topic, Map.of(), EMPTY), Messages.of(links, handler, null));
     }
 
     /** Handles mail of the types, or all mail without a handler. It is done when the handler returns. */
     public CompletableFuture<Listener> inbox(Handler handler, String... types) {
         Map<String, Object> options = types.length == 0 ? Map.of() : Map.of("types", List.of(types));
-        return listen(Frame.of(Frame.INBOX, "", "", options, EMPTY), new Messages(link, handler));
+        return listen(Frame.of(Frame.INBOX, "", "", options, EMPTY), Messages.of(links, handler, null));
     }
 
     /** Handles the messages of a group. */
     public CompletableFuture<Listener> hear(String group, Handler handler) {
-        return listen(new Frame(Frame.HEAR, 1, 0, 0, group, "", "", EMPTY), new Messages(link, handler));
+        return listen(new Frame(Frame.HEAR, 1, 0, 0, group, "", "", EMPTY), Messages.of(links, handler, null));
     }
 
-    private CompletableFuture<Listener> listen(Frame frame, Link.Entry entry) {
-        return link.operate(frame, entry).thenApply(answer -> new Listener(() -> {
-            if (link.remove(answer.id()) != null) link.send(Frame.about(Frame.CLOSE, answer.id()));
-        }));
+    private CompletableFuture<Listener> listen(Frame frame, Function<Link, Link.Entry> entries) {
+        String name = frame.op() == Frame.INBOX ? "the inbox" : "the listener of \"" + frame.peer() + frame.type() + "\"";
+        return Channel.open(links, name, link -> frame, entries);
     }
 
-    private CompletableFuture<Listener> listen(String type, Map<String, Object> options, Messages messages) {
-        Map<String, Object> all = link.isRecent ? Json.with(options, "isCancellable", true) : options;
-        return listen(Frame.of(Frame.LISTEN, "", type, all, EMPTY), messages);
+    private CompletableFuture<Listener> listen(String type, Map<String, Object> options, Function<Link, Link.Entry> entries) {
+        Frame plain = Frame.of(Frame.LISTEN, "", type, options, EMPTY);
+        Frame cancellable = Frame.of(Frame.LISTEN, "", type, Json.with(options, "isCancellable", true), EMPTY);
+        return Channel.open(links, "the listener of \"" + type + "\"", link -> link.isRecent ? cancellable : plain, entries);
+    }
+
+    private CompletableFuture<Frame> operate(Frame frame) {
+        return links.on(link -> link.operate(frame, null));
     }
 
     /** Opens a stream to a peer. */
     public CompletableFuture<Stream> openStream(String peer, String type) {
-        Stream stream = new Stream(link, 0, peer);
-        return link.operate(Frame.of(Frame.STREAM, peer, type, Map.of(), EMPTY), stream.entry).thenApply(stream::opened);
+        return links.on(link -> {
+            Stream stream = new Stream(link, 0, peer);
+            return link.operate(Frame.of(Frame.STREAM, peer, type, Map.of(), EMPTY), stream.entry).thenApply(stream::opened);
+        });
     }
 
     /** Calls the handler, in a thread of its own, for each stream that a peer opens with the type. */
     public CompletableFuture<Listener> accept(String type, StreamHandler handler) {
-        Link.Entry streams = new Link.Entry() {
+        return listen(Frame.of(Frame.ACCEPT, "", type, Map.of(), EMPTY), link -> new Link.Entry() {
             @Override
             public void take(Frame frame) {
                 Stream stream = new Stream(link, frame.id(), frame.peer());
@@ -220,8 +219,7 @@ public final class Agent implements AutoCloseable {
 
             @Override
             public void end(MyelinException reason) {}
-        };
-        return listen(Frame.of(Frame.ACCEPT, "", type, Map.of(), EMPTY), streams);
+        });
     }
 
     /** Returns a token with which one other agent can join this one. */
@@ -236,23 +234,27 @@ public final class Agent implements AutoCloseable {
 
     /** Calls a method of the agent, such as status, peers or vault-get; docs/reference/sdk-protocol.md lists them. */
     public CompletableFuture<Map<String, Object>> call(String method, Map<String, Object> parameters) {
-        return link.call(method, parameters);
+        return links.call(method, parameters);
     }
 
     /** Calls a method that streams, such as vault-changes or cluster-lock. The future completes when it has begun. */
     public CompletableFuture<Values<Map<String, Object>>> follow(String method, Map<String, Object> parameters) {
-        return Inflow.follow(link, method, parameters, values -> values);
+        return links.on(link -> Inflow.follow(link, method, parameters, values -> values));
     }
 
     /** Submits, finds and runs jobs. */
     public Jobs jobs() {
-        return new Jobs(link);
+        return new Jobs(links);
     }
 
     /** Ends the connection, and an agent that this program has started. */
     @Override
     public void close() {
-        link.close(MyelinException.closed("the connection is closed"));
+        links.close(MyelinException.closed("the connection is closed"));
+        awaitExit();
+    }
+
+    private void awaitExit() {
         if (process == null) return;
         try {
             if (!process.waitFor(EXIT_SECONDS_MAX, TimeUnit.SECONDS)) process.destroyForcibly();

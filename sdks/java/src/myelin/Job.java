@@ -10,13 +10,13 @@ import java.util.function.IntConsumer;
 
 /** The handle of a submitted job. Cancelling one of its futures, or closing its parts, does not cancel the job. */
 public final class Job {
-    private final Link link;
+    private final Reconnector links;
     private final String queue;
     /** The parameters that find it. */
     private final Map<String, Object> place;
 
-    Job(Link link, Map<String, Object> job, Map<String, Object> options) {
-        this.link = link;
+    Job(Reconnector links, Map<String, Object> job, Map<String, Object> options) {
+        this.links = links;
         queue = (String) job.get("queue");
         place = Json.object("id", job.get("id"));
         if (options.containsKey("at")) place.put("at", options.get("at"));
@@ -32,17 +32,17 @@ public final class Job {
 
     /** Completes at the end of the job, or fails with JOB_DEAD or JOB_CANCELLED. */
     public CompletableFuture<Object> result() {
-        return link.call("job-result", place, result -> result.get("value"));
+        return links.resume(link -> link.call("job-result", place, result -> result.get("value")));
     }
 
     /** Has state, attempt, error and more. */
     public CompletableFuture<Map<String, Object>> status() {
-        return link.call("job-status", place);
+        return links.call("job-status", place);
     }
 
     /** Aborts the job and its handler. The result is false if the job is done or dead. */
     public CompletableFuture<Boolean> cancel() {
-        return link.call("job-cancel", place, status -> "cancelled".equals(status.get("state")));
+        return links.call("job-cancel", place, status -> "cancelled".equals(status.get("state")));
     }
 
     /**
@@ -58,15 +58,15 @@ public final class Job {
 
     /** The same for a reader that can take parts back. The function gets the number of parts that still count. */
     public CompletableFuture<Values<Object>> parts(IntConsumer onRewind) {
-        return Inflow.follow(link, "job-events", place, pages -> new Parts(pages, onRewind));
+        return JobPages.open(links, place, pages -> new Parts(pages, onRewind));
     }
 
     private static final class Parts implements Values<Object> {
-        private final Values<Map<String, Object>> pages;
+        private final JobPages pages;
         private final IntConsumer onRewind;
         private final Queue<Map<?, ?>> events = new ArrayDeque<>();
 
-        Parts(Values<Map<String, Object>> pages, IntConsumer onRewind) {
+        Parts(JobPages pages, IntConsumer onRewind) {
             this.pages = pages;
             this.onRewind = onRewind;
         }
@@ -76,8 +76,9 @@ public final class Job {
             while (true) {
                 Map<?, ?> event = events.peek();
                 if (event == null) {
-                    if (!pages.hasNext()) return false;
-                    for (Object one : (List<?>) pages.next().get("events")) events.add((Map<?, ?>) one);
+                    List<?> page = pages.next();
+                    if (page == null) return false;
+                    for (Object one : page) events.add((Map<?, ?>) one);
                 } else if ("rewind".equals(event.get("kind"))) {
                     // If it throws, it does so at each further call.
                     onRewind.accept(((Number) event.get("index")).intValue());

@@ -8,26 +8,26 @@ import java.util.concurrent.CompletableFuture;
  * of docs/reference/jobs.md; at names the agent that keeps the queue.
  */
 public final class Jobs {
-    private final Link link;
+    private final Reconnector links;
 
-    Jobs(Link link) {
-        this.link = link;
+    Jobs(Reconnector links) {
+        this.links = links;
     }
 
     /** Completes when the job is stored. */
     public CompletableFuture<Job> submit(String queue, Object input, Map<String, Object> options) {
-        return link.call("job-submit", Json.with(options, "queue", queue, "input", input), job -> new Job(link, job, options));
+        return links.call("job-submit", Json.with(options, "queue", queue, "input", input), job -> new Job(links, job, options));
     }
 
     /** Finds a job by its id, also after a restart. */
     public CompletableFuture<Job> get(String id, Map<String, Object> options) {
-        return link.call("job-status", Json.with(options, "id", id), job -> new Job(link, job, options));
+        return links.call("job-status", Json.with(options, "id", id), job -> new Job(links, job, options));
     }
 
     /** Calls the handler, in a thread of its own, for each job that it gets. The option concurrency says for how many at once. */
     public CompletableFuture<JobWorker> work(String queue, JobHandler handler, Map<String, Object> options) {
         Object leaseMs = options.getOrDefault("leaseMs", JobWorker.LEASE_MS_DEFAULT);
         Map<String, Object> parameters = Json.with(options, "queue", queue, "leaseMs", leaseMs);
-        return Inflow.follow(link, "job-work", parameters, news -> new JobWorker(link, news, handler).start((Number) leaseMs));
+        return JobWorker.start(links, parameters, handler);
     }
 }

@@ -1,9 +1,13 @@
 package myelin;
 
 import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.channels.WritableByteChannel;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,6 +16,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -45,13 +50,11 @@ final class Link {
 
     private static final Frame LAST = Frame.about(0, 0);
 
-    final ExecutorService executor = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "myelin");
-        thread.setDaemon(true);
-        return thread;
-    });
+    final ExecutorService executor;
     /** False for an agent of release 0.1, which neither cancels nor streams. */
     volatile boolean isRecent;
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private volatile String agentId;
     private final ReadableByteChannel input;
     private final WritableByteChannel output;
     private final BlockingQueue<Frame> writing = new LinkedBlockingQueue<>();
@@ -66,11 +69,56 @@ final class Link {
     /** Why the connection has ended. */
     private MyelinException end;
 
-    Link(ReadableByteChannel input, WritableByteChannel output) {
+    Link(ReadableByteChannel input, WritableByteChannel output, ExecutorService executor) {
+        this.executor = executor;
         this.input = input;
         this.output = output;
         executor.execute(this::read);
         executor.execute(this::write);
+    }
+
+    /** The links of one agent share these. A thread ends after a minute without work. */
+    static ExecutorService newThreads() {
+        return Executors.newCachedThreadPool(task -> {
+            Thread thread = new Thread(task, "myelin");
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    static Link dial(Path socket, ExecutorService executor) {
+        try {
+            SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+            try {
+                channel.connect(UnixDomainSocketAddress.of(socket));
+            } catch (IOException error) {
+                channel.close();
+                throw error;
+            }
+            return new Link(channel, channel, executor);
+        } catch (IOException error) {
+            throw MyelinException.closed(socket + ": " + error.getMessage());
+        }
+    }
+
+    /** Waits for the answer to hello. If that fails, the link is closed. */
+    void greet(Map<String, Object> limits) {
+        Map<String, Object> options = Json.object("version", 1);
+        options.putAll(limits);
+        try {
+            Frame answer = operate(Frame.of(Frame.HELLO, "", "", options, Frame.EMPTY), null).join();
+            Map<?, ?> greeting = (Map<?, ?>) Json.read(answer.payload());
+            agentId = (String) greeting.get("agent");
+            isRecent = greeting.get("extensions") instanceof List<?> names && names.contains("requests");
+            openWindow(((Number) greeting.get("windowBytes")).longValue());
+        } catch (RuntimeException error) {
+            close(MyelinException.closed("the connection is closed"));
+            throw error instanceof CompletionException ? (MyelinException) error.getCause() : error;
+        }
+    }
+
+    String agentId() {
+        return agentId;
     }
 
     /** Sends an operation. The entry is open from before it leaves, and the answer has its number. */
@@ -151,6 +199,10 @@ final class Link {
         return entries.remove(id);
     }
 
+    synchronized boolean has(int id) {
+        return entries.containsKey(id);
+    }
+
     synchronized void add(int id, Entry entry) {
         entries.put(id, entry);
     }
@@ -181,6 +233,7 @@ final class Link {
             writing.add(LAST);
         }
         for (Entry one : opened) one.end(reason);
+        ended.complete(null);
         for (CompletableFuture<Frame> one : unanswered) executor.execute(() -> one.completeExceptionally(reason));
     }
 

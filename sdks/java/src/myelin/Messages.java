@@ -1,5 +1,7 @@
 package myelin;
 
+import java.util.function.Function;
+
 /** Hands what arrives on a channel to a handler, and answers. */
 final class Messages implements Link.Entry {
     /** Requests that are handled at the same time. */
@@ -11,18 +13,22 @@ final class Messages implements Link.Entry {
     private final StreamedHandler streamed;
     private final Lane messages;
     private final Lane requests;
+    private final boolean isRestored;
     private int handledBytes;
 
-    Messages(Link link, Handler handler) {
-        this(link, handler, null);
-    }
-
-    Messages(Link link, Handler handler, StreamedHandler streamed) {
+    private Messages(Link link, Handler handler, StreamedHandler streamed, Lane messages, boolean isRestored) {
         this.streamed = streamed;
         this.link = link;
         this.handler = handler;
-        this.messages = new Lane(link.executor, 1);
+        this.messages = messages;
         this.requests = new Lane(link.executor, REQUESTS_MAX);
+        this.isRestored = isRestored;
+    }
+
+    /** Makes the entry of a listener for each link. Its messages keep their order across them. */
+    static Function<Link, Link.Entry> of(Reconnector links, Handler handler, StreamedHandler streamed) {
+        Lane messages = new Lane(links.executor, 1);
+        return link -> new Messages(link, handler, streamed, messages, links.isOn());
     }
 
     @Override
@@ -35,6 +41,8 @@ final class Messages implements Link.Entry {
     public void end(MyelinException reason) {}
 
     private void run(Frame frame, Question question) {
+        // The sender repeats a message whose answer is lost, or learns that it has failed.
+        if (isRestored && frame.number() != 0 && link.failure() != null) return;
         Frame result = handle(frame, question);
         question.finish();
         if (frame.number() != 0) link.send(result);

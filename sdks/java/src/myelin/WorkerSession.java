@@ -6,53 +6,46 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Takes jobs from a queue. Its threads do not keep the program alive, so wait for {@link #whenClosed}. */
-public final class JobWorker implements AutoCloseable {
-    /** How long this process may be frozen before its jobs go to other workers. */
-    static final int LEASE_MS_DEFAULT = 30_000;
-
+/** The time of a worker on one link. Its jobs report only there. */
+final class WorkerSession {
+    /** Completes when no more jobs arrive. It fails unless this program has closed the session. */
+    final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Link link;
     private final Values<Map<String, Object>> news;
     private final JobHandler handler;
     private final Object number;
     private final Map<Object, Signal> signals = new ConcurrentHashMap<>();
-    private final CompletableFuture<Void> closed = new CompletableFuture<>();
     private volatile boolean isClosing;
 
-    JobWorker(Link link, Values<Map<String, Object>> news, JobHandler handler) {
+    WorkerSession(Link link, Values<Map<String, Object>> news, JobHandler handler) {
         this.link = link;
         this.news = news;
         this.handler = handler;
         number = news.next().get("worker");
     }
 
-    JobWorker start(Number leaseMs) {
+    WorkerSession start(Number leaseMs) {
         link.executor.execute(this::work);
         beat(leaseMs.longValue() / 4);
         return this;
     }
 
-    /** Takes no more jobs, waits at most this long for those that run, and closes the worker. */
-    public CompletableFuture<Void> drain(Duration limit) {
-        Map<String, Object> parameters = Json.object("worker", number, "drainMs", limit.toMillis());
-        return link.call("job-drain", parameters).whenComplete((none, error) -> close()).thenApply(none -> null);
+    boolean isOver() {
+        return ended.isDone() || link.failure() != null;
     }
 
-    /** Completes when no more jobs arrive. It fails unless this program has closed the worker. */
-    public CompletableFuture<Void> whenClosed() {
-        return closed.copy();
+    CompletableFuture<?> drain(Duration limit) {
+        return link.call("job-drain", Json.object("worker", number, "drainMs", limit.toMillis()));
     }
 
-    /** Aborts the running jobs, which go to other workers. */
-    @Override
-    public void close() {
+    void close() {
         isClosing = true;
         news.close();
     }
 
     private void beat(long intervalMs) {
         CompletableFuture.delayedExecutor(intervalMs, TimeUnit.MILLISECONDS, link.executor).execute(() -> {
-            if (closed.isDone()) return;
+            if (ended.isDone()) return;
             link.call("job-beat", Map.of("worker", number));
             beat(intervalMs);
         });
@@ -66,8 +59,8 @@ public final class JobWorker implements AutoCloseable {
             if (!isClosing) failure = error;
         }
         for (Signal signal : signals.values()) signal.cancel(new MyelinException("JOB_CLOSED", "the worker is closed", "usage"));
-        if (failure == null) closed.complete(null);
-        else closed.completeExceptionally(failure);
+        if (failure == null) ended.complete(null);
+        else ended.completeExceptionally(failure);
     }
 
     private void take(Map<String, Object> one) {
