@@ -41,7 +41,7 @@ impl Agent {
     where
         F: Fn(&Message, &Answering) -> Result<(), Error> + Send + Sync + 'static,
     {
-        if !self.link.is_recent() {
+        if !self.link.reach(None)?.is_recent() {
             return Err(Error::outdated());
         }
         self.handle_at_once(kind, options, move |message, answering| {
@@ -73,7 +73,9 @@ impl Agent {
     {
         let handling = self.handle_with(kind, "", handler)?;
         let options = json::object("", &[("serves", &quote(kind))])?;
-        let mut place = self.open(frame::SUBSCRIBE, topic, &options, Arc::new(drop))?;
+        let mut place = self.open(frame::SUBSCRIBE, topic, move |_| {
+            Ok((options.clone(), Arc::new(drop)))
+        })?;
         place.outer = Some(Box::new(handling));
         Ok(place)
     }
@@ -82,63 +84,74 @@ impl Agent {
     where
         F: Fn(&Message, &Answering) -> Result<Frame, Error> + Send + Sync + 'static,
     {
-        let options = match self.link.is_recent() {
-            true => json::object(options, &[("isCancellable", "true")])?,
-            false => options.to_owned(),
-        };
-        let (link, channel) = (self.link.clone(), Channel::new(&self.link));
-        let run = Arc::new(move |frame: Frame, answering: Answering| {
-            channel.run(frame, |message| handler(message, &answering))
+        let run = Arc::new(
+            move |channel: &Channel, frame: Frame, answering: Answering| {
+                channel.run(frame, |message| handler(message, &answering))
+            },
+        );
+        let running = run.clone();
+        let lane = lane(self.link.is_on(), move |channel, frame| {
+            let answering = Answering::new(&channel.link, &frame);
+            running(channel, frame, answering)
         });
-        let (running, linked) = (run.clone(), link.clone());
-        let messages = lane(move |frame| {
-            let answering = Answering::new(&linked, &frame);
-            running(frame, answering)
-        });
-        let taker = move |taken| match taken {
-            Ok(
-                request @ Frame {
-                    op: frame::REQUEST, ..
-                },
-            ) => {
-                // Its cancellation can follow at once.
-                let (answering, run) = (Answering::new(&link, &request), run.clone());
-                std::thread::spawn(move || run(request, answering));
-            }
-            other => messages(other),
-        };
-        self.open(frame::LISTEN, kind, &options, Arc::new(taker))
+        let options = options.to_owned();
+        self.open(frame::LISTEN, kind, move |link| {
+            let options = match link.is_recent() {
+                true => json::object(&options, &[("isCancellable", "true")])?,
+                false => options.clone(),
+            };
+            let (channel, run) = (Channel::new(link), run.clone());
+            let messages = lane(channel.clone());
+            let taker = move |taken: Result<Frame, Error>| match taken {
+                Ok(request) if request.op == frame::REQUEST => {
+                    // Its cancellation can follow at once.
+                    let answering = Answering::new(&channel.link, &request);
+                    let (channel, run) = (channel.clone(), run.clone());
+                    std::thread::spawn(move || run(&channel, request, answering));
+                }
+                other => messages(other),
+            };
+            Ok((options, Arc::new(taker)))
+        })
     }
 }
 
-/// Handles messages and requests one after the other.
-pub(crate) fn in_order<F>(link: &Arc<Link>, handler: F) -> Taker
+/// Makes the taker for each link. Messages and requests are handled one after the other, across all links.
+pub(crate) fn in_order<F>(is_restored: bool, handler: F) -> impl Fn(&Arc<Link>) -> Taker
 where
     F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
 {
-    let channel = Channel::new(link);
-    lane(move |frame| {
+    let lane = lane(is_restored, move |channel, frame| {
         channel.run(frame, |message| {
             handler(message).map(|payload| answer(message, payload))
         })
-    })
+    });
+    move |link| lane(Channel::new(link))
 }
 
-/// The thread ends when the taker is dropped with its channel.
-fn lane(run: impl Fn(Frame) + Send + 'static) -> Taker {
-    let (arrived, frames) = mpsc::channel();
-    std::thread::spawn(move || frames.into_iter().for_each(run));
-    Arc::new(move |taken| {
-        if let Ok(
-            frame @ Frame {
-                op: frame::MESSAGE | frame::REQUEST,
-                ..
-            },
-        ) = taken
-        {
-            let _ = arrived.send(frame);
+/// Makes takers that share one thread. That ends when the result and all its takers are dropped.
+fn lane(
+    is_restored: bool,
+    run: impl Fn(&Channel, Frame) + Send + 'static,
+) -> impl Fn(Arc<Channel>) -> Taker {
+    let (arrived, frames) = mpsc::channel::<(Arc<Channel>, Frame)>();
+    std::thread::spawn(move || {
+        for (channel, frame) in frames {
+            // The sender repeats a message whose answer is lost, or learns that it has failed.
+            if !is_restored || frame.number == 0 || channel.link.is_open() {
+                run(&channel, frame);
+            }
         }
-    })
+    });
+    move |channel| {
+        let arrived = arrived.clone();
+        Arc::new(move |taken| match taken {
+            Ok(frame) if frame.op == frame::MESSAGE || frame.op == frame::REQUEST => {
+                drop(arrived.send((channel.clone(), frame)))
+            }
+            _ => {}
+        })
+    }
 }
 
 fn answer(message: &Message, payload: Vec<u8>) -> Frame {
@@ -166,11 +179,11 @@ struct Channel {
 }
 
 impl Channel {
-    fn new(link: &Arc<Link>) -> Channel {
-        Channel {
+    fn new(link: &Arc<Link>) -> Arc<Channel> {
+        Arc::new(Channel {
             link: link.clone(),
             handled_bytes: Mutex::new(0),
-        }
+        })
     }
 
     fn run(&self, frame: Frame, handler: impl FnOnce(&Message) -> Result<Frame, Error>) {

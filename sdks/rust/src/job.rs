@@ -1,7 +1,7 @@
 //! Jobs, from the side of their submitter.
 
 use crate::json::{field, items, member, object, quote};
-use crate::link::Link;
+use crate::reconnect::Reconnector;
 use crate::values::follow;
 use crate::{Agent, Error, Signal, Values};
 use std::collections::VecDeque;
@@ -15,7 +15,7 @@ pub struct Job {
     pub id: String,
     /// The name of its queue.
     pub queue: String,
-    link: Arc<Link>,
+    link: Arc<Reconnector>,
     /// The parameters that find it.
     place: String,
 }
@@ -34,7 +34,7 @@ pub struct Part {
 /// replaces parts that were read, it is `JOB_REWOUND`.
 #[must_use]
 pub struct Parts<'a> {
-    pages: Option<Values<String>>,
+    pages: Option<Pages>,
     events: VecDeque<String>,
     on_rewind: Option<Box<dyn FnMut(usize) + Send + 'a>>,
 }
@@ -73,7 +73,9 @@ impl Agent {
 impl Job {
     /// Waits for the end of the job. Fails with `JOB_DEAD` or `JOB_CANCELLED`.
     pub fn result(&self, signal: Option<&Signal>) -> Result<String, Error> {
-        let signed = self.link.call("job-result", &self.place, signal)?;
+        let signed = self
+            .link
+            .resume(signal, || self.link.call("job-result", &self.place, signal))?;
         Ok(value_of(&signed, "value"))
     }
 
@@ -90,7 +92,7 @@ impl Job {
 
     /// Reads the parts from the first.
     pub fn parts<'a>(&self, signal: Option<&Signal>) -> Result<Parts<'a>, Error> {
-        self.read(&self.place, signal)
+        self.read(None, signal)
     }
 
     /// Reads the parts behind the one with this cursor.
@@ -99,15 +101,66 @@ impl Job {
         cursor: &str,
         signal: Option<&Signal>,
     ) -> Result<Parts<'a>, Error> {
-        self.read(&object(&self.place, &[("after", &quote(cursor))])?, signal)
+        self.read(Some(cursor.to_owned()), signal)
     }
 
-    fn read<'a>(&self, parameters: &str, signal: Option<&Signal>) -> Result<Parts<'a>, Error> {
+    fn read<'a>(&self, after: Option<String>, signal: Option<&Signal>) -> Result<Parts<'a>, Error> {
+        let pages = Pages {
+            values: self.follow_events(after.as_deref(), signal)?,
+            job: self.clone(),
+            after,
+            signal: signal.cloned(),
+        };
         Ok(Parts {
-            pages: Some(follow(&self.link, "job-events", parameters, signal)?),
+            pages: Some(pages),
             events: VecDeque::new(),
             on_rewind: None,
         })
+    }
+
+    fn follow_events(
+        &self,
+        after: Option<&str>,
+        signal: Option<&Signal>,
+    ) -> Result<Values<String>, Error> {
+        let parameters = match after {
+            Some(cursor) => object(&self.place, &[("after", &quote(cursor))])?,
+            None => self.place.clone(),
+        };
+        self.link.resume(signal, || {
+            follow(&self.link.reach(signal)?, "job-events", &parameters, signal)
+        })
+    }
+}
+
+/// The events of a job. After a restart of the agent, they go on behind the last one.
+struct Pages {
+    values: Values<String>,
+    job: Job,
+    after: Option<String>,
+    signal: Option<Signal>,
+}
+
+impl Pages {
+    fn next(&mut self) -> Option<Result<Vec<String>, Error>> {
+        let page = loop {
+            match self.values.next()? {
+                Ok(page) => break page,
+                Err(error) if !self.job.link.is_interruption(&error) => return Some(Err(error)),
+                Err(_) => match self
+                    .job
+                    .follow_events(self.after.as_deref(), self.signal.as_ref())
+                {
+                    Ok(values) => self.values = values,
+                    Err(error) => return Some(Err(error)),
+                },
+            }
+        };
+        let events = items(member(&page, "events").unwrap_or_default());
+        if let Some(last) = events.last() {
+            self.after = field(last, "cursor");
+        }
+        Some(Ok(events.into_iter().map(str::to_owned).collect()))
     }
 }
 
@@ -127,11 +180,7 @@ impl Iterator for Parts<'_> {
             let pages = self.pages.as_mut()?;
             let Some(event) = self.events.pop_front() else {
                 match pages.next()? {
-                    Ok(page) => self.events.extend(
-                        items(member(&page, "events").unwrap_or_default())
-                            .into_iter()
-                            .map(str::to_owned),
-                    ),
+                    Ok(events) => self.events.extend(events),
                     Err(error) => return Some(Err(error)),
                 }
                 continue;

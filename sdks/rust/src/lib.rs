@@ -4,12 +4,14 @@
 //! program, and [`Agent::connect`] connects with one that is running. Functions wait until they are done; an
 //! agent can be used from many threads at once.
 
+mod channel;
 mod error;
 mod frame;
 mod handling;
 mod job;
 mod json;
 mod link;
+mod reconnect;
 mod signal;
 mod stream;
 mod values;
@@ -19,17 +21,18 @@ pub use error::Error;
 pub use handling::Answering;
 pub use job::{Job, Part, Parts};
 pub use json::{field, items, member, quote};
+pub use reconnect::ConnectionEvent;
 pub use signal::Signal;
 pub use stream::Stream;
 pub use values::Values;
 pub use worker::{RunningJob, Worker};
 
+use channel::OpenChannel;
 use frame::Frame;
 use link::{Link, Taker};
-use std::os::unix::net::UnixStream;
-use std::path::Path;
+use reconnect::Reconnector;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::Ordering;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -41,7 +44,7 @@ const EXIT_MAX: Duration = Duration::from_secs(1200);
 pub struct Agent {
     /// The agent id, by which peers know the agent.
     pub id: String,
-    link: Arc<Link>,
+    link: Arc<Reconnector>,
     child: Option<Child>,
 }
 
@@ -62,8 +65,7 @@ pub struct Message {
 /// An open channel, on which messages or streams arrive. Dropping it ends that.
 #[must_use = "the channel is closed when this is dropped"]
 pub struct Listener {
-    link: Arc<Link>,
-    id: u32,
+    _channel: OpenChannel,
     /// It is closed after this one.
     outer: Option<Box<Listener>>,
 }
@@ -110,46 +112,32 @@ impl Agent {
         let (Some(input), Some(output)) = (child.stdout.take(), child.stdin.take()) else {
             return Err(Error::closed("the agent has no standard input and output"));
         };
-        Agent::greet(Link::open(input, output), Some(child), &Limits::default())
+        Agent::greet(
+            Link::open(input, output),
+            Some(child),
+            &Limits::default().hello(),
+            None,
+        )
     }
 
     /// Connects with a running agent, at `door.sock` in its home.
     pub fn connect(socket: impl AsRef<Path>, limits: &Limits) -> Result<Agent, Error> {
-        let connect = || {
-            let stream = UnixStream::connect(socket)?;
-            Ok((stream.try_clone()?, stream))
-        };
-        let (input, output) =
-            connect().map_err(|error: std::io::Error| Error::closed(&error.to_string()))?;
-        Agent::greet(Link::open(input, link::Closing(output)), None, limits)
+        Agent::greet(Link::dial(socket.as_ref())?, None, &limits.hello(), None)
     }
 
-    fn greet(link: Arc<Link>, child: Option<Child>, limits: &Limits) -> Result<Agent, Error> {
+    /// With a socket, it is going to reconnect there.
+    fn greet(
+        link: Arc<Link>,
+        child: Option<Child>,
+        hello: &str,
+        socket: Option<PathBuf>,
+    ) -> Result<Agent, Error> {
         let mut agent = Agent {
             id: String::new(),
-            link,
+            link: Reconnector::new(link.clone(), socket),
             child,
         };
-        let mut options = String::from("{\"version\":1");
-        for (name, list) in [("types", limits.types), ("peers", limits.peers)] {
-            options.extend(list.map(|list| format!(",\"{name}\":{}", json::list(list))));
-        }
-        let hello = Frame {
-            options: options + "}",
-            ..Frame::about(frame::HELLO, 0)
-        };
-        let answer = agent.link.operate(hello, None)?;
-        let greeting = String::from_utf8_lossy(&answer.payload);
-        let window = field(&greeting, "windowBytes").and_then(|bytes| bytes.parse().ok());
-        agent
-            .link
-            .grant(window.ok_or_else(|| {
-                Error::new("DOOR_PROTOCOL", "the agent sent an invalid greeting")
-            })?);
-        let is_recent =
-            items(member(&greeting, "extensions").unwrap_or_default()).contains(&"\"requests\"");
-        agent.link.is_recent.store(is_recent, Ordering::Relaxed);
-        agent.id = answer.peer;
+        agent.id = link.greet(hello)?;
         Ok(agent)
     }
 
@@ -201,7 +189,7 @@ impl Agent {
         signal: Option<&Signal>,
     ) -> Result<Message, Error> {
         let frame = Frame::new(frame::REQUEST, peer, kind, options, payload);
-        self.link.operate_until(frame, None, signal).map(message)
+        self.link.operate(frame, signal).map(message)
     }
 
     /// Asks one other agent that serves the topic. It has the options of a request, and `balance`, `key` and
@@ -274,15 +262,21 @@ impl Agent {
     where
         F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
     {
-        let taker = handling::in_order(&self.link, handler);
-        self.open(operation as u8, kind, options, taker)
+        let (taker_for, options) = (
+            handling::in_order(self.link.is_on(), handler),
+            options.to_owned(),
+        );
+        self.open(operation as u8, kind, move |link| {
+            Ok((options.clone(), taker_for(link)))
+        })
     }
 
     /// Opens a stream to a peer.
     pub fn stream(&self, peer: &str, kind: &str) -> Result<Stream, Error> {
-        let (mut stream, taker) = Stream::new(self.link.clone(), 0, peer);
+        let link = self.link.reach(None)?;
+        let (mut stream, taker) = Stream::new(link.clone(), 0, peer);
         let frame = Frame::new(frame::STREAM, peer, kind, "", &[]);
-        stream.id = self.link.operate(frame, Some(taker))?.id;
+        stream.id = link.operate(frame, Some(taker))?.id;
         Ok(stream)
     }
 
@@ -292,12 +286,10 @@ impl Agent {
         kind: &str,
         handler: F,
     ) -> Result<Listener, Error> {
-        let (link, handler) = (Arc::downgrade(&self.link), Arc::new(handler));
-        self.open(
-            frame::ACCEPT,
-            kind,
-            "",
-            Arc::new(move |taken| {
+        let handler = Arc::new(handler);
+        self.open(frame::ACCEPT, kind, move |link| {
+            let (link, handler) = (Arc::downgrade(link), handler.clone());
+            let taker = move |taken: Result<Frame, Error>| {
                 let (Ok(frame), Some(link)) = (taken, link.upgrade()) else {
                     return;
                 };
@@ -309,18 +301,43 @@ impl Agent {
                 link.add(frame.id, taker);
                 let handler = handler.clone();
                 std::thread::spawn(move || handler(stream));
-            }),
-        )
+            };
+            Ok((String::new(), Arc::new(taker)))
+        })
     }
 
-    fn open(&self, op: u8, kind: &str, options: &str, taker: Taker) -> Result<Listener, Error> {
-        let frame = Frame::new(op, "", kind, options, &[]);
-        let answer = self.link.operate(frame, Some(taker))?;
+    /// `prepare` gives the options and the taker for a link.
+    fn open(
+        &self,
+        op: u8,
+        kind: &str,
+        prepare: impl Fn(&Arc<Link>) -> Result<(String, Taker), Error> + Send + Sync + 'static,
+    ) -> Result<Listener, Error> {
+        let name = match op {
+            frame::INBOX => "the inbox".to_owned(),
+            _ => format!("the listener of {}", quote(kind)),
+        };
+        let kind = kind.to_owned();
+        let channel = OpenChannel::new(&self.link, name, Signal::new(), move |link| {
+            let (options, taker) = prepare(link)?;
+            let frame = Frame::new(op, "", &kind, &options, &[]);
+            Ok(link.operate(frame, Some(taker))?.id)
+        })?;
         Ok(Listener {
-            link: self.link.clone(),
-            id: answer.id,
+            _channel: channel,
             outer: None,
         })
+    }
+}
+
+impl Limits<'_> {
+    /// The options of hello.
+    fn hello(&self) -> String {
+        let mut options = String::from("{\"version\":1");
+        for (name, list) in [("types", self.types), ("peers", self.peers)] {
+            options.extend(list.map(|list| format!(",\"{name}\":{}", json::list(list))));
+        }
+        options + "}"
     }
 }
 
@@ -346,21 +363,9 @@ fn text(answer: Message) -> String {
     String::from_utf8_lossy(&answer.payload).into_owned()
 }
 
-impl Drop for Listener {
-    fn drop(&mut self) {
-        if self.link.remove(self.id) {
-            self.link.send(&Frame::about(frame::CLOSE, self.id));
-        }
-    }
-}
-
 impl Drop for Agent {
     fn drop(&mut self) {
-        // The agent takes a worker that ends with its connection for lost.
-        for id in link::lock(&self.link.workers).drain(..) {
-            self.link.send(&Frame::about(frame::CLOSE, id));
-        }
-        self.link.close(Error::closed("the connection is closed"));
+        self.link.close();
         let Some(child) = &mut self.child else { return };
         let started = Instant::now();
         while matches!(child.try_wait(), Ok(None)) {

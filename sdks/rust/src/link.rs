@@ -1,11 +1,12 @@
 //! The connection with an agent. One thread reads it; every other thread may write.
 
 use crate::frame::{self, Frame};
-use crate::{Error, Signal};
+use crate::{field, items, member, Error, Signal};
 use std::collections::HashMap;
 use std::io::{BufReader, Read, Write};
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{channel, Sender};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -17,8 +18,10 @@ pub type Taker = Arc<dyn Fn(Result<Frame, Error>) + Send + Sync>;
 type Answered = Sender<Result<Frame, Error>>;
 
 pub struct Link {
-    pub is_recent: AtomicBool,
-    /// The channels of the workers that have not been dropped.
+    is_recent: AtomicBool,
+    /// Cancelled when the connection has ended.
+    pub ended: Signal,
+    /// The channels of workers. Some may have ended.
     pub workers: Mutex<Vec<u32>>,
     state: Mutex<State>,
     /// Tells that the window or the end has changed.
@@ -54,6 +57,7 @@ impl Link {
         let output: Box<dyn Write + Send> = Box::new(output);
         let link = Arc::new(Link {
             is_recent: AtomicBool::new(false),
+            ended: Signal::new(),
             workers: Mutex::default(),
             state: Mutex::new(state),
             changed: Condvar::new(),
@@ -62,6 +66,39 @@ impl Link {
         let reading = link.clone();
         std::thread::spawn(move || reading.read(BufReader::with_capacity(1 << 16, input)));
         link
+    }
+
+    pub fn dial(socket: &Path) -> Result<Arc<Link>, Error> {
+        let connect = || {
+            let stream = UnixStream::connect(socket)?;
+            Ok((stream.try_clone()?, stream))
+        };
+        let (input, output) =
+            connect().map_err(|error: std::io::Error| Error::closed(&error.to_string()))?;
+        Ok(Link::open(input, Closing(output)))
+    }
+
+    /// Sends hello with these options, and returns the agent id. If that fails, the link is closed.
+    pub fn greet(&self, options: &str) -> Result<String, Error> {
+        let hello = Frame::new(frame::HELLO, "", "", options, &[]);
+        let greeted = self.operate(hello, None).and_then(|answer| {
+            let greeting = String::from_utf8_lossy(&answer.payload);
+            let window = field(&greeting, "windowBytes").and_then(|bytes| bytes.parse().ok());
+            let invalid = || Error::new("DOOR_PROTOCOL", "the agent sent an invalid greeting");
+            self.grant(window.ok_or_else(invalid)?);
+            let extensions = items(member(&greeting, "extensions").unwrap_or_default());
+            self.is_recent
+                .store(extensions.contains(&"\"requests\""), Ordering::Relaxed);
+            Ok(answer.peer)
+        });
+        if let Err(error) = &greeted {
+            self.close(error.clone());
+        }
+        greeted
+    }
+
+    pub fn is_open(&self) -> bool {
+        lock(&self.state).end.is_none()
     }
 
     /// Sends an operation and waits for the answer. The taker is open from before the frame leaves.
@@ -177,6 +214,18 @@ impl Link {
         lock(&self.state).takers.insert(id, taker);
     }
 
+    pub fn has(&self, id: u32) -> bool {
+        lock(&self.state).takers.contains_key(&id)
+    }
+
+    /// The agent takes a worker that ends with its connection for lost.
+    pub fn close_workers(&self) {
+        let workers = std::mem::take(&mut *lock(&self.workers));
+        for id in workers.into_iter().filter(|id| self.has(*id)) {
+            self.send(&Frame::about(frame::CLOSE, id));
+        }
+    }
+
     /// Returns whether it was open.
     pub fn remove(&self, id: u32) -> bool {
         // Its handler may own something that needs the lock when it is dropped.
@@ -198,6 +247,7 @@ impl Link {
             let _ = answered.send(Err(reason.clone()));
         }
         self.changed.notify_all();
+        self.ended.abort(reason.clone());
         for taker in takers.into_values() {
             taker(Err(reason.clone()));
         }
@@ -270,7 +320,7 @@ impl Link {
 }
 
 /// The writing half of a socket. Closing it also ends the reading half, which another thread uses.
-pub struct Closing(pub UnixStream);
+struct Closing(UnixStream);
 
 impl Write for Closing {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {

@@ -34,7 +34,7 @@ impl Agent {
     ) -> Result<Values<Message>, Error> {
         let mut first = Frame::new(frame::REQUEST, peer, kind, options, payload);
         first.flags = frame::STREAMED;
-        Values::open(&self.link, first, signal, crate::message)
+        Values::open(&self.link.reach(signal)?, first, signal, crate::message)
     }
 
     /// Calls a method that streams, such as `vault-changes` or `cluster-lock`, and returns when it has begun.
@@ -45,7 +45,7 @@ impl Agent {
         parameters: &str,
         signal: Option<&Signal>,
     ) -> Result<Values<String>, Error> {
-        follow(&self.link, method, parameters, signal)
+        follow(&self.link.reach(signal)?, method, parameters, signal)
     }
 }
 
@@ -60,8 +60,8 @@ pub(crate) fn follow(
 }
 
 impl<T> Values<T> {
-    pub(crate) fn stop_frame(&self) -> Frame {
-        Frame::about(self.stop.op, self.stop.id)
+    pub(crate) fn id(&self) -> u32 {
+        self.stop.id
     }
 
     fn open(

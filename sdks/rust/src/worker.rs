@@ -1,6 +1,6 @@
 //! Jobs, from the side of their worker.
 
-use crate::frame::Frame;
+use crate::channel::{self, OpenChannel};
 use crate::handling::surviving;
 use crate::job::{number_of, value_of};
 use crate::json::{field, is_one, member, object, quote};
@@ -17,12 +17,22 @@ const LEASE_MS_DEFAULT: &str = "30000";
 /// Takes jobs from a queue. Dropping it aborts those that run, and they go to other workers.
 #[must_use = "the worker is closed when this is dropped"]
 pub struct Worker {
-    link: Arc<Link>,
-    /// The parameters that name it.
-    about: String,
+    channel: OpenChannel,
+    is_restored: bool,
+    /// The latest session. It stays when the channel is taken.
+    session: Arc<Mutex<Option<Session>>>,
     /// Cancelled when no more jobs arrive.
     closed: Signal,
-    stop: Frame,
+}
+
+/// The time of a worker on one link. Its jobs report only there.
+#[derive(Clone)]
+struct Session {
+    link: Arc<Link>,
+    id: u32,
+    /// The parameters that name it.
+    about: String,
+    ended: Signal,
 }
 
 /// One attempt of a job.
@@ -58,43 +68,93 @@ impl Agent {
             &object(options, &Vec::from_iter(lease))?,
             &[("queue", &quote(queue))],
         )?;
-        let closed = Signal::new();
-        let mut news = follow(&self.link, "job-work", &parameters, Some(&closed))?;
-        let ready = news.next().unwrap_or_else(|| Err(closed_worker()))?;
-        let about = object("", &[("worker", &value_of(&ready, "worker"))])?;
-        let worker = Worker {
-            link: self.link.clone(),
-            about,
-            closed,
-            stop: news.stop_frame(),
+        let (closed, handler) = (Signal::new(), Arc::new(handler));
+        let (session, is_restored) = (Arc::new(Mutex::new(None)), self.link.is_on());
+        let (latest, closing) = (session.clone(), closed.clone());
+        let open = move |link: &Arc<Link>| {
+            let ended = if is_restored {
+                Signal::new()
+            } else {
+                closing.clone()
+            };
+            let opened = Session::open(link, &parameters, ended, handler.clone())?;
+            let mut latest = lock(&latest);
+            // The worker may have been dropped meanwhile.
+            if is_restored && closing.check().is_err() {
+                opened.close();
+            }
+            Ok(latest.insert(opened).id)
         };
-        lock(&self.link.workers).push(worker.stop.id);
+        let name = format!("the worker of {}", quote(queue));
+        Ok(Worker {
+            channel: OpenChannel::new(&self.link, name, closed.clone(), open)?,
+            is_restored,
+            session,
+            closed,
+        })
+    }
+}
 
-        let (link, closed) = (self.link.clone(), worker.closed.clone());
-        std::thread::spawn(move || take_jobs(&link, news, &closed, Arc::new(handler)));
-        let (link, closed, about) = (
-            self.link.clone(),
-            worker.closed.clone(),
-            worker.about.clone(),
-        );
-        let interval = Duration::from_millis(number_of(&parameters, "leaseMs").max(200) / 4);
+impl Session {
+    fn open<F>(
+        link: &Arc<Link>,
+        parameters: &str,
+        ended: Signal,
+        handler: Arc<F>,
+    ) -> Result<Session, Error>
+    where
+        F: Fn(&RunningJob) -> Result<String, Error> + Send + Sync + 'static,
+    {
+        let mut news = follow(link, "job-work", parameters, Some(&ended))?;
+        let ready = news.next().unwrap_or_else(|| Err(closed_worker()))?;
+        let session = Session {
+            link: link.clone(),
+            id: news.id(),
+            about: object("", &[("worker", &value_of(&ready, "worker"))])?,
+            ended,
+        };
+        let mut workers = lock(&link.workers);
+        workers.retain(|id| link.has(*id));
+        workers.push(session.id);
+
+        let Session { link, ended, .. } = session.clone();
+        std::thread::spawn(move || take_jobs(&link, news, &ended, handler));
+        let Session {
+            link, ended, about, ..
+        } = session.clone();
+        let interval = Duration::from_millis(number_of(parameters, "leaseMs").max(200) / 4);
         std::thread::spawn(move || {
-            while closed.sleep(interval).is_ok() {
+            while ended.sleep(interval).is_ok() {
                 let _ = link.call("job-beat", &about, None);
             }
         });
-        Ok(worker)
+        Ok(session)
+    }
+
+    fn close(&self) {
+        // First, or the end of an aborted handler would count as its failure.
+        channel::close(&self.link, self.id);
+        self.ended.abort(closed_worker());
     }
 }
 
 impl Worker {
     /// Takes no more jobs, waits at most this long for those that run, and closes the worker.
     pub fn drain(self, limit: Duration) -> Result<(), Error> {
-        let parameters = object(&self.about, &[("drainMs", &limit.as_millis().to_string())])?;
-        self.link.call("job-drain", &parameters, None).map(drop)
+        self.channel.take();
+        let session = lock(&self.session).clone();
+        let Some(session) = session.filter(|one| !self.is_restored || one.link.has(one.id)) else {
+            return Ok(());
+        };
+        let parameters = object(
+            &session.about,
+            &[("drainMs", &limit.as_millis().to_string())],
+        )?;
+        session.link.call("job-drain", &parameters, None).map(drop)
     }
 
-    /// Waits until no more jobs arrive, because the agent has gone for example, and returns why.
+    /// Waits until no more jobs arrive, because the agent has gone for example, and returns why. With
+    /// [`Agent::connect_reconnecting`], it waits until the agent is dropped.
     pub fn wait(&self) -> Error {
         loop {
             if let Err(reason) = self.closed.sleep(Duration::MAX) {
@@ -106,9 +166,9 @@ impl Worker {
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        // First, or the end of an aborted handler would count as its failure.
-        self.link.stop(&self.stop);
-        lock(&self.link.workers).retain(|id| *id != self.stop.id);
+        self.channel.take();
+        let session = lock(&self.session);
+        session.iter().for_each(Session::close);
         self.closed.abort(closed_worker());
     }
 }

@@ -2,7 +2,9 @@
 
 mod long_work;
 
-use myelin::{field, Agent, Error, Limits, Listener, Message, Operation, Signal, Stream};
+use myelin::{
+    field, Agent, ConnectionEvent, Error, Limits, Listener, Message, Operation, Signal, Stream,
+};
 use std::collections::HashMap;
 use std::io::{self, BufRead, Read, Write};
 use std::sync::{mpsc, Arc, Condvar, Mutex};
@@ -16,6 +18,7 @@ struct Driver {
     stream: Option<Stream>,
     shared: Arc<Shared>,
     messages: mpsc::Receiver<String>,
+    events: Option<mpsc::Receiver<ConnectionEvent>>,
 }
 
 /// What handlers use.
@@ -55,6 +58,7 @@ impl Driver {
             stream: None,
             shared: Arc::new(shared),
             messages,
+            events: None,
         }
     }
 
@@ -65,7 +69,7 @@ impl Driver {
             parts
         };
         match name {
-            "connect" => {
+            "connect" | "reconnect" => {
                 let (w, list) = (words(2), |word: &str| {
                     word.split(',').map(str::to_owned).collect::<Vec<_>>()
                 });
@@ -78,7 +82,15 @@ impl Driver {
                     types: (w[1] != "-").then_some(&types),
                     peers: (w[2] != "-").then_some(&peers),
                 };
-                self.agent = Some(Agent::connect(w[0], &limits)?.into());
+                let (report, events) = mpsc::channel();
+                self.events = Some(events);
+                let agent = match name {
+                    "connect" => Agent::connect(w[0], &limits),
+                    _ => Agent::connect_reconnecting(w[0], &limits, move |event| {
+                        drop(report.send(event))
+                    }),
+                };
+                self.agent = Some(agent?.into());
             }
             "start" => {
                 self.agent =
@@ -102,6 +114,16 @@ impl Driver {
             "leave" => drop(self.listeners.remove(line)),
             "abandon" => self.stream = None,
             "write" | "end" | "read" => return self.use_stream(name, line),
+            "event" => {
+                return Ok(String::from(
+                    match self.events.as_ref().map(|events| events.recv()) {
+                        Some(Ok(ConnectionEvent::Lost(_))) => "lost",
+                        Some(Ok(ConnectionEvent::Back(_))) => "back",
+                        Some(Ok(ConnectionEvent::Refused(..))) => "refused",
+                        _ => "none",
+                    },
+                ))
+            }
             _ => return self.operate(name, &words),
         }
         Ok(String::new())
@@ -285,7 +307,7 @@ fn main() {
     let mut driver = Driver::new();
     for line in io::stdin().lock().lines().map_while(Result::ok) {
         let (name, rest) = line.split_once(' ').unwrap_or((&line, ""));
-        if name == "connect" || name == "start" {
+        if name.ends_with("connect") || name == "start" {
             driver = Driver::new();
         }
         match driver.run(name, rest) {
