@@ -43,12 +43,19 @@ enum { GROUP_FLAG = 1, STREAMED_FLAG = 4 };
 /* An agent ends by itself once its last messages have arrived or stand still. A full queue takes this
    long at the minimum rate. */
 #define EXIT_MS_MAX 1200000
+/* How long a new operation waits for an agent that is away, and the pauses before another attempt to reach it and to
+   open what it has refused. */
+#define RETURN_MS 10000
+#define REDIAL_MS 100
+#define RESTORE_MS 1000
+#define AGENT_NUMBER_MIN 0x80000000u
 
 typedef struct frame {
   struct frame *next;
   myelin_message message;
   uint32_t id;
   int flags;
+  uint32_t connection; /* on which it has arrived */
   size_t cost; /* of the whole frame */
   size_t read; /* by myelin_read */
   size_t filled;
@@ -57,6 +64,14 @@ typedef struct frame {
 
 /* What myelin_next reads. */
 typedef enum values { NO_VALUES, ONE_ANSWER, STREAMED_ANSWER, FOLLOWED } values;
+
+/* How a channel is opened again, under the same number. */
+typedef struct reopening {
+  int operation, is_unanswered;
+  const char *peer, *type, *options, *parameters;
+  char refusal[64]; /* the code that was reported last */
+  char texts[];
+} reopening;
 
 /* A channel or stream, or values. */
 typedef struct entry {
@@ -69,6 +84,8 @@ typedef struct entry {
   frame *first, **last;
   size_t handled; /* without credit for it yet */
   int is_paused, is_ended, is_written;
+  int is_lost;          /* The agent does not have it. */
+  reopening *reopening; /* or NULL */
   int64_t room; /* for bytes of a stream to the peer */
   char code[64];
 } entry;
@@ -106,6 +123,19 @@ struct myelin {
   question *questions;
   waiting *waits;
   frame *partial;
+  struct sockaddr_un address;
+  char *hello; /* its options; NULL unless the program reconnects */
+  myelin_report report;
+  void *report_context;
+  uint32_t connection; /* counts from 1, and rises when one ends */
+  uint32_t pinned;     /* the connection that the next operation needs, or 0 */
+  uint32_t greeting;   /* the number of a hello that is not answered yet, or 0 */
+  int is_away;         /* from the end of a connection until the answer to the next hello */
+  int is_returning;    /* from then until the agent has answered for each channel */
+  int64_t retry_ms;    /* when to dial or restore next, or 0 */
+  /* Each connection has the same numbers of the agent, so the program gets them shifted behind those before. */
+  uint32_t number_offset, number_count;
+  char refusal[64];
   size_t input_from, input_to;
   unsigned char input[CHUNK_BYTES];
   char id[128], code[64], reason[1024], end_code[64], end_reason[1024];
@@ -124,12 +154,17 @@ static int succeed(myelin *m) {
   return 0;
 }
 
+static void lose(myelin *m);
+static int take_restoration(myelin *m, const frame *f);
+static int pump(myelin *m, int timeout_ms);
+
 /* Ends the connection. The first reason counts. */
 static int end(myelin *m, const char *code, const char *reason) {
   if (!m->is_closed && m->end_code[0] == 0) {
     snprintf(m->end_code, sizeof m->end_code, "%s", code);
     snprintf(m->end_reason, sizeof m->end_reason, "%s", reason);
   }
+  if (!m->is_closed && m->hello != NULL) lose(m);
   m->is_closed = 1;
   return fail(m, m->end_code, m->end_reason);
 }
@@ -305,16 +340,23 @@ static entry *add(myelin *m, uint32_t id) {
   return one;
 }
 
-static void drop(myelin *m, entry *one) {
-  entry **at = &m->entries;
-  while (*at != one) at = &(*at)->next;
-  *at = one->next;
-  if (m->turn == one) m->turn = NULL;
+static void drop_frames(entry *one) {
   for (frame *f = one->first; f != NULL;) {
     frame *next = f->next;
     free(f);
     f = next;
   }
+  one->first = NULL;
+  one->last = &one->first;
+}
+
+static void drop(myelin *m, entry *one) {
+  entry **at = &m->entries;
+  while (*at != one) at = &(*at)->next;
+  *at = one->next;
+  if (m->turn == one) m->turn = NULL;
+  drop_frames(one);
+  free(one->reopening);
   free(one);
 }
 
@@ -335,6 +377,13 @@ static frame *shift(entry *one) {
 static uint32_t get16(const unsigned char *at) { return (uint32_t)at[0] << 8 | at[1]; }
 static uint32_t get32(const unsigned char *at) { return get16(at) << 16 | get16(at + 2); }
 
+/* The number that the program sees for one of this connection. */
+static uint32_t local_number(myelin *m, uint32_t number) {
+  if (number < AGENT_NUMBER_MIN) return number;
+  if (number - AGENT_NUMBER_MIN >= m->number_count) m->number_count = number - AGENT_NUMBER_MIN + 1;
+  return (number + m->number_offset) | AGENT_NUMBER_MIN;
+}
+
 /* Begins a frame whose head has arrived. Returns NULL if that is invalid. */
 static frame *begin_frame(myelin *m, const unsigned char *head) {
   size_t size = (size_t)get32(head) + 4, texts = get16(head + 6) + get16(head + 16) + get16(head + 18);
@@ -350,11 +399,13 @@ static frame *begin_frame(myelin *m, const unsigned char *head) {
   }
   memset(f, 0, sizeof *f);
   f->cost = size;
-  f->id = get32(head + 8);
+  f->connection = m->connection;
+  f->id = local_number(m, get32(head + 8));
   f->message.operation = head[4];
   f->flags = head[5];
   f->message.channel = f->id;
   f->message.number = get32(head + 12);
+  if (head[4] == MYELIN_MESSAGE || head[4] == MYELIN_REQUEST) f->message.number = local_number(m, f->message.number);
   f->message.memory = f;
   /* Their lengths, until the texts are there. */
   f->message.size = get16(head + 6);
@@ -401,6 +452,10 @@ static void tell_question(myelin *m, const frame *f) {
 
 static void route(myelin *m, frame *f) {
   int operation = f->message.operation;
+  if (m->hello != NULL && (m->is_closed || take_restoration(m, f))) {
+    free(f);
+    return;
+  }
   if (operation == MYELIN_ANSWER || operation == FAIL) {
     for (waiting *one = m->waits; one != NULL; one = one->next) {
       if (one->id != f->id || one->answer != NULL) continue;
@@ -538,12 +593,15 @@ static int64_t write_frame(myelin *m, const parts *p) {
   }
   if (size > FRAME_BYTES_MAX || p->size > FRAME_BYTES_MAX)
     return fail(m, "DOOR_TOO_LARGE", "the message does not fit into a frame");
+  uint32_t id = p->id < AGENT_NUMBER_MIN ? p->id : (p->id - m->number_offset) | AGENT_NUMBER_MIN;
+  if (m->hello != NULL && id >= AGENT_NUMBER_MIN && id - AGENT_NUMBER_MIN >= m->number_count)
+    return fail(m, "DOOR_CLOSED", "the agent that has sent it has gone");
   unsigned char head[HEAD_BYTES] = {0};
   put32(head, size - 4);
   head[4] = (unsigned char)p->operation;
   head[5] = (unsigned char)(p->operation == MYELIN_HEAR ? GROUP_FLAG : p->flags);
   put16(head + 6, lengths[0]);
-  put32(head + 8, p->id);
+  put32(head + 8, id);
   put32(head + 12, p->number);
   put16(head + 16, lengths[1]);
   put16(head + 18, lengths[2]);
@@ -584,6 +642,7 @@ static int64_t write_frame(myelin *m, const parts *p) {
 
 /* Notes what was handled, and returns credit a quarter of it at a time. */
 static void return_credit(myelin *m, entry *one, size_t bytes) {
+  if (one->is_lost) return;
   one->handled += bytes;
   if (one->handled < (one->values == NO_VALUES ? CREDIT_BYTES : VALUES_CREDIT_BYTES) / 4) return;
   parts p = {CREDIT, one->id, (uint32_t)one->handled, NULL, NULL, NULL, NULL, 0, 0};
@@ -614,36 +673,263 @@ static int dispatch(myelin *m) {
   /* A request may have been cancelled while it waited for its turn. */
   const question *asked = f->message.operation == MYELIN_REQUEST ? find_question(m, f->message.number) : NULL;
   if (asked != NULL && asked->code[0] != 0) myelin_fail(m, asked->number, "the request was cancelled");
+  /* The sender repeats a message whose answer is lost, or learns that it has failed. */
+  else if (f->connection != m->connection && f->message.number != 0) decline(m, &f->message, NULL);
   else one->callback(m, &f->message, one->context);
   m->depth--;
   /* The callback may have closed its channel. */
-  one = find(m, f->message.channel);
+  one = f->connection == m->connection ? find(m, f->message.channel) : NULL;
   if (one != NULL && one->id != 0 && f->message.operation != MYELIN_STREAM) return_credit(m, one, f->cost);
   free(f);
   return 1;
 }
 
 /* Handles a message or waits for one. */
-static int step(myelin *m) { return dispatch(m) ? 0 : await(m, POLLIN, -1) < 0 ? -1 : 0; }
+static int step(myelin *m) { return dispatch(m) ? 0 : pump(m, -1) < 0 ? -1 : 0; }
 
 int myelin_poll(myelin *m, int timeout_ms) {
   int count = 0;
   while (dispatch(m)) count++;
-  int arrived = await(m, POLLIN, count > 0 || m->has_news ? 0 : timeout_ms);
+  int arrived = pump(m, count > 0 || m->has_news ? 0 : timeout_ms);
   while (arrived > 0 && dispatch(m)) count++;
   count += m->has_news;
   m->has_news = 0;
   return arrived < 0 && count == 0 ? -1 : count;
 }
 
+/* Reconnecting. Only `pump` replaces a connection, so that never happens within a frame. */
+
+static void report(myelin *m, int event, const char *what, const char *reason) {
+  char line[1400];
+  snprintf(line, sizeof line, "%s: %s", what, reason);
+  if (m->report != NULL) m->report(event, line, m->report_context);
+  else fprintf(stderr, "myelin: %s\n", line);
+}
+
+int myelin_is_interruption(const myelin *m, const char *code) {
+  const char *last = code == NULL ? NULL : strrchr(code, '_');
+  return m->hello != NULL && last != NULL && (strcmp(last, "_CLOSED") == 0 || strcmp(code, "NODE_DAEMON_ABSENT") == 0);
+}
+
+/* Reports a fail frame once for as long as its code stays the same. */
+static void report_refusal(myelin *m, const frame *f, const char *name, char last[64]) {
+  char code[64], reason[1024], what[256];
+  read_fault(f, code, sizeof code, reason, sizeof reason);
+  if (myelin_is_interruption(m, code) || strcmp(code, last) == 0) return;
+  strcpy(last, code);
+  snprintf(what, sizeof what, "the agent refuses to restore \"%.128s\"; trying again: %s", name, code);
+  report(m, MYELIN_REFUSED, what, reason);
+}
+
+/* Fails what was open on the connection that has ended, or marks it for the next one. */
+static void lose(myelin *m) {
+  for (entry *one = m->entries; one != NULL; one = one->next) {
+    /* An entry without a number waits for the next connection. */
+    if (one->id == 0 || one->id == UINT32_MAX || (one->values != NO_VALUES && one->is_ended)) continue;
+    one->is_lost = 1;
+    if (one->reopening != NULL) {
+      one->reopening->is_unanswered = 0;
+      if (one->values != NO_VALUES) drop_frames(one);
+      continue;
+    }
+    if (one->code[0] == 0 && !(one->is_ended && one->is_written)) strcpy(one->code, "DOOR_CLOSED");
+    one->is_ended = 1;
+  }
+  for (question *one = m->questions; one != NULL; one = one->next)
+    if (one->code[0] == 0) strcpy(one->code, "DOOR_CLOSED");
+  m->connection++;
+  m->number_offset += m->number_count;
+  m->number_count = m->greeting = m->is_returning = 0;
+  m->retry_ms = myelin_now_ms() + REDIAL_MS;
+  if (m->is_away) return;
+  m->is_away = m->has_news = 1;
+  report(m, MYELIN_LOST, "the agent has ended; reconnecting", m->end_reason);
+}
+
+static int read_greeting(myelin *m, const frame *answer) {
+  snprintf(m->id, sizeof m->id, "%s", answer->message.peer);
+  m->window = number_field(answer->message.payload, "windowBytes", 0);
+  /* Quotes within a text have escapes, so only a key can look like this. */
+  const char *list = strstr(answer->message.payload, "\"extensions\":[");
+  const char *found = list == NULL ? NULL : strstr(list, "\"requests\"");
+  m->is_recent = found != NULL && found < list + strcspn(list, "]");
+  return m->window > 0 ? 0 : end(m, "DOOR_PROTOCOL", "the agent sent an invalid greeting");
+}
+
+/* Takes the answer to a later hello, and what opens or ends a channel that is restored. Returns 0 for other frames. */
+static int take_restoration(myelin *m, const frame *f) {
+  int operation = f->message.operation;
+  if (operation != MYELIN_ANSWER && operation != FAIL && operation != CLOSE) return 0;
+  if (m->greeting != 0) {
+    if (operation == FAIL) report_refusal(m, f, m->address.sun_path, m->refusal);
+    if (operation != MYELIN_ANSWER) end(m, "DOOR_CLOSED", "the agent refuses the program");
+    else if (read_greeting(m, f) == 0) {
+      m->greeting = m->refusal[0] = m->is_away = 0;
+      m->retry_ms = myelin_now_ms();
+      m->is_returning = 1;
+    }
+    return 1;
+  }
+  entry *one = find(m, f->id);
+  reopening *r = one == NULL ? NULL : one->reopening;
+  if (r == NULL) return 0;
+  r->is_unanswered = 0;
+  if (operation == MYELIN_ANSWER) return r->refusal[0] = 0, 1;
+  if (operation == FAIL) report_refusal(m, f, *r->type != 0 ? r->type : *r->peer != 0 ? r->peer : "inbox", r->refusal);
+  one->is_lost = 1;
+  if (m->retry_ms == 0) m->retry_ms = myelin_now_ms() + RESTORE_MS;
+  return 1;
+}
+
+static void prepare_socket(int fd) {
+  fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
+  fcntl(fd, F_SETFD, FD_CLOEXEC);
+#ifdef SO_NOSIGPIPE
+  int on = 1;
+  setsockopt(fd, SOL_SOCKET, SO_NOSIGPIPE, &on, sizeof on);
+#endif
+}
+
+static uint32_t next_number(myelin *m) {
+  uint32_t id = m->next_id;
+  m->next_id = id == INT32_MAX ? 1 : id + 1;
+  return id;
+}
+
+/* Connects and says hello, without waiting. */
+static void redial(myelin *m) {
+  if (m->fd >= 0) close(m->fd);
+  m->retry_ms = myelin_now_ms() + REDIAL_MS;
+  if ((m->fd = socket(AF_UNIX, SOCK_STREAM, 0)) < 0) return;
+  prepare_socket(m->fd);
+  if (connect(m->fd, (struct sockaddr *)&m->address, sizeof m->address) < 0) return;
+  free(m->partial);
+  m->partial = NULL;
+  m->input_from = m->input_to = 0;
+  m->retry_ms = m->is_closed = m->end_code[0] = 0;
+  parts p = {HELLO, m->greeting = next_number(m), 0, NULL, NULL, m->hello, NULL, 0, 0};
+  write_frame(m, &p);
+}
+
+/* The lost entry that was opened first, behind this number. A pool needs its handler before it. */
+static entry *next_lost(const myelin *m, uint32_t behind) {
+  entry *first = NULL;
+  for (entry *one = m->entries; one != NULL; one = one->next)
+    if (one->is_lost && one->reopening != NULL && one->id > behind && (first == NULL || one->id < first->id)) first = one;
+  return first;
+}
+
+/* Dials or restores if that is due. */
+static void retry(myelin *m) {
+  if (m->retry_ms == 0 || myelin_now_ms() < m->retry_ms) return;
+  if (m->is_closed) {
+    redial(m);
+    return;
+  }
+  m->retry_ms = 0;
+  for (entry *one = next_lost(m, 0); one != NULL && !m->is_closed; one = next_lost(m, one->id)) {
+    reopening *r = one->reopening;
+    parts p = {r->operation, one->id, 0, r->peer, r->type, r->options, r->parameters, strlen(r->parameters), 0};
+    one->handled = one->is_lost = 0;
+    r->is_unanswered = 1;
+    int64_t sent = write_frame(m, &p);
+    if (sent > 0) m->window -= sent;
+  }
+}
+
+static void report_return(myelin *m) {
+  for (const entry *one = m->entries; one != NULL; one = one->next)
+    if (one->reopening != NULL && one->reopening->is_unanswered) return;
+  m->is_returning = 0;
+  report(m, MYELIN_BACK, "the agent is back", m->id);
+}
+
+int myelin_timeout(const myelin *m) {
+  if (m->retry_ms == 0) return -1;
+  int64_t left_ms = m->retry_ms - myelin_now_ms();
+  return left_ms < 0 ? 0 : (int)left_ms;
+}
+
+/* Waits for input as `await` does. A program that reconnects never gets -1, and may get 0 early. */
+static int pump(myelin *m, int timeout_ms) {
+  if (m->hello == NULL) return await(m, POLLIN, timeout_ms);
+  int count = 0, limit_ms = myelin_timeout(m);
+  if (limit_ms >= 0 && (timeout_ms < 0 || timeout_ms > limit_ms)) timeout_ms = limit_ms;
+  if (m->is_closed) poll(NULL, 0, timeout_ms);
+  else count = await(m, POLLIN, timeout_ms);
+  retry(m);
+  if (m->is_returning) report_return(m);
+  return count < 0 ? 0 : count;
+}
+
+int myelin_reach(myelin *m, int timeout_ms) {
+  if (m->hello == NULL) return 0;
+  int64_t end_ms = myelin_now_ms() + timeout_ms;
+  /* The agent may have ended while the program did something else. Credits bound what can arrive. */
+  while (pump(m, 0) > 0) {}
+  while (m->is_away) {
+    int64_t left_ms = end_ms - myelin_now_ms();
+    if (timeout_ms >= 0 && left_ms <= 0)
+      return fail(m, "NODE_DAEMON_ABSENT", "the agent has ended, so nothing was sent; start it with \"myelin up\"");
+    pump(m, timeout_ms < 0 ? -1 : (int)left_ms);
+  }
+  return 0;
+}
+
+uint32_t myelin_connection(const myelin *m) { return m->connection; }
+
+void myelin_pin(myelin *m, uint32_t connection) { m->pinned = connection; }
+
+/* Lets a channel that has just been opened be restored. Returns its number, or -1 after closing it. */
+static int64_t remember(myelin *m, const parts *p) {
+  const char *texts[4] = {p->peer, p->type, p->options, p->payload};
+  entry *one = find(m, p->id);
+  size_t size = 0;
+  if (m->hello == NULL || one == NULL) return p->id;
+  for (int i = 0; i < 4; i++) size += strlen(texts[i] = texts[i] == NULL ? "" : texts[i]) + 1;
+  reopening *r = calloc(1, sizeof *r + size);
+  if (r == NULL) return myelin_close(m, p->id), fail(m, "DOOR_CLOSED", "no memory for a channel");
+  const char **copies[4] = {&r->peer, &r->type, &r->options, &r->parameters};
+  char *at = r->texts;
+  for (int i = 0; i < 4; at += strlen(texts[i++]) + 1) *copies[i] = strcpy(at, texts[i]);
+  r->operation = p->operation;
+  one->reopening = r;
+  /* It may have ended right behind its answer. */
+  if (one->is_ended) {
+    if (one->values != NO_VALUES) drop_frames(one);
+    one->is_ended = one->code[0] = 0;
+    one->is_lost = 1;
+    if (m->retry_ms == 0 && !m->is_away) m->retry_ms = myelin_now_ms() + RESTORE_MS;
+  }
+  return p->id;
+}
+
+int myelin_stop_restoring(myelin *m, uint32_t channel) {
+  entry *one = find(m, channel);
+  if (one == NULL || one->reopening == NULL) return 0;
+  /* The agent would miss the end of a channel that it is still opening. */
+  while (one->reopening->is_unanswered && await(m, POLLIN, -1) >= 0) {}
+  free(one->reopening);
+  one->reopening = NULL;
+  one->is_ended |= one->is_lost;
+  return one->is_lost;
+}
+
 /* Operations */
 
-/* Gives the operation its number when the window has room. */
-static void number_operation(myelin *m, parts *p, entry *opened) {
-  while (!m->is_closed && m->window <= 0) step(m);
-  p->id = m->next_id;
-  m->next_id = m->next_id == INT32_MAX ? 1 : m->next_id + 1;
+/* Gives the operation its number when the window has room. Returns -1 if it must not be sent. */
+static int number_operation(myelin *m, parts *p, entry *opened) {
+  uint32_t pinned = m->pinned;
+  m->pinned = 0;
+  for (;; step(m)) {
+    int reached = myelin_reach(m, pinned == 0 ? RETURN_MS : 0);
+    if (pinned != 0 && pinned != m->connection) return fail(m, "DOOR_CLOSED", "the agent has gone");
+    if (reached < 0) return -1;
+    if (m->is_closed || m->window > 0) break;
+  }
+  p->id = next_number(m);
   if (opened != NULL) opened->id = p->id;
+  return 0;
 }
 
 static int64_t send_operation(myelin *m, const parts *p) {
@@ -654,15 +940,19 @@ static int64_t send_operation(myelin *m, const parts *p) {
 
 /* Sends an operation and waits for the answer, which the caller frees. Returns its number or -1. */
 static int64_t operate(myelin *m, parts *p, entry *opened, frame **answer) {
-  number_operation(m, p, opened);
+  if (number_operation(m, p, opened) < 0) {
+    if (opened != NULL) drop(m, opened);
+    return -1;
+  }
+  uint32_t connection = m->connection;
   waiting wait = {m->waits, p->id, NULL};
   m->waits = &wait;
   int64_t sent = send_operation(m, p);
-  while (sent > 0 && wait.answer == NULL && !m->is_closed) step(m);
+  while (sent > 0 && wait.answer == NULL && !m->is_closed && m->connection == connection) step(m);
   m->waits = wait.next;
   frame *f = wait.answer;
   int64_t result = wait.id;
-  if (f == NULL) result = sent < 0 ? -1 : fail_closed(m);
+  if (f == NULL) result = sent < 0 ? -1 : m->is_closed ? fail_closed(m) : fail(m, "DOOR_CLOSED", "the agent has gone");
   else if (f->message.operation == FAIL) {
     read_fault(f, m->code, sizeof m->code, m->reason, sizeof m->reason);
     result = -1;
@@ -700,6 +990,7 @@ int64_t myelin_open(myelin *m, int operation, const char *peer, const char *type
   }
   parts p = {operation, 0, 0, peer, type, options, NULL, 0, 0};
   int64_t channel = opened == NULL ? fail(m, "DOOR_CLOSED", "no memory for a channel") : operate(m, &p, opened, NULL);
+  if (channel > 0 && operation != MYELIN_STREAM) channel = remember(m, &p);
   free(all);
   return channel;
 }
@@ -773,8 +1064,7 @@ static int64_t open_values(myelin *m, parts *p, values kind) {
   opened->values = kind;
   opened->is_request = p->operation == MYELIN_REQUEST;
   if (kind == FOLLOWED) return operate(m, p, opened, NULL);
-  number_operation(m, p, opened);
-  if (send_operation(m, p) > 0) return succeed(m), p->id;
+  if (number_operation(m, p, opened) == 0 && send_operation(m, p) > 0) return succeed(m), p->id;
   drop(m, opened);
   return -1;
 }
@@ -805,9 +1095,16 @@ int64_t myelin_follow(myelin *m, const char *method, const char *parameters) {
   return open_values(m, &p, FOLLOWED);
 }
 
+int64_t myelin_follow_restored(myelin *m, const char *method, const char *parameters) {
+  int64_t number = myelin_follow(m, method, parameters);
+  parts p = {FOLLOW, (uint32_t)number, 0, NULL, method, "{" VALUES_CREDIT "}", parameters, 0, 0};
+  return number < 0 ? -1 : remember(m, &p);
+}
+
 /* An end or error stays in the queue, for each further call. */
 static int take_value(myelin *m, entry *one, myelin_message *value) {
   frame *f = one->first;
+  if (f == NULL && one->is_lost) return fail(m, "DOOR_CLOSED", "the agent has gone");
   int operation = f == NULL ? CLOSE : f->message.operation;
   if (operation == FAIL) return read_fault(f, m->code, sizeof m->code, m->reason, sizeof m->reason), -1;
   if (operation == CLOSE || (operation == MYELIN_ANSWER && one->values != ONE_ANSWER)) return succeed(m), MYELIN_ENDED;
@@ -828,7 +1125,7 @@ int myelin_next(myelin *m, uint32_t number, int timeout_ms, myelin_message *valu
     int64_t left_ms = end_ms - myelin_now_ms();
     is_late = timeout_ms >= 0 && left_ms <= 0;
     if (!is_late && dispatch(m)) continue;
-    if (await(m, POLLIN, timeout_ms < 0 ? -1 : is_late ? 0 : (int)left_ms) < 0) return -1;
+    if (pump(m, timeout_ms < 0 ? -1 : is_late ? 0 : (int)left_ms) < 0) return -1;
   }
 }
 
@@ -836,7 +1133,10 @@ int myelin_next(myelin *m, uint32_t number, int timeout_ms, myelin_message *valu
 
 /* Sends the frame that ends a message or request. One that is too large leaves it open. */
 static int conclude(myelin *m, const parts *p) {
-  if (write_frame(m, p) < 0) return -1;
+  if (write_frame(m, p) < 0) {
+    if (myelin_is_interruption(m, m->code)) drop_question(m, p->id);
+    return -1;
+  }
   drop_question(m, p->id);
   return succeed(m);
 }
@@ -942,9 +1242,11 @@ void myelin_resume(myelin *m, uint32_t channel) {
 int myelin_close(myelin *m, uint32_t channel) {
   entry *one = channel == 0 ? NULL : find(m, channel);
   if (one == NULL) return succeed(m);
+  myelin_stop_restoring(m, channel);
   int is_over = one->is_ended && (one->is_written || one->code[0] != 0);
   int is_request = one->is_request;
   if (one->values != NO_VALUES) is_over = one->is_ended || !m->is_recent;
+  is_over |= one->is_lost;
   /* Their senders wait for an answer, which the first entry gives. */
   while (one->callback != NULL && one->first != NULL) {
     frame *f = shift(one);
@@ -1018,28 +1320,18 @@ int64_t myelin_read(myelin *m, uint32_t stream, void *target, size_t size) {
 static int greet(myelin *m, const char *options) {
   parts p = {HELLO, 0, 0, NULL, NULL, options == NULL ? "{\"version\":1}" : options, NULL, 0, 0};
   frame *answer;
-  fcntl(m->fd, F_SETFL, fcntl(m->fd, F_GETFL) | O_NONBLOCK);
-  fcntl(m->fd, F_SETFD, FD_CLOEXEC);
-#ifdef SO_NOSIGPIPE
-  int on = 1;
-  setsockopt(m->fd, SOL_SOCKET, SO_NOSIGPIPE, &on, sizeof on);
-#endif
+  prepare_socket(m->fd);
   if (operate(m, &p, NULL, &answer) < 0) return -1;
-  snprintf(m->id, sizeof m->id, "%s", answer->message.peer);
-  m->window = number_field(answer->message.payload, "windowBytes", 0);
-  /* Quotes within a text have escapes, so only a key can look like this. */
-  const char *list = strstr(answer->message.payload, "\"extensions\":[");
-  const char *found = list == NULL ? NULL : strstr(list, "\"requests\"");
-  m->is_recent = found != NULL && found < list + strcspn(list, "]");
+  int result = read_greeting(m, answer);
   free(answer);
-  return m->window > 0 ? 0 : end(m, "DOOR_PROTOCOL", "the agent sent an invalid greeting");
+  return result;
 }
 
 static myelin *create(void) {
   myelin *m = calloc(1, sizeof *m);
   if (m == NULL) return NULL;
   m->fd = -1;
-  m->next_id = 1;
+  m->next_id = m->connection = 1;
   m->window = 1;
   entry *rest = add(m, 0);
   if (rest == NULL) {
@@ -1064,6 +1356,17 @@ myelin *myelin_connect(const char *path, const char *options) {
   if (m->fd < 0 || connect(m->fd, (struct sockaddr *)&address, sizeof address) < 0)
     end(m, "DOOR_CLOSED", strerror(errno));
   else greet(m, options);
+  m->address = address;
+  return m;
+}
+
+myelin *myelin_connect_reconnecting(const char *path, const char *options, myelin_report reported, void *context) {
+  myelin *m = myelin_connect(path, options);
+  if (m == NULL || m->is_closed || m->code[0] != 0) return m;
+  m->report = reported;
+  m->report_context = context;
+  m->hello = strdup(options == NULL ? "{\"version\":1}" : options);
+  if (m->hello == NULL) end(m, "DOOR_CLOSED", "no memory for the options");
   return m;
 }
 
@@ -1157,7 +1460,7 @@ static void close_followed(myelin *m) {
   put32(head, HEAD_BYTES - 4);
   head[4] = CLOSE;
   for (entry *one = m->entries; one != NULL && !m->is_closed; one = one->next) {
-    if (one->values != FOLLOWED || one->is_ended) continue;
+    if (one->values != FOLLOWED || one->is_ended || one->is_lost) continue;
     put32(head + 8, one->id);
     if (send(m->fd, head, HEAD_BYTES, MSG_NOSIGNAL) != HEAD_BYTES) return;
   }
@@ -1175,10 +1478,11 @@ void myelin_destroy(myelin *m) {
   while (m->entries != NULL) drop(m, m->entries);
   while (m->questions != NULL) drop_question(m, m->questions->number);
   free(m->partial);
+  free(m->hello);
   free(m);
 }
 
 const char *myelin_id(const myelin *m) { return m->id; }
 const char *myelin_code(const myelin *m) { return m->code[0] == 0 ? NULL : m->code; }
 const char *myelin_reason(const myelin *m) { return m->reason; }
-int myelin_fd(const myelin *m) { return m->fd; }
+int myelin_fd(const myelin *m) { return m->hello != NULL && m->is_closed ? -1 : m->fd; }

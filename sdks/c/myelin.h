@@ -61,6 +61,19 @@ myelin *myelin_create(const char *const *flags);
  * can limit the program; NULL is {"version":1}. Returns the same as myelin_create. */
 myelin *myelin_connect(const char *path, const char *options);
 
+/* What happens to a connection of myelin_connect_reconnecting. */
+enum { MYELIN_LOST = 1, MYELIN_BACK = 2, MYELIN_REFUSED = 3 };
+
+/* Gets such an event with a line for a log. It must not call the functions of this file. */
+typedef void (*myelin_report)(int event, const char *line, void *context);
+
+/* Like myelin_connect for a program that outlives restarts of its agent. Whenever the connection ends, the functions
+ * that wait, such as myelin_poll, connect with the same socket again and restore channels and workers under their
+ * numbers. What the agent refuses is reported and tried again. Without `report`, the lines go to the standard error.
+ * A call in flight fails, and is never sent again. A new call waits 10 s for the agent, and then fails with
+ * NODE_DAEMON_ABSENT. The result and the parts of a job resume. */
+myelin *myelin_connect_reconnecting(const char *path, const char *options, myelin_report report, void *context);
+
 /* What an embedded agent takes from its app. Each member may be NULL, and POSIX does it then. The functions
  * are called in the agent's thread until myelin_destroy returns, and must not call the functions of this file. */
 typedef struct myelin_host {
@@ -208,8 +221,12 @@ int myelin_close(myelin *agent, uint32_t channel);
  * and for a request whose cancellation or room you have asked about, counts as a message. */
 int myelin_poll(myelin *agent, int timeout_ms);
 
-/* Becomes readable when something arrives. Before you wait for it, call myelin_poll with 0. */
+/* Becomes readable when something arrives. Before you wait for it, call myelin_poll with 0. After
+ * myelin_connect_reconnecting, ask for it before each wait: it changes, and is -1 while the agent is away. */
 int myelin_fd(const myelin *agent);
+
+/* How many milliseconds you may wait for myelin_fd before you call myelin_poll, which then reconnects. -1 has no limit. */
+int myelin_timeout(const myelin *agent);
 
 /* Opens a stream to a peer, and returns its number. */
 int64_t myelin_stream(myelin *agent, const char *peer, const char *type);
@@ -226,6 +243,18 @@ int64_t myelin_read(myelin *agent, uint32_t stream, void *target, size_t size);
 /* For myelin_jobs.c: sets the last error and returns -1, and tells a steady time in milliseconds. */
 int myelin_set_error(myelin *agent, const char *code, const char *reason);
 int64_t myelin_now_ms(void);
+
+/* For myelin_jobs.c, about a connection that reconnects. */
+/* Whether the code says that its agent is away or shutting down. */
+int myelin_is_interruption(const myelin *agent, const char *code);
+/* Waits for the agent. Fails with NODE_DAEMON_ABSENT. */
+int myelin_reach(myelin *agent, int timeout_ms);
+/* A number that changes when the connection ends. myelin_pin lets the next operation fail if it has. */
+uint32_t myelin_connection(const myelin *agent);
+void myelin_pin(myelin *agent, uint32_t connection);
+/* Follows a method again on each connection, until the second function, which returns 1 if it is not open now. */
+int64_t myelin_follow_restored(myelin *agent, const char *method, const char *parameters);
+int myelin_stop_restoring(myelin *agent, uint32_t channel);
 
 /* For myelin_embed: greets the agent at a socket, or fails with errno if that is -1. The function is called
  * when the socket has been closed. */

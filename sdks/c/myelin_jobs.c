@@ -7,12 +7,15 @@
 #include <string.h>
 
 #define SPACES " \t\r\n"
+/* The pause before a wait that a restart of the agent has interrupted goes on. */
+#define RESUME_MS 100
 
 struct myelin_job {
   myelin *agent;
   char id[128];
   char *place; /* the parameters that find it */
   char *text;  /* what was returned last */
+  char *cursor; /* of the last event, as JSON, or NULL */
   uint32_t events;
   myelin_message page;
   const char *unread; /* within the page, or NULL */
@@ -27,6 +30,7 @@ typedef struct attempt {
   myelin_worker *worker; /* NULL once that is closed */
   myelin_message news;
   char *input, *checkpoint;
+  uint32_t connection; /* on which its number counts */
   int is_taken;
   char number[24], code[64];
 } attempt;
@@ -37,7 +41,8 @@ struct myelin_worker {
   uint32_t asked[2]; /* the last heartbeat, and the draining */
   attempt *attempts; /* the oldest first */
   int64_t beat_ms, next_beat_ms;
-  char about[48]; /* the parameters that name it */
+  uint32_t connection;
+  char about[48]; /* the parameters that name it on that connection, or empty */
 };
 
 /* JSON */
@@ -185,6 +190,7 @@ void myelin_job_free(myelin_job *job) {
   myelin_free(&job->page);
   free(job->place);
   free(job->text);
+  free(job->cursor);
   free(job);
 }
 
@@ -200,10 +206,33 @@ static const char *keep_text(myelin_job *job, char *text) {
   return job->text = text;
 }
 
-int myelin_job_next(myelin_job *job, int timeout_ms, const char **part) {
+/* What is left of a timeout, which stays -1 if it has no limit. */
+static int time_left(int timeout_ms, int64_t began_ms) {
+  int64_t left_ms = began_ms + timeout_ms - myelin_now_ms();
+  return timeout_ms < 0 ? -1 : left_ms < 0 ? 0 : (int)left_ms;
+}
+
+/* An agent that shuts down refuses at once, so it is not asked again at once. */
+static void pause_reading(myelin *m, int left_ms) {
+  if (left_ms != 0) myelin_poll(m, left_ms < 0 || left_ms > RESUME_MS ? RESUME_MS : left_ms);
+}
+
+/* Goes behind an event of the page. */
+static int pass_event(myelin_job *job, const char *event, const char *rest) {
+  char *cursor = copy_member(job->agent, event, "cursor");
+  if (cursor == NULL) return -1;
+  free(job->cursor);
+  job->cursor = cursor;
+  job->unread = rest;
+  return 0;
+}
+
+static int next_part(myelin_job *job, int timeout_ms, const char **part) {
   myelin *m = job->agent;
   if (job->events == 0) {
-    int64_t opened = myelin_follow(m, "job-events", job->place);
+    char *parameters = object(m, job->place, job->cursor == NULL ? "" : "j", "after", job->cursor);
+    int64_t opened = parameters == NULL ? -1 : myelin_follow(m, "job-events", parameters);
+    free(parameters);
     if (opened < 0) return -1;
     job->events = (uint32_t)opened;
   }
@@ -218,18 +247,34 @@ int myelin_job_next(myelin_job *job, int timeout_ms, const char **part) {
       job->unread = myelin_member(job->page.payload, "events", &size);
     } else if (!has(event, "kind", "\"rewind\"")) {
       if ((*part = keep_text(job, copy_member(m, event, "value"))) == NULL) return -1;
-      job->unread = rest;
-      return MYELIN_VALUE;
+      return pass_event(job, event, rest) < 0 ? -1 : MYELIN_VALUE;
     } else if (job->rewound == NULL) {
       return myelin_set_error(m, "JOB_REWOUND", "a later attempt has replaced parts; read them again, or use myelin_job_on_rewind");
     } else {
-      job->unread = rest;
+      if (pass_event(job, event, rest) < 0) return -1;
       job->rewound((size_t)number_of(event, "index"), job->context);
     }
   }
 }
 
-const char *myelin_job_result(myelin_job *job, int timeout_ms) {
+int myelin_job_next(myelin_job *job, int timeout_ms, const char **part) {
+  myelin *m = job->agent;
+  for (int64_t began_ms = myelin_now_ms();;) {
+    if (job->events == 0 && myelin_reach(m, time_left(timeout_ms, began_ms)) < 0) break;
+    int outcome = next_part(job, time_left(timeout_ms, began_ms), part);
+    if (outcome >= 0 || !myelin_is_interruption(m, myelin_code(m))) return outcome;
+    myelin_close(m, job->events);
+    myelin_free(&job->page);
+    job->events = 0;
+    job->unread = NULL;
+    if (time_left(timeout_ms, began_ms) == 0) break;
+    pause_reading(m, time_left(timeout_ms, began_ms));
+  }
+  myelin_set_error(m, "", "");
+  return MYELIN_PENDING;
+}
+
+static const char *ask_result(myelin_job *job, int timeout_ms) {
   myelin_message answer;
   char limit[16];
   sprintf(limit, "%d", timeout_ms > 0 ? timeout_ms : 1);
@@ -238,6 +283,17 @@ const char *myelin_job_result(myelin_job *job, int timeout_ms) {
   keep_text(job, copy_member(job->agent, answer.payload, "value"));
   myelin_free(&answer);
   return job->text;
+}
+
+const char *myelin_job_result(myelin_job *job, int timeout_ms) {
+  myelin *m = job->agent;
+  for (int64_t began_ms = myelin_now_ms(); myelin_reach(m, time_left(timeout_ms, began_ms)) == 0;) {
+    const char *result = ask_result(job, time_left(timeout_ms, began_ms));
+    if (result != NULL || !myelin_is_interruption(m, myelin_code(m))) return result;
+    if (time_left(timeout_ms, began_ms) == 0) break;
+    pause_reading(m, time_left(timeout_ms, began_ms));
+  }
+  return myelin_set_error(m, "JOB_TIMEOUT", "the agent is away; the job goes on when it is back"), NULL;
 }
 
 const char *myelin_job_status(myelin_job *job) {
@@ -258,16 +314,21 @@ int myelin_job_cancel(myelin_job *job) {
 
 /* Working */
 
+static void name_worker(myelin_worker *worker, const myelin_message *ready) {
+  worker->connection = myelin_connection(worker->agent);
+  sprintf(worker->about, "{\"worker\":%lld}", (long long)number_of(ready->payload, "worker"));
+}
+
 myelin_worker *myelin_work(myelin *m, const char *queue, const char *options) {
   myelin_message ready;
   char *parameters = object(m, options, "t", "queue", queue);
   myelin_worker *worker = parameters == NULL ? NULL : allocate(m, sizeof *worker);
-  int64_t news = worker == NULL ? -1 : myelin_follow(m, "job-work", parameters);
+  int64_t news = worker == NULL ? -1 : myelin_follow_restored(m, "job-work", parameters);
   if (news > 0 && myelin_next(m, (uint32_t)news, -1, &ready) == MYELIN_VALUE) {
     worker->agent = m;
     worker->news = (uint32_t)news;
     worker->beat_ms = number_of(parameters, "leaseMs") / 6;
-    sprintf(worker->about, "{\"worker\":%lld}", (long long)number_of(ready.payload, "worker"));
+    name_worker(worker, &ready);
     myelin_free(&ready);
   } else {
     free(worker);
@@ -280,6 +341,7 @@ myelin_worker *myelin_work(myelin *m, const char *queue, const char *options) {
 /* Calls a method without waiting for its answer, and forgets the call before it. */
 static int tell(myelin_worker *worker, uint32_t *asked, const char *method, const char *parameters) {
   myelin_close(worker->agent, *asked);
+  myelin_pin(worker->agent, worker->connection);
   int64_t number = myelin_begin_call(worker->agent, method, parameters);
   *asked = number < 0 ? 0 : (uint32_t)number;
   return number < 0 ? -1 : 0;
@@ -297,13 +359,30 @@ static void free_attempt(attempt *one) {
   free(one);
 }
 
-/* Takes a job or its abort. It owns the news. */
+/* Aborts the runs of a worker that the agent does not have any more. The program never gets those that wait. */
+static void lose_runs(myelin_worker *worker) {
+  abort_all(worker);
+  worker->about[0] = 0;
+  for (attempt **at = &worker->attempts, *one; (one = *at) != NULL;) {
+    if (one->is_taken) at = &one->next;
+    else {
+      *at = one->next;
+      free_attempt(one);
+    }
+  }
+}
+
+/* Takes a job, its abort, or the new name of a restored worker. It owns the news. */
 static int take_news(myelin_worker *worker, myelin_message *news) {
   char number[24];
   size_t size;
+  if (has(news->payload, "kind", "\"ready\"")) {
+    lose_runs(worker);
+    name_worker(worker, news);
+  }
   sprintf(number, "%lld", (long long)number_of(news->payload, "run"));
   attempt **at = &worker->attempts;
-  while (*at != NULL && strcmp((*at)->number, number) != 0) at = &(*at)->next;
+  while (*at != NULL && ((*at)->connection != worker->connection || strcmp((*at)->number, number) != 0)) at = &(*at)->next;
   int is_job = *at == NULL && has(news->payload, "kind", "\"job\"");
   attempt *one = is_job ? allocate(worker->agent, sizeof *one) : NULL;
   if (one == NULL) {
@@ -314,6 +393,7 @@ static int take_news(myelin_worker *worker, myelin_message *news) {
   int has_checkpoint = myelin_member(news->payload, "checkpoint", &size) != NULL;
   one->agent = worker->agent;
   one->worker = worker;
+  one->connection = worker->connection;
   one->news = *news;
   strcpy(one->number, number);
   one->run.details = news->payload;
@@ -328,7 +408,8 @@ static int take_news(myelin_worker *worker, myelin_message *news) {
 /* Takes one piece of news, and renews the lease if that is due. It returns as myelin_next does. */
 static int listen_once(myelin_worker *worker, int timeout_ms) {
   myelin_message news;
-  if (worker->beat_ms > 0) {
+  if (worker->news == 0) return MYELIN_ENDED;
+  if (worker->beat_ms > 0 && worker->about[0] != 0) {
     if (myelin_now_ms() >= worker->next_beat_ms) {
       worker->next_beat_ms = myelin_now_ms() + worker->beat_ms;
       tell(worker, &worker->asked[0], "job-beat", worker->about);
@@ -337,12 +418,14 @@ static int listen_once(myelin_worker *worker, int timeout_ms) {
   }
   int outcome = myelin_next(worker->agent, worker->news, timeout_ms, &news);
   if (outcome <= MYELIN_ENDED) abort_all(worker);
+  if (worker->connection != myelin_connection(worker->agent)) lose_runs(worker);
   return outcome == MYELIN_VALUE ? take_news(worker, &news) : outcome;
 }
 
 int myelin_take(myelin_worker *worker, int timeout_ms, myelin_run **run) {
   int64_t end_ms = myelin_now_ms() + timeout_ms;
   for (;;) {
+    if (worker->connection != myelin_connection(worker->agent)) lose_runs(worker);
     for (attempt *one = worker->attempts; one != NULL; one = one->next) {
       if (one->is_taken) continue;
       one->is_taken = 1;
@@ -361,10 +444,16 @@ const char *myelin_aborted(myelin_run *run) {
   return one->code[0] == 0 ? NULL : one->code;
 }
 
+/* Calls a method about a run. Its number means another run on a later connection. */
+static int call_about(attempt *one, const char *method, char *parameters) {
+  if (parameters != NULL) myelin_pin(one->agent, one->connection);
+  return call(one->agent, method, parameters, NULL);
+}
+
 static int report(myelin_run *run, const char *method, const char *kinds, const char *name, const char *value) {
   attempt *one = (attempt *)run;
   if (myelin_aborted(run) != NULL) return myelin_set_error(one->agent, one->code, "the run is aborted");
-  return call(one->agent, method, object(one->agent, NULL, kinds, "run", one->number, name, value), NULL);
+  return call_about(one, method, object(one->agent, NULL, kinds, "run", one->number, name, value));
 }
 
 int myelin_yield(myelin_run *run, const char *part) { return report(run, "job-yield", "jl", "parts", part); }
@@ -381,7 +470,7 @@ static void forget(attempt *one) {
 static int give_up(myelin_run *run, const char *reason, const char *is_final) {
   attempt *one = (attempt *)run;
   myelin *m = one->agent;
-  int result = call(m, "job-finish", object(m, NULL, "jtj", "run", one->number, "error", reason, "isFinal", is_final), NULL);
+  int result = call_about(one, "job-finish", object(m, NULL, "jtj", "run", one->number, "error", reason, "isFinal", is_final));
   forget(one);
   return result;
 }
@@ -398,7 +487,7 @@ int myelin_finish(myelin_run *run, const char *result) {
   snprintf(code, sizeof code, "%s", myelin_aborted(run) == NULL ? "" : one->code);
   strcpy(reason, "the run is aborted");
   if (code[0] == 0) {
-    if (call(m, "job-finish", object(m, NULL, "jj", "run", one->number, "result", result), NULL) == 0) return forget(one), 0;
+    if (call_about(one, "job-finish", object(m, NULL, "jj", "run", one->number, "result", result)) == 0) return forget(one), 0;
     snprintf(code, sizeof code, "%s", myelin_code(m));
     snprintf(reason, sizeof reason, "%s", myelin_reason(m));
   }
@@ -409,6 +498,14 @@ int myelin_finish(myelin_run *run, const char *result) {
 
 int myelin_drain(myelin_worker *worker, int limit_ms) {
   char parameters[sizeof worker->about + 32];
+  int is_lost = myelin_stop_restoring(worker->agent, worker->news);
+  if (is_lost || worker->connection != myelin_connection(worker->agent)) {
+    /* It has no jobs that could go on. */
+    lose_runs(worker);
+    myelin_close(worker->agent, worker->news);
+    worker->news = 0;
+    return 0;
+  }
   sprintf(parameters, "{\"drainMs\":%d,%s", limit_ms < 0 ? 0 : limit_ms, worker->about + 1);
   return tell(worker, &worker->asked[1], "job-drain", parameters);
 }

@@ -116,13 +116,22 @@ static void add_list(char *options, const char *name, char *list) {
 
 static int greeted(void) { return myelin_code(agent) == NULL ? 0 : -1; }
 
-static int connect_to(char **words) {
+static int events[NAMES_MAX], events_count, events_taken;
+
+static void keep_event(int event, const char *line, void *context) {
+  (void)line, (void)context;
+  if (events_count < NAMES_MAX) events[events_count++] = event;
+}
+
+static int connect_to(char **words, int is_reconnecting) {
   char options[1024] = "{\"version\":1";
   add_list(options, "types", words[1]);
   add_list(options, "peers", words[2]);
   end_long_work();
   myelin_destroy(agent);
-  agent = myelin_connect(words[0], strcat(options, "}"));
+  strcat(options, "}");
+  events_count = events_taken = 0;
+  agent = is_reconnecting ? myelin_connect_reconnecting(words[0], options, keep_event, NULL) : myelin_connect(words[0], options);
   return greeted();
 }
 
@@ -163,6 +172,15 @@ static int next(void) {
   first = one->next;
   if (first == NULL) last = &first;
   free(one);
+  return 0;
+}
+
+static int next_event(void) {
+  while (events_taken == events_count)
+    if (tend(), myelin_poll(agent, 50) < 0) return -1;
+  int event = events[events_taken++];
+  const char *name = event == MYELIN_LOST ? "lost" : event == MYELIN_BACK ? "back" : "refused";
+  result = describe("", name, strlen(name));
   return 0;
 }
 
@@ -231,7 +249,7 @@ static int run_operation(const char *name, char **w, text payload) {
 }
 
 static int run(const char *name, char **w, char *rest) {
-  if (strcmp(name, "connect") == 0) return connect_to(w);
+  if (strcmp(name, "connect") == 0) return connect_to(w, 0);
   if (strcmp(name, "start") == 0) return start(rest);
   if (strcmp(name, "close") == 0) return close_agent();
   if (strcmp(name, "next") == 0) return next();
@@ -258,6 +276,8 @@ static int run(const char *name, char **w, char *rest) {
   if (strcmp(name, "abandon") == 0) return myelin_close(agent, stream);
   if (strcmp(name, "end") == 0) return myelin_end(agent, stream);
   if (strcmp(name, "read") == 0) return read_stream();
+  if (strcmp(name, "reconnect") == 0) return connect_to(w, 1);
+  if (strcmp(name, "event") == 0) return next_event();
   text payload = read_text(rest);
   int outcome = run_operation(name, w, payload);
   free(payload.bytes);
@@ -266,7 +286,7 @@ static int run(const char *name, char **w, char *rest) {
 
 /* How many words stand before the text, which may contain spaces. */
 static int words_of(const char *name) {
-  static const char *const three[] = {"connect", "burst", "mail", "request", NULL};
+  static const char *const three[] = {"connect", "burst", "mail", "request", "reconnect", NULL};
   static const char *const two[] = {"send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job",
                                     "work", NULL};
   static const char *const none[] = {"start", "write", "end", "abandon", "read", "next", "release", "close", NULL};
@@ -307,7 +327,7 @@ int main(void) {
     while (count > 0) count = (tend(), myelin_poll(agent, 0));
     int is_open = count == 0;
     struct pollfd both[2] = {{0, POLLIN, 0}, {is_open ? myelin_fd(agent) : -1, POLLIN, 0}};
-    poll(both, 2, -1);
+    poll(both, 2, is_open ? myelin_timeout(agent) : -1);
     if (both[0].revents == 0) continue;
     if (getline(&line, &room, stdin) < 0) break;
     run_line(line);
