@@ -4,6 +4,7 @@ import asyncio
 import base64
 import contextlib
 import json
+import logging
 import sys
 
 import myelin
@@ -231,6 +232,23 @@ class Driver:
     async def drain(self, ms):
         await self.worker.aclose(int(ms) / 1000)
 
+    async def reconnect(self, path, types, peers):
+        self.events = asyncio.Queue()
+        log = logging.getLogger("myelin")
+        log.setLevel(logging.INFO)
+        log.filters = [self.keep_event]
+        limits = {"only_types": words(types), "only_peers": words(peers)}
+        self.agent = await myelin.Agent(socket=path, reconnect=True, **limits)
+
+    def keep_event(self, record):
+        for text, event in {"reconnecting": "lost", "is back": "back", "to restore": "refused"}.items():
+            if text in record.getMessage():
+                return self.events.put_nowait(event)
+        return True
+
+    async def event(self):
+        return await self.events.get()
+
 
 def tell(value):
     if isinstance(value, myelin.Message):
@@ -270,6 +288,7 @@ ARGUMENTS |= dict.fromkeys(("ask", "ask-stream", "anycast", "submit"), 3)
 ARGUMENTS |= dict.fromkeys(("publish", "stream", "call", "follow", "serve", "job", "work"), 2)
 ARGUMENTS |= dict.fromkeys(("close", "next", "release", "end", "read", "cancel", "part", "stop"), 0)
 ARGUMENTS |= dict.fromkeys(("job-result", "job-status", "job-cancel"), 0)
+ARGUMENTS |= {"reconnect": 3, "event": 0}
 
 
 async def main():
@@ -279,7 +298,7 @@ async def main():
         name, _, rest = line.rstrip("\n").partition(" ")
         count = ARGUMENTS.get(name, 1)
         arguments = rest.split(" ", count - 1) if count > 0 and (rest or name == "start") else []
-        if name in ("connect", "start"):
+        if name in ("connect", "reconnect", "start"):
             # Handlers of the connection before can still run.
             driver = Driver()
         try:

@@ -22,6 +22,7 @@ _SURROGATE = re.compile("[\ud800-\udfff]")
 
 async def call(link: Link, method: str, params: Mapping[str, Any]) -> Any:
     """Returns the result of a method. Cancelling the task aborts it at the agent."""
+    link = await link.reached()
     numbered: Flow[Any] = Flow(link, _same)
     result = await _begin(f.CALL, method, params, numbered)
     link.forget_channel(numbered.id)
@@ -32,7 +33,7 @@ async def follow(
     link: Link, method: str, params: Mapping[str, Any], make: Callable[[Any], Item]
 ) -> Flow[Item]:
     """Returns when a method that streams has begun. ``make`` turns each of its values into an item."""
-    flow = Flow(link, make)
+    flow = Flow(await link.reached(), make)
     await _begin(f.FOLLOW, method, params, flow)
     return flow
 

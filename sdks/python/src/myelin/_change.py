@@ -12,12 +12,16 @@ class Change:
 
     def __init__(self, link: Link) -> None:
         self._link = link
+        self.outlives_link = False
         self._waiters: list[asyncio.Future[bool]] = []
 
     async def wait(self, timeout: float | None = None) -> bool:
         """False if nothing happens in time. Unlike ``wait_for``, it takes nothing that could be lost."""
         link = self._link
-        link.check()
+        if self.outlives_link:
+            link.check_loop()
+        else:
+            link.check()
         waiter: asyncio.Future[bool] = link.loop.create_future()
         timer = None if timeout is None else link.loop.call_later(timeout, _settle, waiter, False)
         self._waiters.append(waiter)

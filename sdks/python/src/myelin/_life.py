@@ -10,6 +10,7 @@ import logging
 import math
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any, Protocol, TypeVar
 
@@ -17,6 +18,7 @@ from . import _fork, _launch, _search
 from . import _frames as f
 from ._child import Child
 from ._link import Channel, Link
+from ._reconnect import OpenReader, Reconnector, Restore
 from .channels import Reader
 from .errors import AgentGone, MyelinError
 
@@ -36,6 +38,7 @@ class Linked(Channel, Protocol):
 
 
 Opened = TypeVar("Opened", bound=Linked)
+Read = TypeVar("Read", bound=Reader[Any])
 
 
 class Life:
@@ -51,6 +54,10 @@ class Life:
         self._home = home
         self.wait: float = 0
         """How long it waits for such an agent, in seconds."""
+        self.reconnects = False
+        self._reconnector: Reconnector | None = None
+        self.closed_declared: set[Restore] = set()
+        """What the program has closed of ``declared``. Only ``start`` opens that again."""
         self._must_search = socket is None and words is None
         self._path = socket or (home / "door.sock" if home else None)
         self._may_launch = socket is None and words is not None
@@ -76,8 +83,16 @@ class Life:
             if self._is_forked:
                 raise _fork.error()
             raise AgentGone("the agent is not running; start it with: async with agent")
+        if not link.is_open and self._reconnector is not None:
+            link.check_loop()
+            return self._reconnector.away
         link.check()
         return link
+
+    @property
+    def is_reconnecting(self) -> bool:
+        """Whether a link that ends is replaced."""
+        return self._reconnector is not None
 
     @property
     def is_started(self) -> bool:
@@ -89,7 +104,7 @@ class Life:
         # A start that is in progress serves this caller too, unless it fails.
         while busy := _pending(self._opening) or _pending(self._closing):
             await asyncio.wait({busy})
-        if self._link is not None and self._link.is_open:
+        if self._link is not None and (self._link.is_open or self.is_reconnecting):
             return
         closing = self._closing
         self._opening = asyncio.ensure_future(self._open_patiently())
@@ -124,13 +139,36 @@ class Life:
             await self._end_child(link)
             raise
         self._was_guest = self.child is None
+        self.closed_declared.clear()
+        if self.reconnects:
+            path = str(self._path)
+            self._reconnector = Reconnector(link, path, self._redial, self._restorations, self._publish)
+
+    async def _redial(self) -> Link | None:
+        link = await _launch.connect(self._path) if self._path else None
+        return link if link is not None and await self._greet(link) else None
+
+    def _restorations(self) -> list[Restore]:
+        lasting = (partial(self._reopen, first, open) for first, (open, _) in self._lasting.items())
+        return [*(partial(self._reopen_declared, open) for open in self.declared), *lasting]
+
+    def _publish(self, link: Link) -> None:
+        self._link = link
+
+    async def _reopen_declared(self, open: Callable[[Link], Awaitable[Linked]], link: Link) -> None:
+        if open not in self.closed_declared:
+            channel = await open(link)
+            if open in self.closed_declared:
+                _close_channel(channel)
 
     async def _reopen(self, first: Linked, open: Callable[[Link], Awaitable[Linked]], link: Link) -> None:
+        if first not in self._lasting:
+            return
         channel = await open(link)
         if first in self._lasting:
             self._lasting[first] = (open, channel)
         else:
-            link.close_channel(channel.id)
+            _close_channel(channel)
 
     async def _reach(self) -> Link:
         deadline = time.monotonic() + max(self.wait, RETURN_SECONDS if self._was_guest else 0)
@@ -177,13 +215,14 @@ class Life:
             raise
         greeting = json.loads(bytes(payload))
         link.greeted(greeting["windowBytes"], greeting.get("extensions", ()))
+        link.agent = greeting["agent"]
         link.failed = _log_failure
         link.closed.add_done_callback(lambda _: self._lost(link, greeting["name"]))
         self._greeted(link, greeting)
         return True
 
     def _lost(self, link: Link, name: str) -> None:
-        if link is self._link:
+        if link is self._link and not self.reconnects:
             log.warning("the agent %s has ended; start() connects again", name)
 
     async def _end_child(self, link: Link) -> None:
@@ -193,6 +232,12 @@ class Life:
 
     async def serve(self) -> None:
         await self.start()
+        if self._reconnector is not None:
+            task = self._reconnector.task
+            await asyncio.wait({task})
+            if not task.cancelled():
+                task.result()
+            return
         closing = self._closing
         while self._link is not None and self._closing is closing:
             link = self._link
@@ -221,11 +266,15 @@ class Life:
     def _begin_closing(self) -> None:
         if self._closing is None or self._closing.done():
             link, self._link = self._link, None
+            reconnector, self._reconnector = self._reconnector, None
             if link is not None:
                 link.close()
             opening = _pending(self._opening)
             if opening is not None:
                 opening.cancel()
+            if reconnector is not None:
+                reconnector.stop()
+                opening = reconnector.task
             self._closing = asyncio.ensure_future(self._close(link, opening))
 
     async def _close(self, link: Link | None, opening: asyncio.Task[None] | None) -> None:
@@ -246,16 +295,25 @@ class Life:
         link = self._link
         if link is not None and link.loop.is_closed():
             link.abort()
-            self._link, self.child = None, None
+            self._link = self.child = self._reconnector = None
             self._lasting.clear()
         elif link is not None:
             link.check_loop()
 
     async def lasting(self, open: Callable[[Link], Awaitable[Opened]]) -> Opened:
         """Opens a channel now, and again whenever ``start`` follows a loss, until ``remove`` or ``close``."""
-        channel = await open(self.link)
+        channel = await open(await self.link.reached())
         self._lasting[channel] = (open, channel)
         return channel
+
+    async def reader(self, make: Callable[[Link], Read], open: OpenReader) -> Read:
+        """Opens a reader, which is restored only with ``reconnects``. ``open`` must not refer to it."""
+        link = await self.link.reached()
+        reader = make(link)
+        await open(link, reader)
+        if self._reconnector is not None:
+            self._reconnector.register(reader, open)
+        return reader
 
     def latest(self, first: Linked) -> Linked:
         """The channel that has taken the place of one from ``lasting``."""
@@ -267,14 +325,18 @@ class Life:
 
     def remove(self, first: Linked) -> None:
         _, channel = self._lasting.pop(first, (None, first))
-        channel.link.close_channel(channel.id)
-        channel.ended(StopAsyncIteration() if isinstance(channel, Reader) else None)
+        _close_channel(channel)
 
     def forked(self) -> None:
-        _fork.keep(self._link, self.child, self._lasting, self._opening, self._closing)
+        _fork.keep(self._link, self.child, self._lasting, self._opening, self._closing, self._reconnector)
         self._is_forked |= self._link is not None
-        self._link = self.child = self._opening = self._closing = None
+        self._link = self.child = self._opening = self._closing = self._reconnector = None
         self._lasting, self._was_guest = {}, False
+
+
+def _close_channel(channel: Linked) -> None:
+    channel.link.close_channel(channel.id)
+    channel.ended(StopAsyncIteration() if isinstance(channel, Reader) else None)
 
 
 def _pending(task: asyncio.Task[None] | None) -> asyncio.Task[None] | None:

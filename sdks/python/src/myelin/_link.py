@@ -47,6 +47,8 @@ class Link(Connection):
         self._has_posted = False
         self.closed = self.loop.create_future()
         self.failed: Callable[[MyelinError, str, str], None] = lambda error, peer, type: None
+        self.agent = ""
+        """The id of the agent that has answered."""
         self.has_requests = False
         """Whether the agent knows cancellation and streamed answers, which release 0.1 does not."""
         self.has_streams = False
@@ -57,6 +59,10 @@ class Link(Connection):
         """Whether an inbox can stop taking mail, and keep what it has."""
         self.pieces: PieceServer | None = None
         """None unless the agent lets tensors travel in pieces."""
+
+    async def reached(self) -> Link:
+        """The link on which a new operation runs. While the agent is away, that is the next one."""
+        return self
 
     async def call(
         self,

@@ -191,6 +191,7 @@ def _malformed() -> MyelinError:
 
 async def ask(link: Link, to: str, type: str, options: Mapping[str, Any] | None, payload: f.Buffer) -> Answer:
     """A request whose payload and answer may have any size within the bound."""
+    link = await link.reached()
     began = time.monotonic()
     try:
         if to and is_for_pieces(link, type, payload):

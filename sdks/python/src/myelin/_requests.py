@@ -148,6 +148,7 @@ class _Parts(Reader[Message]):
 async def read_parts(
     link: Link, to: str, type: str, options: Mapping[str, Any], payload: f.Buffer
 ) -> AsyncGenerator[Message, None]:
+    link = await link.reached()
     if not link.has_requests:
         message = "the running agent is of release 0.1, which cannot stream answers; upgrade and restart it"
         raise MyelinError("DOOR_PROTOCOL", message, "usage")

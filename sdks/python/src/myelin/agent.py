@@ -66,6 +66,7 @@ class Agent:
         socket: str | os.PathLike[str] | None = None,
         attach: bool = False,
         wait: float = 0,
+        reconnect: bool = False,
         only_types: Sequence[str] | None = None,
         only_peers: Sequence[str] | None = None,
         tensor_bytes_max: int = TENSOR_BYTES_MAX,
@@ -81,6 +82,8 @@ class Agent:
             command in the current folder means.
         :param wait: with ``attach`` or ``socket``, how many seconds to wait for the agent to start, and to
             come back. ``math.inf`` has no limit.
+        :param reconnect: with ``attach`` or ``socket``, connect again whenever the agent ends, however long
+            that takes, and restore handlers, workers and readers. New calls wait 10 seconds for the agent.
         :param only_types: the message types and topics to which this program limits itself; ``task-*``
             stands for all that begin like it.
         :param only_peers: the agents, by id or name, to which it limits itself.
@@ -96,9 +99,12 @@ class Agent:
             raise ValueError("a running agent has its own name, addresses, peers, mesh and settings")
         if not wait >= 0 or (wait and not attach and door is None):
             raise ValueError("wait must be a number of seconds from 0, and needs attach or socket")
+        if reconnect and not attach and door is None:
+            raise ValueError("reconnect needs attach or socket")
         limits = given(types=only_types and list(only_types), peers=only_peers and list(only_peers))
         self._life = Life(folder, door, None if attach else words, {"version": 1, **limits}, self._greeted)
         self._life.wait = wait
+        self._life.reconnects = reconnect
         self.id = ""
         self.name = name or ""
         self.addresses: tuple[str, ...] = ()
@@ -184,7 +190,8 @@ class Agent:
         """
         type = payloads.type_name(type)
         options = given(priority=priority, delivery=delivery, ttlMs=_ms(ttl), path=path)
-        link, payload = self.link, payloads.encode(type, value)
+        payload = payloads.encode(type, value)
+        link = await self.link.reached()
         # Pieces would not keep to the path.
         is_retried = delivery == "at-least-once"
         if path in (None, "auto") and is_for_pieces(link, type, payload, is_retried=is_retried):
@@ -199,7 +206,7 @@ class Agent:
         payload = payloads.encode(type, value)
         if not isinstance(payload, bytes):
             payload = bytes(payload)
-        link = self.link
+        link = await self.link.reached()
         if is_for_pieces(link, type, payload):
             await self.send(to, type, payload)
         elif not link.post(to, type, None, payload):
@@ -302,16 +309,15 @@ class Agent:
 
     async def messages(self, type: str, *, shared: bool = False) -> Reader[Message]:
         """Reads messages of a type: ``async for message in await agent.messages("news")``."""
-        reader = Messages(self.link)
-        await open_listener(self.link, type, shared, reader)
-        return reader
+        return await self._life.reader(Messages, lambda link, one: open_listener(link, type, shared, one))
 
     async def inbox(self, *types: str) -> Inbox:
         """Reads mail that has no handler. Each is acknowledged when you ask for the next one."""
-        reader = Inbox(self.link)
         options = {"types": [payloads.type_name(type) for type in types]} if types else None
-        await self.link.call(f.INBOX, options=options, channel=reader)
-        warn_of_held_mail(self.link, options["types"] if options else ())
+        reader = await self._life.reader(
+            Inbox, lambda link, one: link.call(f.INBOX, options=options, channel=one)
+        )
+        warn_of_held_mail(reader.link, options["types"] if options else ())
         return reader
 
     # Topics and streams
@@ -335,15 +341,16 @@ class Agent:
 
     async def subscribe(self, topic: str) -> Topic:
         """Reads a topic, all topics below a prefix (``news/*``) or all (``*``)."""
-        reader = Topic(self.link)
-        await self.link.call(f.SUBSCRIBE, type=topic, channel=reader)
-        return reader
+        return await self._life.reader(
+            Topic, lambda link, one: link.call(f.SUBSCRIBE, type=topic, channel=one)
+        )
 
     async def stream(self, to: str, type: str) -> Stream:
         """Opens a stream to a peer that accepts the type."""
         type = payloads.type_name(type)
-        stream = Stream(self.link, type, to)
-        await self.link.call(f.STREAM, to, type, channel=stream)
+        link = await self.link.reached()
+        stream = Stream(link, type, to)
+        await link.call(f.STREAM, to, type, channel=stream)
         return stream
 
     async def accept(self, type: str, handler: Callable[[Stream], Any]) -> None:

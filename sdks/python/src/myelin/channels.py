@@ -16,7 +16,7 @@ from ._held_mail import HeldMail
 from ._link import CREDIT_PART, Link
 from ._piece_server import Assembled
 from ._transfers import HEAD
-from .errors import AgentGone
+from .errors import AgentGone, MyelinError, is_interruption
 from .messages import Mail, Message, Publication
 from .streams import Stream as Stream
 
@@ -108,6 +108,8 @@ class Reader(Credit, Generic[Item]):
     """
 
     _has_begun = False
+    is_suspended = False
+    """True while it waits for ``reopen``."""
 
     def __init__(self, link: Link) -> None:
         super().__init__(link)
@@ -135,8 +137,41 @@ class Reader(Credit, Generic[Item]):
         self._changed.wake()
 
     def ended(self, error: Exception | None) -> None:
+        self.is_suspended = self._changed.outlives_link and self._end is None and is_interruption(error)
+        if self.is_suspended:
+            # Numbers and credit count for one link. What needs an answer comes again, or fails at its sender.
+            self._items = deque((item, 0, 0) for item, number, _ in self._items if number == 0)
+            self._taken.clear()
+            self.id = self._owed = 0
+            return
         self._end = error or StopAsyncIteration()
         self._changed.wake()
+
+    def outlive_link(self) -> None:
+        """From now on, the end of the agent only suspends it."""
+        self._changed.outlives_link = True
+        if is_interruption(self._end):
+            error, self._end = self._end, None
+            self.ended(error)
+
+    def end_with_agent(self) -> None:
+        self._changed.outlives_link = False
+        if self.is_suspended:
+            self.link.is_closed_here = True
+            self.ended(AgentGone("the agent has been closed"))
+
+    async def reopen(self, open: Callable[[Link, Any], Awaitable[object]], link: Link) -> None:
+        self.link, self.is_suspended = link, False
+        try:
+            await open(link, self)
+        except BaseException:
+            self.ended(self._end or AgentGone())
+            raise
+        if self._end is not None:
+            link.forget_channel(self.id)
+            link.tell(f.head(f.CLOSE, self.id))
+        elif self._has_begun:
+            link.replace_channel(self, _WeakChannel(self, self._changed))
 
     def __aiter__(self) -> Reader[Item]:
         return self
@@ -180,7 +215,12 @@ class Reader(Credit, Generic[Item]):
             self._has_begun = True
             self.link.replace_channel(self, _WeakChannel(self, self._changed))
         while self._taken:
-            await self._finish(*self._taken.popleft())
+            try:
+                await self._finish(*self._taken.popleft())
+            except MyelinError as error:
+                # Mail whose acknowledgement is lost comes again.
+                if not (self._changed.outlives_link and is_interruption(error)):
+                    raise
 
     async def _finish(self, item: Item, number: int, size: int) -> None:
         """Called when the program asks for the next item, so it has handled this one."""

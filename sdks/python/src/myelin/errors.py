@@ -27,8 +27,8 @@ class MyelinError(Exception):
 class AgentGone(MyelinError):
     """The agent has ended, so nothing can be sent or received through it any more."""
 
-    def __init__(self, message: str = "the agent has ended") -> None:
-        super().__init__("DOOR_CLOSED", message, "recoverable")
+    def __init__(self, message: str = "the agent has ended", *, code: str = "DOOR_CLOSED") -> None:
+        super().__init__(code, message, "recoverable")
 
 
 class Refused(Exception):
@@ -38,6 +38,11 @@ class Refused(Exception):
 def error_from(payload: bytes) -> MyelinError:
     fault = json.loads(payload)
     return MyelinError(fault["code"], fault["message"], fault["kind"])
+
+
+def is_interruption(error: BaseException | None) -> bool:
+    """Whether the error says that the agent is away or shutting down."""
+    return isinstance(error, AgentGone) or (isinstance(error, MyelinError) and error.code.endswith("_CLOSED"))
 
 
 def _restore(kind: type[MyelinError], args: tuple[Any, ...]) -> MyelinError:

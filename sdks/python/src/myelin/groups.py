@@ -41,9 +41,9 @@ class Group:
 
     async def messages(self) -> Reader[Message]:
         """Reads what other members send. The next message arrives when you have read this one."""
-        reader = _Heard(self._agent.link)
-        await self._agent.link.call(f.HEAR, self.id, channel=reader)
-        return reader
+        return await self._agent._life.reader(
+            _Heard, lambda link, one: link.call(f.HEAR, self.id, channel=one)
+        )
 
     async def members(self) -> list[dict[str, Any]]:
         groups = (await self._agent.call("group-list"))["groups"]

@@ -3,8 +3,10 @@ exist, in any program, and they work again when ``start`` has followed the loss 
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import inspect
+import time
 from collections.abc import AsyncGenerator, Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
@@ -12,7 +14,8 @@ from typing import TYPE_CHECKING, Any, Literal
 from ._attempt import current
 from ._calls import Flow, call, follow, given, needing
 from ._job_values import pack, span
-from .errors import MyelinError
+from ._reconnect import REDIAL_SECONDS
+from .errors import MyelinError, is_interruption
 from .history import HistoryEntry, entry_from
 
 if TYPE_CHECKING:
@@ -121,8 +124,17 @@ class Job:
 
     async def signed_result(self, timeout: float | None = None) -> SignedResult:
         """Waits and raises as ``result`` does, and also returns the worker that has signed the result."""
-        signed = await self._call("job-result", timeout, parent=self._parent())
-        return SignedResult(signed.get("value"), signed["worker"], signed["proof"])
+        span(timeout)
+        while True:
+            began = time.monotonic()
+            try:
+                if self._agent._life.is_reconnecting:
+                    timeout = await self._await_agent(timeout)
+                    began = time.monotonic()
+                signed = await self._call("job-result", timeout, parent=self._parent())
+                return SignedResult(signed.get("value"), signed["worker"], signed["proof"])
+            except MyelinError as error:
+                timeout = await self._pause_after(error, timeout, began)
 
     def __aiter__(self) -> AsyncGenerator[Any, None]:
         return self.parts()
@@ -221,17 +233,45 @@ class Job:
 
     async def _pages(self, after: str | None, timeout: float | None) -> AsyncGenerator[list[JobEvent], None]:
         span(timeout)
-        params = given(id=self.id, at=self._at, after=after, parent=self._parent())
+        left = timeout
+        while True:
+            began = time.monotonic()
+            try:
+                if self._agent._life.is_reconnecting:
+                    await self._await_agent(left)
+                params = given(id=self.id, at=self._at, after=after, parent=self._parent())
+                async with await follow(self._agent.link, "job-events", params, _events_from) as pages:
+                    while (page := await pages.next(timeout)) is not None:
+                        after = page[-1].cursor if page else after
+                        yield page
+                        left, began = timeout, time.monotonic()
+                    if not pages.is_ended:
+                        message = f"the job {self.id} has given no part in {timeout} s; it goes on"
+                        raise MyelinError("JOB_TIMEOUT", message, "recoverable")
+                return
+            except MyelinError as error:
+                if error.code == "JOB_CANCELLED" and self._is_cancelled_here:
+                    return
+                left = await self._pause_after(error, left, began)
+
+    async def _await_agent(self, timeout: float | None) -> float | None:
+        """Returns what is left of the timeout."""
+        link, began = self._agent.link, time.monotonic()
+        if link.is_open:
+            return timeout
         try:
-            async with await follow(self._agent.link, "job-events", params, _events_from) as pages:
-                while (page := await pages.next(timeout)) is not None:
-                    yield page
-                if not pages.is_ended:
-                    message = f"the job {self.id} has given no part in {timeout} s; it goes on"
-                    raise MyelinError("JOB_TIMEOUT", message, "recoverable")
-        except MyelinError as error:
-            if error.code != "JOB_CANCELLED" or not self._is_cancelled_here:
-                raise
+            await asyncio.wait_for(link.reached(), timeout)
+        except asyncio.TimeoutError:
+            message = f"the agent is away; the job {self.id} goes on when it is back"
+            raise MyelinError("JOB_TIMEOUT", message, "recoverable") from None
+        return _left(timeout, began)
+
+    async def _pause_after(self, error: MyelinError, timeout: float | None, began: float) -> float | None:
+        """Raises the error unless the wait can resume. Returns what is left of the timeout."""
+        if not (self._agent._life.is_reconnecting and is_interruption(error)):
+            raise error
+        await asyncio.sleep(REDIAL_SECONDS)
+        return _left(timeout, began)
 
     def _rewind(self, index: int, on_rewind: OnRewind | None) -> object:
         if on_rewind is not None:
@@ -253,6 +293,10 @@ def status_from(told: dict[str, Any]) -> JobStatus:
         ms = told.get(f"{name}Ms")
         fields[name] = None if ms is None else ms / 1000
     return JobStatus(**fields, is_paused=told.get("isPaused", False), is_blocked=told.get("isBlocked", False))
+
+
+def _left(timeout: float | None, began: float) -> float | None:
+    return None if timeout is None else max(0, began + timeout - time.monotonic())
 
 
 def _events_from(told: dict[str, Any]) -> list[JobEvent]:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from . import _frames as f
 from . import payloads
+from ._link import Link
 from ._piece_client import ask
 from ._requests import read_parts
 from .channels import Handler, Topic
@@ -60,7 +61,7 @@ class Serving:
                 # The channel stays known until the calls that the agent has sent on it are here.
                 latest = self._agent._life.latest(handling)
                 latest.link.tell(f.head(f.CLOSE, latest.id))
-                await self._agent.status()
+                await latest.link.json("status", {})
         if handling is not None:
             await self._agent.remove(handling)
 
@@ -91,7 +92,7 @@ class Mesh:
     async def _enter(self, topic: str, type: str, handling: Handling | None) -> Serving:
         type = payloads.type_name(type)
         try:
-            place = await self._agent._life.lasting(lambda _: self._subscribe(topic, serves=type))
+            place = await self._agent._life.lasting(lambda link: self._subscribe(link, topic, serves=type))
         except BaseException:
             if handling is not None:
                 with contextlib.suppress(AgentGone):
@@ -156,11 +157,13 @@ class Mesh:
 
     async def subscribe(self, topic: str) -> Topic:
         """Reads what members publish under exactly this topic."""
-        return await self._subscribe(topic, isMesh=True)
+        return await self._agent._life.reader(
+            Topic, lambda link, one: link.call(f.SUBSCRIBE, type=topic, options={"isMesh": True}, channel=one)
+        )
 
-    async def _subscribe(self, topic: str, **options: Any) -> Topic:
-        reader = Topic(self._agent.link)
-        await self._agent.link.call(f.SUBSCRIBE, type=topic, options=options, channel=reader)
+    async def _subscribe(self, link: Link, topic: str, **options: Any) -> Topic:
+        reader = Topic(link)
+        await link.call(f.SUBSCRIBE, type=topic, options=options, channel=reader)
         return reader
 
     async def services(

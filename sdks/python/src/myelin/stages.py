@@ -126,7 +126,7 @@ def serve(
 
 
 async def _open(agent: Agent, name: str, server: StageServer) -> Stage:
-    if not agent.link.has_modules:
+    if not (await agent.link.reached()).has_modules:
         message = "the running agent would not check the capabilities of a stage; upgrade and restart it"
         raise MyelinError("DOOR_PROTOCOL", message, "usage")
     stage = Stage(agent, server)

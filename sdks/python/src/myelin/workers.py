@@ -298,6 +298,8 @@ class Worker:
     async def _close(self, drain: float) -> None:
         if self._first is not None:
             self._life.forget(self._first)
+        else:
+            self._life.closed_declared.add(self._open)
         if self._session is not None:
             await self._session.drain(drain)
 
