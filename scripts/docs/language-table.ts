@@ -1,4 +1,4 @@
-// The table of what each language has. Its rows are the sections of the compliance cases.
+// The table of what each language has. Its rows are the sections of the compliance cases, and steps.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,6 +12,9 @@ import {
 
 /** The commands of a driver that need no function for the feature itself. */
 const generalCommands = /^(?:call|follow|part|stop)\b/
+
+/** The cases have no steps; these packages have tests of their own for them. */
+const withSteps: readonly Language[] = ['Python']
 
 export function languageTable(root: string): string {
   const browser = ['browser-agent', 'features/groups', 'features/vaults']
@@ -32,6 +35,8 @@ export function languageTable(root: string): string {
       ...languages.map((language) => cellOf(language, section)),
       browser.includes(` readonly ${section.member}: `) ? 'yes' : 'no',
     ])
+  const steps = languages.map((language) => (withSteps.includes(language) ? 'yes' : 'no'))
+  rows.push(['Steps of workflows', 'yes', ...steps, 'no'])
   const head = ['Feature', 'TypeScript', ...languages, 'Browser']
   const lineOf = (cells: readonly string[]) => `| ${cells.join(' | ')} |\n`
   return `${lineOf(head)}|${'---|'.repeat(head.length)}\n${rows.map(lineOf).join('')}`

@@ -5,11 +5,15 @@ import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
 import { type Language, type Step, sectionsOf } from './cases.ts'
+import type { Daemon } from './daemon.ts'
 import { Driver } from './driver.ts'
 import { environment } from './environment.ts'
 import { runIn } from './example.ts'
 import { openScene, type Places } from './scene.ts'
 import { replayTranscript } from './transcript.ts'
+
+/** A command that is not awaited has this long to reach the agent. Its result does not depend on that. */
+const beginningMs = 200
 
 export interface ComplianceOptions {
   readonly language: Language
@@ -34,7 +38,7 @@ export function compliance({ language, needs, folder, build, driver }: Complianc
   test(`${language} passes the compliance cases`, { skip }, async (t) => {
     if (build !== undefined) await runIn(folder, build)
     await using scene = await openScene()
-    await using drivers = new Drivers(openDriver, scene.places)
+    await using drivers = new Drivers(openDriver, scene.places, scene.daemon)
     for (const { title, steps } of sectionsOf(language).flatMap(({ cases }) => cases)) {
       await t.test(title, async () => {
         try {
@@ -133,14 +137,29 @@ class Drivers implements AsyncDisposable {
   readonly #places: Places
   readonly #drivers = new Map<string, Driver>()
   readonly #connected = new Set<string>()
+  readonly #daemon: Daemon
+  /** The results of the commands that began with `&`. */
+  readonly #pending = new Map<string, Promise<string>>()
   #last = ''
+  #job = ''
 
-  constructor(open: () => Driver, places: Places) {
+  constructor(open: () => Driver, places: Places, daemon: Daemon) {
     this.#open = open
+    this.#daemon = daemon
     this.#places = places
   }
 
   async run(program: string, command: string): Promise<string> {
+    if (command === '&') return await (this.#pending.get(program) ?? 'nothing has begun')
+    if (program === '-') await this.#daemon.run(command)
+    else if (command.startsWith('&')) {
+      this.#pending.set(program, this.#send(program, command.slice(1)))
+      await setTimeout(beginningMs)
+    } else return await this.#send(program, command)
+    return 'ok'
+  }
+
+  async #send(program: string, command: string): Promise<string> {
     let driver = this.#drivers.get(program)
     if (driver === undefined) {
       driver = this.#open()
@@ -152,11 +171,14 @@ class Drivers implements AsyncDisposable {
       this.#connected.delete(program)
       return 'ok'
     }
-    const opens = /^(?:connect|start) /.test(command)
+    const opens = /^(?:connect|reconnect|start) /.test(command)
     if (!opens && !this.#connected.has(program))
       assert.equal(await driver.run(`connect ${this.#places.door} - -`), 'ok')
-    const result = await driver.run(place(command, { ...this.#places, last: this.#last }))
+    const result = await driver.run(
+      place(command, { ...this.#places, last: this.#last, job: this.#job }),
+    )
     this.#last = result.slice('ok '.length)
+    if (command.startsWith('submit ')) this.#job = this.#last
     if (opens && result !== 'ok') this.#connected.delete(program)
     else this.#connected.add(program)
     return result

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { createAgent, openDoor } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { encodeFrame, FrameReader, op } from '../../packages/door/src/protocol/door-frame.ts'
+import { Daemon } from './daemon.ts'
 import { openPeer } from './peer.ts'
 import { longBehaviours } from './peer-long-work.ts'
 
@@ -15,6 +16,7 @@ export type Places = Readonly<Record<string, string>>
 
 export interface Scene extends AsyncDisposable {
   readonly places: Places
+  readonly daemon: Daemon
 }
 
 /** What each misbehaving door sends when a program has said hello. Undefined ends the connection. */
@@ -44,12 +46,16 @@ export async function openScene(): Promise<Scene> {
     ...[agent, peer].map(({ claims }) => claims.start([agent.id, peer.id])),
   ])
   const door = opened.use(openDoor(agent))
+  const daemon = opened.use(new Daemon(folder))
   const places: Record<string, string> = {
     door: join(folder, 'door.sock'),
     nowhere: join(folder, 'nowhere.sock'),
     agent: agent.id,
     peer: peer.id,
     token: await peer.invite(),
+    daemon: daemon.link,
+    daemonSocket: daemon.socket,
+    daemonToken: await peer.invite(),
   }
   await door.listen(places.door as string)
   for (const [name, bytes] of Object.entries(misbehaviours)) {
@@ -65,7 +71,7 @@ export async function openScene(): Promise<Scene> {
     opened.use(await listen(path, serve))
   }
   const resources = opened.move()
-  return { places, [Symbol.asyncDispose]: () => resources.disposeAsync() }
+  return { places, daemon, [Symbol.asyncDispose]: () => resources.disposeAsync() }
 }
 
 /** Serves programs at a Unix socket. */
