@@ -15,6 +15,9 @@ class SlowLink:
         self.loop = asyncio.get_running_loop()
         self.calls = asyncio.Queue()
 
+    async def reached(self):
+        return self
+
     async def call(self, op, *, payload, **_):
         answered = asyncio.Event()
         self.calls.put_nowait((_msgpack.decode(payload), answered.set))
