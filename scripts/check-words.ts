@@ -17,6 +17,8 @@ const exempt = [
   'scripts/test/times.json',
   '*/released-checks.txt',
 ].map((pattern) => `:!${pattern}`)
+// Generated clients repeat the released names of methods, whose declarations are checked.
+exempt.push(':(exclude,attr:linguist-generated)')
 
 process.chdir(resolve(import.meta.dirname, '..'))
 const succeeds = (...words: string[]): boolean => spawnSync('git', words).status === 0
