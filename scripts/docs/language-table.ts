@@ -16,16 +16,18 @@ const generalCommands = /^(?:call|follow|part|stop)\b/
 /** The cases have no steps; these packages have tests of their own for them. */
 const withSteps: readonly Language[] = ['Python']
 
+const passes = (language: Language, title: string): boolean =>
+  sectionsOf(language).some((passed) => passed.title === title)
+
 export function languageTable(root: string): string {
   const browser = ['browser-agent', 'features/groups', 'features/vaults']
     .map((name) => readFileSync(join(root, `packages/browser/src/${name}.ts`), 'utf8'))
     .join()
-  const python = readFileSync(join(root, 'sdks/python/src/myelin/agent.py'), 'utf8')
-  const cellOf = (language: Language, { title, member, cases }: Section): string => {
-    if (!sectionsOf(language).some((passed) => passed.title === title)) return 'no'
+  const cellOf = (language: Language, { title, cases }: Section): string => {
+    if (!passes(language, title)) return 'no'
     const steps = cases.flatMap((one) => one.steps)
     if (!steps.every(({ command }) => generalCommands.test(command))) return 'yes'
-    return language === 'Python' && python.includes(`self.${member} = `) ? 'yes' : 'by `call`'
+    return passes(language, 'Typed methods') ? 'yes' : 'by `call`'
   }
   const rows = readSections()
     .filter(({ member }) => member !== undefined)

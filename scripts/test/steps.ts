@@ -32,6 +32,10 @@ export const checks: Readonly<Record<string, Step>> = {
   circles: { command: [node, 'scripts/check-circles.ts'], expectedMs: 500 },
   requirements: { command: [node, 'scripts/check-requirements.ts'], expectedMs: 300 },
   docs: { command: [node, 'scripts/check-docs.ts'], expectedMs: 4_000 },
+  clients: {
+    command: [node, '--conditions=@myelin/source', 'scripts/generate-clients.ts'],
+    expectedMs: 2_000,
+  },
   loads: { command: [node, 'scripts/check-loads.ts'], expectedMs: 3_000 },
   version: { command: [node, 'scripts/check-version.ts'], expectedMs: 200 },
   words: { command: [node, 'scripts/check-words.ts'], expectedMs: 500 },

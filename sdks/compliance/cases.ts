@@ -22,7 +22,7 @@ const lacking = {
   Go: [],
   Java: [],
   Rust: [],
-  C: [],
+  C: ['Typed methods'],
 } satisfies Record<string, readonly string[]>
 
 export type Language = keyof typeof lacking

@@ -17,18 +17,6 @@ type Job struct {
 	keeper []Option
 }
 
-// JobStatus says where a job stands.
-type JobStatus struct {
-	// State is waiting, delayed, running, done, dead or cancelled.
-	State   string
-	Attempt int
-	Worker  string
-	// Error is that of the last attempt that has failed.
-	Error string
-	// Workers is the number of workers that serve the queue.
-	Workers int
-}
-
 // Submit returns when the job is stored. docs/reference/jobs.md lists the options, such as attempts.
 func (a *Agent) Submit(ctx context.Context, queue string, input any, options ...Option) (*Job, error) {
 	return a.jobOf(ctx, "job-submit", map[string]any{"queue": queue, "input": input}, options)
@@ -53,7 +41,7 @@ func (a *Agent) jobOf(ctx context.Context, method string, parameters map[string]
 // Result waits for the end of the job, and decodes its result into the target, which may be nil. It
 // fails with JOB_DEAD or JOB_CANCELLED. If the context ends, the job goes on.
 func (j *Job) Result(ctx context.Context, target any) error {
-	var result struct{ Value json.RawMessage }
+	var result JobResult
 	wait := func() error { return j.agent.Call(ctx, "job-result", j.parameters(), &result) }
 	if err := j.agent.reconnector.resume(ctx, wait); err != nil || target == nil {
 		return err
@@ -85,13 +73,7 @@ type Parts struct {
 	Cursor string
 
 	pages *jobPages
-	page  []jobEvent
-}
-
-type jobEvent struct {
-	Kind, Cursor string
-	Index        int
-	Value        json.RawMessage
+	page  []JobEvent
 }
 
 // Parts reads the parts from the first, until the context ends or you close the result.
@@ -123,7 +105,7 @@ func (p *Parts) Next(target any) error {
 		if event.Kind != "rewind" {
 			return decodeValue(event.Value, target)
 		}
-		p.OnRewind(event.Index)
+		p.OnRewind(int(event.Index))
 	}
 }
 

@@ -39,8 +39,8 @@ func (p *jobPages) open() error {
 	return err
 }
 
-func (p *jobPages) next() ([]jobEvent, error) {
-	var page struct{ Events []jobEvent }
+func (p *jobPages) next() ([]JobEvent, error) {
+	var page JobEventsResult
 	isInterrupted := false
 	err := p.agent.reconnector.resume(p.ctx, func() error {
 		if isInterrupted {

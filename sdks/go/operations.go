@@ -83,14 +83,15 @@ func (a *Agent) SendToGroup(ctx context.Context, group, messageType string, payl
 // Invite returns a token with which one other agent can join this one. Only the program that has
 // started the agent may do that.
 func (a *Agent) Invite(ctx context.Context) (string, error) {
-	invitation := struct{ Token string }{}
-	err := a.Call(ctx, "invite", nil, &invitation)
-	return invitation.Token, err
+	invitation, err := a.Core().Invite(ctx, InviteParams{})
+	token, _ := invitation["token"].(string)
+	return token, err
 }
 
 // Join gets to know the agent that has made the token.
 func (a *Agent) Join(ctx context.Context, token string) error {
-	return a.Call(ctx, "join", map[string]string{"token": token}, nil)
+	_, err := a.Core().Join(ctx, JoinParams{Token: token})
+	return err
 }
 
 // Call calls a method of the agent, such as status, peers or vault-get; docs/reference/sdk-protocol.md

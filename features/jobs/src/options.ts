@@ -2,7 +2,7 @@
 // ignored in silence.
 
 import { utf8Length } from '@myelin/base'
-import { anything, type Check, custom, matching, where, whole } from '@myelin/base/check'
+import { anything, type Check, custom, matching, optional, where, whole } from '@myelin/base/check'
 import {
   is,
   type OptionCheck,
@@ -185,8 +185,8 @@ export const receiveRules: OptionRules<ReceiveOptions> = {
 }
 
 export const childRules: OptionRules<ChildOptions> = {
-  priority: whole(-limits.priorityMax, limits.priorityMax),
-  delayMs: span,
+  priority: optional(whole(-limits.priorityMax, limits.priorityMax), 0),
+  delayMs: optional(span, 0),
   attempts: whole(1, limits.attemptsMax),
   backoffMs: span,
   timeLimitMs: whole(1, limits.spanMsMax),
@@ -228,8 +228,8 @@ export const workRules: OptionRules<WorkOptions> = {
   concurrency: whole(1, limits.concurrencyMax),
   graceMs: span,
   keepRunsMs: span,
-  cleansUp: is.flag,
-  skipsTime: is.flag,
+  cleansUp: optional(is.flag, false),
+  skipsTime: optional(is.flag, false),
   legacySteps: is.flag,
 }
 

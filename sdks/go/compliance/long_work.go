@@ -107,6 +107,10 @@ var longCommands = map[string]command{
 		d.listeners[w[0]] = d.worker
 		return "", err
 	}},
+	"typed": {0, func(d *driver, ctx context.Context, _ []string, text []byte) (string, error) {
+		result, err := d.typed.run(ctx, d.Agent, strings.Fields(string(text)))
+		return fmt.Sprint(result), err
+	}},
 	"drain": {1, func(d *driver, ctx context.Context, w []string, _ []byte) (string, error) {
 		limit, _ := strconv.Atoi(w[0])
 		return "", d.worker.Drain(ctx, time.Duration(limit)*time.Millisecond)

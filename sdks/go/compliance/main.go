@@ -36,6 +36,7 @@ type driver struct {
 	stop   func()
 	job    *myelin.Job
 	worker *myelin.Worker
+	typed  typed
 }
 
 // A command has a number of words, and then a text that may contain spaces.

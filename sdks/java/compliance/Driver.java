@@ -38,7 +38,7 @@ public final class Driver {
 
     static {
         for (String name : List.of("start", "close", "next", "release", "write", "end", "read", "cancel", "part", "stop",
-                "job-result", "job-status", "job-cancel", "event")) WORDS.put(name, 0);
+                "job-result", "job-status", "job-cancel", "event", "typed")) WORDS.put(name, 0);
         for (String name : List.of("send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job", "work"))
             WORDS.put(name, 2);
         for (String name : List.of("connect", "burst", "mail", "request", "reconnect")) WORDS.put(name, 3);

@@ -22,6 +22,7 @@ final class LongWork {
     private Values<?> values;
     private Job job;
     private JobWorker worker;
+    private final Typed typed = new Typed();
 
     LongWork(Driver driver) {
         this.driver = driver;
@@ -67,6 +68,7 @@ final class LongWork {
                 job = Driver.wait(agent.jobs().get(words[0], object(Driver.payloadOf(words[1]))));
                 yield job.queue();
             }
+            case "typed" -> typed.run(agent, new String(payload, StandardCharsets.UTF_8).split(" ")).toString();
             case "job-result" -> Json.write(Driver.wait(job.result()));
             case "job-status" -> Driver.wait(job.status().thenApply(status -> status.get("state") + " " + status.get("attempt")));
             case "job-cancel" -> Driver.wait(job.cancel()).toString();

@@ -7,6 +7,8 @@ import json
 import logging
 import sys
 
+from typed_driver import Typed
+
 import myelin
 from myelin import MyelinError, _calls
 
@@ -19,6 +21,7 @@ class Driver:
         self.released = asyncio.Event()
         self.has_stumbled = False
         self.channels = {}
+        self.with_types = None
         self.places = {}
 
     async def connect(self, path, types, peers):
@@ -29,6 +32,11 @@ class Driver:
         name = flags.split()[1:]
         self.agent = myelin.Agent(name=name[0] if name else "")
         await self.agent.start()
+
+    async def typed(self, line):
+        name, *arguments = line.split(" ")
+        self.with_types = self.with_types or Typed(self.agent.methods)
+        return await getattr(self.with_types, name.replace("-", "_"))(*arguments)
 
     async def close(self):
         await self.agent.close()

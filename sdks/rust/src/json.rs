@@ -117,7 +117,7 @@ fn value_end(json: &str) -> Option<usize> {
 }
 
 /// Reads a text up to its closing quote. Returns its length in the source, too, with the quote.
-fn unquote(source: &str) -> Option<(String, usize)> {
+pub fn unquote(source: &str) -> Option<(String, usize)> {
     let mut text = String::new();
     let mut rest = source.char_indices();
     while let Some((at, one)) = rest.next() {

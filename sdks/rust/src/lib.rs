@@ -4,6 +4,7 @@
 //! program, and [`Agent::connect`] connects with one that is running. Functions wait until they are done; an
 //! agent can be used from many threads at once.
 
+mod base64;
 mod channel;
 mod error;
 mod frame;
@@ -11,6 +12,7 @@ mod handling;
 mod job;
 mod json;
 mod link;
+pub mod methods;
 mod reconnect;
 mod signal;
 mod stream;
@@ -21,6 +23,7 @@ pub use error::Error;
 pub use handling::Answering;
 pub use job::{Job, Part, Parts};
 pub use json::{field, items, member, quote};
+pub use methods::{Items, Json};
 pub use reconnect::ConnectionEvent;
 pub use signal::Signal;
 pub use stream::Stream;

@@ -26,6 +26,7 @@ import {
 } from '@myelin/feature/methods'
 import { type JobStatus, jobStates, type QueueStatus, type RateLimit } from '../backend.ts'
 import type { JobEvent } from '../job.ts'
+import { priorityMax } from '../limits.ts'
 import {
   callRules,
   type DeleteOptions,
@@ -66,7 +67,7 @@ const status = recordFor<JobStatus>(
     submitter: agentId,
     worker: about('The agent of the last attempt.', optional(agentId)),
     workers: about('How many workers serve the queue now.', small),
-    priority: submitRules.priority as Check<number>,
+    priority: whole(-priorityMax, priorityMax),
     attempt: about('How many attempts have begun.', small),
     attempts: small,
     failures: small,

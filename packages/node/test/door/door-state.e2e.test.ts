@@ -17,11 +17,12 @@ async function resultOf(client: DoorClient, method: string, params: object) {
 
 test('the reference lists each method, and those that only the owner may call', () => {
   const page = new URL('../../../../docs/reference/sdk-methods.md', import.meta.url)
-  const listed = [...readFileSync(page, 'utf8').matchAll(/^\| (`\w+-[^|]*)\|/gm)].flatMap(
-    ([, cell = '']) =>
-      [...cell.matchAll(/`(\w+-\w+)`/g)].map(
-        ([, name]) => `${name} ${cell.includes('**owner**') ? 'owner' : 'whole'}`,
-      ),
+  const listed = [
+    ...readFileSync(page, 'utf8').matchAll(/^\| (`(?:vault|cluster|claim)-[^|]*)\|/gm),
+  ].flatMap(([, cell = '']) =>
+    [...cell.matchAll(/`([\w-]+)`/g)].map(
+      ([, name]) => `${name} ${cell.includes('**owner**') ? 'owner' : 'whole'}`,
+    ),
   )
   assert.deepEqual(listed.sort(), methods.map(([name, { caller }]) => `${name} ${caller}`).sort())
 })

@@ -247,6 +247,31 @@ public final class Agent implements AutoCloseable {
         return new Jobs(links);
     }
 
+    /** The typed methods of the agent itself. */
+    public Core core() {
+        return new Core(links);
+    }
+
+    /** The typed methods of vaults. */
+    public Vaults vaults() {
+        return new Vaults(links);
+    }
+
+    /** The typed methods of its cluster. */
+    public Cluster cluster() {
+        return new Cluster(links);
+    }
+
+    /** The typed methods of claims. */
+    public Claims claims() {
+        return new Claims(links);
+    }
+
+    /** The typed methods of groups. */
+    public Groups groups() {
+        return new Groups(links);
+    }
+
     /** Ends the connection, and an agent that this program has started. */
     @Override
     public void close() {

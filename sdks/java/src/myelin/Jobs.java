@@ -7,11 +7,9 @@ import java.util.concurrent.CompletableFuture;
  * Durable queues of work. Inputs, parts, checkpoints and results are the values of {@link Json}. The options are those
  * of docs/reference/jobs.md; at names the agent that keeps the queue.
  */
-public final class Jobs {
-    private final Reconnector links;
-
+public final class Jobs extends JobMethods {
     Jobs(Reconnector links) {
-        this.links = links;
+        super(links);
     }
 
     /** Completes when the job is stored. */

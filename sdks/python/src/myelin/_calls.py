@@ -15,6 +15,10 @@ from ._link import CREDIT_PART, Link
 from .errors import MyelinError
 
 Item = TypeVar("Item")
+Other = TypeVar("Other")
+
+MISSING: Any = object()
+"""The default of a parameter for which None is a value."""
 
 _DEPTH_MAX = 32
 _SURROGATE = re.compile("[\ud800-\udfff]")
@@ -36,6 +40,24 @@ async def follow(
     flow = Flow(await link.reached(), make)
     await _begin(f.FOLLOW, method, params, flow)
     return flow
+
+
+class Caller:
+    """What the generated class ``Methods`` needs. A name such as ``if_`` stands for ``if``."""
+
+    def __init__(self, link: Callable[[], Link]) -> None:
+        self._link = link
+
+    async def _call(self, method: str, values: Mapping[str, Any] | None = None, /, **params: Any) -> Any:
+        return await call(self._link(), method, _sent(values, params))
+
+    async def _follow(self, method: str, /, **params: Any) -> Flow[Any]:
+        return await follow(self._link(), method, _sent(None, params), _same)
+
+
+def _sent(values: Mapping[str, Any] | None, params: Mapping[str, Any]) -> dict[str, Any]:
+    sent = {name: value for name, value in (values or {}).items() if value is not MISSING}
+    return sent | {name.rstrip("_"): value for name, value in params.items() if value is not None}
 
 
 @contextlib.contextmanager
@@ -107,6 +129,12 @@ class Flow(Generic[Item]):
     def ended(self, error: Exception | None) -> None:
         self._is_ended, self._error = True, error
         self._changed.set()
+
+    def _mapped(self, make: Callable[[Item], Other]) -> Flow[Other]:
+        """Returns this flow, whose values ``make`` turns into items from now on."""
+        mapped: Flow[Any] = self
+        mapped._make = make
+        return mapped
 
     def __aiter__(self) -> Flow[Item]:
         return self

@@ -30,6 +30,7 @@ from .handling import Handling
 from .jobs import Jobs
 from .mesh import Mesh
 from .messages import Message
+from .methods import Methods
 from .records import BroadcastOutcome, Health, MailReceipt, Peer
 from .trust import Trust
 from .vaults import Vaults
@@ -117,6 +118,10 @@ class Agent:
         self.jobs = Jobs(self)
 
     # An attribute that ``__init__`` set would hide the method of a subclass that has had the name before.
+
+    @cached_property
+    def methods(self) -> Methods:
+        return Methods(lambda: self.link)
 
     @cached_property
     def trust(self) -> Trust:

@@ -8,9 +8,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
-from ._calls import call, given, milliseconds
+from ._calls import milliseconds
+from .methods import Methods
 
 if TYPE_CHECKING:
+    from . import method_types as t
     from .agent import Agent
 
 
@@ -58,6 +60,7 @@ class Claims:
 
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
+        self._methods = Methods(lambda: agent.link)
 
     async def start(
         self,
@@ -73,37 +76,38 @@ class Claims:
         :param after: for a successor, the files that ``hand_over`` has written at a quorum.
         """
         files = None if after is None else [str(Path(file).absolute()) for file in after]
-        await self._call("claim-start", members=members, name=name, isPostQuantum=post_quantum, after=files)
+        await self._methods.claim_start(members=members, name=name, is_post_quantum=post_quantum, after=files)
 
     async def hand_over(self, successors: Sequence[str]) -> Path:
         """Ends the register at this member for good, and returns the file for its successor."""
-        return Path((await self._call("claim-end", successors=successors))["file"])
+        return Path((await self._methods.claim_end(successors=successors))["file"])
 
     async def is_member(self) -> bool:
-        return bool((await self._call("claim-member"))["isMember"])
+        return (await self._methods.claim_member())["isMember"]
 
     async def members(self) -> list[str]:
-        return [member["agent"] for member in (await self._call("claim-list"))["members"]]
+        return [member["agent"] for member in (await self._methods.claim_list())["members"]]
 
     async def take(self, name: str, *, timeout: float | None = None) -> Claim:
         """Claims a name. The owner is this agent, or the one that was faster."""
-        told = await self._call("claim-take", name=name, forMs=milliseconds(timeout))
+        told = await self._methods.claim_take(name=name, for_ms=milliseconds(timeout))
         return Claim(name, told["owner"], told["isOwn"])
 
     async def release(self, name: str, *, timeout: float | None = None) -> None:
-        await self._call("claim-release", name=name, forMs=milliseconds(timeout))
+        await self._methods.claim_release(name=name, for_ms=milliseconds(timeout))
 
     async def fund(self, budget: str, total: int, *, timeout: float | None = None) -> Budget:
         """Opens a budget for all members, or changes the total of one that this agent has opened."""
         return _budget(
-            await self._call("claim-budget", name=budget, total=total, forMs=milliseconds(timeout))
+            await self._methods.claim_budget(name=budget, total=total, for_ms=milliseconds(timeout))
         )
 
     async def spend(
         self, budget: str, amount: int, *, note: str = "", timeout: float | None = None
     ) -> Spending:
-        params = {"name": budget, "amount": amount, "note": note or None, "forMs": milliseconds(timeout)}
-        told = await self._call("claim-spend", **params)
+        told = await self._methods.claim_spend(
+            name=budget, amount=amount, note=note or None, for_ms=milliseconds(timeout)
+        )
         return Spending(told["isSpent"], _budget(told))
 
     async def names(self) -> dict[str, Claim]:
@@ -118,14 +122,11 @@ class Claims:
 
     async def prove(self, kind: Literal["name", "budget"], name: str) -> dict[str, Any]:
         """A proof. Written as JSON, anyone can check it with ``myelin claim verify``."""
-        return dict(await self._call("claim-prove", kind=kind, name=name))
+        return await self._methods.claim_prove(kind=kind, name=name)
 
-    async def _holdings(self, kind: str) -> list[dict[str, Any]]:
-        return [one for one in (await self._call("claim-list"))["holdings"] if one["kind"] == kind]
-
-    async def _call(self, method: str, **params: Any) -> Any:
-        return await call(self._agent.link, method, given(**params))
+    async def _holdings(self, kind: str) -> list[t.ClaimHolding]:
+        return [one for one in (await self._methods.claim_list())["holdings"] if one["kind"] == kind]
 
 
-def _budget(told: dict[str, Any]) -> Budget:
+def _budget(told: t.ClaimBudget | t.ClaimHolding) -> Budget:
     return Budget(told["name"], told["owner"], told["total"], told["spent"])

@@ -6,13 +6,15 @@ from __future__ import annotations
 import builtins
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Literal
 
-from ._calls import Flow, call, follow, given, milliseconds
+from ._calls import Flow, given, milliseconds
 from .decisions import Decision, Judge, Judging, Level, decision_from
 from .locks import Lock
+from .methods import Methods
 
 if TYPE_CHECKING:
+    from . import method_types as t
     from .agent import Agent
 
 
@@ -69,28 +71,29 @@ class Cluster:
 
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
+        self._methods = Methods(lambda: agent.link)
 
     # Values
 
     async def get(self, key: str, *, local: bool = False) -> Entry | None:
         """The latest value. With ``local``, this agent's copy answers, which may be out of date."""
-        found = await self._call("cluster-get", key=key, isLocal=local)
+        found = await self._methods.cluster_get(key=key, is_local=local)
         return Entry(found["value"], found["revision"]) if "value" in found else None
 
     async def put(self, key: str, value: bytes, *, if_revision: int | None = None) -> Written:
         """Stores bytes. With ``if_revision``, only if the key has that revision, or for 0 is missing."""
-        return await self._write("cluster-put", if_revision, key=key, value=_bytes(value))
+        return _written(await self._methods.cluster_put(key=key, value=_bytes(value), if_=if_revision))
 
     async def delete(self, key: str, *, if_revision: int | None = None) -> Written:
-        return await self._write("cluster-delete", if_revision, key=key)
+        return _written(await self._methods.cluster_delete(key=key, if_=if_revision))
 
     async def list(self, prefix: str = "") -> builtins.list[str]:
-        return list((await self._call("cluster-list", prefix=prefix))["keys"])
+        return (await self._methods.cluster_list(prefix=prefix))["keys"]
 
     async def changes(self, prefix: str = "", *, after: str | None = None) -> Flow[Change]:
         """Reads the changes with ``async for``: from now on, or behind the cursor ``after``. With
         ``after=""``, it begins with a reset and all values."""
-        return await follow(self._agent.link, "cluster-changes", given(prefix=prefix, after=after), _change)
+        return (await self._methods.cluster_changes(prefix=prefix, after=after))._mapped(_change)
 
     def lock(self, key: str, *, ttl: float | None = None, timeout: float | None = None) -> Lock:
         """For ``async with``. Programs get a lock in turn.
@@ -109,22 +112,24 @@ class Cluster:
 
         :param level: the protocol; by default that of the cluster. ``gossip`` and ``dag`` need no cluster.
         """
-        params = {"topic": topic, "value": _bytes(value), "level": level, "forMs": milliseconds(timeout)}
-        return decision_from(await self._call("cluster-propose", **params))
+        return decision_from(
+            await self._methods.cluster_propose(
+                topic=topic, value=_bytes(value), level=level, for_ms=milliseconds(timeout)
+            )
+        )
 
     async def judge(self, topic: str, judge: Judge) -> Judging:
         """Lets ``judge(value, proposer)`` vote on the proposals of a topic. Without one, none is cast."""
-        return Judging(await follow(self._agent.link, "cluster-judge", {"topic": topic}, dict), judge)
+        return Judging(await self._methods.cluster_judge(topic=topic), judge)
 
     async def decisions(self) -> dict[str, Decision]:
         """The latest decisions and the open ones, by their ids."""
-        told: Flow[dict[str, Any]] = await follow(self._agent.link, "cluster-decisions", {}, dict)
-        async with told:
+        async with await self._methods.cluster_decisions() as told:
             return {one["id"]: decision_from(one) async for one in told}
 
     async def vote(self, id: str, is_for: bool) -> bool:
         """Votes without a judge. False if the vote does not count, because it is over or was cast."""
-        return bool((await self._call("cluster-vote", id=id, isFor=is_for))["isCounted"])
+        return (await self._methods.cluster_vote(id=id, is_for=is_for))["isCounted"]
 
     # Members
 
@@ -144,20 +149,22 @@ class Cluster:
         """
         if tolerates not in ("crashes", "byzantine"):
             raise ValueError(f"tolerates must be crashes or byzantine, not {tolerates!r}")
-        faults = "lies" if tolerates == "byzantine" else tolerates
-        await self._call("cluster-start", members=founders, isNew=True, tolerates=faults, at=at, name=name)
+        faults: Literal["crashes", "lies"] = "lies" if tolerates == "byzantine" else tolerates
+        await self._methods.cluster_start(members=founders, is_new=True, tolerates=faults, at=at, name=name)
 
     async def join(self, members: Sequence[str], *, byzantine: bool = False) -> None:
         """Lets this agent wait until one of the ``members`` calls ``add`` for it. For a ``byzantine``
         cluster, name its founders."""
-        params = {"members": members, "tolerates": "lies"} if byzantine else {"from": members}
-        await self._call("cluster-start", isNew=False, **params)
+        if byzantine:
+            await self._methods.cluster_start(is_new=False, members=members, tolerates="lies")
+        else:
+            await self._methods.cluster_start(is_new=False, from_=members)
 
     async def is_member(self) -> bool:
-        return bool((await self._call("cluster-member"))["isMember"])
+        return (await self._methods.cluster_member())["isMember"]
 
     async def status(self) -> Status:
-        told = await self._call("cluster-status")
+        told = await self._methods.cluster_status()
         members = tuple(
             Member(one["agent"], one["name"], one["isLeader"], one["isVoter"], one.get("isReachable"))
             for one in told["members"]
@@ -168,26 +175,19 @@ class Cluster:
         )
 
     async def add(self, agent: str, *, learner: bool = False, replace: str | None = None) -> None:
-        await self._call("cluster-add", agent=agent, isLearner=learner, replace=replace)
+        await self._methods.cluster_add(agent=agent, is_learner=learner, replace=replace)
 
     async def remove(self, agent: str) -> None:
-        await self._call("cluster-remove", agent=agent)
+        await self._methods.cluster_remove(agent=agent)
 
     async def transfer(self, agent: str) -> None:
         """Lets another voter lead."""
-        await self._call("cluster-transfer", agent=agent)
+        await self._methods.cluster_transfer(agent=agent)
 
     async def leave(self, *, force: bool = False) -> bool:
         """Leaves the cluster and deletes this agent's copy. False if it left by ``force``, without a
         quorum, so that the others still count it."""
-        return bool((await self._call("cluster-leave", isForced=force))["isRemoved"])
-
-    async def _write(self, method: str, revision: int | None, **params: Any) -> Written:
-        told = await self._call(method, **params, **{"if": revision})
-        return Written(told["isDone"], told["revision"])
-
-    async def _call(self, method: str, **params: Any) -> Any:
-        return await call(self._agent.link, method, given(**params))
+        return (await self._methods.cluster_leave(is_forced=force))["isRemoved"]
 
 
 def _bytes(value: bytes) -> bytes:
@@ -196,5 +196,9 @@ def _bytes(value: bytes) -> bytes:
     return value
 
 
-def _change(told: dict[str, Any]) -> Change:
+def _written(told: t.ClusterWrite) -> Written:
+    return Written(told["isDone"], told["revision"])
+
+
+def _change(told: t.ClusterChange) -> Change:
     return Change(told["kind"], told["key"], told.get("value"), told["revision"], told["cursor"])

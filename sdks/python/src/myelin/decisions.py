@@ -10,8 +10,10 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from ._calls import Flow, call
+from ._calls import Flow
 from .errors import MyelinError
+from .method_types import ClusterProposal
+from .methods import Methods
 
 log = logging.getLogger("myelin")
 
@@ -36,7 +38,7 @@ class Decision:
         return self.outcome == "accepted"
 
 
-def decision_from(told: dict[str, Any]) -> Decision:
+def decision_from(told: Mapping[str, Any]) -> Decision:
     parts = told["topic"], told["value"], told["by"], told["outcome"]
     return Decision(*parts, tuple(told["voters"]), told["votes"], told.get("level"))
 
@@ -44,7 +46,7 @@ def decision_from(told: dict[str, Any]) -> Decision:
 class Judging:
     """Calls a judge for each proposal on a topic, until it is closed. One that raises does not vote."""
 
-    def __init__(self, proposals: Flow[dict[str, Any]], judge: Judge) -> None:
+    def __init__(self, proposals: Flow[ClusterProposal], judge: Judge) -> None:
         self._proposals = proposals
         self._judge = judge
         self._tasks: set[asyncio.Task[None]] = set()
@@ -69,15 +71,17 @@ class Judging:
             async for proposal in self._proposals:
                 self._start(self._vote(proposal))
 
-    async def _vote(self, proposal: dict[str, Any]) -> None:
-        verdict = {"proposal": proposal["proposal"]}
+    async def _vote(self, proposal: ClusterProposal) -> None:
+        is_for = None
         try:
             result = self._judge(proposal["value"], proposal["by"])
             result = await result if inspect.isawaitable(result) else result
             if not isinstance(result, bool):
                 raise TypeError(f"a judge returns True or False, not {type(result).__name__}")
-            verdict["isFor"] = result
+            is_for = result
         except Exception:
             log.exception("a judge failed, so this agent does not vote")
         with contextlib.suppress(MyelinError):
-            await call(self._proposals.link, "cluster-verdict", verdict)
+            await Methods(lambda: self._proposals.link).cluster_verdict(
+                proposal=proposal["proposal"], is_for=is_for
+            )

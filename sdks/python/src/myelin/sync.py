@@ -33,6 +33,7 @@ from ._sync_jobs import Job as Job
 from ._sync_jobs import Jobs
 from ._sync_jobs import Worker as Worker
 from ._sync_mesh import Mesh
+from ._sync_methods import Methods
 from ._sync_state import Claims, Cluster, Vaults
 from ._sync_streams import Stream as Stream
 from ._twin import Bridge, Twin, blocking, declare
@@ -105,6 +106,7 @@ class Agent(Twin[asynchronous.Agent]):
     vault: Vaults
     cluster: Cluster
     claims: Claims
+    methods: Methods
     trust: Trust
     dead_letters: DeadLetters
 

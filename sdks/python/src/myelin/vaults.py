@@ -8,10 +8,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
-from ._calls import Flow, call, exact, follow, given, milliseconds
+from ._calls import Flow, exact, milliseconds
+from .methods import Methods
 from .transactions import Transaction, within
 
 if TYPE_CHECKING:
+    from . import method_types as t
     from .agent import Agent
 
 Right = Literal["read", "write", "carry", "ask"]
@@ -64,8 +66,9 @@ class Vault:
     would not read back equal, such as a tuple, raises TypeError or ValueError.
     """
 
-    def __init__(self, agent: Agent, about: dict[str, Any]) -> None:
+    def __init__(self, agent: Agent, about: t.VaultInfo) -> None:
         self._agent = agent
+        self._methods = Methods(lambda: agent.link)
         self.id: str = about["id"]
         self.name: str = about["name"]
         self.founder: str = about["founder"]
@@ -75,10 +78,10 @@ class Vault:
 
     async def get(self, key: str, default: Any = None) -> Any:
         """The value, or ``default`` if there is none. A stored None is a value."""
-        return (await self._entry("vault-get", key)).get("value", default)
+        return (await self._methods.vault_get(**self._scope(), key=key)).get("value", default)
 
     async def contains(self, key: str) -> bool:
-        return "value" in await self._entry("vault-get", key)
+        return "value" in await self._methods.vault_get(**self._scope(), key=key)
 
     async def keys(
         self, prefix: str = "", *, after: str | None = None, limit: int | None = None
@@ -87,28 +90,30 @@ class Vault:
         keys: list[str] = []
         while True:
             count = _PAGE_KEYS if limit is None else min(_PAGE_KEYS, limit - len(keys))
-            page = (await self._call("vault-keys", prefix=prefix, after=after, limit=count))["keys"]
+            page = (await self._methods.vault_keys(vault=self.id, prefix=prefix, after=after, limit=count))[
+                "keys"
+            ]
             keys += page
             if len(page) < _PAGE_KEYS:
                 return keys
             after = page[-1]
 
     async def set(self, key: str, value: Any) -> None:
-        await self._entry("vault-set", key, value=exact(value))
+        await self._methods.vault_set(**self._scope(), key=key, value=exact(value))
 
     async def delete(self, key: str) -> None:
-        await self._entry("vault-delete", key)
+        await self._methods.vault_delete(**self._scope(), key=key)
 
     async def add(self, key: str, amount: float = 1) -> None:
         """Adds to a counter. What several agents add at the same time is all counted."""
-        await self._entry("vault-add", key, amount=amount)
+        await self._methods.vault_add(**self._scope(), key=key, amount=amount)
 
     async def append(self, key: str, update: bytes) -> None:
         """Adds an update of a document that a library such as Yjs merges."""
-        await self._entry("vault-append", key, update=update)
+        await self._methods.vault_append(**self._scope(), key=key, update=update)
 
     async def updates(self, key: str) -> list[bytes]:
-        return list((await self._entry("vault-updates", key))["updates"])
+        return (await self._methods.vault_updates(**self._scope(), key=key))["updates"]
 
     def transaction(self) -> Transaction:
         """Changes that are stored together at the end of ``async with``, and not at all if it raises."""
@@ -117,14 +122,12 @@ class Vault:
     async def changes(self, prefix: str = "", *, after: str | None = None) -> Flow[Change]:
         """Reads the changes of all agents with ``async for``: from now on, or behind the cursor ``after``.
         With ``after=""``, it begins with a reset and all entries."""
-        params = given(vault=self.id, prefix=prefix, after=after)
-        return await follow(self._agent.link, "vault-changes", params, _change)
+        return (await self._methods.vault_changes(vault=self.id, prefix=prefix, after=after))._mapped(_change)
 
     async def history(self, key: str) -> list[Change]:
         """The changes of an entry, the oldest first. That of an ``add`` has its writer's sum as its value."""
-        params = {"vault": self.id, "key": key}
-        async with await follow(self._agent.link, "vault-history", params, _change) as changes:
-            return [change async for change in changes]
+        async with await self._methods.vault_history(vault=self.id, key=key) as changes:
+            return [_change(change) async for change in changes]
 
     async def permit(
         self,
@@ -141,31 +144,34 @@ class Vault:
         :param prefix: limits ``write`` and ``ask``, but never ``read``; so do the ``excluded`` prefixes.
         :param duration: how long the rights hold, in seconds.
         """
-        limits = {"prefix": prefix or None, "except": excluded, "forMs": milliseconds(duration)}
-        await self._call("vault-permit", agent=agent, rights=may, purpose=purpose, **limits)
+        await self._methods.vault_permit(
+            vault=self.id,
+            agent=agent,
+            rights=may,
+            purpose=purpose,
+            prefix=prefix or None,
+            except_=excluded,
+            for_ms=milliseconds(duration),
+        )
 
     async def revoke(self, agent: str) -> None:
         await self.permit(agent, ())
 
     async def members(self) -> dict[str, list[Rule]]:
         """What other agents may do, by their ids."""
-        members = (await self._call("vault-open"))["members"]
+        members = (await self._methods.vault_open(vault=self.id))["members"]
         return {member["agent"]: [_rule(rule) for rule in member["rules"]] for member in members}
 
     async def lack(self) -> Literal["content", "key", "values", "batches"] | None:
         """What this copy knows that it lacks. Reads that need it raise ``VAULT_UNKNOWN``."""
-        return (await self._call("vault-open")).get("lack")  # type: ignore[no-any-return]
+        return (await self._methods.vault_open(vault=self.id)).get("lack")
 
     async def prove(self, key: str) -> dict[str, Any]:
         """A proof of the entry. Written as JSON, anyone can check it with ``myelin vault verify``."""
-        return dict(await self._call("vault-prove", key=key))
+        return await self._methods.vault_prove(vault=self.id, key=key)
 
-    async def _entry(self, method: str, key: str, **params: Any) -> Any:
-        link = self._agent.link
-        return await call(link, method, {**within(link, self.id), "key": key, **params})
-
-    async def _call(self, method: str, **params: Any) -> Any:
-        return await call(self._agent.link, method, given(vault=self.id, **params))
+    def _scope(self) -> dict[str, Any]:
+        return within(self._agent.link, self.id)
 
 
 class Vaults:
@@ -173,46 +179,46 @@ class Vaults:
 
     def __init__(self, agent: Agent) -> None:
         self._agent = agent
+        self._methods = Methods(lambda: agent.link)
 
     async def open(self, name: str) -> Vault:
         """Opens this agent's copy, or creates a vault. Use ``join`` for that of another agent."""
-        return Vault(self._agent, await self._call("vault-open", vault=name))
+        return Vault(self._agent, await self._methods.vault_open(vault=name))
 
     async def create(self, name: str) -> Vault:
         """Fails if the name is taken."""
-        return Vault(self._agent, await self._call("vault-create", vault=name))
+        return Vault(self._agent, await self._methods.vault_create(vault=name))
 
     async def join(self, name: str, *, founder: str | None = None, timeout: float | None = None) -> Vault:
         """Gets a copy of a vault that was shared with this agent. Waits for the offer, for 60 seconds
         unless you set ``timeout``. Any peer can offer any name, so say who the ``founder`` is."""
-        params = {"vault": name, "from": founder, "timeoutMs": milliseconds(timeout)}
-        return Vault(self._agent, await self._call("vault-join", **params))
+        return Vault(
+            self._agent,
+            await self._methods.vault_join(vault=name, from_=founder, timeout_ms=milliseconds(timeout)),
+        )
 
     async def decline(self, name: str, *, founder: str | None = None) -> None:
-        await self._call("vault-decline", **{"vault": name, "from": founder})
+        await self._methods.vault_decline(vault=name, from_=founder)
 
     async def forget(self, name: str) -> None:
         """Deletes this agent's copy. Only the program that has started the agent can do this."""
-        await self._call("vault-forget", vault=name)
+        await self._methods.vault_forget(vault=name)
 
     async def list(self) -> builtins.list[Vault]:
-        return [Vault(self._agent, about) for about in (await self._call("vault-list"))["vaults"]]
+        return [Vault(self._agent, about) for about in (await self._methods.vault_list())["vaults"]]
 
     async def offers(self) -> builtins.list[Offer]:
-        offers = (await self._call("vault-list"))["offers"]
+        offers = (await self._methods.vault_list())["offers"]
         return [Offer(offer["name"], offer["id"], offer["from"]) for offer in offers]
 
     async def ask(self, agent: str, vault: str, key: str, *, purpose: str | None = None) -> Change | None:
         """Gets one proved entry from an agent that has the vault. None if there is no such entry, or this
         agent may not know it."""
-        entry = await self._call("vault-ask", agent=agent, vault=vault, key=key, purpose=purpose)
+        entry = await self._methods.vault_ask(agent=agent, vault=vault, key=key, purpose=purpose)
         return _change(entry) if entry else None
 
-    async def _call(self, method: str, **params: Any) -> Any:
-        return await call(self._agent.link, method, given(**params))
 
-
-def _change(told: dict[str, Any]) -> Change:
+def _change(told: t.VaultChange | t.VaultAskResult) -> Change:
     return Change(
         kind=told["kind"],
         key=told["key"],
@@ -225,7 +231,7 @@ def _change(told: dict[str, Any]) -> Change:
     )
 
 
-def _rule(told: dict[str, Any]) -> Rule:
+def _rule(told: t.VaultRule) -> Rule:
     until = told["untilMs"] / 1000 if "untilMs" in told else None
     excluded = tuple(told.get("except", ()))
     return Rule(tuple(told["may"]), told.get("prefix"), excluded, told.get("purpose"), until)

@@ -11,6 +11,7 @@ pub struct Opened {
     asked: Option<(Signal, JoinHandle<Result<Message, Error>>)>,
     values: Option<Box<dyn Iterator<Item = Result<String, Error>>>>,
     job: Option<Job>,
+    typed: crate::typed::Typed,
     pub worker: Option<Worker>,
 }
 
@@ -56,6 +57,11 @@ impl Opened {
                     .expect("values")
                     .next()
                     .unwrap_or(Ok("end".into()))
+            }
+            "typed" => {
+                return self
+                    .typed
+                    .run(agent, &Vec::from_iter(words(0)[0].split(' ')))
             }
             "stop" => self.values = None,
             "anycast" => {

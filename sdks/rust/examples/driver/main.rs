@@ -1,6 +1,7 @@
 //! Runs the commands of sdks/compliance with this package.
 
 mod long_work;
+mod typed;
 
 use myelin::{
     field, Agent, ConnectionEvent, Error, Limits, Listener, Message, Operation, Signal, Stream,
