@@ -208,6 +208,17 @@ type DeadLettersParams struct {
 	Limit int   `json:"limit,omitempty"`
 }
 
+// DeadLetterRead gives the dead letters with their mail. Only the owner gets those of features.
+func (s Core) DeadLetterRead(ctx context.Context, params DeadLetterReadParams) (*Items[map[string]any], error) {
+	return follow[map[string]any](ctx, s.agent, "dead-letter-read", params)
+}
+
+// DeadLetterReadParams are the parameters of [Core.DeadLetterRead].
+type DeadLetterReadParams struct {
+	After int64  `json:"after,omitempty"`
+	Limit *int64 `json:"limit,omitempty"`
+}
+
 // DeadLetterEnd deletes a dead letter, or with isRevived tries it again. Only the owner may do so
 // for the mail of a feature.
 func (s Core) DeadLetterEnd(ctx context.Context, params DeadLetterEndParams) (DeadLetterEndResult, error) {
@@ -231,6 +242,16 @@ type BroadcastParams struct {
 	Payload Bytes  `json:"payload"`
 	// It is one of critical, high, normal, low.
 	Priority string `json:"priority,omitempty"`
+}
+
+// Connect opens a session with a peer, unless there is one.
+func (s Core) Connect(ctx context.Context, params ConnectParams) (ConnectResult, error) {
+	return call[ConnectResult](ctx, s.agent, "connect", params)
+}
+
+// ConnectParams are the parameters of [Core.Connect].
+type ConnectParams struct {
+	Agent string `json:"agent"`
 }
 
 // Disconnect closes all sessions with a peer.
@@ -311,4 +332,11 @@ type BroadcastFailure struct {
 type BroadcastResult struct {
 	Delivered []string           `json:"delivered"`
 	Failed    []BroadcastFailure `json:"failed"`
+}
+
+// ConnectResult is a result, or a part of one.
+type ConnectResult struct {
+	Agent string   `json:"agent"`
+	Name  string   `json:"name"`
+	Roles []string `json:"roles"`
 }

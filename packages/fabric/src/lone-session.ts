@@ -3,7 +3,7 @@
  */
 export { type CallOptions, firstAnswer } from './connections/first-answer.ts'
 export type { SideSessions } from './connections/reception.ts'
-export { failureNumbers } from './errors.ts'
+export { failureNumbers, isStreamReset } from './errors.ts'
 export { originOf } from './messages/handler-input.ts'
 export {
   ask,
@@ -13,3 +13,4 @@ export {
   readAnswer,
   requireAllowed,
 } from './messages/posting.ts'
+export { refuseStream, withReasons } from './messages/stream-refusal.ts'

@@ -137,4 +137,5 @@ export {
   type SessionHandlers,
   sessionEnvironment,
 } from './session-options.ts'
+export { relayedStream } from './streams/relayed-stream.ts'
 export type { SessionStream } from './streams/session-stream.ts'

@@ -3,27 +3,22 @@
 import { withDeadline } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
-import { encodePayload } from '@myelin/fabric'
-import type { AnyFeature, DoorMethods, ProgramDoor } from '@myelin/feature'
+import type { AnyFeature, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
-import type { ControlPeer } from '../protocol/control-peer.ts'
 import { misuse } from '../protocol/door-faults.ts'
-import { op } from '../protocol/door-frame.ts'
-import type { DoorMethodTypes } from '../protocol/door-methods.ts'
-import type { AttachedCore, AttachedHandler, AttachOptions, Sharing } from './attached-agent.ts'
+import type { AttachedCore, AttachOptions } from './attached-agent.ts'
+import { type CoreMethods, callsOf } from './attached-calls.ts'
 import { AttachedHandlers } from './attached-handlers.ts'
 import { DoorInbox } from './attached-inbox.ts'
+import { meshOf } from './attached-mesh.ts'
 import * as rules from './attached-options.ts'
+import { receivingOf } from './attached-receiving.ts'
 import { sendingOf } from './attached-sending.ts'
 import { readTopic, subscribe } from './attached-subscription.ts'
 import { Attachment } from './attachment.ts'
 import { methodsAt } from './door-methods.ts'
 import { searchDoor } from './door-search.ts'
-
-type CoreMethods = DoorMethodTypes & {
-  peers: { params: object; result: { readonly peers: readonly ControlPeer[] } }
-}
 
 const { checkOptions } = rules
 const drainMsDefault = 10_000
@@ -41,21 +36,10 @@ export async function attach(
   const { closeSignal } = attachment
   const types = typesAt(attachment)
   const handlers = new AttachedHandlers(types, logger)
-  const { send, request, requestStream, publish } = sendingOf(attachment, types)
-  const call: DoorMethods<CoreMethods>['call'] = async (method, params, signal) =>
-    await methodsAt<CoreMethods>(await attachment.reach(signal)).call(method, params, signal)
-  const handle = (type: string, handler: AttachedHandler<never>, sharing: Sharing = {}) => {
-    checkOptions('handle', sharing, rules.handleRules)
-    requireType(types, type)
-    const frame = {
-      op: op.listen,
-      type,
-      options: JSON.stringify({ ...sharing, isCancellable: true }),
-    }
-    return attachment.keep(`the handler of "${type}"`, (link, signal) =>
-      link.open(frame, { signal, take: (one) => handlers.take(link, one, handler as never) }),
-    )
-  }
+  const { ask, askStream, post, publish, ...sending } = sendingOf(attachment, types)
+  const receiving = receivingOf(attachment, types, handlers)
+  const { box, ...calls } = callsOf(attachment, types)
+  const mesh = meshOf({ attachment, types, ask, askStream, post, handle: receiving.handle })
   let closing: Promise<void> | undefined
   const close: AttachedCore['close'] = async (terms = {}) => {
     checkOptions('close', terms, rules.closeRules)
@@ -76,23 +60,22 @@ export async function attach(
     get addresses() {
       return attachment.greeting.addresses
     },
-    types,
-    send: send as AttachedCore['send'],
-    request: request as AttachedCore['request'],
-    requestStream: requestStream as AttachedCore['requestStream'],
-    handle,
-    broadcast: async (type, value, terms = {}) => {
-      checkOptions('broadcast', terms, rules.broadcastRules)
-      const payload = encodePayload(types, type, value)
-      return await call('broadcast', { type, payload, priority: terms.priority }, terms.signal)
+    // An earlier agent does not say whether it is in a mesh, and refuses the calls if it is not.
+    get mesh() {
+      const { extensions = [] } = attachment.greeting
+      return extensions.includes('mesh') || !extensions.includes('exact') ? mesh : undefined
     },
-    peers: async () => (await call('peers', {})).peers,
-    disconnect: async (agent) => void (await call('disconnect', { agent })),
-    health: () => call('health', {}),
+    types,
+    ...({ ...sending, ...receiving } as Pick<
+      AttachedCore,
+      keyof typeof sending | keyof typeof receiving
+    >),
+    ...calls,
     mail: {
+      box,
       send: (async (to: string, type: string, value: unknown, terms: { receipt?: 'none' } = {}) => {
         checkOptions('mail.send', terms, rules.sendRules)
-        return await send(to, type, value, { ...terms, receipt: terms.receipt ?? 'stored' })
+        return await sending.send(to, type, value, { ...terms, receipt: terms.receipt ?? 'stored' })
       }) as AttachedCore['mail']['send'],
       inbox: (terms = {}) => {
         checkOptions('mail.inbox', terms, rules.inboxRules)
@@ -104,8 +87,9 @@ export async function attach(
       subscribe: ((topic: string, handler?: unknown) => {
         if (typeof handler === 'function')
           return subscribe({ attachment, types }, topic, handler as never)
-        checkOptions('topics.subscribe', handler as object, {})
-        return readTopic({ attachment, types }, topic)
+        const options = handler as { readonly signal?: AbortSignal } | undefined
+        checkOptions('topics.subscribe', options, rules.signalRules)
+        return readTopic({ attachment, types }, topic, options?.signal)
       }) as AttachedCore['topics']['subscribe'],
     },
     close,
@@ -147,8 +131,4 @@ function typesAt(attachment: Attachment): MessageTypes {
     })
   }
   return types
-}
-
-function requireType(types: MessageTypes, type: string): void {
-  if (types.get(type) === undefined) encodePayload(types, type, undefined)
 }

@@ -2,19 +2,21 @@
 
 import type { Logger } from '@myelin/base'
 import type {
-  AnswerOf,
-  BroadcastOutcome,
-  DeliveryOptions,
+  Agent,
+  AgentMail,
+  AgentTopics,
+  DeadLetter,
+  Handler,
   HandlerInput,
   MailSendOptions,
+  MessageOptions,
   NextOptions,
   PathOptions,
   PayloadOf,
-  Publication,
+  PublicationHandler,
   PublishOptions,
   PublishOutcome,
   ReaderOptions,
-  Receipt,
   Received,
   SendOptions,
   Subscription,
@@ -22,8 +24,11 @@ import type {
 } from '@myelin/fabric'
 import type { HealthReport } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { BuiltInName, BuiltInPayloads, MessageTypes } from '@myelin/wire'
+import type { RequestOptions } from '@myelin/session'
+import type { BuiltInName, BuiltInPayloads } from '@myelin/wire'
 import type { ControlPeer } from '../protocol/control-peer.ts'
+import type { AnycastOptions } from '../protocol/door-agent.ts'
+import type { StreamHandler } from './attached-streams.ts'
 
 /** Options of `attachAgent`. */
 export interface AttachOptions {
@@ -39,14 +44,17 @@ export interface AttachOptions {
   readonly logger?: Logger | undefined
 }
 
-/** The protocol does not carry these two members of a message. */
-export type Carried<Message> = Omit<Message, 'timestampMs' | 'priority'>
+export type AttachedHandler<Payload> = (message: HandlerInput<Payload>) => unknown
+export type Sending = SendOptions
+export type Mailing = Omit<MailSendOptions, 'delivery'>
+export type Asking = MessageOptions & PathOptions & RequestOptions
+export type Balancing = Omit<AnycastOptions, 'isFor'>
+export type Publishing = Omit<PublishOptions, 'isFor'>
 
-export type AttachedHandler<Payload> = (message: Carried<HandlerInput<Payload>>) => unknown
-export type Sending = Omit<SendOptions, 'signal' | 'isRepeatable'>
-export type Mailing = Omit<MailSendOptions, 'signal' | 'retries' | 'delivery'>
-export type Asking = DeliveryOptions & PathOptions & { readonly timeoutMs?: number | undefined }
-export type Publishing = Omit<PublishOptions, 'signal' | 'isFor'>
+/** A handler or subscription. In an attached program, it is in effect when `ready` has resolved. */
+export interface Registration extends Disposable {
+  readonly ready?: Promise<void>
+}
 
 export interface Sharing {
   /** Takes turns with other programs that share the type. */
@@ -59,83 +67,105 @@ export interface AttachedInbox extends AsyncIterable<TakenMail>, Disposable {
   next(options?: NextOptions): Promise<TakenMail | undefined>
 }
 
-export interface AttachedMail {
-  /** Sends mail and resolves with a signed receipt: `stored` by default. */
-  send<Type extends string>(
-    to: string,
-    type: Type,
-    payload: PayloadOf<Type>,
-    options: Mailing & { readonly receipt: 'none' },
-  ): Promise<undefined>
-  send<Type extends string>(
-    to: string,
-    type: Type,
-    payload: PayloadOf<Type>,
-    options?: Partial<Mailing>,
-  ): Promise<Receipt>
+export interface CommonMail extends Pick<AgentMail, 'send'> {
   /** Reads mail that no handler takes. */
   inbox(options?: Pick<ReaderOptions, 'types'>): AttachedInbox
+  readonly box: Pick<AgentMail['box'], 'revive' | 'forget'> & {
+    /** Returns the dead letters after a number, the oldest first. Await the result. */
+    deadLetters(
+      after?: number,
+      messagesMax?: number,
+    ): readonly DeadLetter[] | Promise<readonly DeadLetter[]>
+  }
 }
 
-export interface AttachedTopics {
+export interface AttachedMail extends CommonMail {
+  readonly box: Pick<AgentMail['box'], 'revive' | 'forget'> & {
+    /** Resolves with the dead letters after a number, the oldest first. */
+    deadLetters(after?: number, messagesMax?: number): Promise<readonly DeadLetter[]>
+  }
+}
+
+export interface CommonTopics extends Pick<AgentTopics, 'subscribe'> {
   /** Publishes to all connected peers that subscribe to a topic. */
   publish<Type extends string = 'data'>(
     topic: string,
     payload: PayloadOf<Type>,
     options?: Publishing & { readonly type?: Type },
   ): Promise<PublishOutcome>
-  /** Subscribes to a topic or a prefix. Without a handler, read it with `for await`. */
-  subscribe<Payload = unknown>(
-    topic: string,
-    handler: (publication: Carried<Publication<Payload>>) => unknown,
-  ): Subscription
-  subscribe<Payload = unknown>(
-    topic: string,
-  ): Subscription & AsyncIterable<Carried<Publication<Payload>>>
 }
 
-export type CommonCore = Omit<AttachedCore, 'peers'>
+/** Pools of workers, and the topics of the mesh (docs/guides/anycast.md). */
+export interface CommonMesh<Registered extends Registration = Registration> {
+  /** Sends a request to one worker of a topic, and to another if that one cannot take it. */
+  anycast(topic: string, type: string, payload: unknown, options?: Balancing): Promise<Received>
+  /** Sends a request to one worker of a topic, and gives you the values that its handler yields. */
+  anycastStream(
+    topic: string,
+    type: string,
+    payload: unknown,
+    options?: Balancing,
+  ): AsyncIterableIterator<Received>
+  /** Handles a type, and joins the pool that `anycast` calls under the topic, until disposed. */
+  serve<Payload = unknown>(topic: string, type: string, handler: Handler<Payload>): Registered
+  /** Sends a message to the subscribers of a topic in the mesh. Resolves with the number of its direct recipients. */
+  publish(topic: string, payload: unknown, type?: string): Promise<number>
+  /** Subscribes to a topic of the mesh, until disposed. */
+  subscribe(topic: string, handler: PublicationHandler<never>): Registered
+}
+
+export type AttachedMesh = CommonMesh<Subscription>
+
+type Messaging =
+  | 'send'
+  | 'sendMany'
+  | 'request'
+  | 'requestStream'
+  | 'stream'
+  | 'broadcast'
+  | 'messages'
+type Peer = Pick<ControlPeer, 'agent' | 'name' | 'roles'>
+
+/** The members that belong to no feature, with types that fit an own agent and an attached one. */
+export interface CommonCore
+  extends AsyncDisposable,
+    Pick<Agent, 'id' | 'name' | 'addresses' | 'types' | Messaging> {
+  /** Handles messages and requests of a type. */
+  handle<Name extends BuiltInName>(
+    type: Name,
+    handler: Handler<BuiltInPayloads[Name]>,
+  ): Registration
+  handle<Payload = unknown>(type: string, handler: Handler<Payload>): Registration
+  /** Handles the streams that peers open for a type. */
+  handleStream(type: string, handler: StreamHandler): Registration
+  /** Joins the swarm of an agent that has issued a token, and resolves with its id. */
+  join(
+    token: string,
+    options?: {
+      readonly roles?: readonly string[] | undefined
+      readonly signal?: AbortSignal | undefined
+    },
+  ): Promise<AgentId>
+  /** Opens a session with a peer, if there is none. */
+  connect(to: string, options?: { readonly signal?: AbortSignal | undefined }): Promise<Peer>
+  /** Closes all sessions with a peer. */
+  disconnect(agent: AgentId): Promise<void>
+  /** The peers that have an open session. Await the result. */
+  peers(): readonly Peer[] | Promise<readonly Peer[]>
+  /** What works, what does not, and what to do about it. */
+  health(): Promise<HealthReport>
+  readonly mail: CommonMail
+  readonly topics: CommonTopics
+  /** Undefined if the agent is in no mesh. */
+  readonly mesh: CommonMesh | undefined
+  /** Waits up to `drainMs` for handlers. An own agent then ends, and an attached program detaches. */
+  close(options?: { readonly drainMs?: number | undefined }): Promise<void>
+  /** Aborts with `FABRIC_CLOSED` when you call `close`. */
+  readonly closeSignal: AbortSignal
+}
 
 /** The members of an attached agent that belong to no feature. */
-export interface AttachedCore extends AsyncDisposable {
-  readonly id: AgentId
-  readonly name: string
-  readonly addresses: readonly string[]
-  /** The message types of this program. Register your own types before you use them. */
-  readonly types: MessageTypes
-  /** Sends a message, or with `receipt` a mail. */
-  send<Type extends string>(
-    to: string,
-    type: Type,
-    payload: PayloadOf<Type>,
-    options?: Sending | (Mailing & { readonly receipt: 'none' }),
-  ): Promise<void>
-  send<Type extends string>(
-    to: string,
-    type: Type,
-    payload: PayloadOf<Type>,
-    options: Mailing,
-  ): Promise<Receipt>
-  /** Sends a request and resolves with its answer. */
-  request<Type extends string>(
-    to: string,
-    type: Type,
-    payload: PayloadOf<Type>,
-    options?: Asking,
-  ): Promise<Carried<Received<AnswerOf<Type>>>>
-  /** Sends a request and gives you the values that its handler yields. */
-  requestStream<Type extends string>(
-    to: string,
-    type: Type,
-    payload: PayloadOf<Type>,
-    options?: Asking,
-  ): AsyncIterableIterator<Carried<Received<AnswerOf<Type>>>>
-  /** Sends a message to all connected peers that may receive its type. */
-  broadcast<Type extends string>(
-    type: Type,
-    payload: PayloadOf<Type>,
-    options?: DeliveryOptions,
-  ): Promise<BroadcastOutcome>
+export interface AttachedCore extends CommonCore {
   /** Handles messages and requests of a type. `ready` rejects if the agent refuses the handler. */
   handle<Name extends BuiltInName>(
     type: Name,
@@ -147,16 +177,13 @@ export interface AttachedCore extends AsyncDisposable {
     handler: AttachedHandler<Payload>,
     options?: Sharing,
   ): Subscription
+  /** Handles the streams that peers open for a type. `ready` rejects if the agent refuses the handler. */
+  handleStream(type: string, handler: StreamHandler): Subscription
   /** The peers that have an open session. */
   peers(): Promise<readonly ControlPeer[]>
-  /** Closes all sessions with a peer. */
+  /** Closes all sessions with a peer, by its id or name. */
   disconnect(agent: string): Promise<void>
-  /** What works, what does not, and what to do about it. */
-  health(): Promise<HealthReport>
   readonly mail: AttachedMail
-  readonly topics: AttachedTopics
-  /** Gives running jobs back, waits up to `drainMs` for handlers, and detaches. The agent goes on running. */
-  close(options?: { readonly drainMs?: number | undefined }): Promise<void>
-  /** Aborts with `FABRIC_CLOSED` when you call `close`. */
-  readonly closeSignal: AbortSignal
+  /** Undefined if the agent is in no mesh. */
+  readonly mesh: AttachedMesh | undefined
 }

@@ -10,6 +10,9 @@ import type { AttachedHandler } from './attached-agent.ts'
 import { type DoorLink, errorOf } from './door-link.ts'
 import { receivedOf } from './received.ts'
 
+/** The sender gets these errors of a handler with their own codes. */
+const passedOn = ['FABRIC_ANSWER_STREAMED', 'FABRIC_NO_HANDLER']
+
 interface Run {
   readonly link: DoorLink
   readonly frame: DoorFrame
@@ -31,7 +34,11 @@ export class AttachedHandlers {
 
   take(link: DoorLink, frame: DoorFrame, handler: AttachedHandler<unknown>): void {
     const stop = new AbortController()
-    const running = this.#run(link, frame, handler, stop)
+    this.add(this.#run(link, frame, handler, stop), stop)
+  }
+
+  /** Lets `drain` wait for a handler. The promise must not reject. */
+  add(running: Promise<void>, stop = new AbortController()): void {
     this.#running.set(stop, running)
     void running.then(() => this.#running.delete(stop))
   }
@@ -72,8 +79,8 @@ export class AttachedHandlers {
         link.write({ op: op.answer, id, ...this.#encode(type, result) })
       else if (isAwaited) link.write({ op: op.answer, id })
     } catch (error) {
-      const isStream = error instanceof FabricError && error.code === 'FABRIC_ANSWER_STREAMED'
-      const code = error instanceof Refusal ? 'FABRIC_HANDLER_REFUSED' : isStream && error.code
+      const isPassedOn = error instanceof FabricError && passedOn.includes(error.code)
+      const code = error instanceof Refusal ? 'FABRIC_HANDLER_REFUSED' : isPassedOn && error.code
       if (!code && !signal.aborted)
         this.#logger.log('error', 'handler-failed', { type, from: peer, ...exceptionFields(error) })
       const message = code

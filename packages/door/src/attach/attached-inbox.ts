@@ -99,8 +99,8 @@ export class DoorInbox implements AttachedInbox {
     for (let frame = channel.arrived.shift(); frame; frame = channel.arrived.shift()) {
       const ends = endsOf(frame.number, channel)
       try {
-        const { kind: _, ...message } = receivedOf(this.#types, frame)
-        return { ...JSON.parse(frame.options), ...message, ...ends }
+        const { type, payload, from } = receivedOf(this.#types, frame)
+        return { ...JSON.parse(frame.options), type, payload, from, ...ends }
       } catch {
         ends.refuse().catch(() => {})
       }

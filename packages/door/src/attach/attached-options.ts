@@ -1,14 +1,22 @@
 // The options of an attached agent. One that the door does not carry is refused, and not ignored.
 
 import { between, custom } from '@myelin/base/check'
-import { is, type OptionRules, optionCheck } from '@myelin/base/options'
+import { is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
 import { mailPathNames, mailPriorities, type NextOptions } from '@myelin/fabric'
+import { balances } from '@myelin/mesh/basics'
 import { misuse } from '../protocol/door-faults.ts'
-import type { Asking, AttachOptions, Mailing, Publishing, Sending } from './attached-agent.ts'
+import type {
+  Asking,
+  AttachOptions,
+  Balancing,
+  Mailing,
+  Publishing,
+  Sending,
+} from './attached-agent.ts'
 
 export const checkOptions = optionCheck(misuse, true)
 
-const { number, signal, text } = is
+const { flag, number, signal, text } = is
 const priority = is.oneOf(...mailPriorities)
 const span = between(0, Infinity, 'a number of ms from 0')
 
@@ -27,20 +35,36 @@ export const sendRules: OptionRules<Sending & Mailing> = {
   ttlMs: number,
   receipt: is.oneOf('none', 'sent', 'stored', 'delivered', 'read'),
   idempotencyKey: text,
+  retries: number,
+  isRepeatable: flag,
+  signal,
 }
 
+export const signalRules = { signal }
 export const broadcastRules = { priority, signal }
+export const streamRules = { path: is.oneOf('auto', 'circuit'), signal }
+export const sendManyRules = { ...streamRules, priority }
+export const joinRules = { roles: rolesRule, signal }
 
-export const requestRules: OptionRules<Asking> = {
+const answerRules = {
   ...broadcastRules,
-  path: is.oneOf('auto', 'circuit'),
   timeoutMs: span,
+  stallMs: number,
+  isJoined: flag,
+  isRepeatable: flag,
+}
+export const requestRules: OptionRules<Asking> = { ...answerRules, ...streamRules }
+export const anycastRules: OptionRules<Balancing> = {
+  ...answerRules,
+  balance: is.oneOf(...balances),
+  key: text,
 }
 
 export const publishRules: OptionRules<Publishing> = {
   priority,
   type: text,
   ifUnheard: is.oneOf('fail', 'ignore'),
+  signal,
 }
 
 export const nextRules: OptionRules<NextOptions> = { signal, timeoutMs: span }

@@ -1,76 +1,123 @@
-// What an attached program sends: messages, mail, requests and publications.
+// What an attached program sends: messages, mail, requests, streams and publications.
 
 import { base64urlDecode, emptyBytes } from '@myelin/base'
-import { encodePayload, openReceipt, type Receipt } from '@myelin/fabric'
+import { encodePayload, openReceipt, type PublishOutcome, type Receipt } from '@myelin/fabric'
 import type { MessageTypes } from '@myelin/wire'
 import { misuse } from '../protocol/door-faults.ts'
-import { op, streamedFlag } from '../protocol/door-frame.ts'
+import { cancellableFlag, type FrameParts, op, streamedFlag } from '../protocol/door-frame.ts'
 import { doorPartsCreditBytes } from '../protocol/limits.ts'
 import type { Asking, Mailing, Publishing, Sending } from './attached-agent.ts'
-import { checkOptions, publishRules, requestRules, sendRules } from './attached-options.ts'
+import * as rules from './attached-options.ts'
+import { openStream } from './attached-streams.ts'
 import type { Attachment } from './attachment.ts'
 import { frameQueue } from './door-methods.ts'
 import { receivedOf } from './received.ts'
 
+type Abortable = { readonly signal?: AbortSignal | undefined }
+type Request = Asking & { readonly topic?: string; readonly credit?: number }
+
+const { checkOptions } = rules
+
 export function sendingOf(attachment: Attachment, types: MessageTypes) {
-  const frameOf = (peer: string, type: string, value: unknown, options: object) => {
-    const text = JSON.stringify(options)
-    return {
-      peer,
-      type,
-      options: text === '{}' ? '' : text,
-      payload: encodePayload(types, type, value),
-    }
-  }
-  const requestOf = (
-    to: string,
-    type: string,
-    value: unknown,
-    options: Asking & { credit?: number },
-  ) => {
-    const { signal: _, timeoutMs: ms = Infinity, ...rest } = options
+  const frameOf = (peer: string, type: string, value: unknown, options: object) => ({
+    peer,
+    type,
+    options: optionsOf(options),
+    payload: encodePayload(types, type, value),
+  })
+  const requestOf = (to: string, type: string, value: unknown, options: Request) => {
+    const { timeoutMs: ms = Infinity } = options
     // A handler passes on what is left of its deadline, which may be a fraction, or have no limit.
     const timeoutMs = ms === Infinity ? undefined : Math.max(1, Math.ceil(ms))
-    return { op: op.request, ...frameOf(to, type, value, { ...rest, timeoutMs }) }
+    return { op: op.request, ...frameOf(to, type, value, { ...options, timeoutMs }) }
+  }
+  /** An earlier agent would go on after the abort. */
+  const deliver = async (frame: FrameParts, { signal }: Abortable): Promise<Buffer> => {
+    const link = await attachment.reach(signal)
+    if (signal === undefined) return (await link.ask(frame)).payload
+    link.requireExact()
+    return (await link.ask({ ...frame, flags: cancellableFlag }, { signal })).payload
+  }
+  const ask = async (to: string, type: string, value: unknown, options: Request) => {
+    const { signal, timeoutMs } = options
+    const frame = requestOf(to, type, value, options)
+    const link = await attachment.reach(signal, timeoutMs)
+    return receivedOf(types, await link.ask(frame, { signal }))
+  }
+  async function* askStream(to: string, type: string, value: unknown, options: Request) {
+    const frame = requestOf(to, type, value, { ...options, credit: doorPartsCreditBytes })
+    const link = await attachment.reach(options.signal, options.timeoutMs)
+    const left = new AbortController()
+    const signal = AbortSignal.any([left.signal, ...(options.signal ? [options.signal] : [])])
+    const { frames, take, endWith } = frameQueue(link)
+    endWith(link.ask({ ...frame, flags: streamedFlag }, { signal, take }))
+    try {
+      for await (const part of frames) {
+        signal.throwIfAborted()
+        yield receivedOf(types, part)
+      }
+    } finally {
+      left.abort()
+    }
+  }
+  const post = async (
+    topic: string,
+    value: unknown,
+    options: Publishing & { isMesh?: true },
+  ): Promise<PublishOutcome> => {
+    const frame = { ...frameOf('', options.type ?? 'data', value, options), type: topic }
+    return JSON.parse(`${await deliver({ op: op.publish, ...frame }, options)}`)
   }
   return {
+    ask,
+    askStream,
+    post,
     async send(to: string, type: string, value: unknown, options: Sending | Mailing = {}) {
-      checkOptions('send', options, sendRules)
-      const frame = { op: op.message, ...frameOf(to, type, value, options) }
-      const { payload } = await (await attachment.reach()).ask(frame)
-      return payload.length === 0 ? undefined : receiptOf(JSON.parse(`${payload}`).encoded)
+      checkOptions('send', options, rules.sendRules)
+      const receipt = await deliver(
+        { op: op.message, ...frameOf(to, type, value, options) },
+        options,
+      )
+      return receipt.length === 0 ? undefined : receiptOf(JSON.parse(`${receipt}`).encoded)
+    },
+    async sendMany(to: string, type: string, values: readonly unknown[], options: Abortable = {}) {
+      checkOptions('sendMany', options, rules.sendManyRules)
+      const frames = values.map((value) => ({
+        op: op.message,
+        ...frameOf(to, type, value, options),
+      }))
+      // Many listeners on the caller's own signal would raise a warning.
+      const own = () => ({ signal: options.signal && AbortSignal.any([options.signal]) })
+      await Promise.all(frames.map((frame) => deliver(frame, own())))
     },
     async request(to: string, type: string, value: unknown, options: Asking = {}) {
-      checkOptions('request', options, requestRules)
-      const { signal, timeoutMs } = options
-      const frame = requestOf(to, type, value, options)
-      const link = await attachment.reach(signal, timeoutMs)
-      return receivedOf(types, await link.ask(frame, { signal }))
+      checkOptions('request', options, rules.requestRules)
+      return await ask(to, type, value, options)
     },
     async *requestStream(to: string, type: string, value: unknown, options: Asking = {}) {
-      checkOptions('requestStream', options, requestRules)
-      const frame = requestOf(to, type, value, { ...options, credit: doorPartsCreditBytes })
-      const link = await attachment.reach(options.signal, options.timeoutMs)
-      const left = new AbortController()
-      const signal = AbortSignal.any([left.signal, ...(options.signal ? [options.signal] : [])])
-      const { frames, take, endWith } = frameQueue(link)
-      endWith(link.ask({ ...frame, flags: streamedFlag }, { signal, take }))
-      try {
-        for await (const part of frames) {
-          signal.throwIfAborted()
-          yield receivedOf(types, part)
-        }
-      } finally {
-        left.abort()
-      }
+      checkOptions('requestStream', options, rules.requestRules)
+      yield* askStream(to, type, value, options)
+    },
+    async stream(peer: string, type: string, options: Abortable = {}) {
+      checkOptions('stream', options, rules.streamRules)
+      const link = await attachment.reach(options.signal)
+      link.requireExact()
+      return await openStream(
+        link,
+        { op: op.stream, peer, type, options: optionsOf(options) },
+        options.signal,
+      )
     },
     async publish(topic: string, value: unknown, options: Publishing = {}) {
-      checkOptions('topics.publish', options, publishRules)
-      const frame = { ...frameOf('', options.type ?? 'data', value, options), type: topic }
-      const { payload } = await (await attachment.reach()).ask({ op: op.publish, ...frame })
-      return JSON.parse(`${payload}`)
+      checkOptions('topics.publish', options, rules.publishRules)
+      return await post(topic, value, options)
     },
   }
+}
+
+function optionsOf({ signal: _, ...options }: Abortable): string {
+  const text = JSON.stringify(options)
+  return text === '{}' ? '' : text
 }
 
 function receiptOf(encoded: string): Receipt {

@@ -2,15 +2,12 @@
 
 import { AsyncQueue } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
-import type { Publication, Subscription } from '@myelin/fabric'
+import type { Publication, Subscription, TopicReader } from '@myelin/fabric'
 import type { MessageTypes } from '@myelin/wire'
 import { type DoorFrame, op } from '../protocol/door-frame.ts'
 import { doorCreditBytesMax } from '../protocol/limits.ts'
-import type { Carried } from './attached-agent.ts'
 import type { Attachment } from './attachment.ts'
 import { receivedOf } from './received.ts'
-
-type Published = Carried<Publication>
 
 interface Parts {
   readonly attachment: Attachment
@@ -21,7 +18,8 @@ interface Parts {
 export function subscribe(
   { attachment, types }: Parts,
   pattern: string,
-  handler: (publication: Published) => unknown,
+  handler: (publication: Publication) => unknown,
+  options?: { readonly isMesh: true },
 ): Subscription {
   return attachment.keep(`the topic "${pattern}"`, (link, signal) => {
     const take = async (frame: DoorFrame): Promise<void> => {
@@ -38,35 +36,44 @@ export function subscribe(
       }
       link.credit(frame)
     }
-    return link.open({ op: op.subscribe, type: pattern }, { signal, take })
+    return link.open(
+      { op: op.subscribe, type: pattern, options: options ? JSON.stringify(options) : '' },
+      { signal, take },
+    )
   })
 }
 
-export function readTopic(parts: Parts, pattern: string): Subscription & AsyncIterable<Published> {
-  const { closeSignal } = parts.attachment
+export function readTopic(parts: Parts, pattern: string, signal?: AbortSignal): TopicReader {
+  signal?.throwIfAborted()
+  const end = AbortSignal.any([parts.attachment.closeSignal, ...(signal ? [signal] : [])])
   // The credit limits what waits here.
-  const queue = new AsyncQueue<[Published, () => void]>(doorCreditBytesMax, ([, taken]) => taken())
+  const queue = new AsyncQueue<[Publication, () => void]>(doorCreditBytesMax, ([, taken]) =>
+    taken(),
+  )
   const kept = subscribe(
     parts,
     pattern,
     (one) => new Promise<void>((taken) => queue.push([one, taken])),
   )
   const dispose = (): void => {
-    closeSignal.removeEventListener('abort', dispose)
+    end.removeEventListener('abort', dispose)
     kept[Symbol.dispose]()
-    queue.close()
+    queue.close(signal?.reason)
   }
-  closeSignal.addEventListener('abort', dispose)
+  end.addEventListener('abort', dispose)
   kept.ready.catch((error: unknown) => queue.close(error))
-  return {
+  const reader: TopicReader = {
     ready: kept.ready,
-    [Symbol.dispose]: dispose,
-    async *[Symbol.asyncIterator]() {
-      try {
-        for await (const [publication] of queue) yield publication
-      } finally {
-        dispose()
-      }
+    next: async () => {
+      const next = await queue.next()
+      return next.done === true ? next : { done: false, value: next.value[0] }
     },
+    return: async () => {
+      dispose()
+      return { done: true, value: undefined }
+    },
+    [Symbol.dispose]: dispose,
+    [Symbol.asyncIterator]: () => reader,
   }
+  return reader
 }

@@ -5,6 +5,7 @@ import { type ErrorKind, MyelinError, type Timer } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { FabricError } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
+import { SessionError } from '@myelin/session'
 import type { ByteStream } from '@myelin/transport'
 import { misuse, readFault } from '../protocol/door-faults.ts'
 import {
@@ -25,6 +26,9 @@ import {
 
 /** Silence is counted in looks, so that a pause of this process is not taken for one of the agent. */
 const silence = { lookMs: 10_000, looksMax: 3 }
+
+/** The other operations end by `close`. */
+const cancellable: ReadonlySet<number> = new Set([op.request, op.message, op.publish])
 
 /** What gets the frames of one number. */
 interface Entry {
@@ -57,6 +61,7 @@ export class DoorLink {
   #silentLooks = 0
   #timer: Timer | undefined
   #loss: Error | undefined
+  #isExact = false
 
   constructor(stream: ByteStream) {
     const frames = new FrameReader()
@@ -85,8 +90,17 @@ export class DoorLink {
   }
 
   /** The agent answers when it has read all earlier frames. */
-  greet(signal?: AbortSignal): Promise<DoorFrame> {
-    return this.ask({ op: op.hello, options: JSON.stringify({ version: doorVersion }) }, { signal })
+  greet(signal?: AbortSignal, options: { readonly isExact?: true } = {}): Promise<DoorFrame> {
+    this.#isExact ||= options.isExact === true
+    return this.ask(
+      { op: op.hello, options: JSON.stringify({ version: doorVersion, ...options }) },
+      { signal },
+    )
+  }
+
+  /** Throws unless the agent has the extension `exact`. */
+  requireExact(): void {
+    if (!this.#isExact) throw tooOld()
   }
 
   /** Sends an operation, and resolves with its answer. */
@@ -121,7 +135,7 @@ export class DoorLink {
   }
 
   /** Returns the credit of a frame that has been handled. */
-  credit({ id, bytes }: DoorFrame): void {
+  credit({ id, bytes }: Pick<DoorFrame, 'id' | 'bytes'>): void {
     const entry = this.#entries.get(id)
     if (entry === undefined) return
     entry.owedBytes = (entry.owedBytes ?? 0) + bytes
@@ -155,7 +169,7 @@ export class DoorLink {
     }
     const abort = (): void => {
       if (!this.#unsent.delete(id))
-        this.write({ op: parts.op === op.request ? op.cancel : op.close, id })
+        this.write({ op: cancellable.has(parts.op) ? op.cancel : op.close, id })
       lose(signal?.reason)
     }
     signal?.addEventListener('abort', abort)
@@ -184,8 +198,9 @@ export class DoorLink {
   }
 
   readonly #take = (frame: DoorFrame): void => {
-    const entry = this.#entries.get(frame.id)
+    const entry = this.#entries.get(frame.op === op.stream ? frame.number : frame.id)
     if (entry !== undefined) entry.take(frame)
+    else if (frame.op === op.stream) this.write({ op: op.close, id: frame.id })
     else if (frame.op === op.credit && frame.id === 0) {
       this.#windowBytes += frame.number
       this.#send()
@@ -223,9 +238,13 @@ export const notTaken = {
 /** The error of a `fail` or `cancel`. */
 export function errorOf({ payload }: DoorFrame): MyelinError {
   const { code, message, kind } = readFault(payload)
-  const classes = { FABRIC: FabricError, NODE: NodeError }
+  const classes = { FABRIC: FabricError, NODE: NodeError, SESSION: SessionError }
   const Class = classes[code.split('_')[0] as keyof typeof classes] ?? MyelinError
   return new Class(code as never, message, { kind: kind as ErrorKind })
+}
+
+export function tooOld(): Error {
+  return misuse('the running agent is too old for this call; upgrade it, and start it again')
 }
 
 /** A longer frame would end the connection, with all other calls. */

@@ -3,10 +3,9 @@
 import { AsyncQueue } from '@myelin/base'
 import type { DoorMethods, MethodTypes } from '@myelin/feature'
 import { pack, unpack } from '@myelin/feature/calls'
-import { misuse } from '../protocol/door-faults.ts'
 import { type DoorFrame, op, packedFlag } from '../protocol/door-frame.ts'
 import { doorCreditBytes } from '../protocol/limits.ts'
-import type { DoorLink } from './door-link.ts'
+import { type DoorLink, tooOld } from './door-link.ts'
 
 export function methodsAt<Methods extends MethodTypes<Methods>>(
   link: DoorLink,
@@ -48,5 +47,5 @@ function resultOf({ payload }: DoorFrame): never {
 
 function explain(error: unknown): never {
   if (!/^there is no call|^\S+ has no parameter/.test(Object(error).message)) throw error
-  throw misuse('the running agent is too old for this call; upgrade it, and start it again')
+  throw tooOld()
 }

@@ -21,7 +21,12 @@ const commandWaitMsMax = 30_000
 export interface Greeted {
   readonly path: string
   readonly link: DoorLink
-  readonly greeting: { readonly agent: string; readonly name: string; readonly addresses: string[] }
+  readonly greeting: {
+    readonly agent: string
+    readonly name: string
+    readonly addresses: string[]
+    readonly extensions?: string[]
+  }
 }
 
 /** Throws `NODE_DAEMON_ABSENT` after `waitMs`. */
@@ -47,7 +52,9 @@ export async function greetAt(path: string, signal?: AbortSignal): Promise<Greet
   let link: DoorLink | undefined
   try {
     link = new DoorLink(await ipc().dial(doorAddress(path)))
-    return { path, link, greeting: JSON.parse(`${(await link.greet(signal)).payload}`) }
+    const greeting: Greeted['greeting'] = JSON.parse(`${(await link.greet(signal)).payload}`)
+    if (greeting.extensions?.includes('exact')) await link.greet(signal, { isExact: true })
+    return { path, link, greeting }
   } catch {
     link?.close()
     return undefined

@@ -6,14 +6,9 @@ import type { AgentId } from '@myelin/identity'
 import { type MessageTypes, WireError } from '@myelin/wire'
 import { textMark, withoutTextMark } from '@myelin/wire/values'
 import { type DoorFrame, op, textFlag } from '../protocol/door-frame.ts'
-import type { Carried } from './attached-agent.ts'
 
 /** Throws `WIRE_PAYLOAD_INVALID`. Another program may have added a type, whose payload is bytes here. */
-export function receivedOf(
-  types: MessageTypes,
-  frame: DoorFrame,
-  type = frame.type,
-): Carried<Received> {
+export function receivedOf(types: MessageTypes, frame: DoorFrame, type = frame.type): Received {
   // The agent has removed the mark, which a JSON type needs to tell text from JSON.
   const sent = concatBytes(frame.payload, utf8Encode(frame.flags & textFlag ? textMark : ''))
   const bytes = withoutTextMark(types, type, sent)
@@ -24,5 +19,7 @@ export function receivedOf(
   }
   const kind =
     frame.op === op.message ? 'message' : frame.op === op.request ? 'request' : 'response'
-  return { type, payload: decoded.value, from: frame.peer as AgentId, kind }
+  const { timestampMs, priority } =
+    frame.options === '' ? ({} as Received) : JSON.parse(frame.options)
+  return { type, payload: decoded.value, from: frame.peer as AgentId, kind, timestampMs, priority }
 }

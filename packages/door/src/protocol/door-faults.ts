@@ -41,8 +41,9 @@ export function programGone(): FabricError {
 }
 
 /** What the sender of a message learns if the program fails to handle it. */
-export function failureOf(payload: Uint8Array): Error {
+export function failureOf(payload: Uint8Array, isExact: boolean): Error {
   const { code, message } = readFault(payload)
+  if (code === 'FABRIC_NO_HANDLER' && isExact) return programGone()
   if (code === 'FABRIC_ANSWER_STREAMED') return new FabricError(code, message)
   if (code === 'FABRIC_HANDLER_REFUSED') return new Refusal(message)
   // The program has the stack that matters.

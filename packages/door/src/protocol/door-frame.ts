@@ -32,10 +32,17 @@ export const op = {
   cancel: 19,
   part: 20,
   confirm: 21,
+  state: 22,
 } as const
+
+/** The `type` of a `state` frame. Only a program sends the last two. */
+export type StreamState = 'reset' | 'stop' | 'lost' | 'answered' | 'sent' | 'expect' | 'handled'
 
 /** On `call` and `follow`: parameters and results are MessagePack. */
 export const packedFlag = 2
+
+/** On `message` and `publish`, with the extension `exact`: the program may send `cancel`. */
+export const cancellableFlag = 16
 
 /** On `request`: the caller reads a streamed answer. */
 export const streamedFlag = 4

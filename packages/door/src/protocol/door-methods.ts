@@ -45,6 +45,12 @@ export const doorMethods = {
     params: mailPage,
     result: record({ letters: listOf(objectOf<ControlDeadLetter>()), count }),
   },
+  'dead-letter-read': {
+    describes: 'Gives the dead letters with their mail. Only the owner gets those of features.',
+    caller: 'whole',
+    params: { after: mailPage.after, limit: optional(count) },
+    yields: objectOf<DeadLetter>(),
+  },
   'dead-letter-end': {
     describes:
       'Deletes a dead letter, or with `isRevived` tries it again. Only the owner may do so for the mail of a feature.',
@@ -60,6 +66,12 @@ export const doorMethods = {
       delivered: listOf(agentId),
       failed: listOf(record({ agent: agentId, reason: anyText }, 'BroadcastFailure')),
     }),
+  },
+  connect: {
+    describes: 'Opens a session with a peer, unless there is one.',
+    caller: 'whole',
+    params: { agent: shortText },
+    result: record({ agent: agentId, name: anyText, roles: listOf(anyText) }),
   },
   disconnect: {
     describes: 'Closes all sessions with a peer.',

@@ -1,7 +1,7 @@
 // The options of frames: JSON objects, mostly absent. Checked strictly, like all parameters. Pure.
 
 import { parseBoundedJson } from '@myelin/base'
-import { type Check, listOf, oneOf, optional, type Schema, whole } from '@myelin/base/check'
+import { type Check, count, listOf, oneOf, optional, type Schema, whole } from '@myelin/base/check'
 import { optionCheck } from '@myelin/base/options'
 import {
   type MailSendOptions,
@@ -14,6 +14,7 @@ import {
 } from '@myelin/fabric'
 import { controlTimeoutMsMax, option, shortText } from '@myelin/feature/methods'
 import { balances } from '@myelin/mesh/basics'
+import type { RequestOptions } from '@myelin/session'
 import type { AnycastOptions } from './door-agent.ts'
 import { misuse } from './door-faults.ts'
 import { doorCreditBytes, doorCreditBytesMax, doorPatternsMax, listenedTypesMax } from './limits.ts'
@@ -37,14 +38,16 @@ export interface MeshOptions {
 export interface DoorOptions {
   hello: {
     readonly version: number
+    readonly isExact?: boolean | undefined
     readonly types?: string[] | undefined
     readonly peers?: string[] | undefined
   }
-  message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs'> &
-    Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey'>>
+  message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs' | 'isRepeatable'> &
+    Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey' | 'retries'>>
   request: Pick<SendOptions, 'priority'> &
     PoolOptions &
-    PathOptions & { readonly timeoutMs?: number | undefined }
+    PathOptions &
+    Omit<RequestOptions, 'signal'>
   requestStream: DoorOptions['request'] & Credit
   publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard'> & Pick<MeshOptions, 'isMesh'>
   listen: Credit & {
@@ -53,6 +56,7 @@ export interface DoorOptions {
     readonly piecesKey?: string | undefined
   }
   subscribe: Credit & MeshOptions
+  stream: PathOptions
   accept: Credit
   confirm: { readonly isBestEffort?: boolean | undefined }
   /** A channel that a feature declares. */
@@ -74,9 +78,20 @@ export const anycastChecks = {
   isRepeatable: option,
 }
 
+const request = {
+  priority,
+  path,
+  topic: optional(shortText),
+  ...anycastChecks,
+  timeoutMs,
+  stallMs: timeoutMs,
+  isJoined: option,
+}
+
 const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]> } = {
   hello: {
     version: whole(1, 255),
+    isExact: option,
     types: optional(listOf(shortText, doorPatternsMax)),
     peers: optional(listOf(shortText, doorPatternsMax)),
   },
@@ -87,22 +102,11 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     receipt: optional(oneOf('none', 'sent', 'stored', 'delivered', 'read')),
     path: optional(oneOf('auto', ...mailPathNames)),
     idempotencyKey: optional(shortText),
+    retries: optional(count),
+    isRepeatable: option,
   },
-  request: {
-    priority,
-    path,
-    topic: optional(shortText),
-    ...anycastChecks,
-    timeoutMs,
-  },
-  requestStream: {
-    priority,
-    path,
-    timeoutMs,
-    topic: optional(shortText),
-    ...anycastChecks,
-    ...credit,
-  },
+  request,
+  requestStream: { ...request, ...credit },
   publish: {
     priority,
     isMesh: option,
@@ -116,6 +120,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     piecesKey: optional(shortText),
   },
   subscribe: { ...credit, isMesh: option, serves: optional(shortText) },
+  stream: { path },
   accept: credit,
   confirm: { isBestEffort: option },
   channel: credit,

@@ -6,7 +6,13 @@ import { assert, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 export const doorVersion = 1
 
 /** What the answer to `hello` announces beyond that version. */
-export const doorExtensions: readonly string[] = ['requests', 'streams', 'modules', 'inbox-cancel']
+export const doorExtensions: readonly string[] = [
+  'requests',
+  'streams',
+  'modules',
+  'inbox-cancel',
+  'exact',
+]
 
 /** Bytes of a frame: the largest payload, and room for the names and options. */
 export const doorFrameBytesMax = packetPayloadBytesMax + 64 * kib

@@ -154,7 +154,10 @@ export class DoorProgram {
     }
     if (this.#parts === undefined) throw misuse('the first frame must be hello')
     if (this.#questions.take(frame)) return
-    if (continuations.has(frame.op)) this.#continue(frame)
+    // For other programs, a feature may have an operation with that number.
+    const isState = frame.op === op.state && this.#parts.isExact
+    if (isState) this.#entries.get(frame.id)?.state?.(frame.type, frame.number)
+    else if (continuations.has(frame.op)) this.#continue(frame)
     else this.#operate(frame, this.#parts)
   }
 
@@ -208,13 +211,14 @@ export class DoorProgram {
 
   #hello({ id, options }: DoorFrame): void {
     const { agent } = this.#given
-    const { version, types, peers } = readOptions('hello', options)
+    const { version, types, peers, isExact = false } = readOptions('hello', options)
     if (version !== doorVersion)
       throw misuse(`the agent speaks version ${doorVersion} of the protocol, not ${version}`)
     // What the program has sent before leaves under the rights that it had then.
     this.#parts?.posts.flush()
     if (this.#parts === undefined) this.#given.onGreeted?.()
     this.#parts ??= this.#makeParts()
+    this.#parts.isExact ||= isExact
     if (types !== undefined || peers !== undefined) {
       agent.narrow({ types, peers })
       this.#review()
@@ -248,6 +252,7 @@ export class DoorProgram {
     return {
       agent,
       questions: this.#questions,
+      isExact: false,
       posts: new Posts({
         agent,
         done: (bytes) => this.#done(bytes),

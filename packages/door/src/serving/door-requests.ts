@@ -5,6 +5,7 @@ import { type DoorFrame, op, streamedFlag } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import { Inflow } from './inflow.ts'
 import type { Answer } from './outgoing.ts'
+import { optionsFor } from './permitted.ts'
 import type { ProgramParts } from './program-parts.ts'
 
 export async function request(frame: DoorFrame, parts: ProgramParts): Promise<Answer> {
@@ -26,7 +27,8 @@ export async function request(frame: DoorFrame, parts: ProgramParts): Promise<An
   try {
     const signal = isOpen ? stop.signal : parts.signal
     const answer = await parts.agent.request(frame.peer, frame, { ...options, signal })
-    return { peer: answer.from, type: answer.type, payload: answer.payload }
+    const { from: peer, type, payload } = answer
+    return { peer, type, payload, options: optionsFor(answer, parts.isExact) }
   } finally {
     if (isOpen) parts.forget(frame.id)
   }
@@ -64,8 +66,16 @@ async function requestStream(frame: DoorFrame, parts: ProgramParts): Promise<Ans
       const room = inflow.room()
       if (room !== undefined) await room
       stop.signal.throwIfAborted()
-      const { from: peer, type, payload } = answer.read(value)
-      inflow.deliver({ op: op.part, id, peer, type, payload })
+      const part = answer.read(value)
+      const { from: peer, type, payload } = part
+      inflow.deliver({
+        op: op.part,
+        id,
+        peer,
+        type,
+        payload,
+        options: optionsFor(part, parts.isExact),
+      })
     }
     return {}
   } finally {

@@ -4,22 +4,24 @@
 import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { failureNumbers } from '@myelin/fabric/lone-session'
 import type { SessionStream } from '@myelin/session'
-import { misuse } from '../protocol/door-faults.ts'
-import { agentNumberMin, type DoorFrame, headBytes, op } from '../protocol/door-frame.ts'
+import { agentNumberMin, type DoorFrame, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import { doorCreditBytes, doorMovingMs, doorRefusalMs } from '../protocol/limits.ts'
 import { openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
-import type { PermittedStream } from './narrowed-agent.ts'
+import { Outflow } from './outflow.ts'
+import type { PermittedStream } from './permitted.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
+import { StreamRelay } from './stream-relay.ts'
 
 /** Opens a stream to a peer under the number of the frame. */
 export async function openStream(
-  { id, peer, type }: DoorFrame,
+  { id, peer, type, options }: DoorFrame,
   parts: ProgramParts,
 ): Promise<void> {
-  const opened = await parts.agent.stream(peer, type)
-  void new ProgramStream(opened, id, parts).carry()
+  // Other programs may have sent options that were ignored.
+  const { path } = readOptions('stream', parts.isExact ? options : '')
+  void relayOf(await parts.agent.stream(peer, type, { path }), id, parts).carry()
 }
 
 /** Gives the program the streams that peers open with a type. */
@@ -28,7 +30,7 @@ export function accept({ id, type, options }: DoorFrame, parts: ProgramParts): v
   readOptions('accept', options)
   const channel = agent.handleStream(type, (opened) => {
     const number = questions.nextNumber()
-    const stream = new ProgramStream(opened, number, parts)
+    const stream = relayOf(opened, number, parts)
     write({ op: op.stream, id: number, number: id, peer: opened.peer, type })
     return stream.carry()
   })
@@ -42,6 +44,14 @@ export async function confirm(
 ): Promise<{ readonly type: string } | undefined> {
   const type = await find(number)?.delivered?.(readOptions('confirm', options).isBestEffort)
   return type && { type }
+}
+
+function relayOf(
+  stream: PermittedStream,
+  id: number,
+  parts: ProgramParts,
+): { carry(): Promise<void> } {
+  return new (parts.isExact ? StreamRelay : ProgramStream)(stream, id, parts)
 }
 
 /** A stream under its number. Its failure ends it alone, never the program's connection. */
@@ -142,58 +152,5 @@ class ProgramStream implements Entry {
 
   readonly #fail = (error: unknown): void => {
     if (!this.#inflow.isClosed) this.#parts.finish(this.#id, error)
-  }
-}
-
-/** Bytes from the program to the peer. Credit returns when the session has taken them. */
-class Outflow {
-  readonly #stream: SessionStream
-  readonly #grant: (bytes: number) => void
-  readonly #fail: (error: unknown) => void
-  #openBytes = 0
-  #takenBytes = 0
-  #isWaiting = false
-
-  constructor(
-    stream: SessionStream,
-    grant: (bytes: number) => void,
-    fail: (error: unknown) => void,
-  ) {
-    this.#stream = stream
-    this.#grant = grant
-    this.#fail = fail
-  }
-
-  take(payload: Buffer): void {
-    const bytes = payload.length + headBytes
-    if (this.#openBytes >= doorCreditBytes) throw misuse('the program sent more than its credit')
-    this.#openBytes += bytes
-    this.#takenBytes += bytes
-    try {
-      this.#write(payload)
-    } catch (error) {
-      this.#fail(error)
-    }
-  }
-
-  #write(payload: Buffer): void {
-    if (this.#stream.write(payload)) this.#return()
-    else if (!this.#isWaiting) {
-      this.#isWaiting = true
-      this.#stream.drained().then(this.#drained, this.#fail)
-    }
-  }
-
-  readonly #drained = (): void => {
-    this.#isWaiting = false
-    this.#return()
-  }
-
-  /** Returns credit a quarter of the window at a time. */
-  #return(): void {
-    if (this.#isWaiting || this.#takenBytes < doorCreditBytes / 4) return
-    this.#openBytes -= this.#takenBytes
-    this.#grant(this.#takenBytes)
-    this.#takenBytes = 0
   }
 }

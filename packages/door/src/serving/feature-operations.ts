@@ -5,8 +5,8 @@ import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import { endWith, openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
-import type { PermittedOperation } from './narrowed-agent.ts'
 import type { Answer } from './outgoing.ts'
+import type { PermittedOperation } from './permitted.ts'
 import type { ProgramParts } from './program-parts.ts'
 
 export async function runDeclared(

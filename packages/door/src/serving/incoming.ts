@@ -4,21 +4,25 @@ import { readFault } from '../protocol/door-faults.ts'
 import { type DoorFrame, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import { Inflow } from './inflow.ts'
-import type { Arrival, ArrivedMail, Channel } from './narrowed-agent.ts'
+import type { Arrival, ArrivedMail, Channel } from './permitted.ts'
+import { optionsFor } from './permitted.ts'
 import { askCancellably } from './program-answer.ts'
 import type { ProgramParts } from './program-parts.ts'
 import { resultOf } from './questions.ts'
 
 /** Gives the program the messages and requests of a type. */
-export function listen({ id, type, options }: DoorFrame, parts: ProgramParts): void {
-  const { credit, isCancellable = false, ...sharing } = readOptions('listen', options)
+export function listen({ id, type, options: given }: DoorFrame, parts: ProgramParts): void {
+  const { credit, isCancellable = false, ...sharing } = readOptions('listen', given)
   const inflow = new Inflow(credit, parts.write)
   const channel = parts.agent.handle(type, sharing, (message) => {
     const { from: peer, payload, isRequest } = message
-    const frame = { op: isRequest ? op.request : op.message, id, peer, type, payload }
+    const options = optionsFor(message, parts.isExact)
+    const frame = { op: isRequest ? op.request : op.message, id, peer, type, options, payload }
     if (!message.isAwaited) return inflow.deliver(frame, message)
     if (isRequest && isCancellable) return askCancellably(frame, message, inflow, parts)
-    return parts.questions.ask(frame, inflow, message).then((answer) => resultOf(answer, message))
+    return parts.questions
+      .ask(frame, inflow, message)
+      .then((answer) => resultOf(answer, message, parts.isExact))
   })
   openChannel(id, inflow, parts, channel)
 }
@@ -29,7 +33,7 @@ export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<
   const inflow = new Inflow(credit, parts.write)
   const take = (publication: Arrival, topic: string) => {
     const { from: peer, type, payload } = publication
-    const options = type === 'data' ? '' : JSON.stringify({ type })
+    const options = optionsFor(publication, parts.isExact, type === 'data' ? undefined : { type })
     return inflow.deliver({ op: op.message, id, peer, type: topic, options, payload }, publication)
   }
   const subscription = parts.agent.subscribe(frame.type, take, mesh)

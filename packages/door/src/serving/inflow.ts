@@ -4,7 +4,7 @@
 import { programGone } from '../protocol/door-faults.ts'
 import type { FrameParts } from '../protocol/door-frame.ts'
 import { doorCreditBytesMax } from '../protocol/limits.ts'
-import type { ArrivedMessage, Permitted } from './narrowed-agent.ts'
+import type { ArrivedMessage, Permitted } from './permitted.ts'
 
 /** Writes a frame and returns its length. */
 export type WriteFrame = (parts: FrameParts) => number

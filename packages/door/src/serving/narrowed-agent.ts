@@ -6,21 +6,19 @@
 // something crosses the door, and what stays open can be asked whether it is still allowed.
 
 import type {
-  HandlerInput,
   MailSendOptions,
+  PathOptions,
   Publication,
   PublishOptions,
   PublishOutcome,
   Receipt,
   Received,
   SendOptions,
-  TakenMail,
 } from '@myelin/fabric'
 import { FabricError, reply } from '@myelin/fabric'
 import { failureNumbers } from '@myelin/fabric/lone-session'
 import type { AnyFeature, DoorOperation } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { SessionStream } from '@myelin/session'
 import { isFeatureType } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 import { type DoorAgent, requireMesh } from '../protocol/door-agent.ts'
@@ -29,6 +27,16 @@ import type { MeshOptions, PoolOptions } from '../protocol/door-options.ts'
 import { AccessChecks, type AccessParts, plainType } from './access-checks.ts'
 import type { DoorLimits, DoorRights } from './door-rights.ts'
 import { payloadBytes, payloadValue } from './payloads.ts'
+import type {
+  Arrival,
+  ArrivedMail,
+  ArrivedMessage,
+  Channel,
+  Parcel,
+  PermittedAnswer,
+  PermittedOperation,
+  PermittedStream,
+} from './permitted.ts'
 import type { AskedCall, PermittedMethod } from './permitted-method.ts'
 import type { SharedTypes, Sharing } from './shared-types.ts'
 
@@ -43,58 +51,6 @@ export interface NarrowedAgentParts extends AccessParts {
   isLegacy?(peer: AgentId): boolean
   /** Throws if the program may not make the call. */
   method(asked: AskedCall, connection: AbortSignal): PermittedMethod
-}
-
-/** Something that was allowed when it began. */
-export interface Permitted {
-  /** Throws `NODE_DOOR_FORBIDDEN` if the rights of the program do not allow it any more. */
-  check(): void
-}
-
-export interface Parcel {
-  readonly type: string
-  readonly payload: Uint8Array
-}
-
-/** What a peer has sent. */
-export interface Arrival extends Parcel, Permitted {
-  readonly from: AgentId
-}
-
-export interface ArrivedMessage extends Arrival {
-  readonly isRequest: boolean
-  readonly isAwaited: boolean
-  readonly input: Pick<HandlerInput, 'signal' | 'deadlineMs' | 'isStreamed'>
-  /** Makes the result of a handler from the answer of the program. */
-  reply(answer: Parcel): unknown
-}
-
-export interface ArrivedMail extends Arrival {
-  readonly mail: Omit<TakenMail, 'payload'>
-}
-
-export interface PermittedStream extends Permitted {
-  readonly stream: SessionStream
-  readonly peer: AgentId
-  /** Whether the peer never says that its handler has returned. */
-  readonly isUnconfirmed?: boolean | undefined
-}
-
-export interface PermittedAnswer extends Permitted {
-  readonly values: AsyncIterable<Received>
-  /** Checks one of the values, and encodes it. */
-  read(value: Received): Arrival
-}
-
-export type Channel = Permitted & Disposable
-
-/** An operation that a feature has declared. */
-export interface PermittedOperation {
-  readonly operation: DoorOperation<object>
-  /** Opens the feature, and calls `work` in the turn in which the right was checked. */
-  use<Value>(
-    work: (running: object, permitted: Permitted) => Value | Promise<Value>,
-  ): Promise<Value>
 }
 
 type RequestOptions = Parameters<DoorAgent['request']>[3] & PoolOptions
@@ -211,7 +167,7 @@ export class NarrowedAgent {
     const isConfirmation = type === plainType && payload.length === 0
     const check = () => this.#checks.require(from, isConfirmation ? askedType : type)
     check()
-    return { from, type, payload, check }
+    return { from, type, payload, check, sent: answer }
   }
 
   async publish(topic: string, parcel: Parcel, options: PublishOptions): Promise<PublishOutcome> {
@@ -254,10 +210,10 @@ export class NarrowedAgent {
     else this.#checks.requirePublication(topic, type)
   }
 
-  async stream(to: string, type: string): Promise<PermittedStream> {
+  async stream(to: string, type: string, options: PathOptions): Promise<PermittedStream> {
     const target = this.#checks.target(to)
     this.#checks.register(type)
-    const stream = await this.#agent.stream(target, type)
+    const stream = await this.#agent.stream(target, type, options)
     const peer = this.#checks.idOf(target)
     const isUnconfirmed = this.#parts.isLegacy?.(peer)
     return { stream, peer, isUnconfirmed, check: () => this.#checks.require(peer, type) }
@@ -281,6 +237,7 @@ export class NarrowedAgent {
           isRequest: kind === 'request',
           isAwaited,
           input,
+          sent: input,
           check,
           reply: (answer) => {
             check()
@@ -319,14 +276,18 @@ export class NarrowedAgent {
         check,
       )
     }
-    const handle = ({ from, topic, type, payload }: Publication) => {
+    const handle = (sent: Publication) => {
+      const { from, topic, type, payload } = sent
       if (!this.#rights.allowsPeer(from) || !this.#checks.allowsPublication(topic, type))
         return undefined
       const check = () => {
         this.#checks.requirePeer(from)
         this.#checks.requirePublication(topic, type)
       }
-      return take({ from, type, payload: payloadBytes(this.#agent, type, payload), check }, topic)
+      return take(
+        { from, type, payload: payloadBytes(this.#agent, type, payload), check, sent },
+        topic,
+      )
     }
     if (isMesh) return channel(requireMesh(this.#agent).subscribe(pattern, handle), check)
     const subscription = this.#agent.topics.subscribe(pattern, handle)

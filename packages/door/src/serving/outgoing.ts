@@ -3,7 +3,7 @@
 import type { MailSendOptions, SendOptions } from '@myelin/fabric'
 import { describeReceipt } from '../protocol/control-receipt.ts'
 import { misuse } from '../protocol/door-faults.ts'
-import { type DoorFrame, json } from '../protocol/door-frame.ts'
+import { cancellableFlag, type DoorFrame, json } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import type { ProgramParts } from './program-parts.ts'
 
@@ -11,13 +11,40 @@ import type { ProgramParts } from './program-parts.ts'
 export interface Answer {
   readonly peer?: string
   readonly type?: string
+  readonly options?: string
   readonly payload?: Uint8Array
 }
 
-export async function send(frame: DoorFrame, parts: ProgramParts): Promise<Answer> {
-  const { agent, signal } = parts
+export const send = cancellable(sendMessage)
+export const publish = cancellable(publishMessage)
+
+type Sending = (frame: DoorFrame, parts: ProgramParts, cancelled?: AbortSignal) => Promise<Answer>
+
+/** A program that leaves has not cancelled its mail. */
+function cancellable(run: Sending): Sending {
+  const runCancellably: Sending = async (frame, parts) => {
+    const stop = new AbortController()
+    const cancel = () => stop.abort(misuse('the program has cancelled the call'))
+    parts.open(frame.id, { cancel, close: () => {}, review: () => {} })
+    try {
+      return await run(frame, parts, stop.signal)
+    } finally {
+      parts.forget(frame.id)
+    }
+  }
+  return (frame, parts) =>
+    (parts.isExact && frame.flags & cancellableFlag ? runCancellably : run)(frame, parts)
+}
+
+async function sendMessage(
+  frame: DoorFrame,
+  parts: ProgramParts,
+  cancelled?: AbortSignal,
+): Promise<Answer> {
+  const { agent } = parts
+  const signal = cancelled ? AbortSignal.any([cancelled, parts.signal]) : parts.signal
   if (frame.options === '') {
-    await agent.send(frame.peer, frame)
+    await agent.send(frame.peer, frame, cancelled && { signal })
     return {}
   }
   const { credit: _, receipt, ...options } = readOptions('message', frame.options)
@@ -28,16 +55,26 @@ export async function send(frame: DoorFrame, parts: ProgramParts): Promise<Answe
     await agent.send(frame.peer, frame, { ...options, signal } as SendOptions)
     return {}
   }
-  const signed = await agent.mail(frame.peer, frame, { ...options, receipt } as MailSendOptions)
+  const signed = await agent.mail(frame.peer, frame, {
+    ...options,
+    receipt,
+    signal: cancelled,
+  } as MailSendOptions)
   return signed === undefined ? {} : json(describeReceipt(signed))
 }
 
-export async function publish(frame: DoorFrame, { agent }: ProgramParts): Promise<Answer> {
+async function publishMessage(
+  frame: DoorFrame,
+  { agent }: ProgramParts,
+  signal?: AbortSignal,
+): Promise<Answer> {
   const { credit: _, type = 'data', isMesh, ...options } = readOptions('publish', frame.options)
   if (isMesh) {
     const isNeeded = options.ifUnheard !== 'ignore'
     const parcel = { type, payload: frame.payload }
     return json({ delivered: await agent.publishToMesh(frame.type, parcel, isNeeded), failed: [] })
   }
-  return json(await agent.publish(frame.type, { type, payload: frame.payload }, options))
+  return json(
+    await agent.publish(frame.type, { type, payload: frame.payload }, { ...options, signal }),
+  )
 }

@@ -8,7 +8,8 @@ import { describeFault, misuse } from '../protocol/door-faults.ts'
 import { type DoorFrame, type FrameParts, json, op, streamedFlag } from '../protocol/door-frame.ts'
 import { doorPartsCreditBytes } from '../protocol/limits.ts'
 import type { Inflow } from './inflow.ts'
-import type { ArrivedMessage } from './narrowed-agent.ts'
+import type { ArrivedMessage } from './permitted.ts'
+import { optionsFor } from './permitted.ts'
 import type { ProgramParts } from './program-parts.ts'
 import { resultOf } from './questions.ts'
 
@@ -29,7 +30,12 @@ export async function askCancellably(
     const timeoutMs = leftMs === Infinity ? undefined : leftMs
     const credit = input.isStreamed ? doorPartsCreditBytes : undefined
     answer.begin()
-    return { ...frame, flags, number, options: JSON.stringify({ timeoutMs, credit }) }
+    return {
+      ...frame,
+      flags,
+      number,
+      options: optionsFor(message, parts.isExact, { timeoutMs, credit }),
+    }
   }
   const waiting = inflow.deliver(write, message)
   if (waiting !== undefined) await waiting
@@ -103,7 +109,7 @@ class ProgramAnswer implements AsyncIterableIterator<unknown> {
   #resultOf(frame: DoorFrame): unknown {
     // A program that stops because the agent closes has not failed.
     if (frame.op === op.fail) this.#message.input.signal.throwIfAborted()
-    return resultOf(frame, this.#message)
+    return resultOf(frame, this.#message, this.#parts.isExact)
   }
 
   #take(frame: DoorFrame): void {

@@ -12,6 +12,8 @@ export interface Entry {
   data?(payload: Buffer): void
   /** The end of the program's direction of a stream. */
   end?(): void
+  /** An event of a stream. */
+  state?(state: string, code: number): void
   /** Settles when the peer has taken what the program has written to a stream, or has not. */
   delivered?(isBestEffort?: boolean): Promise<'unconfirmed' | 'moving' | undefined>
   /** The program gives up its request, or wants no further mail. */
@@ -25,6 +27,8 @@ export interface Entry {
 export interface ProgramParts {
   readonly agent: NarrowedAgent
   readonly questions: Questions
+  /** Whether the program has asked for the extension `exact`. */
+  isExact: boolean
   /** Aborts when the program has gone. */
   readonly signal: AbortSignal
   /** Writes a frame and returns its length. */

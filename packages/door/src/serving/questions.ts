@@ -3,7 +3,7 @@
 import { failureOf, programGone } from '../protocol/door-faults.ts'
 import { agentNumberMin, type DoorFrame, type FrameParts, op } from '../protocol/door-frame.ts'
 import type { Inflow } from './inflow.ts'
-import type { ArrivedMessage, Permitted } from './narrowed-agent.ts'
+import type { ArrivedMessage, Permitted } from './permitted.ts'
 
 interface Question {
   resolve(answer: DoorFrame): void
@@ -13,11 +13,11 @@ interface Question {
 }
 
 /** Makes the result of a handler from the program's `answer`, or throws for its `fail`. */
-export function resultOf(answer: DoorFrame, message: ArrivedMessage): unknown {
+export function resultOf(answer: DoorFrame, message: ArrivedMessage, isExact: boolean): unknown {
   if (answer.op === op.fail) {
     // The text of a refusal reaches the peer.
     message.check()
-    throw failureOf(answer.payload)
+    throw failureOf(answer.payload, isExact)
   }
   // An empty answer confirms a request of any type, as that of a handler without a result does.
   if (!message.isRequest || (answer.type === '' && answer.payload.length === 0)) return undefined

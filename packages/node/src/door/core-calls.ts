@@ -1,8 +1,9 @@
 // The implementation of `doorMethods`.
 
+import { redactAddresses } from '@myelin/base'
 import type { DoorMethodTypes, DoorRights } from '@myelin/door'
 import { AccessChecks, forbidden } from '@myelin/door'
-import type { SendOptions } from '@myelin/fabric'
+import type { DeadLetter, SendOptions } from '@myelin/fabric'
 import type { MethodCalls } from '@myelin/feature'
 import { peerFault, quoted } from '@myelin/feature'
 import { isFeatureType } from '@myelin/wire'
@@ -18,9 +19,26 @@ export const coreCalls: MethodCalls<DoorMethodTypes, Parts> = {
   health: (_params, { agent }) => agent.health(),
   'dead-letters': mailCalls['dead-letters'],
   'dead-letter-end': endDeadLetter,
+  'dead-letter-read': readDeadLetters,
   broadcast,
+  connect: async ({ agent: written }, parts) => {
+    const { agent, name, roles } = await parts.agent.connect(checksOf(parts).target(written), {
+      signal: parts.signal,
+    })
+    return { agent, name, roles }
+  },
   disconnect,
   'type-add': addType,
+}
+
+async function* readDeadLetters(
+  { after, limit }: DoorMethodTypes['dead-letter-read']['params'],
+  { agent, rights }: Parts,
+): AsyncGenerator<DeadLetter> {
+  for (const letter of agent.mail.box.deadLetters(after, limit))
+    if (rights.isOwner) yield letter
+    else if (!isFeatureType(agent.types, letter.mail.type))
+      yield { ...letter, reason: redactAddresses(letter.reason) }
 }
 
 /** Reviving a mail sends or delivers it again, which a program may not do with that of a feature. */

@@ -126,7 +126,11 @@ function coreMethod(
     run: async (signal) => await coreCalls[name](params as never, { agent, rights, clock, signal }),
     // Reasons and advice can quote the addresses of peers, with their keys.
     encode: (result) =>
-      encode(rights.isOwner ? result : JSON.parse(redactAddresses(JSON.stringify(result)))),
+      encode(
+        rights.isOwner || name === 'dead-letter-read'
+          ? result
+          : JSON.parse(redactAddresses(JSON.stringify(result))),
+      ),
   }
 }
 

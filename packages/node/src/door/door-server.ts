@@ -43,6 +43,7 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
   // An owner who has lowered the limit for messages does not want larger ones in pieces.
   const { messageBytesMax } = (agent as unknown as AgentCore).configuration.limits
   const extensions = messageBytesMax < packetPayloadBytesMax ? [] : ['pieces']
+  if (agent.mesh !== undefined) extensions.push('mesh')
   const narrowed = (rights: DoorRights): Admitted => {
     const targets = new Targets(agent)
     const checks = new AccessChecks({ agent, rights, targets })

@@ -17,7 +17,10 @@ test('an attached program asks and answers as its agent, with the types that it 
   for (const one of [agent, alice])
     for (const name of ['task', 'done']) one.types.register(jsonType({ name }))
   alice.handle('task', ({ payload, from }) => reply('done', [payload, from]))
-  assert.deepEqual(await agent.request('alice', 'task', { n: 1 }), {
+  const { timestampMs, ...answer } = await agent.request('alice', 'task', { n: 1 })
+  assert.ok(Math.abs(timestampMs - Date.now()) < 60_000)
+  assert.deepEqual(answer, {
+    priority: 'normal',
     type: 'done',
     payload: [{ n: 1 }, host.id],
     from: alice.id,

@@ -4,33 +4,14 @@
 
 import type { Clock } from '@myelin/base'
 import type { SessionError, SessionErrorCode } from '../errors.ts'
-import type { AdaptiveWindow } from '../messages/window.ts'
 import type { Lane } from './lane.ts'
 import { bytesOfChunk } from './stream-chunk.ts'
 import { StreamDisposal } from './stream-disposal.ts'
+import type { SendProgress, StreamHost } from './stream-host.ts'
 import { StreamInput } from './stream-input.ts'
 import { endedHere, StreamOutcome } from './stream-outcome.ts'
 import { StreamOutput } from './stream-output.ts'
 import { readableOf, writableOf } from './web-streams.ts'
-
-/** What a stream needs from the table that contains it. */
-export interface StreamHost {
-  /** Called when the stream has bytes or its end to send. */
-  ready(stream: SessionStream): void
-  /**
-   * Called when the application has taken bytes. `streamLimit` is a new limit to announce, or 0.
-   */
-  taken(stream: SessionStream, bytes: number, streamLimit: number): void
-  sendReset(stream: SessionStream, code: number): void
-  sendStop(stream: SessionStream, code: number): void
-  sendReceipt(stream: SessionStream): void
-  /** Called when both directions have ended. */
-  finished(stream: SessionStream): void
-  /** Called for bytes of the peer that this side has asked for. */
-  expected(bytes: number): void
-  /** Returns the window for the received bytes. */
-  window(): AdaptiveWindow
-}
 
 /** What a sender gets back for its bytes, as credit and acknowledgements, stays below this share. */
 const returnedShare = 1 / 64
@@ -40,7 +21,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   readonly id: number
   /** The name with which the stream was opened. It selects the handler. */
   readonly type: string
-  readonly #host: StreamHost
+  readonly #host: StreamHost<SessionStream>
   readonly #output = new StreamOutput()
   readonly #input: StreamInput
   readonly #outcome = new StreamOutcome()
@@ -49,6 +30,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Whether this side has opened the stream, and nothing of the peer's handler has come yet. */
   #isUnanswered: boolean
   #isHandled = false
+  #changed: (() => void) | undefined
   #isExpected: boolean
   /** Whether the program has used a call that reports the outcome. */
   #isWatched = false
@@ -63,7 +45,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Whether the stream is in the table's queue of streams that can send. */
   isInLine = false
 
-  constructor(host: StreamHost, id: number, type: string, isOpening: boolean) {
+  constructor(host: StreamHost<SessionStream>, id: number, type: string, isOpening: boolean) {
     this.#host = host
     this.id = id
     this.type = type
@@ -247,6 +229,7 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   #wake(): void {
+    this.#changed?.()
     if (this.#waiters.length > 0) for (const wake of this.#waiters.splice(0)) wake()
   }
 
@@ -266,6 +249,20 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Whether the peer has reset its direction, or has stopped reading. */
   get isCancelledByPeer(): boolean {
     return (this.#outcome.resetCode ?? this.#outcome.stopCode) !== undefined
+  }
+
+  /** Calls `listener` whenever the sending direction may have come further. @internal */
+  watchSending(listener: (progress: SendProgress) => void): void {
+    this.#changed = () => {
+      const { stopCode, hasLostBytes } = this.#outcome
+      listener({
+        stopCode,
+        hasLostBytes,
+        isFinSent: this.#output.isFinSent,
+        isAnswered: !this.#isUnanswered,
+      })
+    }
+    this.#changed()
   }
 
   /** Gives the codes of the peer a text in errors. */
@@ -351,11 +348,11 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   /** Called when the peer reads no more. */
-  stoppedByPeer(code: number): void {
+  stoppedByPeer(code: number, hasLostBytes = false): void {
     // After its own reset, this side has nothing left that the peer could refuse.
     if (this.#output.state === 'done' && !this.#output.isFinSent) return
     this.#outcome.stopCode = code
-    this.#outcome.hasLostBytes = this.#output.queuedBytes > 0
+    this.#outcome.hasLostBytes = hasLostBytes || this.#output.queuedBytes > 0
     this.reset(code)
     this.#wake()
   }

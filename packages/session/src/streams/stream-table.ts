@@ -9,7 +9,8 @@ import type { SendCredit } from '../messages/credit.ts'
 import type { AdaptiveWindow } from '../messages/window.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { Lanes } from './lanes.ts'
-import { SessionStream, type StreamHost } from './session-stream.ts'
+import { SessionStream } from './session-stream.ts'
+import type { StreamHost } from './stream-host.ts'
 import { StreamTurns } from './stream-turns.ts'
 
 /** What the table needs from its session. */
@@ -41,7 +42,7 @@ export interface StreamCounts {
   readonly streamBytesLimit: number
 }
 
-export class StreamTable implements StreamHost {
+export class StreamTable implements StreamHost<SessionStream> {
   readonly #session: StreamSession
   readonly #streams = new Map<number, SessionStream>()
   readonly #turns: StreamTurns

@@ -135,6 +135,11 @@ public final class Core {
         return links.call("dead-letters", params.fields, DeadLettersResult::read);
     }
 
+    /** Gives the dead letters with their mail. Only the owner gets those of features. */
+    public CompletableFuture<Values<Map<String, Object>>> deadLetterRead(DeadLetterReadParams params) {
+        return Fields.follow(links, "dead-letter-read", params.fields, Fields::object);
+    }
+
     /**
      * Deletes a dead letter, or with {@code isRevived} tries it again. Only the owner may do so for the mail of a
      * feature.
@@ -146,6 +151,11 @@ public final class Core {
     /** Sends a message to all connected peers that may receive its type. */
     public CompletableFuture<BroadcastResult> broadcast(BroadcastParams params) {
         return links.call("broadcast", params.fields, BroadcastResult::read);
+    }
+
+    /** Opens a session with a peer, unless there is one. */
+    public CompletableFuture<ConnectResult> connect(ConnectParams params) {
+        return links.call("connect", params.fields, ConnectResult::read);
     }
 
     /** Closes all sessions with a peer. */
@@ -405,6 +415,25 @@ public final class Core {
         }
     }
 
+    /** The parameters of {@link #deadLetterRead}. */
+    public static final class DeadLetterReadParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /** Takes the required parameters. */
+        public DeadLetterReadParams() {
+        }
+
+        public DeadLetterReadParams after(long after) {
+            fields.put("after", after);
+            return this;
+        }
+
+        public DeadLetterReadParams limit(long limit) {
+            fields.put("limit", limit);
+            return this;
+        }
+    }
+
     /** The parameters of {@link #deadLetterEnd}. */
     public static final class DeadLetterEndParams {
         private final Map<String, Object> fields = Json.object();
@@ -430,6 +459,16 @@ public final class Core {
         public BroadcastParams priority(String priority) {
             fields.put("priority", priority);
             return this;
+        }
+    }
+
+    /** The parameters of {@link #connect}. */
+    public static final class ConnectParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /** Takes the required parameters. */
+        public ConnectParams(String agent) {
+            fields.put("agent", agent);
         }
     }
 
@@ -558,6 +597,19 @@ public final class Core {
             return new BroadcastResult(
                     Fields.list(fields.get("delivered"), Fields::text),
                     Fields.list(fields.get("failed"), BroadcastFailure::read));
+        }
+    }
+
+    public record ConnectResult(
+            String agent,
+            String name,
+            List<String> roles) {
+        static ConnectResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new ConnectResult(
+                    Fields.text(fields.get("agent")),
+                    Fields.text(fields.get("name")),
+                    Fields.list(fields.get("roles"), Fields::text));
         }
     }
 }

@@ -62,6 +62,12 @@ class BroadcastResult(TypedDict):
     failed: list[BroadcastFailure]
 
 
+class ConnectResult(TypedDict):
+    agent: str
+    name: str
+    roles: list[str]
+
+
 class ClaimTakeResult(TypedDict):
     owner: str
     ownerName: str

@@ -274,6 +274,20 @@ class Methods(Caller):
         )
         return result
 
+    async def dead_letter_read(
+        self,
+        *,
+        after: int | None = None,
+        limit: int | None = None,
+    ) -> Flow[dict[str, Any]]:
+        """Gives the dead letters with their mail. Only the owner gets those of features."""
+        result: Flow[dict[str, Any]] = await self._follow(
+            "dead-letter-read",
+            after=after,
+            limit=limit,
+        )
+        return result
+
     async def dead_letter_end(
         self,
         *,
@@ -303,6 +317,18 @@ class Methods(Caller):
             type=type,
             payload=payload,
             priority=priority,
+        )
+        return result
+
+    async def connect(
+        self,
+        *,
+        agent: str,
+    ) -> t.ConnectResult:
+        """Opens a session with a peer, unless there is one."""
+        result: t.ConnectResult = await self._call(
+            "connect",
+            agent=agent,
         )
         return result
 

@@ -6,7 +6,7 @@
 #![allow(missing_docs)]
 
 use crate::methods::{Caller, Decode, Encode, Fields, Object};
-use crate::{Agent, Error, Json, Signal};
+use crate::{Agent, Error, Items, Json, Signal};
 
 /// The methods of the section "Core" in docs/reference/sdk-methods.md.
 #[derive(Clone, Copy)]
@@ -135,6 +135,11 @@ impl<'a> Core<'a> {
         self.0.call("dead-letters", params)
     }
 
+    /// Gives the dead letters with their mail. Only the owner gets those of features.
+    pub fn dead_letter_read(&self, params: &DeadLetterReadParams) -> Result<Items<Json>, Error> {
+        self.0.follow("dead-letter-read", params)
+    }
+
     /// Deletes a dead letter, or with `isRevived` tries it again. Only the owner may do so for the
     /// mail of a feature.
     pub fn dead_letter_end(&self, params: &DeadLetterEndParams) -> Result<DeadLetterEndResult, Error> {
@@ -144,6 +149,11 @@ impl<'a> Core<'a> {
     /// Sends a message to all connected peers that may receive its type.
     pub fn broadcast(&self, params: &BroadcastParams) -> Result<BroadcastResult, Error> {
         self.0.call("broadcast", params)
+    }
+
+    /// Opens a session with a peer, unless there is one.
+    pub fn connect(&self, params: &ConnectParams) -> Result<ConnectResult, Error> {
+        self.0.call("connect", params)
     }
 
     /// Closes all sessions with a peer.
@@ -379,6 +389,22 @@ impl Encode for DeadLettersParams {
 
 /// Parameters. Fill in the optional ones with `..Default::default()`.
 #[derive(Clone, Debug, Default, PartialEq)]
+pub struct DeadLetterReadParams {
+    pub after: Option<u64>,
+    pub limit: Option<u64>,
+}
+
+impl Encode for DeadLetterReadParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("after", &self.after)
+            .with("limit", &self.limit)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct DeadLetterEndParams {
     pub number: u64,
     pub is_revived: bool,
@@ -408,6 +434,20 @@ impl Encode for BroadcastParams {
             .with("type", &self.r#type)
             .with("payload", &self.payload)
             .with("priority", &self.priority)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ConnectParams {
+    pub agent: String,
+}
+
+impl Encode for ConnectParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("agent", &self.agent)
             .end()
     }
 }
@@ -614,6 +654,26 @@ impl Decode for BroadcastResult {
         Self {
             delivered: fields.get("delivered"),
             failed: fields.get("failed"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct ConnectResult {
+    pub agent: String,
+    pub name: String,
+    pub roles: Vec<String>,
+}
+
+impl Decode for ConnectResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            agent: fields.get("agent"),
+            name: fields.get("name"),
+            roles: fields.get("roles"),
         }
     }
 }

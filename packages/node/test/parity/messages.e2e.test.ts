@@ -1,0 +1,109 @@
+import { Refusal } from '@myelin/fabric'
+import { eventually } from '@myelin/testkit'
+import { bothWays, codeOf } from './both-ways.ts'
+
+bothWays(
+  'many messages arrive in their order, and a loop reads them',
+  async ({ agent, peer }) => {
+    const atPeer: unknown[] = []
+    peer.handle('json', ({ payload }) => void atPeer.push(payload))
+    await agent.sendMany('peer', 'json', [1, 2, 3])
+    await eventually(() => atPeer.length === 3)
+    const reader = agent.messages('json')
+    await agent.health()
+    await peer.sendMany('office', 'json', [4, 5])
+    const read = []
+    for await (const { payload, from } of reader)
+      if (read.push([payload, from === peer.id]) === 2) break
+    await agent.health()
+    return [atPeer, read, await codeOf(() => peer.request('office', 'json', 6))]
+  },
+  [
+    [1, 2, 3],
+    [
+      [4, true],
+      [5, true],
+    ],
+    'FABRIC_NO_HANDLER',
+  ],
+)
+
+bothWays(
+  'a handler learns the priority and the time of a message',
+  async ({ agent, peer }) => {
+    const start = Date.now()
+    await agent.handle('json', ({ priority, timestampMs }) => [priority, timestampMs >= start - 5])
+      .ready
+    return (await peer.request('office', 'json', 1, { priority: 'high' })).payload
+  },
+  ['high', true],
+)
+
+bothWays(
+  'a handler learns whether the sender waits for it',
+  async ({ agent, peer }) => {
+    const awaited: unknown[] = []
+    await agent.handle('json', ({ isAwaited }) => void awaited.push(isAwaited === true)).ready
+    await peer.send('office', 'json', 1)
+    await peer.request('office', 'json', 2)
+    await peer.send('office', 'json', 3, { delivery: 'at-least-once' })
+    await peer.mail.send('office', 'json', 4, { receipt: 'read' })
+    return awaited
+  },
+  [false, true, true, true],
+)
+
+bothWays(
+  'refused mail is a dead letter, which is revived or forgotten',
+  async ({ agent, peer }) => {
+    const handled: unknown[] = []
+    let isOpen = false
+    await agent.handle('json', ({ payload }) => {
+      if (!isOpen) throw new Refusal('closed')
+      handled.push(payload)
+    }).ready
+    for (const order of ['tea', 'cake'])
+      await codeOf(() => peer.mail.send('office', 'json', order, { receipt: 'read' }))
+    const { box } = agent.mail
+    const letters = await box.deadLetters()
+    const [tea = 0, cake = 0] = letters.map(({ number }) => number)
+    const later = (await box.deadLetters(tea)).map(({ number }) => number === cake)
+    isOpen = true
+    const ended = [await box.revive(tea), await box.forget(cake), await box.forget(cake)]
+    await eventually(() => handled.length === 1)
+    const payloads = letters.map(({ mail }) => Buffer.from(mail.payload).toString())
+    return { payloads, later, ended, handled, left: await box.deadLetters() }
+  },
+  {
+    payloads: ['"tea"', '"cake"'],
+    later: [true],
+    ended: [true, true, false],
+    handled: ['tea'],
+    left: [],
+  },
+)
+
+bothWays(
+  'an abort ends the wait for a receipt, and the loop over a topic',
+  async ({ agent }) => {
+    const signal = AbortSignal.timeout(200)
+    using reader = agent.topics.subscribe('news', { signal })
+    return await Promise.all([
+      codeOf(() => agent.mail.send('peer', 'json', 1, { receipt: 'read', signal })),
+      codeOf(() => reader.next()),
+    ])
+  },
+  [23, 23],
+)
+
+bothWays(
+  'a program joins, disconnects and connects',
+  async ({ agent, peer }) => {
+    const id = await agent.join(await peer.invite())
+    await agent.disconnect(peer.id)
+    const without = (await agent.peers()).length
+    const { name } = await agent.connect(peer.id)
+    return [id === peer.id, without, name, agent.mesh, await codeOf(() => agent.join('no token'))]
+  },
+  [true, 0, 'peer', undefined, 'NODE_JOIN'],
+)
