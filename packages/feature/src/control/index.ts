@@ -20,6 +20,7 @@ export {
   type MethodsOf,
   objectOf,
 } from './declarations.ts'
+export { eventFlow } from './event-flow.ts'
 export { attachedMembers, type HandledMethods, type MemberNames, memberCalls } from './members.ts'
 export {
   agentId,

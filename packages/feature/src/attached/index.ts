@@ -1,0 +1,21 @@
+/**
+ * What the built-in features share in a program that is attached to a running agent.
+ *
+ * ```ts
+ * // Fragment: the package `myelin` does not export this entry.
+ * import { DoorClient } from '@myelin/feature/attached'
+ *
+ * const client = new DoorClient(door, { refusal: (message) => new Error(message) })
+ * await client.call('lamp-on', { lamp: 'kitchen' })
+ * ```
+ */
+
+export { DoorClient, doorTimeMs } from './door-client.ts'
+export { refuseMembers } from './missing-members.ts'
+export {
+  type AnyReads,
+  type AsyncReads,
+  PendingRead,
+  type Read,
+  requireAwaited,
+} from './pending-read.ts'
