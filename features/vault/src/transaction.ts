@@ -29,6 +29,8 @@ export interface DraftParts {
 
 export interface Draft {
   readonly transaction: VaultTransaction
+  /** Returns the changes of one entry so far. */
+  changesOf(key: string): readonly Change[]
   /** Returns the changes. From then on, the transaction throws. */
   end(): readonly Change[]
 }
@@ -50,11 +52,11 @@ export function beginDraft({ read, requireRight }: DraftParts): Draft {
     }
     changes.push({ kind, key, value })
   }
+  const changesOf = (key: string) => changes.filter((change) => change.key === key)
   const transaction: VaultTransaction = {
     get: <Value>(key: string) => {
       requireOpen()
-      const own = changes.filter((change) => change.key === key)
-      return readableValue(key, entryAfter(read(key), own)) as Value | undefined
+      return readableValue(key, entryAfter(read(key), changesOf(key))) as Value | undefined
     },
     set: (key, value) => push('set', key, encodeStored(value)),
     delete: (key) => push('delete', key, new Uint8Array(0)),
@@ -72,7 +74,7 @@ export function beginDraft({ read, requireRight }: DraftParts): Draft {
     isEnded = true
     return changes
   }
-  return { transaction, end }
+  return { transaction, changesOf, end }
 }
 
 /** Throws if a transaction has too many changes. */
@@ -88,7 +90,7 @@ export function isEntryKey(key: string): boolean {
 }
 
 /** A character takes three bytes at most, so short keys need not be measured. */
-function isTooLong(key: string): boolean {
+export function isTooLong(key: string): boolean {
   return key.length > keyBytesMax / 3 && utf8Length(key) > keyBytesMax
 }
 

@@ -47,7 +47,7 @@ export class Transactions {
 
   /** What an entry consists of for the running code. */
   read(key: string): readonly EntryChange[] {
-    return this.#isInside ? this.#readInTurn(key) : this.#parts.changesOf(key)
+    return this.isInside ? this.#readInTurn(key) : this.#parts.changesOf(key)
   }
 
   /** Writes the one change that `change` makes. */
@@ -56,7 +56,7 @@ export class Transactions {
     change(draft.transaction)
     const changes = draft.end()
     const { key } = changes[0] as Change
-    if (!this.#turn?.reads.has(key) || this.#isInside) return this.#write(changes)
+    if (!this.#turn?.reads.has(key) || this.isInside) return this.#write(changes)
     return new Promise((resolve) => {
       this.#queue.push({ key, start: () => resolve(this.#writeLate(changes)) })
     })
@@ -64,7 +64,7 @@ export class Transactions {
 
   run(change: Changing): Promise<number> {
     // One that is called from another would wait for itself.
-    if (this.#isInside) return this.#collect(change, () => {})
+    if (this.isInside) return this.#collect(change, () => {})
     if (this.#turn === undefined) return this.#takeTurn(change)
     // It belongs to the transactions of other vaults that have called it, not to the one before it.
     const outer = callers.getStore() ?? []
@@ -80,7 +80,8 @@ export class Transactions {
     this.#resume()
   }
 
-  get #isInside(): boolean {
+  /** Whether the running code was called from the function of the open transaction. */
+  get isInside(): boolean {
     return this.#turn !== undefined && callers.getStore()?.includes(this.#turn) === true
   }
 
@@ -162,6 +163,6 @@ export class Transactions {
   }
 }
 
-function isThenable(value: unknown): value is PromiseLike<unknown> {
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as PromiseLike<unknown> | undefined)?.then === 'function'
 }

@@ -19,6 +19,7 @@ import {
 import { checkOptions, unreadable, VaultError } from './errors.ts'
 import { KeyIndex } from './keys/key-index.ts'
 import { cutsMax } from './limits.ts'
+import { changesRules, keysRules } from './options.ts'
 import type { StoredBatch, VaultSigner, VaultStore } from './ports.ts'
 import { BatchTree } from './receipts/batch-tree.ts'
 import { encodeProof, type VaultProof } from './receipts/proof.ts'
@@ -64,6 +65,9 @@ export interface VaultCleaned {
   /** Batches that were deleted as a whole. */
   readonly removed: number
 }
+
+/** The properties of a vault that change, at one moment. */
+export type VaultStatus = Pick<Vault, 'isReadable' | 'isAwaitingContent' | 'lack' | 'size'>
 
 /** A batch that this copy has taken. */
 export interface VaultNews {
@@ -141,7 +145,7 @@ export class Vault implements AsyncDisposable {
 
   /** The keys with a prefix, sorted. For pages, pass a `limit`, and the last key of a page as `after`. */
   keys(prefix = '', options: VaultKeysOptions = {}): readonly string[] {
-    checkOptions('vault.keys', options, { after: is.text, limit: is.number })
+    checkOptions('vault.keys', options, keysRules)
     const { after, limit } = options
     this.#requireKeys()
     if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 0))
@@ -190,7 +194,7 @@ export class Vault implements AsyncDisposable {
    * call on or behind the cursor `after`. If some are gone, a `reset` and all entries take their place.
    */
   changes(options: VaultChangesOptions = {}): AsyncGenerator<WatchedVaultChange> {
-    checkOptions('vault.changes', options, { prefix: is.text, after: is.text, signal: is.signal })
+    checkOptions('vault.changes', options, changesRules)
     return this.feed.changes(options)
   }
 
@@ -212,6 +216,12 @@ export class Vault implements AsyncDisposable {
   /** The number of batches in this copy. */
   get size(): number {
     return this.#parts.store.size
+  }
+
+  /** Returns the properties that change. An attached program can read them only this way. */
+  async status(): Promise<VaultStatus> {
+    const { isReadable, isAwaitingContent, lack, size } = this
+    return { isReadable, isAwaitingContent, lack, size }
   }
 
   /**

@@ -2,12 +2,12 @@
 // Here are the operations of their owner; vault-messages.ts handles what peers send.
 
 import { describeError, hexEncode, type Timer } from '@myelin/base'
-import { guarantee, is } from '@myelin/base/options'
 import { wipe } from '@myelin/crypto'
 import type { FeatureDuties, FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { checkOptions } from '../errors.ts'
+import { checkRules, declineRules, joinRules } from '../options.ts'
 import type { ProvenEntry } from '../receipts/proof.ts'
 import { verifyProof } from '../receipts/proof.ts'
 import type { VaultLack } from '../replica/lacks.ts'
@@ -135,7 +135,7 @@ export class Vaults implements FeatureDuties {
    * If the content does not come in time, the copy has `isAwaitingContent`, and reads throw.
    */
   async join(name: string, options: JoinVaultOptions = {}): Promise<Vault> {
-    checkOptions('vault.join', options, { from: guarantee(is.text), signal: is.signal })
+    checkOptions('vault.join', options, joinRules)
     return await this.joinOffered(name, options, options.signal)
   }
 
@@ -166,7 +166,7 @@ export class Vaults implements FeatureDuties {
 
   /** Deletes an offer, by name or id, and never a copy. Its founder is not told. */
   async decline(name: string, options: Pick<JoinVaultOptions, 'from'> = {}): Promise<VaultOffer> {
-    checkOptions('vault.decline', options, { from: guarantee(is.text) })
+    checkOptions('vault.decline', options, declineRules)
     const { from } = options
     if (from !== undefined) requireAgentId(from)
     const offer = await (await this.#load()).decline(name, from)
@@ -217,7 +217,7 @@ export class Vaults implements FeatureDuties {
    * members have.
    */
   async check(name: string, options: { readonly signal?: AbortSignal } = {}): Promise<VaultCheck> {
-    checkOptions('vault.check', options, { signal: is.signal })
+    checkOptions('vault.check', options, checkRules)
     const { signal } = options
     const copy = await (await this.#load()).get(name)
     const { vault, exchange, store } = copy

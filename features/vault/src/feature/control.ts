@@ -30,6 +30,13 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   ...doorCalls,
   'door/vault-open': async ({ vault: name }, call) =>
     await describeOpen(name, await call.running.open(name), call),
+  'door/vault-status': async ({ vault: name, withCursor }, call) => {
+    const vault = await call.running.get(name)
+    const { id, founder, isReadable, size } = vault
+    const members = [...vault.members()].map(([agent, rules]) => ({ agent, rules }))
+    const cursor = withCursor ? vault.feed.pages.now() : undefined
+    return { id, founder, isReadable, size, members, cursor, ...awaiting(vault) }
+  },
   'vault-list': async (_params, call) => ({
     vaults: (await call.running.list()).map((listed) => describe(listed, call)),
     offers: (await call.running.offers()).map((offer) => describeOffer(offer, call)),
@@ -115,9 +122,10 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     return { changes, next: feed.pages.encode(page.next) }
   },
   'vault-permit': async (params, call) => {
-    const { vault: name, agent: written, rights, prefix, except, purpose, forMs } = params
+    const { vault: name, agent: written, rights, prefix, except, purpose, forMs, rules } = params
+    const isRevocation = (rules ?? rights).length === 0
     const vault = await call.running.get(name)
-    if (rights.length === 0 && written === vault.founder)
+    if (isRevocation && written === vault.founder)
       throw new NodeError('NODE_VAULT', 'the founder of a vault cannot be revoked', {
         kind: 'usage',
       })
@@ -127,14 +135,15 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
       throw new NodeError('NODE_VAULT', message, { kind: 'usage' })
     }
     // A member need not be trusted, and one whose rights have expired can still be revoked.
-    const members =
-      rights.length === 0 ? vault.consents().map((one) => one.recipient) : vault.members().keys()
+    const members = isRevocation
+      ? vault.consents().map((one) => one.recipient)
+      : vault.members().keys()
     const member = [...members].find((id) => id === written)
     const id = member ?? (await call.peers.find(written, { mayBeAway: true }))
     const hadRights = vault.members().has(id)
     const untilMs = forMs === undefined ? undefined : Date.now() + forMs
     const rule = { may: rights as VaultRight[], prefix, except, purpose, untilMs }
-    await vault.permit(id, rights.length === 0 ? [] : [rule])
+    await vault.permit(id, rules ?? (isRevocation ? [] : [rule]))
     return { agent: id, hadRights }
   },
   'vault-clean': async ({ vault, olderThanMs }, call) =>

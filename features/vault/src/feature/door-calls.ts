@@ -15,15 +15,21 @@ import type { Vault } from '../vault.ts'
 import type { Vaults } from './agent-vaults.ts'
 import type { DoorEntry, DoorEvent, Placed, VaultDoorMethods } from './door-protocol.ts'
 import { beginTransaction, commit, readInTransaction, within } from './door-transactions.ts'
+import { encodeExact, exactEntry, fromExact } from './exact-values.ts'
 
 type Call = CallBasics & { readonly running: Vaults }
 
 export const doorCalls: MethodCalls<
-  Pick<VaultDoorMethods, Exclude<keyof VaultDoorMethods & `door/${string}`, 'door/vault-open'>>,
+  Pick<
+    VaultDoorMethods,
+    Exclude<keyof VaultDoorMethods & `door/${string}`, 'door/vault-open' | 'door/vault-status'>
+  >,
   Call
 > = {
   'door/vault-get': async (asked, call) => {
     const vault = await call.running.get(asked.vault)
+    if (asked.isExact)
+      return { value: exactEntry(within(asked, call, () => vault.entry(asked.key))) }
     if (asked.transaction !== undefined) {
       const { value, bytes } = readInTransaction(vault, asked, call)
       return entryOf(value, bytes, call)
@@ -37,7 +43,9 @@ export const doorCalls: MethodCalls<
     return { updates: within(asked, call, () => vault.updates(asked.key)) }
   },
   'door/vault-set': (asked, call) => {
-    const value = fromForeign(call.values.packed('value') as Uint8Array)
+    const value = asked.isExact
+      ? fromExact(asked.value)
+      : fromForeign(call.values.packed('value') as Uint8Array)
     return write(asked, call, (vault) => vault.set(asked.key, value))
   },
   'door/vault-delete': (asked, call) => write(asked, call, (vault) => vault.delete(asked.key)),
@@ -48,23 +56,23 @@ export const doorCalls: MethodCalls<
   'door/vault-transaction': async (asked, call) =>
     await beginTransaction(await call.running.get(asked.vault), asked, call),
   'door/vault-commit': async (asked, call) => {
-    await commit(await call.running.get(asked.vault), asked, call)
-    return {}
+    const batch = await commit(await call.running.get(asked.vault), asked, call)
+    return asked.isExact ? { batch } : {}
   },
-  'door/vault-history': async ({ vault, key }, call) =>
-    eventsOf((await call.running.get(vault)).history(key), call),
-  'door/vault-changes': async ({ vault: name, prefix, after }, call) => {
+  'door/vault-history': async ({ vault, key, isExact }, call) =>
+    eventsOf((await call.running.get(vault)).history(key), call, isExact),
+  'door/vault-changes': async ({ vault: name, prefix, after, isExact }, call) => {
     const vault = await call.running.get(name)
-    if (!vault.isReadable) throw unreadable()
+    if (!vault.isReadable && !isExact) throw unreadable()
     const changes = vault.changes({ prefix, after, signal: call.signal })
     return (async function* () {
-      yield* eventsOf(changes, call)
+      yield* eventsOf(changes, call, isExact)
       throw new NodeError('NODE_VAULT', `the vault ${quoted(name)} was closed`)
     })()
   },
-  'door/vault-ask': async ({ agent, ...question }, call) => {
+  'door/vault-ask': async ({ agent, isExact, ...question }, call) => {
     const entry = await call.running.ask(call.peers.target(agent), question)
-    return entry === undefined ? {} : eventOf(entry, call)
+    return entry === undefined ? {} : eventOf(entry, call, isExact)
   },
 }
 
@@ -74,12 +82,17 @@ async function write(asked: Placed, call: Call, change: (vault: Vault) => Promis
   return {}
 }
 
-async function* eventsOf(changes: Iterable<DoorEvent> | AsyncIterable<DoorEvent>, call: Call) {
-  for await (const change of changes) yield eventOf(change, call)
+async function* eventsOf(
+  changes: Iterable<DoorEvent> | AsyncIterable<DoorEvent>,
+  call: Call,
+  isExact = false,
+) {
+  for await (const change of changes) yield eventOf(change, call, isExact)
 }
 
-function eventOf(change: DoorEvent, call: Call): DoorEvent {
+function eventOf(change: DoorEvent, call: Call, isExact = false): DoorEvent {
   const { key, kind, value, by, atMs, amount, cursor } = change
+  if (isExact) return { key, kind, by, atMs, value: encodeExact(change) }
   return { key, kind, by, atMs, amount, cursor, ...entryOf(value, sourceOf(change), call) }
 }
 

@@ -22,6 +22,7 @@ import {
   agentId,
   anyBytes,
   controlTextBytesMax,
+  internal,
   type MethodDeclarations,
   type MethodsOf,
   objectOf,
@@ -44,8 +45,11 @@ export const key = where(
 export const named = { vault: about('The name or id of the vault.', shortText) }
 const prefix = optional(key, '')
 const offered = { ...named, from: about('The founder, by name or id.', optional(shortText)) }
+/** With it, values travel in their stored encoding, which keeps the types of JavaScript. */
+const exact = { isExact: internal(option) }
 const scoped = {
   ...named,
+  ...exact,
   within: about('An open transaction that the call must not wait for.', optional(count)),
 }
 const keyed = { ...scoped, key }
@@ -155,6 +159,23 @@ export const vaultDoorMethods = {
     params: offered,
     result: offer,
   },
+  'door/vault-status': {
+    describes: "Describes the agent's copy of a vault. It fails if the agent has none.",
+    caller: 'whole',
+    params: { ...named, withCursor: internal(option) },
+    result: record(
+      {
+        id: anyText,
+        founder: agentId,
+        isReadable: about('False if the agent carries the vault without having its keys.', flag),
+        size: about('The number of batches in the copy.', count),
+        members: listOf(record({ agent: agentId, rules: listOf(rule) }, 'VaultPermit')),
+        cursor: internal(optional(anyText)),
+        ...lacking,
+      },
+      'VaultStatus',
+    ),
+  },
   'door/vault-get': {
     describes:
       'Reads a value. In a `transaction`, it makes the `changes` first, and reads with all of them.',
@@ -202,11 +223,12 @@ export const vaultDoorMethods = {
     describes: 'Stores the `changes` together, after those of the `transaction` if there is one.',
     caller: 'whole',
     params: staged,
+    result: record({ batch: internal(optional(count)) }),
   },
   'door/vault-changes': {
     describes: 'Watches the changes from now on, or behind the cursor `after`.',
     caller: 'whole',
-    params: { ...named, prefix, after: optional(key) },
+    params: { ...named, ...exact, prefix, after: optional(key) },
     yields: event,
   },
   'door/vault-history': {
@@ -227,6 +249,7 @@ export const vaultDoorMethods = {
       except: optional(listOf(shortText, 64)),
       purpose: optional(shortText),
       forMs: optional(count),
+      rules: internal(optional(listOf(objectOf<VaultRule>()))),
     },
     result: record({ agent: agentId, hadRights: option }),
   },
@@ -234,7 +257,7 @@ export const vaultDoorMethods = {
     describes:
       'Gets one entry from an agent that has a copy. The result is empty if there is none, or it is not permitted.',
     caller: 'whole',
-    params: { ...named, key, agent: shortText, purpose: optional(shortText) },
+    params: { ...named, ...exact, key, agent: shortText, purpose: optional(shortText) },
     result: record({ ...partial(written), ...entry }),
   },
   'vault-prove': {

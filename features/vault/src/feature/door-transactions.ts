@@ -8,7 +8,8 @@ import type { Change } from '../batches/content.ts'
 import { bytesWithFloats, fromForeign } from '../batches/foreign-values.ts'
 import type { VaultTransaction } from '../transaction.ts'
 import type { Vault } from '../vault.ts'
-import type { DoorChange, Placed, Staged } from './door-protocol.ts'
+import type { Placed, Staged } from './door-protocol.ts'
+import { fromExact } from './exact-values.ts'
 
 interface OpenTransaction {
   readonly vault: Vault
@@ -18,7 +19,7 @@ interface OpenTransaction {
   /** The last change of each entry, if it has set or deleted it or added to it. */
   readonly changed: Map<string, Change>
   readonly end: PromiseWithResolvers<void>
-  stored(): Promise<unknown>
+  stored(): Promise<number>
 }
 
 const transactionsOf = perConnection(() => ({ open: new Map<number, OpenTransaction>(), count: 0 }))
@@ -34,7 +35,7 @@ export async function beginTransaction(
   const ended = end.promise.catch(() => {}).then(() => void own.open.delete(number))
   call.signal.throwIfAborted()
   call.signal.addEventListener('abort', () => end.reject(call.signal.reason))
-  const stored: Promise<unknown> = within(placed, call, () =>
+  const stored: Promise<number> = within(placed, call, () =>
     vault.transaction((draft) => {
       call.signal.throwIfAborted()
       const inside = AsyncLocalStorage.snapshot()
@@ -59,16 +60,15 @@ export function readInTransaction(vault: Vault, asked: Staged & { key: string },
   return { value, bytes: bytesWithFloats(own ? [own] : inside(() => vault.entry(key))) }
 }
 
-export async function commit(vault: Vault, asked: Staged, call: CallBasics): Promise<void> {
+export async function commit(vault: Vault, asked: Staged, call: CallBasics): Promise<number> {
   if (asked.transaction === undefined) {
-    const write = (draft: VaultTransaction) => apply(draft, asked.changes, call)
-    await within(asked, call, () => vault.transaction(write))
-    return
+    const write = (draft: VaultTransaction) => apply(draft, asked, call)
+    return await within(asked, call, () => vault.transaction(write))
   }
   const { end, stored } = staged(vault, asked, call)
   transactionsOf(call).open.delete(asked.transaction)
   end.resolve()
-  await stored()
+  return await stored()
 }
 
 /** A transaction that has ended holds nothing up, so it does not matter. */
@@ -80,12 +80,12 @@ export function within<Value>(placed: Placed, call: CallBasics, work: () => Valu
 
 /** A refused change ends the transaction, because its caller cannot tell which others were made. */
 function staged(vault: Vault, asked: Staged, call: CallBasics): OpenTransaction {
-  const { transaction = 0, changes } = asked
+  const { transaction = 0 } = asked
   const open = transactionsOf(call).open.get(transaction)
   if (open?.vault !== vault)
     throw parameterFault('this transaction has ended without storing anything, or was committed')
   try {
-    apply(open.draft, changes, call, open.changed)
+    apply(open.draft, asked, call, open.changed)
     return open
   } catch (error) {
     transactionsOf(call).open.delete(transaction)
@@ -96,13 +96,13 @@ function staged(vault: Vault, asked: Staged, call: CallBasics): OpenTransaction 
 
 function apply(
   draft: VaultTransaction,
-  changes: readonly DoorChange[] = [],
+  { changes = [], isExact }: Staged,
   { values }: CallBasics,
   changed?: Map<string, Change>,
 ): void {
   for (const [at, { kind, key, value }] of changes.entries()) {
     const packed = kind === 'set' ? values.packed('changes', at, 'value') : undefined
-    const encoded = packed && fromForeign(packed)
+    const encoded = packed && (isExact ? fromExact(value) : fromForeign(packed))
     draft[kind](key, (encoded ?? value) as never)
     if (kind !== 'append') changed?.set(key, { kind, key, value: encoded?.bytes ?? emptyBytes })
   }

@@ -1,7 +1,9 @@
 // Vaults as a feature of an agent.
 
 import { type Feature, forwardTo, type Restoring } from '@myelin/feature'
+import type { AnyReads, AsyncReads } from '@myelin/feature/attached'
 import type { Vaults } from './agent-vaults.ts'
+import type { DoorVaults } from './attached/door-vault.ts'
 import {
   invitationType,
   keyName,
@@ -42,6 +44,8 @@ export interface VaultMembers {
 
 interface Shape {
   readonly attached: { readonly members: VaultMembers }
+  readonly atDoor: { readonly vault: DoorVaults<AsyncReads> }
+  readonly common: { readonly vault: DoorVaults<AnyReads> }
   readonly methods: VaultMethods
 }
 
@@ -57,6 +61,9 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
   attach: (_host, slot) => ({ members: { vault: forwardTo(slot, methods) } }),
   open: async (host) => (await import('./home-vaults.ts')).openHomeVaults(host),
   control: async () => (await import('./control.ts')).vaultControl,
+  atDoor: async (door) => ({
+    vault: (await import('./attached/attached-vaults.ts')).attachedVaults(door),
+  }),
   dashboard: {
     title: 'Vaults',
     tables: async (running, nameOf) =>

@@ -75,6 +75,11 @@ export class ChangePages {
     return { position: after === undefined ? journal.end : decodeCursor(after, journal) }
   }
 
+  /** The cursor behind all changes so far. */
+  now(): string {
+    return this.#cursorAt(this.#parts.replica.journal.endWithEra())
+  }
+
   /** Before the first change that the copy still has. */
   first(): Bookmark {
     const lenientTo = this.#parts.replica.journal.endWithEra().place

@@ -1,0 +1,156 @@
+// The handle of a vault in an attached program. It holds no data: each read asks the agent.
+
+import type { AsyncReads } from '@myelin/feature/attached'
+import { refuseMembers, requireAwaited } from '@myelin/feature/attached'
+import type { AgentId } from '@myelin/identity'
+import type { VaultChange } from '../../changes.ts'
+import { readableValue } from '../../entry-value.ts'
+import { checkOptions, VaultError } from '../../errors.ts'
+import { changesRules, keysRules } from '../../options.ts'
+import { requireGrant, type VaultRule } from '../../rights/permits.ts'
+import type { VaultKeysOptions, VaultStatus } from '../../vault.ts'
+import type { VaultChangesOptions } from '../../watch/change-feed.ts'
+import type { WatchedVaultChange } from '../../watch/change-pages.ts'
+import { decodeExact } from '../exact-values.ts'
+import { AttachedTransactions, canExist } from './attached-transactions.ts'
+import type { DoorTransaction, DoorVault } from './door-vault.ts'
+import type { VaultClient } from './vault-client.ts'
+
+const missing = {
+  forOwner: { clean: 'myelin vault clean' },
+  replaced: {
+    isReadable: '(await vault.status()).isReadable',
+    isAwaitingContent: '(await vault.status()).isAwaitingContent',
+    lack: '(await vault.status()).lack',
+    size: '(await vault.status()).size',
+    watch: 'vault.changes()',
+    changesAfter: 'vault.changes()',
+    latestChanges: 'vault.changes()',
+    may: 'await vault.members()',
+    hasPermit: 'await vault.consents()',
+    check: 'agent.vault.check(name)',
+  },
+}
+
+export class AttachedVault implements DoorVault<AsyncReads> {
+  readonly id: string
+  readonly founder: AgentId
+  readonly #client: VaultClient
+  readonly #transactions: AttachedTransactions
+
+  constructor(client: VaultClient, id: string, founder: AgentId) {
+    this.id = id
+    this.founder = founder
+    this.#client = client
+    this.#transactions = new AttachedTransactions(client, id)
+    refuseMembers('vault', this, missing)
+  }
+
+  get<Value = unknown>(key: string): Promise<Value | undefined> {
+    return this.#transactions.read('vault.get', async () => {
+      return readableValue(key, await this.#transactions.entry(key)) as Value | undefined
+    })
+  }
+
+  updates(key: string): Promise<readonly Uint8Array[]> {
+    return this.#transactions.read('vault.updates', () => this.#transactions.updates(key))
+  }
+
+  keys(prefix = '', options: VaultKeysOptions = {}): Promise<readonly string[]> {
+    checkOptions('vault.keys', options, keysRules)
+    const { after, limit } = options
+    const params = { vault: this.id, prefix: String(prefix), after, limit }
+    return this.#transactions.read(
+      'vault.keys',
+      async () => (await this.#client.call('vault-keys', params)).keys,
+    )
+  }
+
+  history(key: string): Promise<readonly VaultChange[]> {
+    return this.#transactions.read('vault.history', async () => {
+      if (!canExist(key)) return []
+      const params = { vault: this.id, key, isExact: true }
+      const events = await this.#client.collect('door/vault-history', params)
+      return events.map((event) => decodeExact<VaultChange>(event))
+    })
+  }
+
+  members(): Promise<ReadonlyMap<AgentId, readonly VaultRule[]>> {
+    return this.#transactions.read('vault.members', async () => {
+      const { members } = await this.#client.call('door/vault-status', { vault: this.id })
+      return new Map(members.map(({ agent, rules }) => [agent, rules]))
+    })
+  }
+
+  consents(): ReturnType<DoorVault<AsyncReads>['consents']> {
+    return this.#transactions.read(
+      'vault.consents',
+      async () => (await this.#client.call('vault-consents', { vault: this.id })).records,
+    )
+  }
+
+  async set(key: string, value: unknown): Promise<void> {
+    requireAwaited(value)
+    await this.#transactions.single((transaction) => transaction.set(key, value))
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.#transactions.single((transaction) => transaction.delete(key))
+  }
+
+  async add(key: string, amount = 1): Promise<void> {
+    requireAwaited(amount)
+    await this.#transactions.single((transaction) => transaction.add(key, amount))
+  }
+
+  async append(key: string, update: Uint8Array): Promise<void> {
+    requireAwaited(update)
+    await this.#transactions.single((transaction) => transaction.append(key, update))
+  }
+
+  async transaction(
+    change: (transaction: DoorTransaction<AsyncReads>) => unknown,
+  ): Promise<number> {
+    return await this.#transactions.run(change)
+  }
+
+  changes(options: VaultChangesOptions = {}): AsyncGenerator<WatchedVaultChange> {
+    checkOptions('vault.changes', options, changesRules)
+    const { prefix = '', after, signal } = options
+    if (typeof prefix !== 'string') throw new VaultError('VAULT_INPUT', 'a prefix is a string')
+    const [client, vault] = [this.#client, this.id]
+    return client.changes({
+      after,
+      signal,
+      now: async () =>
+        (await client.call('door/vault-status', { vault, withCursor: true })).cursor ?? '',
+      async *read(after, signal) {
+        const params = { vault, prefix, after, isExact: true }
+        for await (const event of client.follow('door/vault-changes', params, signal))
+          yield decodeExact<WatchedVaultChange>(event)
+      },
+    })
+  }
+
+  async status(): Promise<VaultStatus> {
+    const status = await this.#client.call('door/vault-status', { vault: this.id })
+    const { isReadable, isAwaitingContent = false, lack, size } = status
+    return { isReadable, isAwaitingContent, lack, size }
+  }
+
+  async prove(key: string): ReturnType<DoorVault<AsyncReads>['prove']> {
+    return await this.#client.call('vault-prove', { vault: this.id, key })
+  }
+
+  async permit(agent: AgentId, rules: readonly VaultRule[]): Promise<void> {
+    requireGrant(agent, rules)
+    const params = { vault: this.id, agent, rights: [], rules }
+    // The agent looks the recipient up first, so later writes would overtake a revocation.
+    await this.#client.before(this.#client.call('vault-permit', params))
+  }
+
+  /** Waits for the writes that were not awaited. The vault stays open. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#transactions.flush()
+  }
+}

@@ -1,0 +1,56 @@
+// The types of vaults in an attached program, and in a program that takes either kind of agent.
+
+import type { Read } from '@myelin/feature/attached'
+import type { VaultTransaction } from '../../transaction.ts'
+import type { Vault, VaultKeysOptions } from '../../vault.ts'
+import type { JoinVaultOptions, ListedVault, Vaults } from '../agent-vaults.ts'
+
+type Identity = 'id' | 'founder'
+type Write = 'set' | 'delete' | 'add' | 'append' | 'permit'
+type Returned<Name extends 'updates' | 'keys' | 'history' | 'members' | 'consents'> = ReturnType<
+  Vault[Name]
+>
+
+/** The changes of a transaction. They take effect together or not at all. */
+export interface DoorTransaction<Mode> extends Omit<VaultTransaction, 'get'> {
+  /** Reads a value with the changes of this transaction so far. Await the result. */
+  get<Value = unknown>(key: string): Read<Mode, Value | undefined>
+}
+
+/** A vault whose copy may be in another process, so that you have to await its reads. */
+export interface DoorVault<Mode>
+  extends Pick<Vault, Identity | Write | 'changes' | 'prove' | 'status'>,
+    AsyncDisposable {
+  /** Reads a value as the agent knows it. It is undefined if there is none. */
+  get<Value = unknown>(key: string): Read<Mode, Value | undefined>
+  /** Reads the updates of a document, for the library that merges them. */
+  updates(key: string): Read<Mode, Returned<'updates'>>
+  /** Lists the keys with a prefix, sorted. For pages, pass a `limit`, and the last key of a page as `after`. */
+  keys(prefix?: string, options?: VaultKeysOptions): Read<Mode, Returned<'keys'>>
+  /** Lists the changes of an entry that were not cleaned up, the oldest first. */
+  history(key: string): Read<Mode, Returned<'history'>>
+  /** Lists what other agents may do. The founder may do everything. */
+  members(): Read<Mode, Returned<'members'>>
+  /** Lists what the founder has ever permitted, and what has become of it. */
+  consents(): Read<Mode, Returned<'consents'>>
+  /**
+   * Makes several changes together, when `change` has returned or its promise has resolved. If it
+   * throws, nothing is stored. No program of the agent changes what it has read in between.
+   */
+  transaction(change: (transaction: DoorTransaction<Mode>) => unknown): Promise<number>
+}
+
+/** The vaults of an agent, without the calls that need its owner. */
+export interface DoorVaults<Mode>
+  extends Pick<Vaults, 'ask' | 'check' | 'decline' | 'offers' | 'unavailable'> {
+  /** Opens a vault of which the agent has a copy, by name or id, or creates one. */
+  open(name: string): Promise<DoorVault<Mode>>
+  /** Returns a vault that the agent has created or joined. Throws `NODE_VAULT`. */
+  get(name: string): Promise<DoorVault<Mode>>
+  /** Creates a vault. Throws `NODE_VAULT` if the name is taken. */
+  create(name: string): Promise<DoorVault<Mode>>
+  /** Accepts a vault that was shared with the agent, by name or id. It waits for the offer. */
+  join(name: string, options?: JoinVaultOptions): Promise<DoorVault<Mode>>
+  /** Lists the vaults of which the agent has a copy. */
+  list(): Promise<readonly (Omit<ListedVault, 'vault'> & { readonly vault: DoorVault<Mode> })[]>
+}

@@ -1,0 +1,222 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { eventually } from '@myelin/testkit'
+import { VaultError, verifyProof } from '@myelin/vault'
+import { bothWays, codeOf } from './both-ways.ts'
+
+const bytes = (...values: number[]) => Uint8Array.from(values)
+const values = [
+  ...[null, 0, -0, 1.5, Number.NaN, 5n, -(2n ** 40n), 2n ** 63n, 2 ** 60, '', bytes(1, 2)],
+  { list: [1n, { deep: -7n }], none: null },
+]
+
+bothWays(
+  'values come back from a vault as they were stored',
+  async ({ agent }) => {
+    const vault = await agent.vault.create('notes')
+    const changes = vault.changes()
+    const read = []
+    for (const [at, value] of values.entries()) {
+      await vault.set(`${at}`, value)
+      const inside: unknown[] = []
+      await vault.transaction(async (transaction) => inside.push(await transaction.get(`${at}`)))
+      const [past] = await vault.history(`${at}`)
+      read.push([
+        await vault.get(`${at}`),
+        ...inside,
+        past?.value,
+        (await changes.next()).value.value,
+      ])
+    }
+    await changes.return(undefined)
+    const absent = ['none', '\ud800', 'x'.repeat(2000)].map((key) => vault.get(key))
+    return { read, absent: await Promise.all(absent) }
+  },
+  { read: values.map((value) => Array(4).fill(value)), absent: Array(3).fill(undefined) },
+)
+
+bothWays(
+  'a vault counts, appends, lists and proves',
+  async ({ agent, owner }) => {
+    const vault = await agent.vault.open('notes')
+    await vault.add('count')
+    await vault.add('count', 2.5)
+    await vault.append('text', bytes(1))
+    await vault.append('text', bytes(2))
+    await vault.set('gone', 1)
+    await vault.delete('gone')
+    const batch = await vault.transaction((transaction) => transaction.set('last', true))
+    const own = await owner.vault.get('notes')
+    const proof = verifyProof(await vault.prove('last'))
+    const same = (one: unknown, other: unknown) => JSON.stringify(one) === JSON.stringify(other)
+    const fields = async (one: typeof vault) =>
+      (await one.history('gone')).map((change) => Object.entries(change).sort())
+    return {
+      count: await vault.get('count'),
+      updates: await vault.updates('text'),
+      keys: [await vault.keys(), await vault.keys('', { after: 'count', limit: 1 })],
+      history: same(await fields(vault), await fields(own)),
+      proof: proof.ok && proof.value.value,
+      status: { ...(await vault.status()), size: (await vault.status()).size === batch },
+      listed: (await agent.vault.list()).map((one) => [
+        one.name,
+        one.vault === vault,
+        one.holdsName,
+      ]),
+      identity: [
+        vault.id === own.id,
+        vault.founder === owner.id,
+        vault === (await agent.vault.get(vault.id)),
+      ],
+      check: { ...(await agent.vault.check('notes')), batches: 0 },
+      unavailable: await agent.vault.unavailable(),
+    }
+  },
+  {
+    count: 3.5,
+    updates: [bytes(1), bytes(2)],
+    keys: [['count', 'last', 'text'], ['last']],
+    history: true,
+    proof: true,
+    status: { isReadable: true, isAwaitingContent: false, lack: undefined, size: true },
+    listed: [['notes', true, true]],
+    identity: [true, true, true],
+    check: { batches: 0, damaged: 0, isWhole: true, isRepaired: false, suspects: [] },
+    unavailable: [],
+  },
+)
+
+bothWays(
+  'writes and transactions that are not awaited keep their order',
+  async ({ agent }) => {
+    const vault = await agent.vault.create('notes')
+    const value = { n: 1 }
+    const append = (letter: string) =>
+      vault.transaction(async (transaction) => {
+        const before = await transaction.get<string>('word')
+        await sleep(5)
+        transaction.set('word', before + letter)
+      })
+    await Promise.all([
+      vault.set('copied', value),
+      Object.assign(value, { n: 2 }),
+      vault.transaction((transaction) => transaction.set('a', 1)),
+      vault.set('a', 2),
+      vault.delete('b'),
+      vault.add('b', 3),
+      vault.set('word', 'a'),
+      append('b'),
+      append('c'),
+      vault.transaction((transaction) => transaction.set('word', 'lost')),
+      vault.set('word', 'z'),
+    ])
+    return {
+      values: [await vault.get('copied'), await vault.get('a'), await vault.get('b')],
+      word: await vault.get('word'),
+    }
+  },
+  { values: [{ n: 1 }, 2, 3], word: 'z' },
+)
+
+bothWays(
+  'a transaction is atomic, and isolated from the other programs of the agent',
+  async ({ agent, owner }) => {
+    const vault = await agent.vault.create('notes')
+    const both = [vault, await owner.vault.get('notes')]
+    const increments = Array.from({ length: 20 }, (_, at) =>
+      (both[at % 2] as typeof vault).transaction(async (transaction) => {
+        const count = (await transaction.get<number>('count')) ?? 0
+        await sleep(2)
+        transaction.set('count', count + 1)
+      }),
+    )
+    await Promise.all(increments)
+    const seen: unknown[] = []
+    const failure = await codeOf(() =>
+      vault.transaction(async (transaction) => {
+        transaction.add('count', 5)
+        seen.push(await transaction.get('count'), await vault.get('count'))
+        await vault.add('count', 100)
+        await vault.transaction(async (inner) => inner.set('inner', await inner.get('count')))
+        throw new RangeError()
+      }),
+    )
+    await vault.transaction((transaction) => transaction.add('count'))
+    return [seen, failure, await vault.get('count'), await vault.get('inner')]
+  },
+  [[25, 20], 'RangeError', 121, 120],
+)
+
+bothWays(
+  'a vault is shared with several rules, asked, joined and declined',
+  async ({ agent, owner, peer }) => {
+    const vault = await agent.vault.create('notes')
+    await vault.permit(peer.id, [{ may: ['read'] }, { may: ['write'], prefix: 'peer/' }])
+    const rules = (await vault.members()).get(peer.id)
+    await (await peer.vault.join('notes')).set('peer/a', 1n)
+    await eventually(async () => (await vault.get('peer/a')) === 1n)
+    const consents = (await vault.consents()).map(({ recipient }) => recipient === peer.id)
+    await vault.permit(peer.id, [])
+
+    const theirs = await peer.vault.create('theirs')
+    await theirs.set('key', 7n)
+    await theirs.permit(owner.id, [{ may: ['read', 'ask'] }])
+    const answer = await agent.vault.ask(peer.id, { vault: 'theirs', key: 'key' })
+    const joined = await agent.vault.join('theirs', { from: peer.id })
+    const refused = await joined
+      .set('key', 8)
+      .catch((error) => error instanceof VaultError && error.code)
+
+    const spam = await peer.vault.create('spam')
+    await spam.permit(owner.id, [{ may: ['read'] }])
+    await eventually(async () => (await agent.vault.offers()).length > 0)
+    return {
+      rules,
+      consents: consents.includes(true),
+      members: (await vault.members()).size,
+      answer: [answer?.value, answer?.keptBy === peer.id, answer?.vault.length],
+      missing: await agent.vault.ask(peer.id, { vault: 'theirs', key: 'none' }),
+      joined: [await joined.get('key'), refused],
+      offer: [
+        Object.keys((await agent.vault.offers())[0] ?? {}),
+        (await agent.vault.decline('spam')).name,
+      ],
+    }
+  },
+  {
+    rules: [{ may: ['read'] }, { may: ['write'], prefix: 'peer/' }],
+    consents: true,
+    members: 0,
+    answer: [7n, true, 16],
+    missing: undefined,
+    joined: [7n, 'VAULT_FORBIDDEN'],
+    offer: [['id', 'name', 'from'], 'spam'],
+  },
+)
+
+bothWays(
+  'wrong arguments of a vault are refused',
+  async ({ agent, peer }) => {
+    const vault = await agent.vault.create('notes')
+    return [
+      await codeOf(() => agent.vault.create('notes')),
+      await codeOf(() => agent.vault.get('none')),
+      await codeOf(() => agent.vault.open('')),
+      await codeOf(() => agent.vault.join('none', { signal: AbortSignal.timeout(20) })),
+      await codeOf(() => agent.vault.join('none', { form: peer.id } as never)),
+      await codeOf(() => vault.get(1 as never)),
+      await codeOf(() => vault.add('a', Number.NaN)),
+      await codeOf(() => vault.keys('', { limit: -1 })),
+      await codeOf(() => vault.permit(peer.id, [{ may: ['read'], prefx: 'a' } as never])),
+      await codeOf(() => vault.changes({ after: 'nonsense' }).next()),
+      await codeOf(() => vault.prove('none')),
+      await codeOf(() => vault.set('a', undefined)),
+      await codeOf(() => vault.set('a', new Map())),
+    ]
+  },
+  [
+    ...Array(3).fill('NODE_VAULT'),
+    DOMException.TIMEOUT_ERR,
+    ...Array(7).fill('VAULT_INPUT'),
+    ...Array(2).fill('WIRE_MSGPACK_VALUE'),
+  ],
+)
