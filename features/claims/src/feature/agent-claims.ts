@@ -2,25 +2,22 @@
 // them together, without a leader.
 
 import { describeError } from '@myelin/base'
-import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
+import { guarantee, is } from '@myelin/base/options'
 import type { ClaimOptions, StoredDecision } from '@myelin/consensus'
 import type { FeatureDuties, FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { ClaimProof } from '../claim-proof.ts'
 import type { Handover } from '../handover.ts'
 import type { BudgetHolding, Holding } from '../holding.ts'
+import { checkOptions, claimFault, claimRules, spendRules } from './claim-input.ts'
 import type { ClaimsCore } from './claim-network.ts'
 import type { ClaimRegister, ClaimsStatus, Spending } from './claim-register.ts'
-import { claimFault, RegisterLife, type RegisterOptions } from './register-life.ts'
+import { RegisterLife, type RegisterOptions } from './register-life.ts'
 
 type ClaimsHost = FeatureHost<object, ClaimsCore>
 
 /** A signature has 7 KB, and each certificate those of most members. */
 const postQuantumMembersMax = 16
-
-const checkOptions = optionCheck(claimFault)
-
-const claimRules: OptionRules<ClaimOptions> = { timeoutMs: is.number, signal: is.signal }
 
 export function openClaims(host: ClaimsHost): Claims {
   const claims = new Claims(host)
@@ -111,11 +108,7 @@ export class Claims implements FeatureDuties {
     amount: number,
     options?: ClaimOptions & { readonly note?: string | undefined },
   ): Promise<Spending> {
-    checkOptions('claims.spend', options, {
-      timeoutMs: is.number,
-      signal: is.signal,
-      note: is.text,
-    })
+    checkOptions('claims.spend', options, spendRules)
     return await (await this.#agreed(options)).spend(budget, amount, options)
   }
 

@@ -5,9 +5,10 @@ import { type FeatureCall, type MethodCalls, withOpen } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { Claims } from './agent-claims.ts'
+import { claimFault } from './claim-input.ts'
 import { handoverPath } from './handover-copy.ts'
 import { type ClaimMethods, claimMethods } from './protocol.ts'
-import { claimFault, readJson } from './register-life.ts'
+import { readJson } from './register-life.ts'
 
 type Call = FeatureCall<Claims>
 type OpenCall = Call & { readonly running: Claims }
@@ -29,6 +30,7 @@ const calls: MethodCalls<ClaimMethods, OpenCall> = {
     return { file, needed: quorumOf(handover.members.length) }
   },
   'claim-member': (_params, { running }) => ({ isMember: running.isMember }),
+  'door/claim-status': async (_params, { running }) => await running.status(),
   'claim-list': async (_params, call) => {
     const { members, liars, open } = await call.running.status()
     const holdings = await call.running.list()
@@ -43,17 +45,17 @@ const calls: MethodCalls<ClaimMethods, OpenCall> = {
     }
   },
   'claim-take': async ({ name, forMs }, call) => {
-    const owner = await call.running.take(name, { timeoutMs: forMs })
+    const owner = await call.running.take(name, { timeoutMs: forMs, signal: call.signal })
     return { owner, ownerName: nameOf(call, owner), isOwn: owner === call.host.fabric.id }
   },
   'claim-release': async ({ name, forMs }, call) => {
-    await call.running.release(name, { timeoutMs: forMs })
+    await call.running.release(name, { timeoutMs: forMs, signal: call.signal })
     return { name }
   },
   'claim-budget': async ({ name, total, forMs }, call) =>
-    await call.running.fund(name, total, { timeoutMs: forMs }),
+    await call.running.fund(name, total, { timeoutMs: forMs, signal: call.signal }),
   'claim-spend': async ({ name, amount, note, forMs }, call) =>
-    await call.running.spend(name, amount, { note, timeoutMs: forMs }),
+    await call.running.spend(name, amount, { note, timeoutMs: forMs, signal: call.signal }),
   'claim-prove': async ({ name, kind }, call) => {
     const isBudget = (await call.running.list()).some(
       (holding) => holding.kind === 'budget' && holding.name === name,

@@ -4,6 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Feature, type FeatureHost, forwardTo, registerBytes } from '@myelin/feature'
 import type { Claims } from './agent-claims.ts'
+import type { DoorClaims } from './attached/attached-claims.ts'
 import type { ClaimsCore } from './claim-network.ts'
 import {
   claimsFolder,
@@ -41,6 +42,8 @@ export interface ClaimMembers {
 
 interface Shape {
   readonly attached: { readonly members: ClaimMembers }
+  readonly atDoor: { readonly claims: DoorClaims }
+  readonly common: { readonly claims: DoorClaims }
   readonly methods: ClaimMethods
   readonly core: ClaimsCore
 }
@@ -98,6 +101,9 @@ export const claims: Feature<Claims, Record<never, never>, Shape> = {
   },
   open: async (host) => (await import('./agent-claims.ts')).openClaims(host),
   control: async () => (await import('./control.ts')).claimControl,
+  atDoor: async (door) => ({
+    claims: (await import('./attached/attached-claims.ts')).attachedClaims(door),
+  }),
   commandGroups: { claim: 'Unique names and shared budgets, Byzantine fault tolerant' },
   commands: {
     'claim start': async () => (await import('./commands/start.ts')).claimStart,

@@ -11,6 +11,7 @@ import {
   optional,
   partial,
   record,
+  recordFor,
   type Schema,
 } from '@myelin/base/check'
 import {
@@ -24,6 +25,7 @@ import {
 } from '@myelin/feature/methods'
 import type { ClaimProof } from '../claim-proof.ts'
 import type { BudgetHolding, Holding } from '../holding.ts'
+import type { ClaimsStatus } from './claim-register.ts'
 
 const agents = listOf(shortText, 1024)
 const named = { name: shortText, forMs: about('How long to wait for a quorum.', timeLimit) }
@@ -39,6 +41,10 @@ const budget: Schema<BudgetHolding> = {
   name: anyText,
   owner: agentId,
   ...spending,
+}
+const register = {
+  liars: about('The members that have provably contradicted themselves.', listOf(agentId)),
+  open: about('The number of undecided claims.', count),
 }
 const holding = record(
   { kind, name: anyText, owner: optional(agentId), ownerName: anyText, ...partial(spending) },
@@ -78,11 +84,26 @@ export const claimMethods = {
     params: {},
     result: record({
       members: listOf(record({ agent: agentId, name: anyText }, 'ClaimMember')),
-      liars: about('The members that have provably contradicted themselves.', listOf(agentId)),
-      open: about('The number of undecided claims.', count),
+      ...register,
       holdings: listOf(holding),
     }),
     namesPeers: true,
+  },
+  'door/claim-status': {
+    describes: 'Describes the register as this agent knows it, without waiting for other members.',
+    caller: 'whole',
+    params: {},
+    result: recordFor<ClaimsStatus>(
+      {
+        members: listOf(agentId),
+        ...register,
+        unreachable: about(
+          'The members that have been silent for some seconds.',
+          optional(listOf(agentId)),
+        ),
+      },
+      'ClaimStatus',
+    ),
   },
   'claim-prove': {
     describes:

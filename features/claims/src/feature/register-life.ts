@@ -7,12 +7,13 @@ import { hexEncode, shellWord, utf8Encode } from '@myelin/base'
 import { renameFile, writeFileAtomic } from '@myelin/base/system'
 import { sha256 } from '@myelin/crypto'
 import { type ClusterKind, keepKind, ReplicaSeat, readKind } from '@myelin/engines/replicas'
-import { type FeatureHost, type HealthLine, NodeError } from '@myelin/feature'
+import type { FeatureHost, HealthLine } from '@myelin/feature'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { memberKeys, registerName } from '../claim-proof.ts'
 import { type Handover, readSuccession } from '../handover.ts'
 import type { Inherited } from '../heritage.ts'
 import { unpinnedChecks } from '../hybrid-keys.ts'
+import { claimFault } from './claim-input.ts'
 import type { ClaimsCore } from './claim-network.ts'
 import { ClaimRegister } from './claim-register.ts'
 import { claimsHealth } from './claims-health.ts'
@@ -231,10 +232,6 @@ export class RegisterLife {
     if (keys instanceof AgentKeys) return keys
     throw claimFault('claims need the identity key of the agent in a file (keys.provider)')
   }
-}
-
-export function claimFault(message: string): NodeError {
-  return new NodeError('NODE_CLAIM', message, { kind: 'usage' })
 }
 
 /** The error does not repeat what the file holds. */
