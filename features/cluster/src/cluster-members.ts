@@ -1,8 +1,7 @@
 // Who belongs to a cluster, and what it takes to remove a member.
 
-import { type OptionCheck, optionCheck } from '@myelin/base/options'
 import { faultyMax, type Membership, quorumOf } from '@myelin/consensus'
-import { NodeError, type RemainingPart } from '@myelin/feature'
+import type { RemainingPart } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { ClusterStatus } from './cluster-status.ts'
 
@@ -21,10 +20,6 @@ export function supersededText(by: string): { readonly says: string; readonly me
 /** Voters, those that are about to leave, and learners. */
 export function allMembers({ members }: { readonly members: Membership }): readonly AgentId[] {
   return [...new Set([...members.voters, ...members.outgoing, ...members.learners])] as AgentId[]
-}
-
-export function refusal(what: string, mend: string): NodeError {
-  return clusterFault(`the cluster refuses the ${what}; ${mend}`)
 }
 
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1
@@ -57,10 +52,3 @@ export function removalOf(peer: AgentId, status: ClusterStatus): RemainingPart {
       : 'first add a fifth member, or swap it for another agent with "myelin cluster add AGENT --replace"; '
   return { ...part, note: `${first}${faultyOf(status) + 1} members have to ask for each change` }
 }
-
-export function clusterFault(message: string): NodeError {
-  return new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
-}
-
-/** Throws `NODE_CLUSTER`. */
-export const checkOptions: OptionCheck = optionCheck(clusterFault)

@@ -7,7 +7,7 @@ import {
   membershipOf,
   type PbftReplica,
 } from '@myelin/consensus'
-import { clusterFault } from './cluster-members.ts'
+import { clusterFault } from './call-errors.ts'
 
 /** How often a wish is made again because the members have made another change first. */
 const repeatsMax = 8

@@ -19,8 +19,8 @@ import {
   type RemainingParts,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { checkOptions, clusterFault, refusal } from '../call-errors.ts'
 import { lineageOfName } from '../cluster-lineage.ts'
-import { checkOptions, clusterFault, refusal } from '../cluster-members.ts'
 import type {
   AgreedGrants,
   DecideOptions,
@@ -38,7 +38,13 @@ import { isAboutQueue, LockQueue } from '../locks/lock-queue.ts'
 import { ownCopy } from '../own-copy.ts'
 import { type ChangesOptions, type ClusterChange, readChanges } from '../watch/change-feed.ts'
 import { AgreedDecisions } from './agreed-decisions.ts'
-import { checkedAgents, checkedCondition, checkedText } from './cluster-input.ts'
+import {
+  checkedAgents,
+  checkedCondition,
+  checkedText,
+  lockRules,
+  proposeRules,
+} from './cluster-input.ts'
 import { ClusterLife } from './cluster-life.ts'
 import { ClusterNews, copyOfDecision } from './cluster-news.ts'
 import { forgetMember } from './departures.ts'
@@ -204,6 +210,11 @@ export class Cluster implements FeatureDuties {
     return await (await this.#cluster).list(checkedText('prefix', prefix))
   }
 
+  /** The cursor behind all changes that this agent knows. */
+  async cursor(): Promise<string> {
+    return (this.#store ?? (await this.#cluster)).feed.now()
+  }
+
   /** What `agent.cluster.changes` reads. */
   async follow(options: ChangesOptions = {}): Promise<AsyncGenerator<ClusterChange>> {
     const prefix = checkedText('prefix', options.prefix ?? '')
@@ -235,7 +246,7 @@ export class Cluster implements FeatureDuties {
 
   /** Waits until this agent has the lock. Agents get it in turn, and callers of one agent in order. */
   async lock(key: string, options: LockOptions = {}): Promise<ClusterLock> {
-    checkOptions('cluster.lock', options, { ttlMs: is.number, signal: is.signal })
+    checkOptions('cluster.lock', options, lockRules)
     const { ttlMs = lockTtlMs, signal } = options
     signal?.throwIfAborted()
     const wish = { key: checkedText('key', key), ttlMs, signal: this.#until(signal) }
@@ -247,13 +258,7 @@ export class Cluster implements FeatureDuties {
    * Throws `NODE_CLUSTER` if the cluster cannot give the level.
    */
   async propose(topic: string, value: Uint8Array, options: DecideOptions = {}): Promise<Decision> {
-    checkOptions('cluster.propose', options, {
-      timeoutMs: is.number,
-      level: {
-        ...guarantee(is.oneOf('agreed', 'dag', 'gossip', 'pbft', 'raft')),
-        refusesNull: true,
-      },
-    })
+    checkOptions('cluster.propose', options, proposeRules)
     const { timeoutMs = decideMs, level = 'agreed' } = options
     if (level === 'gossip')
       return { ...(await this.#gossip.propose(topic, value, timeoutMs)), level }

@@ -3,7 +3,7 @@
 
 import { type Clock, hexEncode, type Random, withDeadline } from '@myelin/base'
 import { ConsensusError, type StoredDecision, type StoreEvent } from '@myelin/consensus'
-import { refusal } from '../cluster-members.ts'
+import { refusal } from '../call-errors.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { voteEndMs } from '../limits.ts'
 

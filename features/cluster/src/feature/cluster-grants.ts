@@ -4,7 +4,7 @@
 import { type Clock, sleep } from '@myelin/base'
 import { type GrantChange, isGrantName } from '@myelin/consensus'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import { clusterFault, refusal } from '../cluster-members.ts'
+import { clusterFault, refusal } from '../call-errors.ts'
 import type { AgreedGrants } from '../cluster-options.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { grantRetriesMax, grantRetryMs } from '../limits.ts'

@@ -1,9 +1,9 @@
 // Refuses what the stores of a cluster would keep under another name, or treat differently.
 
 import { count, expecting } from '@myelin/base/check'
-import type { OptionRule } from '@myelin/base/options'
+import { guarantee, is, type OptionRule } from '@myelin/base/options'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import { checkOptions, refusal } from '../cluster-members.ts'
+import { checkOptions, refusal } from '../call-errors.ts'
 
 const condition: OptionRule = {
   ...expecting('a revision, or 0 for a key that must not exist', count),
@@ -11,6 +11,13 @@ const condition: OptionRule = {
   refusesNull: true,
   guarantee: (name) => /^if|^rev|^expect|^when/i.test(name),
 }
+
+export const lockRules = { ttlMs: is.number, signal: is.signal }
+export const changesRules = { prefix: is.text, after: is.text, signal: is.signal }
+export const proposeRules = {
+  timeoutMs: is.number,
+  level: { ...guarantee(is.oneOf('agreed', 'dag', 'gossip', 'pbft', 'raft')), refusesNull: true },
+} as const
 
 /** Half of a surrogate pair has no UTF-8, so two such texts would become one. */
 export function checkedText(what: string, text: string): string {

@@ -1,7 +1,7 @@
 // Gives a control connection the changes of a cluster, page by page.
 
 import { base64urlEncode, type Clock, emptyBytes, mib, withDeadline } from '@myelin/base'
-import { clusterFault } from '../cluster-members.ts'
+import { clusterFault } from '../call-errors.ts'
 import type { ClusterChange } from '../watch/change-feed.ts'
 import type { Cluster } from './agent-cluster.ts'
 import type { ClusterMethods, ControlClusterChange } from './protocol.ts'

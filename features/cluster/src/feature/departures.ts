@@ -4,10 +4,10 @@ import { type Clock, describeError, withDeadline } from '@myelin/base'
 import { ConsensusError, isAtLeast } from '@myelin/consensus'
 import type { RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { clusterFault } from '../call-errors.ts'
 import {
   allMembers,
   canGoOnWithout,
-  clusterFault,
   removalOf,
   removedText,
   supersededText,

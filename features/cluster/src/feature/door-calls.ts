@@ -2,6 +2,7 @@
 // only on the connection that has got them.
 
 import { EventEmitter, on } from 'node:events'
+import type { Clock } from '@myelin/base'
 import {
   type CallBasics,
   type MethodCalls,
@@ -9,14 +10,17 @@ import {
   perConnection,
   quoted,
 } from '@myelin/feature'
-import { clusterFault } from '../cluster-members.ts'
+import { eventFlow } from '@myelin/feature/methods'
+import { clusterFault } from '../call-errors.ts'
 import type { Judge } from '../cluster-options.ts'
+import { type ClusterLock, remainingMs } from '../locks/cluster-lock.ts'
 import type { Cluster } from './agent-cluster.ts'
 import type { ClusterDoorMethods, DoorProposal } from './door-protocol.ts'
 import type { ClusterListeners } from './listeners.ts'
 
 type Call = CallBasics & {
   readonly running: Cluster
+  readonly host: { readonly clock: Clock }
   readonly slot: { readonly attached: { readonly listeners: ClusterListeners } }
 }
 
@@ -25,8 +29,8 @@ const verdictsMax = 1000
 
 const heldBy = perConnection(() => ({
   count: 0,
-  /** Each releases its lock, and says whether it was still held. */
-  locks: new Map<number, () => Promise<boolean>>(),
+  /** `release` says whether the lock was still held. */
+  locks: new Map<number, { readonly lock: ClusterLock; release(): Promise<boolean> }>(),
   verdicts: new Map<number, PromiseWithResolvers<boolean>>(),
 }))
 
@@ -53,9 +57,20 @@ export const doorCalls: MethodCalls<
       throw clusterFault('the agent is closed')
     })()
   },
+  'door/cluster-cursor': async (_params, { running }) => ({ cursor: await running.cursor() }),
+  'door/cluster-events': (_params, { slot, signal }) =>
+    eventFlow(signal, (emit) => slot.attached.listeners.watch(emit)),
+  'door/cluster-replica': async (_params, { running }) => {
+    const status = await running.status()
+    return { ...status, matches: Object.fromEntries(status.matches) }
+  },
   'door/cluster-lock': holdLock,
+  'door/cluster-lease': ({ lock }, call) => {
+    const held = heldBy(call).locks.get(lock)
+    return { remainingMs: held === undefined ? 0 : remainingMs(held.lock, call.host.clock) }
+  },
   'door/cluster-unlock': async ({ lock }, call) => ({
-    wasHeld: (await heldBy(call).locks.get(lock)?.()) ?? false,
+    wasHeld: (await heldBy(call).locks.get(lock)?.release()) ?? false,
   }),
   'door/cluster-propose': async ({ topic, value, forMs, ...level }, { running }) =>
     await running.propose(topic, value, { ...level, timeoutMs: forMs }),
@@ -91,7 +106,7 @@ async function holdLock(
       await lock[Symbol.asyncDispose]()
       return wasHeld
     }
-    own.locks.set(number, release)
+    own.locks.set(number, { lock, release })
     whenAborted(call.signal, release)
     whenAborted(lock.signal, end.resolve)
     return lock

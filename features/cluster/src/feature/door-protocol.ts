@@ -3,6 +3,7 @@
 import {
   about,
   anyText,
+  type Check,
   type Checked,
   count,
   expecting,
@@ -17,7 +18,7 @@ import {
   recordFor,
   type Schema,
 } from '@myelin/base/check'
-import type { StoredDecision } from '@myelin/consensus'
+import type { StoredDecision, StoreEvent } from '@myelin/consensus'
 import {
   agentId,
   anyBytes,
@@ -26,10 +27,12 @@ import {
   type MethodDeclarations,
   type MethodsOf,
   milliseconds,
+  objectOf,
   option,
   shortText,
 } from '@myelin/feature/methods'
 import type { Decision } from '../cluster-options.ts'
+import type { ClusterStatus } from '../cluster-status.ts'
 import type { ClusterChange } from '../watch/change-feed.ts'
 
 /** The cluster has limits of its own, and the empty text is a key and a cursor. */
@@ -156,12 +159,41 @@ export const clusterDoorMethods = {
       'ClusterChange',
     ),
   },
+  'door/cluster-cursor': {
+    describes:
+      'Returns the cursor behind all changes that the agent knows. Pass it as `after` to `cluster-changes`.',
+    caller: 'whole',
+    params: {},
+    result: record({ cursor: anyText }, 'ClusterCursor'),
+  },
+  'door/cluster-events': {
+    describes:
+      'Watches which values, locks and decisions change from now on. The events have no values and no cursors.',
+    caller: 'whole',
+    params: {},
+    yields: record(
+      {
+        kind: oneOf('value', 'lock', 'decision'),
+        key: about('The key of the value or lock.', optional(key)),
+        id: about('The id of the decision.', optional(anyText)),
+        decision: optional(recordFor<StoredDecision>(decision, 'ClusterVotes')),
+      },
+      'ClusterEvent',
+    ) as Check<StoreEvent>,
+  },
   'door/cluster-lock': {
     describes:
       'Waits for a lock, and gives its number and fencing token once. It fails when the lock is lost. Closing it releases the lock, and so does the end of the program.',
     caller: 'whole',
     params: { key, ttlMs: time, timeoutMs: time },
     yields: record({ lock: count, fence: count }, 'ClusterLock'),
+  },
+  'door/cluster-lease': {
+    describes:
+      'Says how long a lock lasts if the agent stops renewing it. `remainingMs` is 0 for one that is lost.',
+    caller: 'whole',
+    params: { lock: count },
+    result: record({ remainingMs: count }, 'ClusterLease'),
   },
   'door/cluster-unlock': {
     describes:
@@ -206,6 +238,15 @@ export const clusterDoorMethods = {
     caller: 'whole',
     params: {},
     result: record({ isMember: flag }, 'ClusterMembership'),
+  },
+  'door/cluster-replica': {
+    describes:
+      "Describes the agent's replica as `cluster.status()` does in TypeScript. It fails for an agent in no cluster.",
+    caller: 'whole',
+    params: {},
+    result: objectOf<
+      Omit<ClusterStatus, 'matches'> & { readonly matches: Record<string, number> }
+    >(),
   },
   'cluster-status': {
     describes: 'Describes the cluster and its members.',

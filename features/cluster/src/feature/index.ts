@@ -8,6 +8,7 @@ import { claims } from '@myelin/claims/feature'
 import { type Feature, type FeatureHost, forwardTo } from '@myelin/feature'
 import type { ChangesOptions, ClusterChange } from '../watch/change-feed.ts'
 import type { Cluster, ClusterNeeds } from './agent-cluster.ts'
+import type { DoorCluster } from './attached/attached-cluster.ts'
 import { ClusterListeners } from './listeners.ts'
 import { asideFolder, clusterFolder, leftFile, nextFolder, restoredFolder } from './names.ts'
 import type { ClusterMethods } from './protocol.ts'
@@ -48,6 +49,8 @@ export interface ClusterMembers {
 
 interface Shape {
   readonly attached: { readonly members: ClusterMembers; readonly listeners: ClusterListeners }
+  readonly atDoor: { readonly cluster: DoorCluster }
+  readonly common: { readonly cluster: DoorCluster }
   readonly methods: ClusterMethods
   readonly core: ClusterNeeds
 }
@@ -119,6 +122,9 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
     return (await import('./agent-cluster.ts')).openCluster({ ...host, listeners, decideByClaim })
   },
   control: async () => (await import('./control.ts')).clusterControl,
+  atDoor: async (door) => ({
+    cluster: (await import('./attached/attached-cluster.ts')).attachedCluster(door),
+  }),
   commandGroups: { cluster: 'Consensus by Raft, or Byzantine fault tolerant by PBFT' },
   commands: {
     'cluster start': async () => (await import('./commands/start.ts')).clusterStart,

@@ -29,14 +29,28 @@ export interface LockParts {
   release(): Promise<unknown>
 }
 
+/** When each lock ends unless it is renewed, by the monotonic clock. */
+const leases = new WeakMap<ClusterLock, Lease>()
+
+interface Lease {
+  endMs: number
+}
+
+/** How long a lock is certain to last without a further renewal, in ms. */
+export function remainingMs(lock: ClusterLock, clock: Clock): number {
+  const endMs = lock.signal.aborted ? undefined : leases.get(lock)?.endMs
+  return endMs === undefined ? 0 : Math.max(0, Math.floor(endMs - clock.monotonicMs()))
+}
+
 export function keepLock(parts: LockParts): ClusterLock {
+  const lease = { endMs: parts.askedMs + parts.ttlMs }
   const lost = new AbortController()
   const released = new AbortController()
-  void keep(parts, AbortSignal.any([released.signal, parts.closing])).then((isLost) => {
+  void keep(parts, lease, AbortSignal.any([released.signal, parts.closing])).then((isLost) => {
     if (isLost || !released.signal.aborted)
       lost.abort(new NodeError('NODE_CLUSTER', `the lock "${parts.key}" is lost`))
   })
-  return {
+  const lock = {
     fence: parts.fence,
     signal: lost.signal,
     [Symbol.asyncDispose]: async () => {
@@ -44,15 +58,18 @@ export function keepLock(parts: LockParts): ClusterLock {
       await parts.release().catch(() => {})
     },
   }
+  leases.set(lock, lease)
+  return lock
 }
 
 /** Resolves to true when the lock is lost, and to false when it is no longer wanted. */
 async function keep(
-  { ttlMs, askedMs, clock, renew }: LockParts,
+  { ttlMs, clock, renew }: LockParts,
+  lease: Lease,
   released: AbortSignal,
 ): Promise<boolean> {
-  let endMs = askedMs + ttlMs
   while (!released.aborted) {
+    const { endMs } = lease
     // Little is left if the cluster took long to answer.
     const leftMs = Math.max(0, endMs - clock.monotonicMs())
     await sleep(clock, Math.max(leftMs / 3, ttlMs / 30), released).catch(() => {})
@@ -70,7 +87,7 @@ async function keep(
       ),
     ])
     answered.abort()
-    if (isKept === true) endMs = triedMs + ttlMs
+    if (isKept === true) lease.endMs = triedMs + ttlMs
     else if (isKept === false) return !released.aborted
   }
   return false

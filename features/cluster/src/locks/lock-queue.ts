@@ -17,7 +17,7 @@ import {
 } from '@myelin/base'
 import type { StoreEvent, StoreResult } from '@myelin/consensus'
 import { sha256 } from '@myelin/crypto'
-import { refusal } from '../cluster-members.ts'
+import { refusal } from '../call-errors.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { lockAsksMax, passedQueuesMax, placeMsMax, placeMsMin, turnMs } from '../limits.ts'
 import { type ClusterLock, keepLock } from './cluster-lock.ts'

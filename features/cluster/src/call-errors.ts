@@ -1,0 +1,15 @@
+// The errors about calls of a cluster. An attached program loads them without the protocols.
+
+import { type OptionCheck, optionCheck } from '@myelin/base/options'
+import { NodeError } from '@myelin/feature'
+
+export function refusal(what: string, hint: string): NodeError {
+  return clusterFault(`the cluster refuses the ${what}; ${hint}`)
+}
+
+export function clusterFault(message: string): NodeError {
+  return new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
+}
+
+/** Throws `NODE_CLUSTER`. */
+export const checkOptions: OptionCheck = optionCheck(clusterFault)
