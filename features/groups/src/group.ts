@@ -1,7 +1,6 @@
 // One group, as the program of a member uses it.
 
 import { hexEncode, type Result, utf8Encode } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
@@ -22,6 +21,7 @@ import { type AlertLevel, alertType, encodeAlert } from './messages/alert.ts'
 import type { GroupFrame } from './messages/frame.ts'
 import { type GroupMessage, Inbox, randomId } from './messages/inbox.ts'
 import { decodeLetter, encodeLetter } from './messages/letter.ts'
+import { amendRules, inviteRules, signalRules } from './options.ts'
 import type { GroupParts } from './ports.ts'
 import type { Changes, GroupRecords } from './storage/group-records.ts'
 import { Ballots } from './votes/ballots.ts'
@@ -43,13 +43,8 @@ export type LetterHandler = (
   isRoster: (agents: readonly AgentId[]) => boolean,
 ) => void
 
-const amendRules: OptionRules<Partial<Charter>> = {
-  name: is.text,
-  admins: guarantee(is.list),
-  invites: is.oneOf('admins', 'members'),
-  isOpen: is.flag,
-  removed: is.list,
-}
+/** The properties of a group that change without an event, at one moment. */
+export type GroupStatus = Pick<Group, 'unread' | 'unconfirmed' | 'outOfStep' | 'rivals'>
 
 /** A group with end-to-end encrypted messages. */
 export class Group {
@@ -150,6 +145,12 @@ export class Group {
     return this.#inbox.size
   }
 
+  /** Returns the properties that change without an event. An attached program can read them only this way. */
+  async status(): Promise<GroupStatus> {
+    const { unread, unconfirmed, outOfStep, rivals } = this
+    return { unread, unconfirmed, outOfStep, rivals }
+  }
+
   /**
    * Starts or continues the group. Called before the group is used, and when a failed store works
    * again.
@@ -187,7 +188,7 @@ export class Group {
   messages(
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<GroupMessage, void, void> {
-    checkOptions('group.messages', options, { signal: is.signal })
+    checkOptions('group.messages', options, signalRules)
     const { signal } = options
     const done = (key: string) =>
       this.#membership.line.run(async () => {
@@ -214,7 +215,7 @@ export class Group {
 
   /** Invites an agent, or a member that has lost the group. It is added when it has accepted. */
   async invite(agent: AgentId, options?: InviteOptions): Promise<void> {
-    checkOptions('group.invite', options, { text: is.text, lifetimeMs: is.number })
+    checkOptions('group.invite', options, inviteRules)
     await this.#host.invite(this, agent, options)
   }
 

@@ -10,7 +10,6 @@ import {
   type Result,
   utf8Encode,
 } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { type ClientState, createGroup } from 'ts-mls/clientState.js'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
@@ -32,15 +31,8 @@ import { makeOwnKeys } from './joining/own-keys.ts'
 import { groupNameBytesMax } from './limits.ts'
 import { Listeners } from './listeners.ts'
 import { encodeFrame, type FrameKind, noEpoch } from './messages/frame.ts'
+import { createGroupRules, joinRules, signalRules } from './options.ts'
 import type { GroupParts } from './ports.ts'
-
-const createGroupRules: OptionRules<CreateGroupOptions> = {
-  suite: guarantee(is.number),
-  admins: guarantee(is.list),
-  invites: is.oneOf('admins', 'members'),
-  isOpen: is.flag,
-  removed: is.list,
-}
 
 /** The groups of an agent. */
 export class Groups implements AsyncDisposable {
@@ -199,7 +191,7 @@ export class Groups implements AsyncDisposable {
       readonly from?: AgentId | undefined
     } = {},
   ): Promise<Group> {
-    checkOptions('groups.join', options, { signal: is.signal, from: guarantee(is.text) })
+    checkOptions('groups.join', options, joinRules)
     const { signal, from: inviter } = options
     const invitation = this.#invitations.find(id, inviter)
     const { group, from, name } = invitation
@@ -227,7 +219,7 @@ export class Groups implements AsyncDisposable {
     via: AgentId,
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<Group> {
-    checkOptions('groups.enter', options, { signal: is.signal })
+    checkOptions('groups.enter', options, signalRules)
     const { signal } = options
     if (hexDecode(group)?.length !== 16)
       throw new GroupError(

@@ -142,6 +142,11 @@ export class RunningGroups implements AgentGroups {
   }
 
   async watch(listener: (event: GroupsEvent) => void): Promise<Disposable> {
+    return this.listen(listener)
+  }
+
+  /** Calls `listener` for each event, from this turn on. */
+  listen(listener: (event: GroupsEvent) => void): Disposable {
     return this.#groups.watch(listener)
   }
 

@@ -8,6 +8,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Group } from '../group.ts'
 import type { Ballot } from '../votes/ballots.ts'
 import type { RunningGroups } from './agent-groups.ts'
+import { doorCalls, given } from './door-calls.ts'
 import {
   type ControlBallot,
   type ControlGroup,
@@ -18,8 +19,9 @@ import {
 type Call = FeatureCall<RunningGroups>
 
 const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups }> = {
-  'group-create': async ({ name, suite }, call) =>
-    describe(await call.running.create(name, suite === undefined ? {} : { suite }), call),
+  ...doorCalls,
+  'group-create': async ({ name, ...options }, call) =>
+    describe(await call.running.create(name, given(options)), call),
   'group-list': async (_params, call) => ({
     groups: (await call.running.list()).map((group) => describe(group, call)),
     invitations: (await call.running.invitations()).map((invitation) => {
@@ -27,19 +29,22 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
       return { group, name, from, members, expiresMs, text }
     }),
   }),
-  'group-invite': async ({ group, agent: to, text }, call) => {
+  'group-invite': async ({ group, agent: to, ...options }, call) => {
     const guest = await call.peers.find(to, { mayBeAway: true })
-    await (await call.running.open(group)).invite(guest, { text })
+    await (await call.running.open(group)).invite(guest, options)
     return { agent: guest }
   },
-  'group-withdraw': async ({ group, agent: named }, call) => {
-    const agent = call.peers.target(named)
+  'group-withdraw': async ({ group, agent: named, isExact }, call) => {
+    const agent = isExact ? (named as AgentId) : call.peers.target(named)
     await (await call.running.open(group)).withdraw(agent)
     return { agent }
   },
-  'group-accept': async ({ group, timeoutMs }, call) => {
+  'group-accept': async ({ group, timeoutMs, from }, call) => {
     const limit = timeoutSignal(timeoutMs ?? call.timeoutMs)
-    const joined = await call.running.join(group, { signal: AbortSignal.any([call.signal, limit]) })
+    const joined = await call.running.join(group, {
+      from,
+      signal: AbortSignal.any([call.signal, limit]),
+    })
     return describe(joined, call)
   },
   'group-decline': async ({ group }, call) => {
@@ -58,17 +63,17 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
       return { message: { id, from, type, sentMs, payload: base64urlEncode(payload) } }
     return {}
   },
-  'group-remove': async ({ group, agent: named }, call) => {
+  'group-remove': async ({ group, agent: named, isExact }, call) => {
     const opened = await call.running.open(group)
     // A member need not be in the trust store.
     const member = opened.members.find(({ agent: id }) => id === named)?.agent
-    const gone = member ?? call.peers.target(named)
+    const gone = member ?? (isExact ? (named as AgentId) : call.peers.target(named))
     await opened.remove(gone)
     return { agent: gone }
   },
-  'group-leave': async ({ group }, call) => {
+  'group-leave': async ({ group, isExact }, call) => {
     const opened = await call.running.open(group)
-    if (opened.isMember && opened.members.length > 1) await opened.leave()
+    if (isExact || (opened.isMember && opened.members.length > 1)) await opened.leave()
     else await call.running.forget(opened.id)
     return {}
   },

@@ -5,40 +5,31 @@ import {
   anyText,
   type Checked,
   count,
+  finite,
   flag,
   listOf,
-  oneOf,
   optional,
   record,
-  recordFor,
 } from '@myelin/base/check'
 import {
   agentId,
   base64url,
   controlTimeoutMsMax,
+  internal,
   type MethodDeclarations,
   type MethodsOf,
   milliseconds,
+  option,
   shortText,
   timeLimit,
 } from '@myelin/feature/methods'
-import type { GroupGap } from '../delivery/gaps.ts'
+import { charterTerms, gap, groupDoorMethods, named } from './door-protocol.ts'
 
-const named = { group: about('The id of the group, or its name if no other has it.', shortText) }
 const ofAgent = { ...named, agent: shortText }
+/** With it, a method does only what the member of `Group` with its name does. */
+const exact = { isExact: internal(option) }
 const agent = record({ agent: agentId }, 'GroupAgent')
 
-const gap = recordFor<GroupGap>(
-  {
-    from: agentId,
-    to: agentId,
-    id: optional(anyText),
-    epoch: optional(count),
-    reason: oneOf('discarded', 'refused', 'unconfirmed', 'unread', 'unreadable'),
-    atMs: count,
-  },
-  'GroupGap',
-)
 const group = record(
   {
     id: anyText,
@@ -82,10 +73,11 @@ const message = record({
 const forPrograms = { caller: 'whole', namesPeers: true } as const
 
 export const groupMethods = {
+  ...groupDoorMethods,
   'group-create': {
     describes: 'Creates a group with this agent as its only member.',
     ...forPrograms,
-    params: { name: shortText, suite: optional(count) },
+    params: { name: shortText, suite: optional(count), ...charterTerms },
     result: group,
   },
   'group-list': {
@@ -97,33 +89,41 @@ export const groupMethods = {
   'group-invite': {
     describes: 'Invites an agent to a group. It is added when it has accepted.',
     ...forPrograms,
-    params: { ...ofAgent, text: optional(shortText) },
+    params: {
+      ...ofAgent,
+      text: optional(shortText),
+      lifetimeMs: about('How long the invitation stays open.', optional(finite)),
+    },
     result: agent,
   },
   'group-withdraw': {
     describes: 'Withdraws an invitation to a group.',
     ...forPrograms,
-    params: ofAgent,
+    params: { ...ofAgent, ...exact },
     result: agent,
   },
   'group-accept': {
     describes: 'Accepts an invitation, and answers when a member has added this agent.',
     ...forPrograms,
-    params: { ...named, timeoutMs: timeLimit },
+    params: {
+      ...named,
+      timeoutMs: timeLimit,
+      from: about('The id of the agent whose invitation counts.', optional(agentId)),
+    },
     result: group,
   },
   'group-decline': { describes: 'Declines an invitation.', ...forPrograms, params: named },
   'group-remove': {
     describes: 'Removes a member, which cannot read any later message.',
     ...forPrograms,
-    params: ofAgent,
+    params: { ...ofAgent, ...exact },
     result: agent,
   },
   'group-leave': {
     describes:
       'Leaves a group. One that has no other member, or has removed this agent, is deleted.',
     ...forPrograms,
-    params: named,
+    params: { ...named, ...exact },
   },
   'group-propose': {
     describes: 'Asks the members of a group to vote.',

@@ -19,6 +19,9 @@ interface Unread {
   readonly message: GroupMessage
 }
 
+/** Throw this into a reader to end it, and to keep its last message for the next one. */
+export const keepUnread = Symbol('keep unread')
+
 export class Inbox {
   readonly #records: GroupRecords
   #unread: Unread[] = []
@@ -90,11 +93,17 @@ export class Inbox {
       while (!ends.aborted) {
         const next = this.#unread[0]
         if (next !== undefined) {
+          let isKept = false
           try {
             yield next.message
+          } catch (thrown) {
+            isKept = thrown === keepUnread
+            throw thrown
           } finally {
-            this.#unread = this.#unread.filter((other) => other !== next)
-            await done(next.key)
+            if (!isKept) {
+              this.#unread = this.#unread.filter((other) => other !== next)
+              await done(next.key)
+            }
           }
         } else if (this.#isClosed) return
         else await new Promise<void>((resolve) => (this.#wake = resolve))

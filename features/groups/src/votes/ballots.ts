@@ -10,13 +10,13 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { checkOptions, GroupError } from '../errors.ts'
 import { ballotsMax, choicesMax, questionBytesMax, voteDeadlineMs, voteSkewMs } from '../limits.ts'
 import { Listeners } from '../listeners.ts'
 import type { GroupIdentity } from '../member.ts'
 import { type GroupMessage, randomId } from '../messages/inbox.ts'
+import { proposeRules } from '../options.ts'
 import type { GroupStore } from '../ports.ts'
 import {
   type BallotFault,
@@ -139,7 +139,7 @@ export class Ballots implements Disposable {
 
   /** Makes a proposal to the group. Throws `GROUP_INPUT` if it is not valid. */
   async propose(question: string, options: ProposeOptions = {}): Promise<Ballot> {
-    checkOptions('ballots.propose', options, { choices: is.list, forMs: is.number })
+    checkOptions('ballots.propose', options, proposeRules)
     const { choices = ['yes', 'no'], forMs = voteDeadlineMs } = options
     const { group, self, clock, random } = this.#parts
     const proposal: Proposal = {

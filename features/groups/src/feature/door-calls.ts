@@ -1,0 +1,144 @@
+// The implementation of the methods in door-protocol.ts.
+
+import { type CallBasics, type MethodCalls, parameterFault, perConnection } from '@myelin/feature'
+import { eventFlow } from '@myelin/feature/methods'
+import type { AgentId } from '@myelin/identity'
+import { GroupError } from '../errors.ts'
+import type { Group } from '../group.ts'
+import { keepUnread } from '../messages/inbox.ts'
+import type { RunningGroups } from './agent-groups.ts'
+import type { DoorGroupEvent, DoorGroupsEvent, GroupDoorMethods } from './door-protocol.ts'
+
+type Call = CallBasics & {
+  readonly running: RunningGroups
+  readonly host: { readonly fabric: { readonly id: AgentId } }
+}
+
+/** For each group whose reader has a message, the function that confirms it. */
+const confirmationsOf = perConnection(() => new Map<Group, (isLast: boolean) => Promise<unknown>>())
+/** Resolves when the last reader of a group that was closed has ended. */
+const endings = new WeakMap<Group, Promise<unknown>>()
+
+export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
+  'door/group-state': async ({ group: name }, { running, host }) => {
+    const group = await running.open(name)
+    const status = await group.status()
+    const { id, suite, epoch, authenticator, charter, members, isMember, isAdmin, gaps } = group
+    const roster = { self: host.fabric.id, charter, members, isMember, isAdmin }
+    return { id, suite, epoch: Number(epoch), authenticator, gaps, ...roster, ...status }
+  },
+  'door/group-invitations': async (_params, { running }) => ({
+    invitations: await running.invitations(),
+  }),
+  'door/group-enter': async ({ group, via }, { running, peers, signal }) => ({
+    id: (await running.enter(group, peers.target(via), { signal })).id,
+  }),
+  'door/group-renew': async ({ group, ...options }, { running }) => ({
+    id: (await running.renew(group, given(options))).id,
+  }),
+  'door/group-amend': async ({ group, ...charter }, { running }) => {
+    await (await running.open(group)).amend(given(charter))
+    return {}
+  },
+  'door/group-update': async ({ group }, { running }) => {
+    await (await running.open(group)).update()
+    return {}
+  },
+  'door/group-forget': async ({ group }, { running }) => {
+    await running.forget(group)
+    return {}
+  },
+  'door/group-publish': async ({ group, type, payload }, { running }) => ({
+    id: await (await running.open(group)).send(type, payload),
+  }),
+  'door/group-messages': async ({ group }, call) => {
+    const opened = await call.running.open(group)
+    await endings.get(opened)
+    return readMessages(opened, call)
+  },
+  'door/group-confirm': async ({ group, isLast = false }, call) => {
+    const confirm = confirmationsOf(call).get(call.running.get(group))
+    if (confirm === undefined)
+      throw parameterFault('no message of this group awaits a confirmation')
+    await confirm(isLast)
+    return {}
+  },
+  'door/group-watch': ({ group }, { running, signal }) =>
+    eventFlow(signal, (emit) => watchGroup(running, running.get(group), emit)),
+  'door/group-events': (_params, { running, signal }) =>
+    eventFlow<DoorGroupsEvent>(signal, (emit) =>
+      running.listen((event) =>
+        emit(event.kind === 'joined' ? { ...event, group: event.group.id } : event),
+      ),
+    ),
+  'door/group-poll': async ({ group, question, ...options }, { running }) =>
+    await (await running.open(group)).ballots.propose(question, options),
+  'door/group-ballots': async ({ group, id }, { running }) => {
+    const all = (await running.open(group)).ballots.list()
+    return { ballots: all.filter(({ proposal }) => id === undefined || proposal.id === id) }
+  },
+}
+
+/** The parameters of a call have no field that is undefined, although their type permits it. */
+export function given<Params>(params: Params) {
+  return params as { [Name in keyof Params]: Exclude<Params[Name], undefined> }
+}
+
+function readMessages(group: Group, call: Call) {
+  const { signal } = call
+  signal.throwIfAborted()
+  const confirmations = confirmationsOf(call)
+  const messages = group.messages({ signal })
+  let step = messages.next()
+  let confirmed: PromiseWithResolvers<boolean> | undefined
+  const confirm = async (isLast: boolean) => {
+    confirmations.delete(group)
+    step = isLast ? messages.return() : messages.next()
+    step.catch(() => {})
+    confirmed?.resolve(isLast)
+    if (isLast) await step
+  }
+  signal.addEventListener('abort', () => {
+    if (confirmations.get(group) === confirm) confirmations.delete(group)
+    confirmed?.resolve(true)
+    endings.set(group, Promise.allSettled([step, messages.throw(keepUnread)]))
+  })
+  return (async function* () {
+    for (let isLast = false; !isLast; isLast = await confirmed.promise) {
+      const { done, value } = await step
+      if (done || signal.aborted) throw new GroupError('GROUP_STATE', 'the group was closed')
+      confirmed = Promise.withResolvers()
+      confirmations.set(group, confirm)
+      yield { ...value, epoch: Number(group.epoch) }
+    }
+  })()
+}
+
+/** An agent that forgets a group and joins it again has a new `Group` with the same id. */
+function watchGroup(
+  running: RunningGroups,
+  first: Group,
+  emit: (event: DoorGroupEvent) => void,
+): Disposable {
+  const listeners = new DisposableStack()
+  let watched = first
+  const watch = () => {
+    listeners.use(watched.ballots.watch(emit))
+    listeners.use(
+      watched.watch((event) =>
+        emit(event.kind === 'epoch' ? { ...event, epoch: Number(event.epoch) } : event),
+      ),
+    )
+  }
+  watch()
+  listeners.use(
+    running.listen((event) => {
+      if (event.kind !== 'joined' || event.group.id !== first.id) return
+      const isNew = event.group !== watched
+      watched = event.group
+      if (isNew) watch()
+      emit({ kind: 'rejoined' })
+    }),
+  )
+  return listeners
+}
