@@ -68,6 +68,11 @@ func (s Claims) List(ctx context.Context) (ClaimListResult, error) {
 	return call[ClaimListResult](ctx, s.agent, "claim-list", nil)
 }
 
+// Status describes the register as this agent knows it, without waiting for other members.
+func (s Claims) Status(ctx context.Context) (ClaimStatus, error) {
+	return call[ClaimStatus](ctx, s.agent, "claim-status", nil)
+}
+
 // Prove returns the proof of a claim, which anyone can check. Without kind, a budget of that name
 // comes first.
 func (s Claims) Prove(ctx context.Context, params ClaimProveParams) (map[string]any, error) {
@@ -177,6 +182,17 @@ type ClaimListResult struct {
 	// The number of undecided claims.
 	Open     int64          `json:"open"`
 	Holdings []ClaimHolding `json:"holdings"`
+}
+
+// ClaimStatus is a result, or a part of one.
+type ClaimStatus struct {
+	Members []string `json:"members"`
+	// The members that have provably contradicted themselves.
+	Liars []string `json:"liars"`
+	// The number of undecided claims.
+	Open int64 `json:"open"`
+	// The members that have been silent for some seconds.
+	Unreachable []string `json:"unreachable,omitempty"`
 }
 
 // ClaimMembership is a result, or a part of one.

@@ -68,6 +68,18 @@ type ClusterChangesParams struct {
 	After  *string `json:"after,omitempty"`
 }
 
+// Cursor returns the cursor behind all changes that the agent knows. Pass it as after to
+// cluster-changes.
+func (s Cluster) Cursor(ctx context.Context) (ClusterCursor, error) {
+	return call[ClusterCursor](ctx, s.agent, "cluster-cursor", nil)
+}
+
+// Events watches which values, locks and decisions change from now on. The events have no values
+// and no cursors.
+func (s Cluster) Events(ctx context.Context) (*Items[ClusterEvent], error) {
+	return follow[ClusterEvent](ctx, s.agent, "cluster-events", nil)
+}
+
 // Lock waits for a lock, and gives its number and fencing token once. It fails when the lock is
 // lost. Closing it releases the lock, and so does the end of the program.
 func (s Cluster) Lock(ctx context.Context, params ClusterLockParams) (*Items[ClusterLock], error) {
@@ -79,6 +91,17 @@ type ClusterLockParams struct {
 	Key       string `json:"key"`
 	TTLMs     int64  `json:"ttlMs,omitempty"`
 	TimeoutMs int64  `json:"timeoutMs,omitempty"`
+}
+
+// Lease says how long a lock lasts if the agent stops renewing it. remainingMs is 0 for one that is
+// lost.
+func (s Cluster) Lease(ctx context.Context, params ClusterLeaseParams) (ClusterLease, error) {
+	return call[ClusterLease](ctx, s.agent, "cluster-lease", params)
+}
+
+// ClusterLeaseParams are the parameters of [Cluster.Lease].
+type ClusterLeaseParams struct {
+	Lock int64 `json:"lock"`
 }
 
 // Unlock releases a lock, and answers when that is done. wasHeld is false if it was lost before.
@@ -146,6 +169,12 @@ type ClusterVoteParams struct {
 // Member says whether the agent is a member of a cluster.
 func (s Cluster) Member(ctx context.Context) (ClusterMembership, error) {
 	return call[ClusterMembership](ctx, s.agent, "cluster-member", nil)
+}
+
+// Replica describes the agent's replica as cluster.status() does in TypeScript. It fails for an
+// agent in no cluster.
+func (s Cluster) Replica(ctx context.Context) (map[string]any, error) {
+	return call[map[string]any](ctx, s.agent, "cluster-replica", nil)
 }
 
 // Status describes the cluster and its members.
@@ -295,10 +324,43 @@ type ClusterChange struct {
 	Cursor   string `json:"cursor"`
 }
 
+// ClusterCursor is a result, or a part of one.
+type ClusterCursor struct {
+	Cursor string `json:"cursor"`
+}
+
+// ClusterVotes is a result, or a part of one.
+type ClusterVotes struct {
+	By      string          `json:"by"`
+	Topic   string          `json:"topic"`
+	Value   Bytes           `json:"value"`
+	Voters  []string        `json:"voters"`
+	Votes   map[string]bool `json:"votes"`
+	UntilMs float64         `json:"untilMs"`
+	// It is one of open, accepted, rejected.
+	Outcome string `json:"outcome"`
+}
+
+// ClusterEvent is a result, or a part of one.
+type ClusterEvent struct {
+	// It is one of value, lock, decision.
+	Kind string `json:"kind"`
+	// The key of the value or lock.
+	Key string `json:"key,omitempty"`
+	// The id of the decision.
+	ID       string        `json:"id,omitempty"`
+	Decision *ClusterVotes `json:"decision,omitempty"`
+}
+
 // ClusterLock is a result, or a part of one.
 type ClusterLock struct {
 	Lock  int64 `json:"lock"`
 	Fence int64 `json:"fence"`
+}
+
+// ClusterLease is a result, or a part of one.
+type ClusterLease struct {
+	RemainingMs int64 `json:"remainingMs"`
 }
 
 // ClusterUnlockResult is a result, or a part of one.

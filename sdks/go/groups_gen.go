@@ -10,6 +10,176 @@ type Groups struct{ agent *Agent }
 // Groups returns the typed methods of that name.
 func (a *Agent) Groups() Groups { return Groups{a} }
 
+// State describes a group with its charter, its members and the state of its messages.
+func (s Groups) State(ctx context.Context, params GroupStateParams) (GroupState, error) {
+	return call[GroupState](ctx, s.agent, "group-state", params)
+}
+
+// GroupStateParams are the parameters of [Groups.State].
+type GroupStateParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+}
+
+// Invitations lists the open invitations to this agent, each with the cipher suite of its group.
+func (s Groups) Invitations(ctx context.Context) (GroupInvitationsResult, error) {
+	return call[GroupInvitationsResult](ctx, s.agent, "group-invitations", nil)
+}
+
+// Enter joins an open group by its id, with the help of the member via.
+func (s Groups) Enter(ctx context.Context, params GroupEnterParams) (GroupReference, error) {
+	return call[GroupReference](ctx, s.agent, "group-enter", params)
+}
+
+// GroupEnterParams are the parameters of [Groups.Enter].
+type GroupEnterParams struct {
+	Group string `json:"group"`
+	Via   string `json:"via"`
+}
+
+// Renew creates a new group for the members of an existing one, with another cipher suite or
+// charter. Only admins can do this.
+func (s Groups) Renew(ctx context.Context, params GroupRenewParams) (GroupReference, error) {
+	return call[GroupReference](ctx, s.agent, "group-renew", params)
+}
+
+// GroupRenewParams are the parameters of [Groups.Renew].
+type GroupRenewParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+	Suite *int64 `json:"suite,omitempty"`
+	// The agents that can remove members and change the charter.
+	Admins []string `json:"admins,omitempty"`
+	// Who may invite others. It is one of members, admins.
+	Invites string `json:"invites,omitempty"`
+	// True if agents may join without an invitation.
+	IsOpen *bool `json:"isOpen,omitempty"`
+	// The agents that can only return with the invitation of an admin.
+	Removed []string `json:"removed,omitempty"`
+}
+
+// Amend changes the charter of a group. Only admins can do this.
+func (s Groups) Amend(ctx context.Context, params GroupAmendParams) error {
+	return do(ctx, s.agent, "group-amend", params)
+}
+
+// GroupAmendParams are the parameters of [Groups.Amend].
+type GroupAmendParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string  `json:"group"`
+	Name  *string `json:"name,omitempty"`
+	// The agents that can remove members and change the charter.
+	Admins []string `json:"admins,omitempty"`
+	// Who may invite others. It is one of members, admins.
+	Invites string `json:"invites,omitempty"`
+	// True if agents may join without an invitation.
+	IsOpen *bool `json:"isOpen,omitempty"`
+	// The agents that can only return with the invitation of an admin.
+	Removed []string `json:"removed,omitempty"`
+}
+
+// Update replaces this agent's keys in a group, so that stolen ones decrypt nothing new.
+func (s Groups) Update(ctx context.Context, params GroupUpdateParams) error {
+	return do(ctx, s.agent, "group-update", params)
+}
+
+// GroupUpdateParams are the parameters of [Groups.Update].
+type GroupUpdateParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+}
+
+// Forget deletes a group and its keys at this agent. Leave the group first.
+func (s Groups) Forget(ctx context.Context, params GroupForgetParams) error {
+	return do(ctx, s.agent, "group-forget", params)
+}
+
+// GroupForgetParams are the parameters of [Groups.Forget].
+type GroupForgetParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+}
+
+// Publish sends a message to all members of a group, and returns its id.
+func (s Groups) Publish(ctx context.Context, params GroupPublishParams) (GroupPublication, error) {
+	return call[GroupPublication](ctx, s.agent, "group-publish", params)
+}
+
+// GroupPublishParams are the parameters of [Groups.Publish].
+type GroupPublishParams struct {
+	// The id of the group, or its name if no other has it.
+	Group   string `json:"group"`
+	Type    string `json:"type"`
+	Payload Bytes  `json:"payload"`
+}
+
+// Messages gives the messages of a group, each after the group-confirm of the one before. A message
+// that is not confirmed stays for the next reader.
+func (s Groups) Messages(ctx context.Context, params GroupMessagesParams) (*Items[GroupDelivery], error) {
+	return follow[GroupDelivery](ctx, s.agent, "group-messages", params)
+}
+
+// GroupMessagesParams are the parameters of [Groups.Messages].
+type GroupMessagesParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+}
+
+// Confirm deletes the message that group-messages has given last. With isLast, that reader ends.
+func (s Groups) Confirm(ctx context.Context, params GroupConfirmParams) error {
+	return do(ctx, s.agent, "group-confirm", params)
+}
+
+// GroupConfirmParams are the parameters of [Groups.Confirm].
+type GroupConfirmParams struct {
+	// The id of the group, or its name if no other has it.
+	Group  string `json:"group"`
+	IsLast bool   `json:"isLast,omitempty"`
+}
+
+// Watch watches the events of one group and of its ballots from now on.
+func (s Groups) Watch(ctx context.Context, params GroupWatchParams) (*Items[map[string]any], error) {
+	return follow[map[string]any](ctx, s.agent, "group-watch", params)
+}
+
+// GroupWatchParams are the parameters of [Groups.Watch].
+type GroupWatchParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+}
+
+// Events watches the invitations to this agent, their refusals and withdrawals, and the groups that
+// it joins.
+func (s Groups) Events(ctx context.Context) (*Items[GroupsEvent], error) {
+	return follow[GroupsEvent](ctx, s.agent, "group-events", nil)
+}
+
+// Poll asks the members of a group to vote, and returns the ballot with its list of voters.
+func (s Groups) Poll(ctx context.Context, params GroupPollParams) (map[string]any, error) {
+	return call[map[string]any](ctx, s.agent, "group-poll", params)
+}
+
+// GroupPollParams are the parameters of [Groups.Poll].
+type GroupPollParams struct {
+	// The id of the group, or its name if no other has it.
+	Group    string   `json:"group"`
+	Question string   `json:"question"`
+	Choices  []string `json:"choices,omitempty"`
+	ForMs    *float64 `json:"forMs,omitempty"`
+}
+
+// Ballots lists the ballots of a group with their signed votes, or only the one with this id.
+func (s Groups) Ballots(ctx context.Context, params GroupBallotsParams) (GroupBallotsResult, error) {
+	return call[GroupBallotsResult](ctx, s.agent, "group-ballots", params)
+}
+
+// GroupBallotsParams are the parameters of [Groups.Ballots].
+type GroupBallotsParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string  `json:"group"`
+	ID    *string `json:"id,omitempty"`
+}
+
 // Create creates a group with this agent as its only member.
 func (s Groups) Create(ctx context.Context, params GroupCreateParams) (GroupInfo, error) {
 	return call[GroupInfo](ctx, s.agent, "group-create", params)
@@ -19,6 +189,14 @@ func (s Groups) Create(ctx context.Context, params GroupCreateParams) (GroupInfo
 type GroupCreateParams struct {
 	Name  string `json:"name"`
 	Suite *int64 `json:"suite,omitempty"`
+	// The agents that can remove members and change the charter.
+	Admins []string `json:"admins,omitempty"`
+	// Who may invite others. It is one of members, admins.
+	Invites string `json:"invites,omitempty"`
+	// True if agents may join without an invitation.
+	IsOpen *bool `json:"isOpen,omitempty"`
+	// The agents that can only return with the invitation of an admin.
+	Removed []string `json:"removed,omitempty"`
 }
 
 // List lists the groups, and the open invitations to this agent.
@@ -37,6 +215,8 @@ type GroupInviteParams struct {
 	Group string `json:"group"`
 	Agent string `json:"agent"`
 	Text  string `json:"text,omitempty"`
+	// How long the invitation stays open.
+	LifetimeMs *float64 `json:"lifetimeMs,omitempty"`
 }
 
 // Withdraw withdraws an invitation to a group.
@@ -61,6 +241,8 @@ type GroupAcceptParams struct {
 	// The id of the group, or its name if no other has it.
 	Group     string `json:"group"`
 	TimeoutMs int64  `json:"timeoutMs,omitempty"`
+	// The id of the agent whose invitation counts.
+	From *string `json:"from,omitempty"`
 }
 
 // Decline declines an invitation.
@@ -135,6 +317,25 @@ type GroupVotesParams struct {
 	Group string `json:"group"`
 }
 
+// GroupCharter is a result, or a part of one.
+type GroupCharter struct {
+	Name string `json:"name"`
+	// The agents that can remove members and change the charter.
+	Admins []string `json:"admins"`
+	// Who may invite others. It is one of members, admins.
+	Invites string `json:"invites"`
+	// True if agents may join without an invitation.
+	IsOpen bool `json:"isOpen"`
+	// The agents that can only return with the invitation of an admin.
+	Removed []string `json:"removed"`
+}
+
+// GroupCredential is a result, or a part of one.
+type GroupCredential struct {
+	Agent        string  `json:"agent"`
+	Certificates []Bytes `json:"certificates"`
+}
+
 // GroupGap is a result, or a part of one.
 type GroupGap struct {
 	From  string `json:"from"`
@@ -144,6 +345,81 @@ type GroupGap struct {
 	// It is one of discarded, refused, unconfirmed, unread, unreadable.
 	Reason string `json:"reason"`
 	AtMs   int64  `json:"atMs"`
+}
+
+// GroupState is a result, or a part of one.
+type GroupState struct {
+	ID string `json:"id"`
+	// The id of this agent.
+	Self  string `json:"self"`
+	Suite int64  `json:"suite"`
+	Epoch int64  `json:"epoch"`
+	// It is equal for members in the same epoch with the same history.
+	Authenticator string            `json:"authenticator"`
+	Charter       GroupCharter      `json:"charter"`
+	Members       []GroupCredential `json:"members"`
+	IsMember      bool              `json:"isMember"`
+	IsAdmin       bool              `json:"isAdmin"`
+	// The latest messages that were not delivered.
+	Gaps        []GroupGap `json:"gaps"`
+	Unread      int64      `json:"unread"`
+	Unconfirmed int64      `json:"unconfirmed"`
+	// The members whose last frames were of an unknown epoch.
+	OutOfStep []string `json:"outOfStep"`
+	// The removed admins that have gone on with a branch of their own.
+	Rivals []string `json:"rivals"`
+}
+
+// GroupInvitationTerms is a result, or a part of one.
+type GroupInvitationTerms struct {
+	Group     string `json:"group"`
+	Name      string `json:"name"`
+	From      string `json:"from"`
+	Suite     int64  `json:"suite"`
+	Members   int64  `json:"members"`
+	ExpiresMs int64  `json:"expiresMs"`
+	Text      string `json:"text"`
+}
+
+// GroupInvitationsResult is a result, or a part of one.
+type GroupInvitationsResult struct {
+	Invitations []GroupInvitationTerms `json:"invitations"`
+}
+
+// GroupReference is a result, or a part of one.
+type GroupReference struct {
+	ID string `json:"id"`
+}
+
+// GroupPublication is a result, or a part of one.
+type GroupPublication struct {
+	ID string `json:"id"`
+}
+
+// GroupDelivery is a result, or a part of one.
+type GroupDelivery struct {
+	ID      string `json:"id"`
+	From    string `json:"from"`
+	Type    string `json:"type"`
+	SentMs  int64  `json:"sentMs"`
+	Payload Bytes  `json:"payload"`
+	// The present epoch of the group.
+	Epoch int64 `json:"epoch"`
+}
+
+// GroupsEvent is a result, or a part of one.
+type GroupsEvent struct {
+	// It is one of invited, refused, withdrawn, joined.
+	Kind       string                `json:"kind"`
+	Invitation *GroupInvitationTerms `json:"invitation,omitempty"`
+	// The id of the group.
+	Group string `json:"group,omitempty"`
+	By    string `json:"by,omitempty"`
+}
+
+// GroupBallotsResult is a result, or a part of one.
+type GroupBallotsResult struct {
+	Ballots []map[string]any `json:"ballots"`
 }
 
 // GroupMember is a result, or a part of one.

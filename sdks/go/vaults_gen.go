@@ -68,6 +68,17 @@ type VaultDeclineParams struct {
 	From string `json:"from,omitempty"`
 }
 
+// Status describes the agent's copy of a vault. It fails if the agent has none.
+func (s Vaults) Status(ctx context.Context, params VaultStatusParams) (VaultStatus, error) {
+	return call[VaultStatus](ctx, s.agent, "vault-status", params)
+}
+
+// VaultStatusParams are the parameters of [Vaults.Status].
+type VaultStatusParams struct {
+	// The name or id of the vault.
+	Vault string `json:"vault"`
+}
+
 // Get reads a value. In a transaction, it makes the changes first, and reads with all of them.
 func (s Vaults) Get(ctx context.Context, params VaultGetParams) (VaultEntry, error) {
 	return call[VaultEntry](ctx, s.agent, "vault-get", params)
@@ -186,8 +197,8 @@ type VaultTransactionParams struct {
 }
 
 // Commit stores the changes together, after those of the transaction if there is one.
-func (s Vaults) Commit(ctx context.Context, params VaultCommitParams) error {
-	return do(ctx, s.agent, "vault-commit", params)
+func (s Vaults) Commit(ctx context.Context, params VaultCommitParams) (VaultCommitResult, error) {
+	return call[VaultCommitResult](ctx, s.agent, "vault-commit", params)
 }
 
 // VaultCommitParams are the parameters of [Vaults.Commit].
@@ -383,6 +394,27 @@ type VaultListResult struct {
 	Unavailable []VaultFailure `json:"unavailable"`
 }
 
+// VaultPermit is a result, or a part of one.
+type VaultPermit struct {
+	Agent string      `json:"agent"`
+	Rules []VaultRule `json:"rules"`
+}
+
+// VaultStatus is a result, or a part of one.
+type VaultStatus struct {
+	ID      string `json:"id"`
+	Founder string `json:"founder"`
+	// False if the agent carries the vault without having its keys.
+	IsReadable bool `json:"isReadable"`
+	// The number of batches in the copy.
+	Size    int64         `json:"size"`
+	Members []VaultPermit `json:"members"`
+	// True if a joined copy has not got all the content yet.
+	IsAwaitingContent bool `json:"isAwaitingContent,omitempty"`
+	// What the copy knows that it lacks. It is one of content, key, values, batches.
+	Lack string `json:"lack,omitempty"`
+}
+
 // VaultWrite is a part of parameters.
 type VaultWrite struct {
 	// It is one of set, delete, add, append.
@@ -413,6 +445,10 @@ type VaultUpdatesResult struct {
 // VaultTransaction is a result, or a part of one.
 type VaultTransaction struct {
 	Transaction int64 `json:"transaction"`
+}
+
+// VaultCommitResult is a result, or a part of one.
+type VaultCommitResult struct {
 }
 
 // VaultChange is a result, or a part of one.

@@ -1,7 +1,9 @@
 // The members of an attached agent that call methods of the agent itself.
 
+import { systemClock as clock } from '@myelin/base/system'
 import { type DeadLetter, encodePayload } from '@myelin/fabric'
 import { type DoorMethods, NodeError } from '@myelin/feature'
+import { PendingRead } from '@myelin/feature/attached'
 import type { MessageTypes } from '@myelin/wire'
 import type { ControlPeer } from '../protocol/control-peer.ts'
 import type { DoorMethodTypes } from '../protocol/door-methods.ts'
@@ -37,6 +39,8 @@ export function callsOf(
     methodsAt<CoreMethods>(await attachment.reach(signal))
   const call: DoorMethods<CoreMethods>['call'] = async (method, params, signal) =>
     await (await reach(signal)).call(method, params, signal)
+  const read = <Value>(name: string, run: () => Promise<Value>): Promise<Value> =>
+    PendingRead.start({ clock, closeSignal: attachment.closeSignal }, name, run)
   const endLetter = async (number: number, isRevived: boolean) =>
     (await call('dead-letter-end', { number, isRevived })).isFound
   const readLetters = async (after?: number, limit?: number) => {
@@ -52,7 +56,7 @@ export function callsOf(
       const payload = encodePayload(types, type, value)
       return await call('broadcast', { type, payload, priority: options.priority }, options.signal)
     },
-    peers: async () => (await call('peers', {})).peers,
+    peers: () => read('peers', async () => (await call('peers', {})).peers),
     connect: async (agent, options = {}) => {
       checkOptions('connect', options, rules.signalRules)
       return await call('connect', { agent }, options.signal)
@@ -65,7 +69,7 @@ export function callsOf(
     },
     health: () => call('health', {}),
     box: {
-      deadLetters: (after, limit) => readLetters(after, limit),
+      deadLetters: (after, limit) => read('mail.box.deadLetters', () => readLetters(after, limit)),
       revive: (number) => endLetter(number, true),
       forget: (number) => endLetter(number, false),
     },

@@ -42,6 +42,11 @@ public final class Claims {
         return links.call("claim-list", Map.of(), ClaimListResult::read);
     }
 
+    /** Describes the register as this agent knows it, without waiting for other members. */
+    public CompletableFuture<ClaimStatus> status() {
+        return links.call("claim-status", Map.of(), ClaimStatus::read);
+    }
+
     /**
      * Returns the proof of a claim, which anyone can check. Without {@code kind}, a budget of that name comes
      * first.
@@ -317,6 +322,27 @@ public final class Claims {
                     Fields.list(fields.get("liars"), Fields::text),
                     Fields.integer(fields.get("open")),
                     Fields.list(fields.get("holdings"), ClaimHolding::read));
+        }
+    }
+
+    /**
+     * A field that is missing is null or false.
+     * @param liars The members that have provably contradicted themselves.
+     * @param open The number of undecided claims.
+     * @param unreachable The members that have been silent for some seconds.
+     */
+    public record ClaimStatus(
+            List<String> members,
+            List<String> liars,
+            long open,
+            List<String> unreachable) {
+        static ClaimStatus read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new ClaimStatus(
+                    Fields.list(fields.get("members"), Fields::text),
+                    Fields.list(fields.get("liars"), Fields::text),
+                    Fields.integer(fields.get("open")),
+                    Fields.optional(fields.get("unreachable"), value -> Fields.list(value, Fields::text)));
         }
     }
 

@@ -43,11 +43,29 @@ public final class Cluster {
     }
 
     /**
+     * Returns the cursor behind all changes that the agent knows. Pass it as {@code after} to {@code
+     * cluster-changes}.
+     */
+    public CompletableFuture<ClusterCursor> cursor() {
+        return links.call("cluster-cursor", Map.of(), ClusterCursor::read);
+    }
+
+    /** Watches which values, locks and decisions change from now on. The events have no values and no cursors. */
+    public CompletableFuture<Values<ClusterEvent>> events() {
+        return Fields.follow(links, "cluster-events", Map.of(), ClusterEvent::read);
+    }
+
+    /**
      * Waits for a lock, and gives its number and fencing token once. It fails when the lock is lost. Closing it
      * releases the lock, and so does the end of the program.
      */
     public CompletableFuture<Values<ClusterLock>> lock(ClusterLockParams params) {
         return Fields.follow(links, "cluster-lock", params.fields, ClusterLock::read);
+    }
+
+    /** Says how long a lock lasts if the agent stops renewing it. {@code remainingMs} is 0 for one that is lost. */
+    public CompletableFuture<ClusterLease> lease(ClusterLeaseParams params) {
+        return links.call("cluster-lease", params.fields, ClusterLease::read);
     }
 
     /** Releases a lock, and answers when that is done. {@code wasHeld} is false if it was lost before. */
@@ -86,6 +104,14 @@ public final class Cluster {
     /** Says whether the agent is a member of a cluster. */
     public CompletableFuture<ClusterMembership> member() {
         return links.call("cluster-member", Map.of(), ClusterMembership::read);
+    }
+
+    /**
+     * Describes the agent's replica as {@code cluster.status()} does in TypeScript. It fails for an agent in no
+     * cluster.
+     */
+    public CompletableFuture<Map<String, Object>> replica() {
+        return links.call("cluster-replica", Map.of(), Fields::object);
     }
 
     /** Describes the cluster and its members. */
@@ -254,6 +280,16 @@ public final class Cluster {
         public ClusterLockParams timeoutMs(long timeoutMs) {
             fields.put("timeoutMs", timeoutMs);
             return this;
+        }
+    }
+
+    /** The parameters of {@link #lease}. */
+    public static final class ClusterLeaseParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /** Takes the required parameters. */
+        public ClusterLeaseParams(long lock) {
+            fields.put("lock", lock);
         }
     }
 
@@ -536,6 +572,58 @@ public final class Cluster {
         }
     }
 
+    public record ClusterCursor(
+            String cursor) {
+        static ClusterCursor read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new ClusterCursor(
+                    Fields.text(fields.get("cursor")));
+        }
+    }
+
+    /** @param outcome It is one of {@code open}, {@code accepted}, {@code rejected}. */
+    public record ClusterVotes(
+            String by,
+            String topic,
+            byte[] value,
+            List<String> voters,
+            Map<String, Boolean> votes,
+            double untilMs,
+            String outcome) {
+        static ClusterVotes read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new ClusterVotes(
+                    Fields.text(fields.get("by")),
+                    Fields.text(fields.get("topic")),
+                    Fields.bytes(fields.get("value")),
+                    Fields.list(fields.get("voters"), Fields::text),
+                    Fields.map(fields.get("votes"), Fields::flag),
+                    Fields.number(fields.get("untilMs")),
+                    Fields.text(fields.get("outcome")));
+        }
+    }
+
+    /**
+     * A field that is missing is null or false.
+     * @param kind It is one of {@code value}, {@code lock}, {@code decision}.
+     * @param key The key of the value or lock.
+     * @param id The id of the decision.
+     */
+    public record ClusterEvent(
+            String kind,
+            String key,
+            String id,
+            ClusterVotes decision) {
+        static ClusterEvent read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new ClusterEvent(
+                    Fields.text(fields.get("kind")),
+                    Fields.optional(fields.get("key"), Fields::text),
+                    Fields.optional(fields.get("id"), Fields::text),
+                    Fields.optional(fields.get("decision"), ClusterVotes::read));
+        }
+    }
+
     public record ClusterLock(
             long lock,
             long fence) {
@@ -544,6 +632,15 @@ public final class Cluster {
             return new ClusterLock(
                     Fields.integer(fields.get("lock")),
                     Fields.integer(fields.get("fence")));
+        }
+    }
+
+    public record ClusterLease(
+            long remainingMs) {
+        static ClusterLease read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new ClusterLease(
+                    Fields.integer(fields.get("remainingMs")));
         }
     }
 

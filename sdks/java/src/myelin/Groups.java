@@ -14,6 +14,82 @@ public final class Groups {
         this.links = links;
     }
 
+    /** Describes a group with its charter, its members and the state of its messages. */
+    public CompletableFuture<GroupState> state(GroupStateParams params) {
+        return links.call("group-state", params.fields, GroupState::read);
+    }
+
+    /** Lists the open invitations to this agent, each with the cipher suite of its group. */
+    public CompletableFuture<GroupInvitationsResult> invitations() {
+        return links.call("group-invitations", Map.of(), GroupInvitationsResult::read);
+    }
+
+    /** Joins an open group by its id, with the help of the member {@code via}. */
+    public CompletableFuture<GroupReference> enter(GroupEnterParams params) {
+        return links.call("group-enter", params.fields, GroupReference::read);
+    }
+
+    /**
+     * Creates a new group for the members of an existing one, with another cipher suite or charter. Only admins
+     * can do this.
+     */
+    public CompletableFuture<GroupReference> renew(GroupRenewParams params) {
+        return links.call("group-renew", params.fields, GroupReference::read);
+    }
+
+    /** Changes the charter of a group. Only admins can do this. */
+    public CompletableFuture<Void> amend(GroupAmendParams params) {
+        return links.call("group-amend", params.fields, result -> null);
+    }
+
+    /** Replaces this agent's keys in a group, so that stolen ones decrypt nothing new. */
+    public CompletableFuture<Void> update(GroupUpdateParams params) {
+        return links.call("group-update", params.fields, result -> null);
+    }
+
+    /** Deletes a group and its keys at this agent. Leave the group first. */
+    public CompletableFuture<Void> forget(GroupForgetParams params) {
+        return links.call("group-forget", params.fields, result -> null);
+    }
+
+    /** Sends a message to all members of a group, and returns its id. */
+    public CompletableFuture<GroupPublication> publish(GroupPublishParams params) {
+        return links.call("group-publish", params.fields, GroupPublication::read);
+    }
+
+    /**
+     * Gives the messages of a group, each after the {@code group-confirm} of the one before. A message that is
+     * not confirmed stays for the next reader.
+     */
+    public CompletableFuture<Values<GroupDelivery>> messages(GroupMessagesParams params) {
+        return Fields.follow(links, "group-messages", params.fields, GroupDelivery::read);
+    }
+
+    /** Deletes the message that {@code group-messages} has given last. With {@code isLast}, that reader ends. */
+    public CompletableFuture<Void> confirm(GroupConfirmParams params) {
+        return links.call("group-confirm", params.fields, result -> null);
+    }
+
+    /** Watches the events of one group and of its ballots from now on. */
+    public CompletableFuture<Values<Map<String, Object>>> watch(GroupWatchParams params) {
+        return Fields.follow(links, "group-watch", params.fields, Fields::object);
+    }
+
+    /** Watches the invitations to this agent, their refusals and withdrawals, and the groups that it joins. */
+    public CompletableFuture<Values<GroupsEvent>> events() {
+        return Fields.follow(links, "group-events", Map.of(), GroupsEvent::read);
+    }
+
+    /** Asks the members of a group to vote, and returns the ballot with its list of voters. */
+    public CompletableFuture<Map<String, Object>> poll(GroupPollParams params) {
+        return links.call("group-poll", params.fields, Fields::object);
+    }
+
+    /** Lists the ballots of a group with their signed votes, or only the one with this {@code id}. */
+    public CompletableFuture<GroupBallotsResult> ballots(GroupBallotsParams params) {
+        return links.call("group-ballots", params.fields, GroupBallotsResult::read);
+    }
+
     /** Creates a group with this agent as its only member. */
     public CompletableFuture<GroupInfo> create(GroupCreateParams params) {
         return links.call("group-create", params.fields, GroupInfo::read);
@@ -69,6 +145,241 @@ public final class Groups {
         return links.call("group-votes", params.fields, GroupVotesResult::read);
     }
 
+    /** The parameters of {@link #state}. */
+    public static final class GroupStateParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupStateParams(String group) {
+            fields.put("group", group);
+        }
+    }
+
+    /** The parameters of {@link #enter}. */
+    public static final class GroupEnterParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /** Takes the required parameters. */
+        public GroupEnterParams(String group, String via) {
+            fields.put("group", group);
+            fields.put("via", via);
+        }
+    }
+
+    /** The parameters of {@link #renew}. */
+    public static final class GroupRenewParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupRenewParams(String group) {
+            fields.put("group", group);
+        }
+
+        public GroupRenewParams suite(long suite) {
+            fields.put("suite", suite);
+            return this;
+        }
+
+        /** The agents that can remove members and change the charter. */
+        public GroupRenewParams admins(List<String> admins) {
+            fields.put("admins", admins);
+            return this;
+        }
+
+        /** Who may invite others. It is one of {@code members}, {@code admins}. */
+        public GroupRenewParams invites(String invites) {
+            fields.put("invites", invites);
+            return this;
+        }
+
+        /** True if agents may join without an invitation. */
+        public GroupRenewParams isOpen(boolean isOpen) {
+            fields.put("isOpen", isOpen);
+            return this;
+        }
+
+        /** The agents that can only return with the invitation of an admin. */
+        public GroupRenewParams removed(List<String> removed) {
+            fields.put("removed", removed);
+            return this;
+        }
+    }
+
+    /** The parameters of {@link #amend}. */
+    public static final class GroupAmendParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupAmendParams(String group) {
+            fields.put("group", group);
+        }
+
+        public GroupAmendParams name(String name) {
+            fields.put("name", name);
+            return this;
+        }
+
+        /** The agents that can remove members and change the charter. */
+        public GroupAmendParams admins(List<String> admins) {
+            fields.put("admins", admins);
+            return this;
+        }
+
+        /** Who may invite others. It is one of {@code members}, {@code admins}. */
+        public GroupAmendParams invites(String invites) {
+            fields.put("invites", invites);
+            return this;
+        }
+
+        /** True if agents may join without an invitation. */
+        public GroupAmendParams isOpen(boolean isOpen) {
+            fields.put("isOpen", isOpen);
+            return this;
+        }
+
+        /** The agents that can only return with the invitation of an admin. */
+        public GroupAmendParams removed(List<String> removed) {
+            fields.put("removed", removed);
+            return this;
+        }
+    }
+
+    /** The parameters of {@link #update}. */
+    public static final class GroupUpdateParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupUpdateParams(String group) {
+            fields.put("group", group);
+        }
+    }
+
+    /** The parameters of {@link #forget}. */
+    public static final class GroupForgetParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupForgetParams(String group) {
+            fields.put("group", group);
+        }
+    }
+
+    /** The parameters of {@link #publish}. */
+    public static final class GroupPublishParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupPublishParams(String group, String type, byte[] payload) {
+            fields.put("group", group);
+            fields.put("type", type);
+            fields.put("payload", payload);
+        }
+    }
+
+    /** The parameters of {@link #messages}. */
+    public static final class GroupMessagesParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupMessagesParams(String group) {
+            fields.put("group", group);
+        }
+    }
+
+    /** The parameters of {@link #confirm}. */
+    public static final class GroupConfirmParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupConfirmParams(String group) {
+            fields.put("group", group);
+        }
+
+        public GroupConfirmParams isLast(boolean isLast) {
+            fields.put("isLast", isLast);
+            return this;
+        }
+    }
+
+    /** The parameters of {@link #watch}. */
+    public static final class GroupWatchParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupWatchParams(String group) {
+            fields.put("group", group);
+        }
+    }
+
+    /** The parameters of {@link #poll}. */
+    public static final class GroupPollParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupPollParams(String group, String question) {
+            fields.put("group", group);
+            fields.put("question", question);
+        }
+
+        public GroupPollParams choices(List<String> choices) {
+            fields.put("choices", choices);
+            return this;
+        }
+
+        public GroupPollParams forMs(double forMs) {
+            fields.put("forMs", forMs);
+            return this;
+        }
+    }
+
+    /** The parameters of {@link #ballots}. */
+    public static final class GroupBallotsParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupBallotsParams(String group) {
+            fields.put("group", group);
+        }
+
+        public GroupBallotsParams id(String id) {
+            fields.put("id", id);
+            return this;
+        }
+    }
+
     /** The parameters of {@link #create}. */
     public static final class GroupCreateParams {
         private final Map<String, Object> fields = Json.object();
@@ -80,6 +391,30 @@ public final class Groups {
 
         public GroupCreateParams suite(long suite) {
             fields.put("suite", suite);
+            return this;
+        }
+
+        /** The agents that can remove members and change the charter. */
+        public GroupCreateParams admins(List<String> admins) {
+            fields.put("admins", admins);
+            return this;
+        }
+
+        /** Who may invite others. It is one of {@code members}, {@code admins}. */
+        public GroupCreateParams invites(String invites) {
+            fields.put("invites", invites);
+            return this;
+        }
+
+        /** True if agents may join without an invitation. */
+        public GroupCreateParams isOpen(boolean isOpen) {
+            fields.put("isOpen", isOpen);
+            return this;
+        }
+
+        /** The agents that can only return with the invitation of an admin. */
+        public GroupCreateParams removed(List<String> removed) {
+            fields.put("removed", removed);
             return this;
         }
     }
@@ -99,6 +434,12 @@ public final class Groups {
 
         public GroupInviteParams text(String text) {
             fields.put("text", text);
+            return this;
+        }
+
+        /** How long the invitation stays open. */
+        public GroupInviteParams lifetimeMs(double lifetimeMs) {
+            fields.put("lifetimeMs", lifetimeMs);
             return this;
         }
     }
@@ -131,6 +472,12 @@ public final class Groups {
 
         public GroupAcceptParams timeoutMs(long timeoutMs) {
             fields.put("timeoutMs", timeoutMs);
+            return this;
+        }
+
+        /** The id of the agent whose invitation counts. */
+        public GroupAcceptParams from(String from) {
+            fields.put("from", from);
             return this;
         }
     }
@@ -228,6 +575,40 @@ public final class Groups {
     }
 
     /**
+     * @param admins The agents that can remove members and change the charter.
+     * @param invites Who may invite others. It is one of {@code members}, {@code admins}.
+     * @param isOpen True if agents may join without an invitation.
+     * @param removed The agents that can only return with the invitation of an admin.
+     */
+    public record GroupCharter(
+            String name,
+            List<String> admins,
+            String invites,
+            boolean isOpen,
+            List<String> removed) {
+        static GroupCharter read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupCharter(
+                    Fields.text(fields.get("name")),
+                    Fields.list(fields.get("admins"), Fields::text),
+                    Fields.text(fields.get("invites")),
+                    Fields.flag(fields.get("isOpen")),
+                    Fields.list(fields.get("removed"), Fields::text));
+        }
+    }
+
+    public record GroupCredential(
+            String agent,
+            List<byte[]> certificates) {
+        static GroupCredential read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupCredential(
+                    Fields.text(fields.get("agent")),
+                    Fields.list(fields.get("certificates"), Fields::bytes));
+        }
+    }
+
+    /**
      * A field that is missing is null or false.
      * @param reason It is one of {@code discarded}, {@code refused}, {@code unconfirmed}, {@code unread}, {@code
      * unreadable}.
@@ -248,6 +629,145 @@ public final class Groups {
                     Fields.optional(fields.get("epoch"), Fields::integer),
                     Fields.text(fields.get("reason")),
                     Fields.integer(fields.get("atMs")));
+        }
+    }
+
+    /**
+     * @param self The id of this agent.
+     * @param authenticator It is equal for members in the same epoch with the same history.
+     * @param gaps The latest messages that were not delivered.
+     * @param outOfStep The members whose last frames were of an unknown epoch.
+     * @param rivals The removed admins that have gone on with a branch of their own.
+     */
+    public record GroupState(
+            String id,
+            String self,
+            long suite,
+            long epoch,
+            String authenticator,
+            GroupCharter charter,
+            List<GroupCredential> members,
+            boolean isMember,
+            boolean isAdmin,
+            List<GroupGap> gaps,
+            long unread,
+            long unconfirmed,
+            List<String> outOfStep,
+            List<String> rivals) {
+        static GroupState read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupState(
+                    Fields.text(fields.get("id")),
+                    Fields.text(fields.get("self")),
+                    Fields.integer(fields.get("suite")),
+                    Fields.integer(fields.get("epoch")),
+                    Fields.text(fields.get("authenticator")),
+                    GroupCharter.read(fields.get("charter")),
+                    Fields.list(fields.get("members"), GroupCredential::read),
+                    Fields.flag(fields.get("isMember")),
+                    Fields.flag(fields.get("isAdmin")),
+                    Fields.list(fields.get("gaps"), GroupGap::read),
+                    Fields.integer(fields.get("unread")),
+                    Fields.integer(fields.get("unconfirmed")),
+                    Fields.list(fields.get("outOfStep"), Fields::text),
+                    Fields.list(fields.get("rivals"), Fields::text));
+        }
+    }
+
+    public record GroupInvitationTerms(
+            String group,
+            String name,
+            String from,
+            long suite,
+            long members,
+            long expiresMs,
+            String text) {
+        static GroupInvitationTerms read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupInvitationTerms(
+                    Fields.text(fields.get("group")),
+                    Fields.text(fields.get("name")),
+                    Fields.text(fields.get("from")),
+                    Fields.integer(fields.get("suite")),
+                    Fields.integer(fields.get("members")),
+                    Fields.integer(fields.get("expiresMs")),
+                    Fields.text(fields.get("text")));
+        }
+    }
+
+    public record GroupInvitationsResult(
+            List<GroupInvitationTerms> invitations) {
+        static GroupInvitationsResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupInvitationsResult(
+                    Fields.list(fields.get("invitations"), GroupInvitationTerms::read));
+        }
+    }
+
+    public record GroupReference(
+            String id) {
+        static GroupReference read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupReference(
+                    Fields.text(fields.get("id")));
+        }
+    }
+
+    public record GroupPublication(
+            String id) {
+        static GroupPublication read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupPublication(
+                    Fields.text(fields.get("id")));
+        }
+    }
+
+    /** @param epoch The present epoch of the group. */
+    public record GroupDelivery(
+            String id,
+            String from,
+            String type,
+            long sentMs,
+            byte[] payload,
+            long epoch) {
+        static GroupDelivery read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupDelivery(
+                    Fields.text(fields.get("id")),
+                    Fields.text(fields.get("from")),
+                    Fields.text(fields.get("type")),
+                    Fields.integer(fields.get("sentMs")),
+                    Fields.bytes(fields.get("payload")),
+                    Fields.integer(fields.get("epoch")));
+        }
+    }
+
+    /**
+     * A field that is missing is null or false.
+     * @param kind It is one of {@code invited}, {@code refused}, {@code withdrawn}, {@code joined}.
+     * @param group The id of the group.
+     */
+    public record GroupsEvent(
+            String kind,
+            GroupInvitationTerms invitation,
+            String group,
+            String by) {
+        static GroupsEvent read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupsEvent(
+                    Fields.text(fields.get("kind")),
+                    Fields.optional(fields.get("invitation"), GroupInvitationTerms::read),
+                    Fields.optional(fields.get("group"), Fields::text),
+                    Fields.optional(fields.get("by"), Fields::text));
+        }
+    }
+
+    public record GroupBallotsResult(
+            List<Map<String, Object>> ballots) {
+        static GroupBallotsResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupBallotsResult(
+                    Fields.list(fields.get("ballots"), Fields::object));
         }
     }
 

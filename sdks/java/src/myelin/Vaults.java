@@ -39,6 +39,11 @@ public final class Vaults {
         return links.call("vault-decline", params.fields, VaultOffer::read);
     }
 
+    /** Describes the agent's copy of a vault. It fails if the agent has none. */
+    public CompletableFuture<VaultStatus> status(VaultStatusParams params) {
+        return links.call("vault-status", params.fields, VaultStatus::read);
+    }
+
     /** Reads a value. In a {@code transaction}, it makes the {@code changes} first, and reads with all of them. */
     public CompletableFuture<VaultEntry> get(VaultGetParams params) {
         return links.call("vault-get", params.fields, VaultEntry::read);
@@ -80,8 +85,8 @@ public final class Vaults {
     }
 
     /** Stores the {@code changes} together, after those of the {@code transaction} if there is one. */
-    public CompletableFuture<Void> commit(VaultCommitParams params) {
-        return links.call("vault-commit", params.fields, result -> null);
+    public CompletableFuture<VaultCommitResult> commit(VaultCommitParams params) {
+        return links.call("vault-commit", params.fields, VaultCommitResult::read);
     }
 
     /** Watches the changes from now on, or behind the cursor {@code after}. */
@@ -209,6 +214,19 @@ public final class Vaults {
         public VaultDeclineParams from(String from) {
             fields.put("from", from);
             return this;
+        }
+    }
+
+    /** The parameters of {@link #status}. */
+    public static final class VaultStatusParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         */
+        public VaultStatusParams(String vault) {
+            fields.put("vault", vault);
         }
     }
 
@@ -704,6 +722,46 @@ public final class Vaults {
         }
     }
 
+    public record VaultPermit(
+            String agent,
+            List<VaultRule> rules) {
+        static VaultPermit read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultPermit(
+                    Fields.text(fields.get("agent")),
+                    Fields.list(fields.get("rules"), VaultRule::read));
+        }
+    }
+
+    /**
+     * A field that is missing is null or false.
+     * @param isReadable False if the agent carries the vault without having its keys.
+     * @param size The number of batches in the copy.
+     * @param isAwaitingContent True if a joined copy has not got all the content yet.
+     * @param lack What the copy knows that it lacks. It is one of {@code content}, {@code key}, {@code values},
+     * {@code batches}.
+     */
+    public record VaultStatus(
+            String id,
+            String founder,
+            boolean isReadable,
+            long size,
+            List<VaultPermit> members,
+            boolean isAwaitingContent,
+            String lack) {
+        static VaultStatus read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultStatus(
+                    Fields.text(fields.get("id")),
+                    Fields.text(fields.get("founder")),
+                    Fields.flag(fields.get("isReadable")),
+                    Fields.integer(fields.get("size")),
+                    Fields.list(fields.get("members"), VaultPermit::read),
+                    Fields.flag(fields.get("isAwaitingContent")),
+                    Fields.text(fields.get("lack")));
+        }
+    }
+
     /**
      * A field that is missing is null or false.
      * @param kind It is one of {@code set}, {@code delete}, {@code add}, {@code append}.
@@ -758,6 +816,13 @@ public final class Vaults {
             Map<String, Object> fields = Fields.object(json);
             return new VaultTransaction(
                     Fields.integer(fields.get("transaction")));
+        }
+    }
+
+    public record VaultCommitResult(
+        static VaultCommitResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultCommitResult(
         }
     }
 

@@ -127,6 +127,16 @@ class ClaimListResult(TypedDict):
     holdings: list[ClaimHolding]
 
 
+class ClaimStatus(TypedDict):
+    members: list[str]
+    # The members that have provably contradicted themselves.
+    liars: list[str]
+    # The number of undecided claims.
+    open: int
+    # The members that have been silent for some seconds.
+    unreachable: NotRequired[list[str]]
+
+
 class ClaimMembership(TypedDict):
     isMember: bool
 
@@ -162,9 +172,36 @@ class ClusterChange(TypedDict):
     cursor: str
 
 
+class ClusterCursor(TypedDict):
+    cursor: str
+
+
+class ClusterVotes(TypedDict):
+    by: str
+    topic: str
+    value: bytes
+    voters: list[str]
+    votes: dict[str, bool]
+    untilMs: float
+    outcome: Literal["open", "accepted", "rejected"]
+
+
+class ClusterEvent(TypedDict):
+    kind: Literal["value", "lock", "decision"]
+    # The key of the value or lock.
+    key: NotRequired[str]
+    # The id of the decision.
+    id: NotRequired[str]
+    decision: NotRequired[ClusterVotes]
+
+
 class ClusterLock(TypedDict):
     lock: int
     fence: int
+
+
+class ClusterLease(TypedDict):
+    remainingMs: int
 
 
 class ClusterUnlockResult(TypedDict):
@@ -295,6 +332,23 @@ class ClusterGrantsResult(TypedDict):
     grants: list[ClusterGrant]
 
 
+class GroupCharter(TypedDict):
+    name: str
+    # The agents that can remove members and change the charter.
+    admins: list[str]
+    # Who may invite others.
+    invites: Literal["members", "admins"]
+    # True if agents may join without an invitation.
+    isOpen: bool
+    # The agents that can only return with the invitation of an admin.
+    removed: list[str]
+
+
+class GroupCredential(TypedDict):
+    agent: str
+    certificates: list[bytes]
+
+
 GroupGap = TypedDict(
     "GroupGap",
     {
@@ -306,6 +360,80 @@ GroupGap = TypedDict(
         "atMs": int,
     },
 )
+
+
+class GroupState(TypedDict):
+    id: str
+    # The id of this agent.
+    self: str
+    suite: int
+    epoch: int
+    # It is equal for members in the same epoch with the same history.
+    authenticator: str
+    charter: GroupCharter
+    members: list[GroupCredential]
+    isMember: bool
+    isAdmin: bool
+    # The latest messages that were not delivered.
+    gaps: list[GroupGap]
+    unread: int
+    unconfirmed: int
+    # The members whose last frames were of an unknown epoch.
+    outOfStep: list[str]
+    # The removed admins that have gone on with a branch of their own.
+    rivals: list[str]
+
+
+GroupInvitationTerms = TypedDict(
+    "GroupInvitationTerms",
+    {
+        "group": str,
+        "name": str,
+        "from": str,
+        "suite": int,
+        "members": int,
+        "expiresMs": int,
+        "text": str,
+    },
+)
+
+
+class GroupInvitationsResult(TypedDict):
+    invitations: list[GroupInvitationTerms]
+
+
+class GroupReference(TypedDict):
+    id: str
+
+
+class GroupPublication(TypedDict):
+    id: str
+
+
+GroupDelivery = TypedDict(
+    "GroupDelivery",
+    {
+        "id": str,
+        "from": str,
+        "type": str,
+        "sentMs": int,
+        "payload": bytes,
+        # The present epoch of the group.
+        "epoch": int,
+    },
+)
+
+
+class GroupsEvent(TypedDict):
+    kind: Literal["invited", "refused", "withdrawn", "joined"]
+    invitation: NotRequired[GroupInvitationTerms]
+    # The id of the group.
+    group: NotRequired[str]
+    by: NotRequired[str]
+
+
+class GroupBallotsResult(TypedDict):
+    ballots: list[dict[str, Any]]
 
 
 class GroupMember(TypedDict):
@@ -581,6 +709,25 @@ class VaultListResult(TypedDict):
     unavailable: list[VaultFailure]
 
 
+class VaultPermit(TypedDict):
+    agent: str
+    rules: list[VaultRule]
+
+
+class VaultStatus(TypedDict):
+    id: str
+    founder: str
+    # False if the agent carries the vault without having its keys.
+    isReadable: bool
+    # The number of batches in the copy.
+    size: int
+    members: list[VaultPermit]
+    # True if a joined copy has not got all the content yet.
+    isAwaitingContent: NotRequired[bool]
+    # What the copy knows that it lacks.
+    lack: NotRequired[Literal["content", "key", "values", "batches"]]
+
+
 class VaultWrite(TypedDict):
     kind: Literal["set", "delete", "add", "append"]
     key: str
@@ -605,6 +752,9 @@ class VaultUpdatesResult(TypedDict):
 
 class VaultTransaction(TypedDict):
     transaction: int
+
+
+class VaultCommitResult(TypedDict):
 
 
 class VaultChange(TypedDict):

@@ -437,6 +437,11 @@ class Methods(Caller):
         result: t.ClaimListResult = await self._call("claim-list")
         return result
 
+    async def claim_status(self) -> t.ClaimStatus:
+        """Describes the register as this agent knows it, without waiting for other members."""
+        result: t.ClaimStatus = await self._call("claim-status")
+        return result
+
     async def claim_prove(
         self,
         *,
@@ -572,6 +577,20 @@ class Methods(Caller):
         )
         return result
 
+    async def cluster_cursor(self) -> t.ClusterCursor:
+        """Returns the cursor behind all changes that the agent knows. Pass it as ``after`` to
+        ``cluster-changes``.
+        """
+        result: t.ClusterCursor = await self._call("cluster-cursor")
+        return result
+
+    async def cluster_events(self) -> Flow[t.ClusterEvent]:
+        """Watches which values, locks and decisions change from now on. The events have no values and
+        no cursors.
+        """
+        result: Flow[t.ClusterEvent] = await self._follow("cluster-events")
+        return result
+
     async def cluster_lock(
         self,
         *,
@@ -587,6 +606,20 @@ class Methods(Caller):
             key=key,
             ttlMs=ttl_ms,
             timeoutMs=timeout_ms,
+        )
+        return result
+
+    async def cluster_lease(
+        self,
+        *,
+        lock: int,
+    ) -> t.ClusterLease:
+        """Says how long a lock lasts if the agent stops renewing it. ``remainingMs`` is 0 for one that
+        is lost.
+        """
+        result: t.ClusterLease = await self._call(
+            "cluster-lease",
+            lock=lock,
         )
         return result
 
@@ -669,6 +702,13 @@ class Methods(Caller):
     async def cluster_member(self) -> t.ClusterMembership:
         """Says whether the agent is a member of a cluster."""
         result: t.ClusterMembership = await self._call("cluster-member")
+        return result
+
+    async def cluster_replica(self) -> dict[str, Any]:
+        """Describes the agent's replica as ``cluster.status()`` does in TypeScript. It fails for an
+        agent in no cluster.
+        """
+        result: dict[str, Any] = await self._call("cluster-replica")
         return result
 
     async def cluster_status(self) -> t.ClusterStatus:
@@ -827,17 +867,263 @@ class Methods(Caller):
         )
         return result
 
+    async def group_state(
+        self,
+        *,
+        group: str,
+    ) -> t.GroupState:
+        """Describes a group with its charter, its members and the state of its messages.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: t.GroupState = await self._call(
+            "group-state",
+            group=group,
+        )
+        return result
+
+    async def group_invitations(self) -> t.GroupInvitationsResult:
+        """Lists the open invitations to this agent, each with the cipher suite of its group."""
+        result: t.GroupInvitationsResult = await self._call("group-invitations")
+        return result
+
+    async def group_enter(
+        self,
+        *,
+        group: str,
+        via: str,
+    ) -> t.GroupReference:
+        """Joins an open group by its id, with the help of the member ``via``."""
+        result: t.GroupReference = await self._call(
+            "group-enter",
+            group=group,
+            via=via,
+        )
+        return result
+
+    async def group_renew(
+        self,
+        *,
+        group: str,
+        suite: int | None = None,
+        admins: Sequence[str] | None = None,
+        invites: Literal["members", "admins"] | None = None,
+        is_open: bool | None = None,
+        removed: Sequence[str] | None = None,
+    ) -> t.GroupReference:
+        """Creates a new group for the members of an existing one, with another cipher suite or charter.
+        Only admins can do this.
+
+        :param group: The id of the group, or its name if no other has it.
+        :param admins: The agents that can remove members and change the charter.
+        :param invites: Who may invite others. It is one of ``members``, ``admins``.
+        :param is_open: True if agents may join without an invitation.
+        :param removed: The agents that can only return with the invitation of an admin.
+        """
+        result: t.GroupReference = await self._call(
+            "group-renew",
+            group=group,
+            suite=suite,
+            admins=admins,
+            invites=invites,
+            isOpen=is_open,
+            removed=removed,
+        )
+        return result
+
+    async def group_amend(
+        self,
+        *,
+        group: str,
+        name: str | None = None,
+        admins: Sequence[str] | None = None,
+        invites: Literal["members", "admins"] | None = None,
+        is_open: bool | None = None,
+        removed: Sequence[str] | None = None,
+    ) -> None:
+        """Changes the charter of a group. Only admins can do this.
+
+        :param group: The id of the group, or its name if no other has it.
+        :param admins: The agents that can remove members and change the charter.
+        :param invites: Who may invite others. It is one of ``members``, ``admins``.
+        :param is_open: True if agents may join without an invitation.
+        :param removed: The agents that can only return with the invitation of an admin.
+        """
+        await self._call(
+            "group-amend",
+            group=group,
+            name=name,
+            admins=admins,
+            invites=invites,
+            isOpen=is_open,
+            removed=removed,
+        )
+
+    async def group_update(
+        self,
+        *,
+        group: str,
+    ) -> None:
+        """Replaces this agent's keys in a group, so that stolen ones decrypt nothing new.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        await self._call(
+            "group-update",
+            group=group,
+        )
+
+    async def group_forget(
+        self,
+        *,
+        group: str,
+    ) -> None:
+        """Deletes a group and its keys at this agent. Leave the group first.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        await self._call(
+            "group-forget",
+            group=group,
+        )
+
+    async def group_publish(
+        self,
+        *,
+        group: str,
+        type: str,
+        payload: bytes,
+    ) -> t.GroupPublication:
+        """Sends a message to all members of a group, and returns its id.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: t.GroupPublication = await self._call(
+            "group-publish",
+            group=group,
+            type=type,
+            payload=payload,
+        )
+        return result
+
+    async def group_messages(
+        self,
+        *,
+        group: str,
+    ) -> Flow[t.GroupDelivery]:
+        """Gives the messages of a group, each after the ``group-confirm`` of the one before. A message
+        that is not confirmed stays for the next reader.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: Flow[t.GroupDelivery] = await self._follow(
+            "group-messages",
+            group=group,
+        )
+        return result
+
+    async def group_confirm(
+        self,
+        *,
+        group: str,
+        is_last: bool | None = None,
+    ) -> None:
+        """Deletes the message that ``group-messages`` has given last. With ``isLast``, that reader
+        ends.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        await self._call(
+            "group-confirm",
+            group=group,
+            isLast=is_last,
+        )
+
+    async def group_watch(
+        self,
+        *,
+        group: str,
+    ) -> Flow[dict[str, Any]]:
+        """Watches the events of one group and of its ballots from now on.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: Flow[dict[str, Any]] = await self._follow(
+            "group-watch",
+            group=group,
+        )
+        return result
+
+    async def group_events(self) -> Flow[t.GroupsEvent]:
+        """Watches the invitations to this agent, their refusals and withdrawals, and the groups that it
+        joins.
+        """
+        result: Flow[t.GroupsEvent] = await self._follow("group-events")
+        return result
+
+    async def group_poll(
+        self,
+        *,
+        group: str,
+        question: str,
+        choices: Sequence[str] | None = None,
+        for_ms: float | None = None,
+    ) -> dict[str, Any]:
+        """Asks the members of a group to vote, and returns the ballot with its list of voters.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: dict[str, Any] = await self._call(
+            "group-poll",
+            group=group,
+            question=question,
+            choices=choices,
+            forMs=for_ms,
+        )
+        return result
+
+    async def group_ballots(
+        self,
+        *,
+        group: str,
+        id: str | None = None,
+    ) -> t.GroupBallotsResult:
+        """Lists the ballots of a group with their signed votes, or only the one with this ``id``.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: t.GroupBallotsResult = await self._call(
+            "group-ballots",
+            group=group,
+            id=id,
+        )
+        return result
+
     async def group_create(
         self,
         *,
         name: str,
         suite: int | None = None,
+        admins: Sequence[str] | None = None,
+        invites: Literal["members", "admins"] | None = None,
+        is_open: bool | None = None,
+        removed: Sequence[str] | None = None,
     ) -> t.GroupInfo:
-        """Creates a group with this agent as its only member."""
+        """Creates a group with this agent as its only member.
+
+        :param admins: The agents that can remove members and change the charter.
+        :param invites: Who may invite others. It is one of ``members``, ``admins``.
+        :param is_open: True if agents may join without an invitation.
+        :param removed: The agents that can only return with the invitation of an admin.
+        """
         result: t.GroupInfo = await self._call(
             "group-create",
             name=name,
             suite=suite,
+            admins=admins,
+            invites=invites,
+            isOpen=is_open,
+            removed=removed,
         )
         return result
 
@@ -852,16 +1138,19 @@ class Methods(Caller):
         group: str,
         agent: str,
         text: str | None = None,
+        lifetime_ms: float | None = None,
     ) -> t.GroupAgent:
         """Invites an agent to a group. It is added when it has accepted.
 
         :param group: The id of the group, or its name if no other has it.
+        :param lifetime_ms: How long the invitation stays open.
         """
         result: t.GroupAgent = await self._call(
             "group-invite",
             group=group,
             agent=agent,
             text=text,
+            lifetimeMs=lifetime_ms,
         )
         return result
 
@@ -887,15 +1176,18 @@ class Methods(Caller):
         *,
         group: str,
         timeout_ms: int | None = None,
+        from_: str | None = None,
     ) -> t.GroupInfo:
         """Accepts an invitation, and answers when a member has added this agent.
 
         :param group: The id of the group, or its name if no other has it.
+        :param from_: The id of the agent whose invitation counts.
         """
         result: t.GroupInfo = await self._call(
             "group-accept",
             group=group,
             timeoutMs=timeout_ms,
+            from_=from_,
         )
         return result
 
@@ -1566,6 +1858,21 @@ class Methods(Caller):
         )
         return result
 
+    async def vault_status(
+        self,
+        *,
+        vault: str,
+    ) -> t.VaultStatus:
+        """Describes the agent's copy of a vault. It fails if the agent has none.
+
+        :param vault: The name or id of the vault.
+        """
+        result: t.VaultStatus = await self._call(
+            "vault-status",
+            vault=vault,
+        )
+        return result
+
     async def vault_get(
         self,
         *,
@@ -1740,19 +2047,20 @@ class Methods(Caller):
         within: int | None = None,
         transaction: int | None = None,
         changes: Sequence[t.VaultWrite] | None = None,
-    ) -> None:
+    ) -> t.VaultCommitResult:
         """Stores the ``changes`` together, after those of the ``transaction`` if there is one.
 
         :param vault: The name or id of the vault.
         :param within: An open transaction that the call must not wait for.
         """
-        await self._call(
+        result: t.VaultCommitResult = await self._call(
             "vault-commit",
             vault=vault,
             within=within,
             transaction=transaction,
             changes=changes,
         )
+        return result
 
     async def vault_changes(
         self,

@@ -52,6 +52,11 @@ impl<'a> Claims<'a> {
         self.0.call("claim-list", &())
     }
 
+    /// Describes the register as this agent knows it, without waiting for other members.
+    pub fn status(&self) -> Result<ClaimStatus, Error> {
+        self.0.call("claim-status", &())
+    }
+
     /// Returns the proof of a claim, which anyone can check. Without `kind`, a budget of that name
     /// comes first.
     pub fn prove(&self, params: &ClaimProveParams) -> Result<Json, Error> {
@@ -368,6 +373,31 @@ impl Decode for ClaimListResult {
             liars: fields.get("liars"),
             open: fields.get("open"),
             holdings: fields.get("holdings"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct ClaimStatus {
+    pub members: Vec<String>,
+    /// The members that have provably contradicted themselves.
+    pub liars: Vec<String>,
+    /// The number of undecided claims.
+    pub open: u64,
+    /// The members that have been silent for some seconds.
+    pub unreachable: Option<Vec<String>>,
+}
+
+impl Decode for ClaimStatus {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            members: fields.get("members"),
+            liars: fields.get("liars"),
+            open: fields.get("open"),
+            unreachable: fields.get("unreachable"),
         }
     }
 }

@@ -6,7 +6,7 @@
 #![allow(missing_docs)]
 
 use crate::methods::{Caller, Decode, Encode, Fields, Object};
-use crate::{Agent, Error, Items, Signal};
+use crate::{Agent, Error, Items, Json, Signal};
 use std::collections::BTreeMap;
 
 /// The methods of the section "Cluster" in docs/reference/sdk-methods.md.
@@ -52,10 +52,28 @@ impl<'a> Cluster<'a> {
         self.0.follow("cluster-changes", params)
     }
 
+    /// Returns the cursor behind all changes that the agent knows. Pass it as `after` to
+    /// `cluster-changes`.
+    pub fn cursor(&self) -> Result<ClusterCursor, Error> {
+        self.0.call("cluster-cursor", &())
+    }
+
+    /// Watches which values, locks and decisions change from now on. The events have no values and
+    /// no cursors.
+    pub fn events(&self) -> Result<Items<ClusterEvent>, Error> {
+        self.0.follow("cluster-events", &())
+    }
+
     /// Waits for a lock, and gives its number and fencing token once. It fails when the lock is
     /// lost. Closing it releases the lock, and so does the end of the program.
     pub fn lock(&self, params: &ClusterLockParams) -> Result<Items<ClusterLock>, Error> {
         self.0.follow("cluster-lock", params)
+    }
+
+    /// Says how long a lock lasts if the agent stops renewing it. `remainingMs` is 0 for one that
+    /// is lost.
+    pub fn lease(&self, params: &ClusterLeaseParams) -> Result<ClusterLease, Error> {
+        self.0.call("cluster-lease", params)
     }
 
     /// Releases a lock, and answers when that is done. `wasHeld` is false if it was lost before.
@@ -92,6 +110,12 @@ impl<'a> Cluster<'a> {
     /// Says whether the agent is a member of a cluster.
     pub fn member(&self) -> Result<ClusterMembership, Error> {
         self.0.call("cluster-member", &())
+    }
+
+    /// Describes the agent's replica as `cluster.status()` does in TypeScript. It fails for an
+    /// agent in no cluster.
+    pub fn replica(&self) -> Result<Json, Error> {
+        self.0.call("cluster-replica", &())
     }
 
     /// Describes the cluster and its members.
@@ -248,6 +272,20 @@ impl Encode for ClusterLockParams {
             .with("key", &self.key)
             .with("ttlMs", &self.ttl_ms)
             .with("timeoutMs", &self.timeout_ms)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ClusterLeaseParams {
+    pub lock: u64,
+}
+
+impl Encode for ClusterLeaseParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("lock", &self.lock)
             .end()
     }
 }
@@ -568,6 +606,76 @@ impl Decode for ClusterChange {
 /// A result, or a part of one.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
+pub struct ClusterCursor {
+    pub cursor: String,
+}
+
+impl Decode for ClusterCursor {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            cursor: fields.get("cursor"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct ClusterVotes {
+    pub by: String,
+    pub topic: String,
+    pub value: Vec<u8>,
+    pub voters: Vec<String>,
+    pub votes: BTreeMap<String, bool>,
+    pub until_ms: f64,
+    /// It is one of `open`, `accepted`, `rejected`.
+    pub outcome: String,
+}
+
+impl Decode for ClusterVotes {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            by: fields.get("by"),
+            topic: fields.get("topic"),
+            value: fields.get("value"),
+            voters: fields.get("voters"),
+            votes: fields.get("votes"),
+            until_ms: fields.get("untilMs"),
+            outcome: fields.get("outcome"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct ClusterEvent {
+    /// It is one of `value`, `lock`, `decision`.
+    pub kind: String,
+    /// The key of the value or lock.
+    pub key: Option<String>,
+    /// The id of the decision.
+    pub id: Option<String>,
+    pub decision: Option<ClusterVotes>,
+}
+
+impl Decode for ClusterEvent {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            kind: fields.get("kind"),
+            key: fields.get("key"),
+            id: fields.get("id"),
+            decision: fields.get("decision"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct ClusterLock {
     pub lock: u64,
     pub fence: u64,
@@ -579,6 +687,22 @@ impl Decode for ClusterLock {
         Self {
             lock: fields.get("lock"),
             fence: fields.get("fence"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct ClusterLease {
+    pub remaining_ms: u64,
+}
+
+impl Decode for ClusterLease {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            remaining_ms: fields.get("remainingMs"),
         }
     }
 }

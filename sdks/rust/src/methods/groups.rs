@@ -6,7 +6,7 @@
 #![allow(missing_docs)]
 
 use crate::methods::{Caller, Decode, Encode, Fields, Object};
-use crate::{Agent, Error, Signal};
+use crate::{Agent, Error, Items, Json, Signal};
 
 /// The methods of the section "Groups" in docs/reference/sdk-methods.md.
 #[derive(Clone, Copy)]
@@ -23,6 +23,79 @@ impl<'a> Groups<'a> {
     /// Lets a signal end the calls that you make with the result.
     pub fn until(self, signal: &'a Signal) -> Self {
         Self(self.0.until(signal))
+    }
+
+    /// Describes a group with its charter, its members and the state of its messages.
+    pub fn state(&self, params: &GroupStateParams) -> Result<GroupState, Error> {
+        self.0.call("group-state", params)
+    }
+
+    /// Lists the open invitations to this agent, each with the cipher suite of its group.
+    pub fn invitations(&self) -> Result<GroupInvitationsResult, Error> {
+        self.0.call("group-invitations", &())
+    }
+
+    /// Joins an open group by its id, with the help of the member `via`.
+    pub fn enter(&self, params: &GroupEnterParams) -> Result<GroupReference, Error> {
+        self.0.call("group-enter", params)
+    }
+
+    /// Creates a new group for the members of an existing one, with another cipher suite or
+    /// charter. Only admins can do this.
+    pub fn renew(&self, params: &GroupRenewParams) -> Result<GroupReference, Error> {
+        self.0.call("group-renew", params)
+    }
+
+    /// Changes the charter of a group. Only admins can do this.
+    pub fn amend(&self, params: &GroupAmendParams) -> Result<(), Error> {
+        self.0.call("group-amend", params)
+    }
+
+    /// Replaces this agent's keys in a group, so that stolen ones decrypt nothing new.
+    pub fn update(&self, params: &GroupUpdateParams) -> Result<(), Error> {
+        self.0.call("group-update", params)
+    }
+
+    /// Deletes a group and its keys at this agent. Leave the group first.
+    pub fn forget(&self, params: &GroupForgetParams) -> Result<(), Error> {
+        self.0.call("group-forget", params)
+    }
+
+    /// Sends a message to all members of a group, and returns its id.
+    pub fn publish(&self, params: &GroupPublishParams) -> Result<GroupPublication, Error> {
+        self.0.call("group-publish", params)
+    }
+
+    /// Gives the messages of a group, each after the `group-confirm` of the one before. A message
+    /// that is not confirmed stays for the next reader.
+    pub fn messages(&self, params: &GroupMessagesParams) -> Result<Items<GroupDelivery>, Error> {
+        self.0.follow("group-messages", params)
+    }
+
+    /// Deletes the message that `group-messages` has given last. With `isLast`, that reader ends.
+    pub fn confirm(&self, params: &GroupConfirmParams) -> Result<(), Error> {
+        self.0.call("group-confirm", params)
+    }
+
+    /// Watches the events of one group and of its ballots from now on.
+    pub fn watch(&self, params: &GroupWatchParams) -> Result<Items<Json>, Error> {
+        self.0.follow("group-watch", params)
+    }
+
+    /// Watches the invitations to this agent, their refusals and withdrawals, and the groups that
+    /// it joins.
+    pub fn events(&self) -> Result<Items<GroupsEvent>, Error> {
+        self.0.follow("group-events", &())
+    }
+
+    /// Asks the members of a group to vote, and returns the ballot with its list of voters.
+    pub fn poll(&self, params: &GroupPollParams) -> Result<Json, Error> {
+        self.0.call("group-poll", params)
+    }
+
+    /// Lists the ballots of a group with their signed votes, or only the one with this `id`.
+    pub fn ballots(&self, params: &GroupBallotsParams) -> Result<GroupBallotsResult, Error> {
+        self.0.call("group-ballots", params)
     }
 
     /// Creates a group with this agent as its only member.
@@ -83,9 +156,240 @@ impl<'a> Groups<'a> {
 
 /// Parameters. Fill in the optional ones with `..Default::default()`.
 #[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupStateParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+}
+
+impl Encode for GroupStateParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupEnterParams {
+    pub group: String,
+    pub via: String,
+}
+
+impl Encode for GroupEnterParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("via", &self.via)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupRenewParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub suite: Option<u64>,
+    /// The agents that can remove members and change the charter.
+    pub admins: Option<Vec<String>>,
+    /// Who may invite others. It is one of `members`, `admins`.
+    pub invites: Option<String>,
+    /// True if agents may join without an invitation.
+    pub is_open: Option<bool>,
+    /// The agents that can only return with the invitation of an admin.
+    pub removed: Option<Vec<String>>,
+}
+
+impl Encode for GroupRenewParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("suite", &self.suite)
+            .with("admins", &self.admins)
+            .with("invites", &self.invites)
+            .with("isOpen", &self.is_open)
+            .with("removed", &self.removed)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupAmendParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub name: Option<String>,
+    /// The agents that can remove members and change the charter.
+    pub admins: Option<Vec<String>>,
+    /// Who may invite others. It is one of `members`, `admins`.
+    pub invites: Option<String>,
+    /// True if agents may join without an invitation.
+    pub is_open: Option<bool>,
+    /// The agents that can only return with the invitation of an admin.
+    pub removed: Option<Vec<String>>,
+}
+
+impl Encode for GroupAmendParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("name", &self.name)
+            .with("admins", &self.admins)
+            .with("invites", &self.invites)
+            .with("isOpen", &self.is_open)
+            .with("removed", &self.removed)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupUpdateParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+}
+
+impl Encode for GroupUpdateParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupForgetParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+}
+
+impl Encode for GroupForgetParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupPublishParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub r#type: String,
+    pub payload: Vec<u8>,
+}
+
+impl Encode for GroupPublishParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("type", &self.r#type)
+            .with("payload", &self.payload)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupMessagesParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+}
+
+impl Encode for GroupMessagesParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupConfirmParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub is_last: bool,
+}
+
+impl Encode for GroupConfirmParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .flag("isLast", self.is_last)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupWatchParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+}
+
+impl Encode for GroupWatchParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupPollParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub question: String,
+    pub choices: Option<Vec<String>>,
+    pub for_ms: Option<f64>,
+}
+
+impl Encode for GroupPollParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("question", &self.question)
+            .with("choices", &self.choices)
+            .with("forMs", &self.for_ms)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupBallotsParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub id: Option<String>,
+}
+
+impl Encode for GroupBallotsParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("id", &self.id)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct GroupCreateParams {
     pub name: String,
     pub suite: Option<u64>,
+    /// The agents that can remove members and change the charter.
+    pub admins: Option<Vec<String>>,
+    /// Who may invite others. It is one of `members`, `admins`.
+    pub invites: Option<String>,
+    /// True if agents may join without an invitation.
+    pub is_open: Option<bool>,
+    /// The agents that can only return with the invitation of an admin.
+    pub removed: Option<Vec<String>>,
 }
 
 impl Encode for GroupCreateParams {
@@ -93,6 +397,10 @@ impl Encode for GroupCreateParams {
         Object::default()
             .with("name", &self.name)
             .with("suite", &self.suite)
+            .with("admins", &self.admins)
+            .with("invites", &self.invites)
+            .with("isOpen", &self.is_open)
+            .with("removed", &self.removed)
             .end()
     }
 }
@@ -104,6 +412,8 @@ pub struct GroupInviteParams {
     pub group: String,
     pub agent: String,
     pub text: Option<String>,
+    /// How long the invitation stays open.
+    pub lifetime_ms: Option<f64>,
 }
 
 impl Encode for GroupInviteParams {
@@ -112,6 +422,7 @@ impl Encode for GroupInviteParams {
             .with("group", &self.group)
             .with("agent", &self.agent)
             .with("text", &self.text)
+            .with("lifetimeMs", &self.lifetime_ms)
             .end()
     }
 }
@@ -139,6 +450,8 @@ pub struct GroupAcceptParams {
     /// The id of the group, or its name if no other has it.
     pub group: String,
     pub timeout_ms: Option<u64>,
+    /// The id of the agent whose invitation counts.
+    pub from: Option<String>,
 }
 
 impl Encode for GroupAcceptParams {
@@ -146,6 +459,7 @@ impl Encode for GroupAcceptParams {
         Object::default()
             .with("group", &self.group)
             .with("timeoutMs", &self.timeout_ms)
+            .with("from", &self.from)
             .end()
     }
 }
@@ -255,6 +569,52 @@ impl Encode for GroupVotesParams {
 /// A result, or a part of one.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
+pub struct GroupCharter {
+    pub name: String,
+    /// The agents that can remove members and change the charter.
+    pub admins: Vec<String>,
+    /// Who may invite others. It is one of `members`, `admins`.
+    pub invites: String,
+    /// True if agents may join without an invitation.
+    pub is_open: bool,
+    /// The agents that can only return with the invitation of an admin.
+    pub removed: Vec<String>,
+}
+
+impl Decode for GroupCharter {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            name: fields.get("name"),
+            admins: fields.get("admins"),
+            invites: fields.get("invites"),
+            is_open: fields.get("isOpen"),
+            removed: fields.get("removed"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupCredential {
+    pub agent: String,
+    pub certificates: Vec<Vec<u8>>,
+}
+
+impl Decode for GroupCredential {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            agent: fields.get("agent"),
+            certificates: fields.get("certificates"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct GroupGap {
     pub from: String,
     pub to: String,
@@ -275,6 +635,196 @@ impl Decode for GroupGap {
             epoch: fields.get("epoch"),
             reason: fields.get("reason"),
             at_ms: fields.get("atMs"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupState {
+    pub id: String,
+    /// The id of this agent.
+    pub self: String,
+    pub suite: u64,
+    pub epoch: u64,
+    /// It is equal for members in the same epoch with the same history.
+    pub authenticator: String,
+    pub charter: GroupCharter,
+    pub members: Vec<GroupCredential>,
+    pub is_member: bool,
+    pub is_admin: bool,
+    /// The latest messages that were not delivered.
+    pub gaps: Vec<GroupGap>,
+    pub unread: u64,
+    pub unconfirmed: u64,
+    /// The members whose last frames were of an unknown epoch.
+    pub out_of_step: Vec<String>,
+    /// The removed admins that have gone on with a branch of their own.
+    pub rivals: Vec<String>,
+}
+
+impl Decode for GroupState {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            id: fields.get("id"),
+            self: fields.get("self"),
+            suite: fields.get("suite"),
+            epoch: fields.get("epoch"),
+            authenticator: fields.get("authenticator"),
+            charter: fields.get("charter"),
+            members: fields.get("members"),
+            is_member: fields.get("isMember"),
+            is_admin: fields.get("isAdmin"),
+            gaps: fields.get("gaps"),
+            unread: fields.get("unread"),
+            unconfirmed: fields.get("unconfirmed"),
+            out_of_step: fields.get("outOfStep"),
+            rivals: fields.get("rivals"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupInvitationTerms {
+    pub group: String,
+    pub name: String,
+    pub from: String,
+    pub suite: u64,
+    pub members: u64,
+    pub expires_ms: u64,
+    pub text: String,
+}
+
+impl Decode for GroupInvitationTerms {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            group: fields.get("group"),
+            name: fields.get("name"),
+            from: fields.get("from"),
+            suite: fields.get("suite"),
+            members: fields.get("members"),
+            expires_ms: fields.get("expiresMs"),
+            text: fields.get("text"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupInvitationsResult {
+    pub invitations: Vec<GroupInvitationTerms>,
+}
+
+impl Decode for GroupInvitationsResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            invitations: fields.get("invitations"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupReference {
+    pub id: String,
+}
+
+impl Decode for GroupReference {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            id: fields.get("id"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupPublication {
+    pub id: String,
+}
+
+impl Decode for GroupPublication {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            id: fields.get("id"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupDelivery {
+    pub id: String,
+    pub from: String,
+    pub r#type: String,
+    pub sent_ms: u64,
+    pub payload: Vec<u8>,
+    /// The present epoch of the group.
+    pub epoch: u64,
+}
+
+impl Decode for GroupDelivery {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            id: fields.get("id"),
+            from: fields.get("from"),
+            r#type: fields.get("type"),
+            sent_ms: fields.get("sentMs"),
+            payload: fields.get("payload"),
+            epoch: fields.get("epoch"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupsEvent {
+    /// It is one of `invited`, `refused`, `withdrawn`, `joined`.
+    pub kind: String,
+    pub invitation: Option<GroupInvitationTerms>,
+    /// The id of the group.
+    pub group: Option<String>,
+    pub by: Option<String>,
+}
+
+impl Decode for GroupsEvent {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            kind: fields.get("kind"),
+            invitation: fields.get("invitation"),
+            group: fields.get("group"),
+            by: fields.get("by"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupBallotsResult {
+    pub ballots: Vec<Json>,
+}
+
+impl Decode for GroupBallotsResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            ballots: fields.get("ballots"),
         }
     }
 }

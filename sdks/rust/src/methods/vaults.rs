@@ -51,6 +51,11 @@ impl<'a> Vaults<'a> {
         self.0.call("vault-decline", params)
     }
 
+    /// Describes the agent's copy of a vault. It fails if the agent has none.
+    pub fn status(&self, params: &VaultStatusParams) -> Result<VaultStatus, Error> {
+        self.0.call("vault-status", params)
+    }
+
     /// Reads a value. In a `transaction`, it makes the `changes` first, and reads with all of them.
     pub fn get(&self, params: &VaultGetParams) -> Result<VaultEntry, Error> {
         self.0.call("vault-get", params)
@@ -93,7 +98,7 @@ impl<'a> Vaults<'a> {
     }
 
     /// Stores the `changes` together, after those of the `transaction` if there is one.
-    pub fn commit(&self, params: &VaultCommitParams) -> Result<(), Error> {
+    pub fn commit(&self, params: &VaultCommitParams) -> Result<VaultCommitResult, Error> {
         self.0.call("vault-commit", params)
     }
 
@@ -217,6 +222,21 @@ impl Encode for VaultDeclineParams {
         Object::default()
             .with("vault", &self.vault)
             .with("from", &self.from)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultStatusParams {
+    /// The name or id of the vault.
+    pub vault: String,
+}
+
+impl Encode for VaultStatusParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
             .end()
     }
 }
@@ -730,6 +750,56 @@ impl Decode for VaultListResult {
     }
 }
 
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultPermit {
+    pub agent: String,
+    pub rules: Vec<VaultRule>,
+}
+
+impl Decode for VaultPermit {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            agent: fields.get("agent"),
+            rules: fields.get("rules"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultStatus {
+    pub id: String,
+    pub founder: String,
+    /// False if the agent carries the vault without having its keys.
+    pub is_readable: bool,
+    /// The number of batches in the copy.
+    pub size: u64,
+    pub members: Vec<VaultPermit>,
+    /// True if a joined copy has not got all the content yet.
+    pub is_awaiting_content: bool,
+    /// What the copy knows that it lacks. It is one of `content`, `key`, `values`, `batches`.
+    pub lack: Option<String>,
+}
+
+impl Decode for VaultStatus {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            id: fields.get("id"),
+            founder: fields.get("founder"),
+            is_readable: fields.get("isReadable"),
+            size: fields.get("size"),
+            members: fields.get("members"),
+            is_awaiting_content: fields.get("isAwaitingContent"),
+            lack: fields.get("lack"),
+        }
+    }
+}
+
 /// A part of parameters.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct VaultWrite {
@@ -814,6 +884,20 @@ impl Decode for VaultTransaction {
         let fields = Fields::of(json);
         Self {
             transaction: fields.get("transaction"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultCommitResult {
+}
+
+impl Decode for VaultCommitResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
         }
     }
 }
