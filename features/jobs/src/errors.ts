@@ -70,6 +70,10 @@ export function cancelledJob(id: string): JobError {
   return jobError('JOB_CANCELLED', `the job ${id} was cancelled`)
 }
 
+export function deadJob(id: string, reason: string | undefined): JobError {
+  return jobError('JOB_DEAD', `the job ${id} has failed: ${reason}`)
+}
+
 export function lostLease(id: string): JobError {
   return jobError('JOB_LOST', `the lease of the job ${id} has ended, and another attempt may run`)
 }

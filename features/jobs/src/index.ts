@@ -4,7 +4,7 @@ export type { JobState, JobStatus, QueueStatus } from './backend.ts'
 export { JobError, type JobErrorCode } from './errors.ts'
 export type { EventOptions, PartOptions } from './handle-options.ts'
 export type { JobHandler, RunningJob } from './handler.ts'
-export type { Job, JobEvent, SignedResult } from './job.ts'
+export type { Job, JobEvent, JobHandle, SignedResult } from './job.ts'
 export type {
   ListOptions,
   PlaceOptions,

@@ -3,7 +3,15 @@
 import type { AgentId } from '@myelin/identity'
 import type { JobEnd, JobStatus, Page, PageReader, Position } from './backend.ts'
 import { describeWait } from './describe-wait.ts'
-import { cancelledJob, hasCode, JobError, jobError, rewoundJob, unknownJob } from './errors.ts'
+import {
+  cancelledJob,
+  deadJob,
+  hasCode,
+  JobError,
+  jobError,
+  rewoundJob,
+  unknownJob,
+} from './errors.ts'
 import {
   cursorPattern,
   digestRule,
@@ -43,6 +51,10 @@ export interface SignedResult<Result = unknown> {
   /** Anyone can check it with `verifyJobResult`. */
   readonly proof: Uint8Array
 }
+
+/** The handle of a job, in the process of its agent or in an attached program. `Job` describes each member. */
+export interface JobHandle<Result = unknown, Part = unknown>
+  extends Pick<Job<Result, Part>, keyof Job> {}
 
 /** How long a wait that has timed out asks why, in ms. */
 const explanationMs = 500
@@ -358,7 +370,7 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   #check(end: JobEnd): { result: Uint8Array; worker: AgentId; proof: Uint8Array } {
     const { id, task } = this.#parts
     if (end.state === 'cancelled') throw cancelledJob(id)
-    if (end.state === 'dead') throw jobError('JOB_DEAD', `the job ${id} has failed: ${end.error}`)
+    if (end.state === 'dead') throw deadJob(id, end.error)
     const { result = new Uint8Array(0), proof = result } = end
     const proven = checkResult(proof, { id, task, result })
     if (!proven.ok) {

@@ -41,6 +41,7 @@ export {
   JobError,
   type JobErrorCode,
   type JobEvent,
+  type JobHandle,
   type JobHandler,
   type JobState,
   type JobStatus,

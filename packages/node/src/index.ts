@@ -30,6 +30,7 @@ export {
   type HistoryEntry,
   type Job,
   JobError,
+  type JobHandle,
   type JobHandler,
   type JobStatus,
   type QueueStatus,

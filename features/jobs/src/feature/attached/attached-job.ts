@@ -1,9 +1,17 @@
 // The handle of a job in an attached program. Waits only read, so they go on after a restart of the agent.
 
 import type { ProgramDoor } from '@myelin/feature'
-import { hasCode, jobError, rewoundJob, unknownJob } from '../../errors.ts'
-import { type EventOptions, eventRules, type PartOptions, partRules } from '../../handle-options.ts'
-import type { JobEvent, SignedResult } from '../../job.ts'
+import type { JobStatus } from '../../backend.ts'
+import { deadJob, hasCode, jobError, rewoundJob, unknownJob } from '../../errors.ts'
+import {
+  type EventOptions,
+  eventRules,
+  type HistoryOptions,
+  historyRules,
+  type PartOptions,
+  partRules,
+} from '../../handle-options.ts'
+import type { JobEvent, JobHandle, SignedResult } from '../../job.ts'
 import type { WaitReference } from '../../journal-reader.ts'
 import {
   checkOptions,
@@ -16,13 +24,12 @@ import { pause, Retrier } from '../../retrier.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import { decodeValue, encodeValue } from '../../values.ts'
 import type { JobMethods } from '../protocol.ts'
-import { asJobError, callJobs, currentJob } from './job-calls.ts'
+import { asJobError, callJobs, currentJob, withAllFields } from './job-calls.ts'
 
 /** After a `timeoutMs`, the agent has this long to say what the job waits for. */
 const explanationMs = 1000
 
-/** Its members work like those of `Job`. */
-export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
+export class AttachedJob<Result, Part> implements JobHandle<Result, Part> {
   readonly id: string
   readonly queue: string
   readonly #door: ProgramDoor<JobMethods>
@@ -56,7 +63,9 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
       return this.#call('job-result', { signal, timeoutMs: leftMs, ...params })
     }
     const limit = timeoutMs === undefined ? {} : { timeoutMs: timeoutMs + explanationMs }
-    const signed = await new Retrier(clock).wait(ask, { ...options, ...limit })
+    const signed = await new Retrier(clock)
+      .wait(ask, { ...options, ...limit })
+      .catch(async (error: unknown) => Promise.reject(await this.#inFull(error, options.signal)))
     return { ...signed, value: decodeValue('result', signed.value as Uint8Array) as Result }
   }
 
@@ -88,7 +97,8 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
       } catch (thrown) {
         const error = asJobError(this.#door, thrown)
         if (hasCode(error, 'JOB_CANCELLED') && this.#isCancelledHere) return
-        if (signal.aborted || !hasCode(error, 'JOB_UNREACHABLE')) throw error
+        if (signal.aborted || !hasCode(error, 'JOB_UNREACHABLE'))
+          throw await this.#inFull(error, signal)
         await pause(this.#door.clock, round, signal)
       }
     }
@@ -98,9 +108,9 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
     return this.parts()
   }
 
-  async status(options: WaitOptions = {}): Promise<JobMethods['job-status']['result']> {
+  async status(options: WaitOptions = {}): Promise<JobStatus> {
     checkOptions('job.status', options, waitRules)
-    return await this.#call('job-status', { ...options })
+    return withAllFields(await this.#call('job-status', { ...options }))
   }
 
   async send(type: string, value?: unknown, options: WaitOptions = {}): Promise<void> {
@@ -113,14 +123,25 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
     })
   }
 
+  async history(options: HistoryOptions = {}): Promise<readonly HistoryEntry[]> {
+    checkOptions('job.history', options, historyRules)
+    const { signal = new AbortController().signal, ...asked } = options
+    const params = { ...asked, ...this.#named(), isExact: true }
+    try {
+      const methods = await this.#door.reach(signal)
+      const history: HistoryEntry[] = []
+      for await (const { entries } of await methods.follow('job-history', params, signal))
+        history.push(...entries.map(decodeEntry))
+      return history
+    } catch (error) {
+      throw asJobError(this.#door, error)
+    }
+  }
+
   async waits(options: WaitOptions = {}): Promise<readonly HistoryEntry[]> {
     checkOptions('job.waits', options, waitRules)
     const { waits } = await this.#call('job-waits', { ...options, isExact: true })
-    return waits.map((wait) =>
-      'question' in wait
-        ? { ...wait, question: decodeValue('question', wait.question as Uint8Array) }
-        : wait,
-    )
+    return waits.map(decodeEntry)
   }
 
   async answer(
@@ -154,6 +175,13 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
     this.#isDeleted = true
   }
 
+  /** The door shortens the message of an error, and the cause of a failed child comes last in it. */
+  async #inFull(error: unknown, signal: AbortSignal | undefined): Promise<unknown> {
+    if (!hasCode(error, 'JOB_DEAD')) return error
+    const status = await this.status({ signal, timeoutMs: explanationMs }).catch(() => undefined)
+    return status?.state === 'dead' ? deadJob(this.id, status.error) : error
+  }
+
   #call<Method extends keyof JobMethods>(
     method: Method,
     params: Omit<JobMethods[Method]['params'], 'id' | 'at'> & WaitOptions,
@@ -164,5 +192,14 @@ export class AttachedJob<Result, Part> implements AsyncIterable<Part> {
   #named(): { readonly id: string; readonly at: string | undefined } {
     if (this.#isDeleted) throw unknownJob(this.id)
     return { id: this.id, at: this.#at }
+  }
+}
+
+function decodeEntry(entry: HistoryEntry): HistoryEntry {
+  const { question, value } = entry
+  return {
+    ...entry,
+    ...(question instanceof Uint8Array && { question: decodeValue('question', question) }),
+    ...(value instanceof Uint8Array && { value: decodeValue('step result', value) }),
   }
 }

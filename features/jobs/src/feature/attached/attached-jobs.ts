@@ -4,6 +4,7 @@ import type { ProgramDoor } from '@myelin/feature'
 import { attachedMembers, type MemberNames } from '@myelin/feature/methods'
 import { jobError } from '../../errors.ts'
 import type { JobHandler } from '../../handler.ts'
+import type { JobHandle } from '../../job.ts'
 import {
   callRules,
   checkOptions,
@@ -20,12 +21,12 @@ import { checkWork, type JobWorker, jobWorker } from '../job-worker.ts'
 import { type JobMethods, jobMethods } from '../protocol.ts'
 import { AttachedJob } from './attached-job.ts'
 import { AttachedWorker } from './attached-worker.ts'
-import { callJobs } from './job-calls.ts'
+import { callJobs, withAllFields } from './job-calls.ts'
 
-type Handle<Result, Part> = Promise<AttachedJob<Result, Part>>
+type Handle<Result, Part> = Promise<JobHandle<Result, Part>>
 
 export interface AttachedJobs extends Pick<Jobs, 'delete' | MemberNames<typeof jobMethods>> {
-  /** Starts a worker, which comes back after a restart of the agent. Its handler has no steps. */
+  /** Starts a worker, which comes back after a restart of the agent. */
   work<Input = unknown, Saved = unknown>(
     queue: string,
     handler: JobHandler<Input, Saved>,
@@ -45,13 +46,15 @@ export interface AttachedJobs extends Pick<Jobs, 'delete' | MemberNames<typeof j
 }
 
 export function attachedJobs(door: ProgramDoor<JobMethods>): AttachedJobs {
+  const members = attachedMembers<Jobs, typeof jobMethods>(jobMethods, {
+    owner: 'jobs',
+    checkOptions,
+    refusal: (message) => jobError('JOB_INPUT', message),
+    call: (method, params) => callJobs(door, method, params),
+  })
   return {
-    ...attachedMembers<Jobs, typeof jobMethods>(jobMethods, {
-      owner: 'jobs',
-      checkOptions,
-      refusal: (message) => jobError('JOB_INPUT', message),
-      call: (method, params) => callJobs(door, method, params),
-    }),
+    ...members,
+    list: async (options) => (await members.list(options)).map(withAllFields),
     submit: async (queue, value, options = {}) => {
       checkOptions('jobs.submit', options, submitRules)
       const input = encodeValue('input', value)

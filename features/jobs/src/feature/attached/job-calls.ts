@@ -3,12 +3,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { MyelinError } from '@myelin/base'
 import type { ProgramDoor } from '@myelin/feature'
+import type { JobStatus } from '../../backend.ts'
 import { closed, type JobErrorCode, jobError } from '../../errors.ts'
 import type { WaitOptions } from '../../options.ts'
 import type { JobMethods } from '../protocol.ts'
 
 /** The id of the job whose handler is running, so that the agent can tell when a queue waits for itself. */
-export const currentJob = new AsyncLocalStorage<string>()
+export const currentJob = new AsyncLocalStorage<string | undefined>()
 
 /** It is sent at most once. */
 export async function callJobs<Method extends keyof JobMethods>(
@@ -34,4 +35,27 @@ export function asJobError(door: ProgramDoor<JobMethods>, error: unknown): unkno
   if (!/_CLOSED$|^NODE_DAEMON_ABSENT$/.test(code))
     return code.startsWith('JOB_') ? jobError(code as JobErrorCode, message) : error
   return door.closeSignal.aborted ? closed('agent') : jobError('JOB_UNREACHABLE', message, error)
+}
+
+type OptionalField = {
+  [Name in keyof JobStatus]: undefined extends JobStatus[Name] ? Name : never
+}[keyof JobStatus]
+
+const unsetFields: Readonly<Record<OptionalField, undefined>> = {
+  worker: undefined,
+  sleep: undefined,
+  parent: undefined,
+  schedule: undefined,
+  error: undefined,
+  stack: undefined,
+  startedMs: undefined,
+  dueMs: undefined,
+  endedMs: undefined,
+  expiresMs: undefined,
+  trace: undefined,
+}
+
+/** The door leaves out the fields that are undefined. */
+export function withAllFields(status: JobStatus): JobStatus {
+  return { ...unsetFields, ...status }
 }
