@@ -279,6 +279,14 @@ const ofBothBuilds: readonly Difference[] = [
     now: 'Its home also has `door.sock`, to which programs of the same user can attach.',
     remedy: 'Nothing.',
   },
+  {
+    ...corrected,
+    from: releases,
+    programs: ['attached-steps.mjs'],
+    program: 'calls `step`, `sleep`, `receive` or `child` in a worker of `attachAgent`',
+    now: 'The [workflow runs](workflows.md#attached-workers), and its job is not dead.',
+    remedy: 'Upgrade the agent before its attached workers, which refuse an earlier one.',
+  },
 ]
 
 export const differences: readonly Difference[] = [

@@ -4,16 +4,18 @@ import type { Timer, Tracer, TraceSpan } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { Admission, Applicant } from './admission.ts'
-import { AttemptReports, type Ending } from './attempt-reports.ts'
+import type { AttemptRelay, Interruption, RelayedEnd, RelayHost } from './attempt-relay.ts'
+import { AttemptReports, type Ending, type Reports } from './attempt-reports.ts'
 import type { Lease, LeasedAttempt } from './backend.ts'
 import type { ChildWaits } from './child-waits.ts'
-import { hasCode, type JobError, jobError, lostLease } from './errors.ts'
+import { hasCode, jobError, lostLease } from './errors.ts'
 import { detailsOf, reasonOf, revealsCause } from './handler-errors.ts'
 import { type HandlerHost, HandlerRun, type HandlerTerms, type RunEnd } from './handler-run.ts'
 import type { KeptRuns } from './kept-runs.ts'
 import { callMsDefault, lossGraceMs, reasonLengthMax } from './limits.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
 import type { Suspension } from './steps/run-journal.ts'
+import { acceptsSender } from './steps/senders.ts'
 import { warnOfKeptRun, warnOfSharedCause } from './warnings.ts'
 
 export interface AttemptParts extends HandlerTerms {
@@ -21,13 +23,17 @@ export interface AttemptParts extends HandlerTerms {
   readonly concurrency: number
   /** Shared by the workers whose handlers run in one process. */
   readonly admission: Admission
-  readonly waits: ChildWaits
+  readonly waits: Pick<ChildWaits, 'parent'>
   readonly kept: KeptRuns
   /** Undefined if the program has not chosen it, and so may not expect a run to stay in memory. */
   readonly keepRunsMs?: number | undefined
   /** The agent of the worker. */
   readonly self?: string | undefined
   readonly tracer: Tracer
+  /** Set in an agent for the worker of an attached program. It is called instead of `handler`. */
+  readonly relay?: ((host: RelayHost) => AttemptRelay) | undefined
+  /** Set in an attached program, whose reports go to its agent. */
+  readonly reports?: Reports | undefined
   sign(leaf: Uint8Array): Promise<Uint8Array>
   /** Called once, when the attempt gives up its slot. */
   vacated(): void
@@ -36,6 +42,8 @@ export interface AttemptParts extends HandlerTerms {
 }
 
 export type AttemptOutcome = 'done' | 'failed' | 'cancelled' | 'lost' | 'handover' | 'asleep'
+
+type End = RunEnd | RelayedEnd
 
 export class Attempt implements LeasedAttempt {
   readonly id: string
@@ -46,10 +54,11 @@ export class Attempt implements LeasedAttempt {
   readonly #applicant: Applicant
   readonly #parts: AttemptParts
   readonly #lease: Lease
-  readonly #reports: AttemptReports
+  readonly #reports: Reports
   readonly #span: TraceSpan
   readonly #startMs: number
   #handler: HandlerRun | undefined
+  #relay: AttemptRelay | undefined
   #aborted: { readonly reason: unknown } | undefined
   /** That of the time limit, and after an abort that of the grace. */
   #timer: Timer | undefined
@@ -66,13 +75,15 @@ export class Attempt implements LeasedAttempt {
     this.#lease = lease
     this.id = lease.id
     this.#applicant = { worker: parts, isolation: lease.isolation, admit: () => this.#admitted() }
-    this.#startMs = clock.monotonicMs()
-    this.#reports = new AttemptReports({
-      lease,
-      clock,
-      ending: () => this.#isRunning || this.#vacate(),
-      refused: (error) => this.lose(error),
-    })
+    this.#startMs = clock.monotonicMs() - (lease.ageMs ?? 0)
+    this.#reports =
+      parts.reports ??
+      new AttemptReports({
+        lease,
+        clock,
+        ending: () => this.#isRunning || this.#vacate(),
+        refused: (error) => this.lose(error),
+      })
     this.#span = tracer.begin(`process ${queue}`, {
       kind: 'consumer',
       parent: lease.trace,
@@ -82,7 +93,12 @@ export class Attempt implements LeasedAttempt {
 
   /** Whether it has stored a step. */
   get hasProgressed(): boolean {
-    return this.#reports.hasStoredStep
+    return this.#reports.hasStoredStep === true
+  }
+
+  /** False once its handler has ended or sleeps. */
+  get isRunning(): boolean {
+    return this.#isRunning
   }
 
   get hasResult(): boolean {
@@ -95,7 +111,7 @@ export class Attempt implements LeasedAttempt {
   }
 
   /** Ends the attempt from this side, unless the handler has ended. */
-  interrupt(outcome: 'failed' | 'refused' | 'lost' | 'handover', reason: JobError): void {
+  interrupt(outcome: Interruption, reason: Error): void {
     if (!this.#isRunning || this.#aborted !== undefined) return
     void this.#report(this.#hasBegun ? { outcome, error: reason.message } : { outcome: 'returned' })
     this.#abort(reason)
@@ -117,7 +133,7 @@ export class Attempt implements LeasedAttempt {
     else if (!this.#lease.isOnlyAttempt) {
       const reason = lostLease(this.id)
       this.interrupt('handover', reason)
-      this.#reports.releaseHandler(reason)
+      this.#reports.releaseHandler?.(reason)
     }
   }
 
@@ -137,7 +153,7 @@ export class Attempt implements LeasedAttempt {
     else {
       this.#hasBegun = true
       // A refusal ends the attempt through `lose`.
-      this.#unlessStalled(this.#reports.confirmStart()).then(pace, () => {})
+      this.#unlessStalled(this.#reports.confirmStart?.() ?? Promise.resolve()).then(pace, () => {})
     }
   }
 
@@ -166,7 +182,7 @@ export class Attempt implements LeasedAttempt {
       this.#timer = clock.setTimer(timeLimitMs, () =>
         this.interrupt('failed', jobError('JOB_TIME_LIMIT', timeLimitText(timeLimitMs))),
       )
-    const end = await new Promise<RunEnd | undefined>((resolve) => this.#call(resolve))
+    const end = await new Promise<End | undefined>((resolve) => this.#call(resolve))
     const ending =
       end && (await this.#endingOf(end).catch((error: unknown) => this.#failureOf(error)))
     this.#isRunning = false
@@ -177,7 +193,7 @@ export class Attempt implements LeasedAttempt {
   }
 
   /** Begins the handler, or lets it go on. `ended` gets nothing if the attempt has no handler any more. */
-  async #call(ended: (end: RunEnd | undefined) => void): Promise<void> {
+  async #call(ended: (end: End | undefined) => void): Promise<void> {
     const host: HandlerHost = {
       lease: this.#lease,
       reports: this.#reports,
@@ -190,6 +206,15 @@ export class Attempt implements LeasedAttempt {
         ended(undefined)
       },
       ended,
+    }
+    if (this.#parts.relay !== undefined) {
+      this.#relay = this.#parts.relay({
+        ...host,
+        acceptsSender: (query) => acceptsSender(this.#parts, host, query),
+        interrupt: (outcome, reason) => this.interrupt(outcome, reason),
+        ended,
+      })
+      return
     }
     const kept = this.#parts.kept.take(this.#lease)
     const isReady = kept !== undefined && (await kept.isStored) && (await kept.run.prepare(host))
@@ -205,8 +230,9 @@ export class Attempt implements LeasedAttempt {
     void this.#parts.waits.parent.run(this.id, () => run.start())
   }
 
-  async #endingOf(end: RunEnd): Promise<Ending> {
+  async #endingOf(end: End): Promise<Ending> {
     if (this.#aborted !== undefined) return { outcome: 'lost' }
+    if ('ending' in end) return end.ending
     if ('error' in end) return this.#verdictOn(end.error)
     const { id, fence, input } = this.#lease
     const { queue, sign } = this.#parts
@@ -281,6 +307,7 @@ export class Attempt implements LeasedAttempt {
     })
     if (!this.#isHandlerCalled) this.#vacate()
     this.#handler?.abort(reason)
+    this.#relay?.abort(reason, this.ending?.outcome)
   }
 
   #vacate(): void {
@@ -301,6 +328,7 @@ export class Attempt implements LeasedAttempt {
     const { id: job, attempt } = this.#lease
     if (outcome === 'failed' || outcome === 'lost')
       logger.log('warn', `job-attempt-${outcome}`, { queue, job, attempt, reason: reasonOf(why) })
+    this.#relay?.settle(outcome === 'lost' || outcome === 'cancelled' ? { reason: why } : undefined)
     // The reason may quote the input, which no span contains.
     this.#span.end(outcome === 'done' || outcome === 'asleep' ? undefined : outcome)
     ended(this, outcome, clock.monotonicMs() - this.#startMs)

@@ -252,6 +252,14 @@ export interface ChildResult {
   readonly proof?: Uint8Array | undefined
 }
 
+export interface SenderQuery {
+  readonly sender: AgentId
+  /** Whether the sender is in the option `from` of the wait. */
+  readonly isNamed: boolean
+  /** Whether an earlier run has taken the message. */
+  readonly wasTaken: boolean
+}
+
 /** Its calls are repeated after `JOB_UNREACHABLE`, `JOB_STORE` and `JOB_FULL`, until the lease is lost. */
 export interface Lease extends Assignment {
   readonly services?: (() => StepServices) | undefined
@@ -263,6 +271,10 @@ export interface Lease extends Assignment {
   entries(index: number): Promise<readonly JournalEntry[]>
   /** Applies a rule to an agent, with the certificate that the backend has of it. */
   readonly admits?: ((agent: AgentId, isAllowed: () => boolean) => Promise<boolean>) | undefined
+  /** Set in an attached program, whose agent decides if the message of a sender counts. */
+  readonly acceptsSender?: ((query: SenderQuery) => Promise<boolean>) | undefined
+  /** Set in an attached program: how long its agent had the lease before it. */
+  readonly ageMs?: number | undefined
   /** Where no keeper has checked who has made the result of a child, this does. It rejects with `JOB_FORBIDDEN`. */
   readonly checkChild?: ((child: ChildResult) => Promise<void>) | undefined
   /** Rejects with `JOB_LOST` or `JOB_CANCELLED` if the job is no longer this attempt's. */

@@ -8,12 +8,14 @@ import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { Attempt, type AttemptOutcome, type AttemptParts } from './attempt.ts'
 import { AttemptReports } from './attempt-reports.ts'
 import type { Consumer, JobSource, Lease, LeasedAttempt } from './backend.ts'
+import type { ChildWaits } from './child-waits.ts'
 import { closed, jobError } from './errors.ts'
 import { KeptRuns } from './kept-runs.ts'
 import { farewellMs, keepRunsMsDefault, reservationMs } from './limits.ts'
 import { FailureStreak } from './worker-choice.ts'
 
-export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended' | 'kept'> {
+export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended' | 'kept' | 'reports'> {
+  readonly waits: ChildWaits
   readonly number: number
   ended(outcome: AttemptOutcome, durationMs: number): void
 }
@@ -36,7 +38,7 @@ export class QueueWorker implements Consumer {
   readonly queue: string
   readonly concurrency: number
   readonly number: number
-  readonly #parts: AttemptParts
+  readonly #parts: AttemptParts & Pick<WorkerParts, 'waits'>
   /** In the order of their turns. */
   readonly #shares = new Map<JobSource, Share>()
   readonly #attempts = new Set<Attempt>()

@@ -29,6 +29,7 @@ import { takeStep } from './program-steps.ts'
 import { exactValues, fromProgram, lazyValue, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
 import { type AboutJob, type Awaiting, jobMethods } from './protocol.ts'
+import type { RelayedAttempt } from './relayed-attempt.ts'
 
 type Call = ProgramCall & { readonly slot: { open(): Promise<Jobs> } }
 
@@ -107,11 +108,12 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     await job.delete({ timeoutMs: options.timeoutMs, signal: call.signal })
     return { deleted: 1 }
   },
-  'job-work': async ({ queue, isExact: __, ...given }, call) => {
+  'job-work': async ({ queue, isExact: __, replays = false, ...given }, call) => {
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)
     const { leaseMs, signal: _, ...options } = permitted(given, call)
-    return await new ProgramWorker(await call.slot.open(), call, { queue, options, leaseMs }).open()
+    const terms = { queue, options, leaseMs, replays }
+    return await new ProgramWorker(await call.slot.open(), call, terms).open()
   },
   'job-yield': async ({ run, parts, step }, call) => {
     const packed = parts.map((_, at) => call.values.packed('parts', at))
@@ -136,6 +138,11 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     await run.finish(asked, call.values.packed('result'))
     return {}
   },
+  'job-report': async (report, call) => {
+    await relayOf(report.run, call).report(report)
+    return {}
+  },
+  'job-lease': (query, call) => relayOf(query.run, call).ask(query, call.signal),
   'job-beat': ({ worker, mayBlock = false }, call) => {
     workerOf(worker, call).beat(mayBlock)
     return {}
@@ -210,8 +217,14 @@ async function ask(method: 'status' | 'cancel', asked: AboutJob, call: Call): Pr
 }
 
 function runOf(number: number, call: Call): ProgramRun {
-  const run = programOf(call).runs.get(number)
-  if (run !== undefined) return run
+  return programOf(call).runs.get(number) ?? refuseRun(number)
+}
+
+function relayOf(number: number, call: Call): RelayedAttempt {
+  return programOf(call).relays.get(number) ?? refuseRun(number)
+}
+
+function refuseRun(number: number): never {
   throw jobError('JOB_LOST', `this connection has no run ${number}, or has finished it`)
 }
 

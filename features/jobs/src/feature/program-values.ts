@@ -58,7 +58,8 @@ export function fromProgram(
   return value
 }
 
-function fromStored(kind: ValueKind, bytes: Uint8Array): EncodedValue {
+/** Throws `JOB_INPUT` unless the bytes are a value in its stored form. */
+export function fromStored(kind: ValueKind, bytes: Uint8Array): EncodedValue {
   const value = new EncodedValue(bytes)
   encodeValue(kind, value)
   try {

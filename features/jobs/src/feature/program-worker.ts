@@ -2,6 +2,7 @@
 
 import type { Timer } from '@myelin/base'
 import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
+import type { RelayHost } from '../attempt-relay.ts'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
 import type { Door } from '../handler-run.ts'
@@ -13,6 +14,7 @@ import type { JobsHost } from './host.ts'
 import { stackSeparator } from './program-failure.ts'
 import { ProgramRun } from './program-run.ts'
 import { toProgram } from './program-values.ts'
+import { RelayedAttempt } from './relayed-attempt.ts'
 import type { WorkNews } from './worker-protocol.ts'
 import type { StartedWorker } from './workers.ts'
 
@@ -22,6 +24,8 @@ interface Terms {
   readonly queue: string
   readonly options: WorkOptions
   readonly leaseMs: number | undefined
+  /** Whether the program replays steps itself, over the lease of each attempt. */
+  readonly replays: boolean
 }
 
 /** Silence is counted in looks, so a pause of the agent itself is not taken for one of the program. */
@@ -34,6 +38,7 @@ const keepRunsMsDefault = 30_000
 export const programOf = perConnection(() => ({
   workers: new Map<number, ProgramWorker>(),
   runs: new Map<number, ProgramRun>(),
+  relays: new Map<number, RelayedAttempt>(),
 }))
 
 /** It begins at random, so that a number from before a restart names nothing after it. */
@@ -53,7 +58,7 @@ export class ProgramWorker {
   readonly #number: number
   readonly #news: WorkNews[] = []
   /** The runs that the program has not finished, each with the way to abort it. */
-  readonly #runs = new Map<ProgramRun, (reason: JobError) => void>()
+  readonly #runs = new Map<ProgramRun | RelayedAttempt, (reason: JobError) => void>()
   /** Undefined while the program is silent. */
   #started: Promise<StartedWorker> | undefined
   #timer: Timer | undefined
@@ -97,7 +102,7 @@ export class ProgramWorker {
   }
 
   #start(): Promise<StartedWorker> {
-    const { queue, options } = this.#terms
+    const { queue, options, replays } = this.#terms
     const started = this.#jobs.startWorker(
       queue,
       (job, door) => this.#handle(job, door as Door),
@@ -105,6 +110,7 @@ export class ProgramWorker {
       {
         program: this.#own,
         decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
+        relay: replays ? (host) => this.#relay(host) : undefined,
         ended: () => {
           if (this.#started === started && !this.#isClosing)
             this.#stop({ failure: closed('agent') })
@@ -151,6 +157,26 @@ export class ProgramWorker {
     } finally {
       this.#runs.delete(run)
     }
+  }
+
+  #relay(host: RelayHost): RelayedAttempt {
+    const { clock, fabric, settings } = this.#call.host
+    const run = nextNumber(this.#call.host)
+    const relay = new RelayedAttempt(host, {
+      aborted: ({ code, message }, outcome) => {
+        this.#say({ kind: 'abort', run, code, message, outcome })
+        if (this.#call.signal.aborted) relay.leave()
+      },
+      ended: () => {
+        this.#runs.delete(relay)
+        this.#own.relays.delete(run)
+      },
+    })
+    this.#runs.set(relay, (reason) => relay.abort(reason))
+    this.#own.relays.set(run, relay)
+    const terms = { self: fabric.id, sharesStacks: settings.jobs.sharesStacks }
+    this.#say({ kind: 'lease', run, ...relay.describe(clock.monotonicMs()), ...terms })
+    return relay
   }
 
   async *#tell(): AsyncGenerator<WorkNews> {

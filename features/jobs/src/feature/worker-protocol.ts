@@ -27,9 +27,11 @@ import {
   option,
   shortText,
 } from '@myelin/feature/methods'
+import type { Outcome } from '../backend.ts'
 import type { JobSteps, RunningJob } from '../handler.ts'
 import { yieldedPartsMax } from '../limits.ts'
 import { queueRule, span, type WorkOptions, workRules } from '../options.ts'
+import { type RelayedLease, relayMethods } from './relay-protocol.ts'
 
 type OptionChecks<Options> = {
   readonly [Name in Exclude<keyof Options, 'signal'>]: Optional<Exclude<Options[Name], undefined>>
@@ -115,6 +117,7 @@ export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof Job
 export type WorkNews =
   | { readonly kind: 'ready'; readonly worker: number }
   | GivenJob
+  | RelayedLease
   | { readonly kind: 'news' | 'asleep'; readonly run: number }
   | ({ readonly kind: 'awake'; readonly run: number } & Pick<
       RunningJob,
@@ -125,6 +128,8 @@ export type WorkNews =
       readonly run: number
       readonly code: string
       readonly message: string
+      /** For a `lease`: what the agent reports of the attempt, unless it has lost the job. */
+      readonly outcome?: Outcome | undefined
     }
 
 export const workerMethods = {
@@ -141,6 +146,8 @@ export const workerMethods = {
         time,
       ),
       isExact,
+      /** The program gets a `lease` instead of each `job`, and replays its steps itself. */
+      replays: internal(option),
     },
     yields: objectOf<WorkNews>(),
   },
@@ -185,6 +192,7 @@ export const workerMethods = {
     caller: 'whole',
     params: { worker, drainMs: time },
   },
+  ...relayMethods,
 } as const satisfies MethodDeclarations
 
 export type Finishing = RecordOf<typeof finishing>

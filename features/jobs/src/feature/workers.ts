@@ -7,10 +7,10 @@ import type { AttemptParts } from '../attempt.ts'
 import type { QueueBackend } from '../backend.ts'
 import { ChildWaits } from '../child-waits.ts'
 import { closed } from '../errors.ts'
-import { graceMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import { signingInTurns } from '../result-signing.ts'
 import type { Retrier } from '../retrier.ts'
+import { runOptionsOf } from '../run-options.ts'
 import { QueueWorker } from '../worker.ts'
 import { KeeperSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
@@ -22,7 +22,7 @@ export interface WorkersParts {
   readonly retrier: Retrier
 }
 
-export interface WorkerHooks extends Pick<AttemptParts, 'decode'> {
+export interface WorkerHooks extends Pick<AttemptParts, 'decode' | 'relay'> {
   /** Stands for the process in which the handlers run, if that is not the agent's. */
   readonly program?: object
   /** Called when the worker has closed, whoever has closed it. */
@@ -69,11 +69,19 @@ export class Workers {
   }
 
   start(terms: WorkerTerms): StartedWorker {
-    const { queue, handler, options, backend, searches, decode, ended, program = this } = terms
+    const {
+      queue,
+      handler,
+      options,
+      backend,
+      searches,
+      decode,
+      relay,
+      ended,
+      program = this,
+    } = terms
     if (this.#isClosed) throw closed('agent')
     const { host, tracer, retrier } = this.#parts
-    const { concurrency = 1, graceMs = graceMsDefault, cleansUp, skipsTime, legacySteps } = options
-    const { keepRunsMs = legacySteps ? 0 : undefined } = options
     const { attempts, seconds } = metersOf(host)
     const taken = new Set(this.all.filter((one) => one.queue === queue).map(({ number }) => number))
     let number = 0
@@ -83,15 +91,11 @@ export class Workers {
     const worker = new QueueWorker({
       queue,
       handler,
-      concurrency,
-      graceMs,
-      keepRunsMs,
-      cleansUp,
-      skipsTime,
-      legacySteps,
+      ...runOptionsOf(options),
       number,
       tracer,
       decode,
+      relay,
       clock: host.clock,
       random: host.random,
       logger: host.logger,

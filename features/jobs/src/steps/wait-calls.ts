@@ -14,6 +14,7 @@ import { blankOutcome, childStartField, type StoredOutcome, timerField } from '.
 import { Inbox, type Wanted } from './inbox.ts'
 import { noteEntry } from './notes.ts'
 import type { Look, Outcome, RunJournal } from './run-journal.ts'
+import { acceptsSender } from './senders.ts'
 import { questionDigest, type VerifiedMessage } from './signed-message.ts'
 
 interface Receiving extends Wanted, Pick<ReceiveOptions, 'from' | 'timeoutMs'> {
@@ -212,13 +213,8 @@ export class WaitCalls {
     if (from?.includes(sender) === false) return false
     const journal = this.#journal
     const isNamed = from !== undefined
-    const accepts = (wasTaken: boolean): Promise<boolean> => {
-      const { lease, reports } = journal.host
-      const wasAdmitted = wasTaken || lease.admits === undefined
-      const isAllowed = (): boolean =>
-        journal.terms.mayAnswer(sender, { isNamed, wasAdmitted, id: lease.id })
-      return reports.insist(async () => (await lease.admits?.(sender, isAllowed)) ?? isAllowed())
-    }
+    const accepts = (wasTaken: boolean): Promise<boolean> =>
+      acceptsSender(journal.terms, journal.host, { sender, isNamed, wasTaken })
     const isAccepted = await accepts(isTaken)
     if (isAccepted) journal.rights.set(`sender ${sender} ${isNamed}`, () => accepts(true))
     return isAccepted

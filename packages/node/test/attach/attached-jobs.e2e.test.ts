@@ -82,16 +82,15 @@ test('a failed attempt goes on from its checkpoint, and retryAfter costs none', 
   assert.deepEqual([await job.result(), (await job.status()).failures], [2, 1])
 })
 
-test('a refusal, a step and a result that cannot be stored end the job at once, with their reason', async () => {
+test('a refusal and a result that cannot be stored end the job at once, with their reason', async () => {
   await using world = await openAttachedWorld()
   const { jobs } = world.agent
-  jobs.work('bad', async ({ input, step }) => {
+  jobs.work('bad', ({ input }) => {
     if (input === 'refuse') throw new Refusal('not this one')
-    return input === 'step' ? await step('plan', () => 1) : () => {}
+    return () => {}
   })
   const reasons = {
     refuse: /not this one/,
-    step: /needs a worker of createAgent/,
     result: /cannot be stored/,
   }
   for (const [input, message] of Object.entries(reasons)) {

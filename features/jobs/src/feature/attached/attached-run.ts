@@ -1,125 +1,103 @@
-// One call of a handler in an attached program.
+// One attempt in an attached program. It is the `Attempt` of a worker of `createAgent`, over a lease
+// whose calls the agent relays (feature/relayed-attempt.ts), so that both replay steps with the same code.
 
-import { type Clock, emptyBytes, type Logger, mib } from '@myelin/base'
-import { exceptionFields } from '@myelin/base/exceptions'
-import { Refusal } from '@myelin/fabric'
-import type { DoorMethods } from '@myelin/feature'
-import { jobError } from '../../errors.ts'
-import type { JobHandler, RunningJob } from '../../handler.ts'
-import { detailsOf, reasonOf } from '../../handler-errors.ts'
-import { encodeOrRefuse } from '../../handler-run.ts'
-import { isParts, streamParts } from '../../part-stream.ts'
-import { decodeValue, encodeValue } from '../../values.ts'
-import { failureText } from '../program-failure.ts'
+import { emptyBytes, noTracer } from '@myelin/base'
+import { systemRandom } from '@myelin/base/system'
+import type { DoorMethods, ProgramDoor } from '@myelin/feature'
+import type { Admission } from '../../admission.ts'
+import { Attempt } from '../../attempt.ts'
+import type { Lease } from '../../backend.ts'
+import { hasCode, type JobError, jobError } from '../../errors.ts'
+import type { JournalView, StepTerms } from '../../journal.ts'
+import type { KeptRuns } from '../../kept-runs.ts'
+import { runOptionsOf } from '../../run-options.ts'
+import type { WorkTerms } from '../job-worker.ts'
 import type { JobMethods } from '../protocol.ts'
-import type { Finishing, GivenJob } from '../worker-protocol.ts'
-import { currentJob } from './job-calls.ts'
+import type { LeaseQuery, RelayedLease } from '../relay-protocol.ts'
+import { asJobError, currentJob } from './job-calls.ts'
+import { RelayedReports } from './relayed-reports.ts'
 
-/** How far a generator runs ahead of the agent. */
-const unconfirmed = { partsMax: 256, bytesMax: mib }
-
-interface RunParts {
+export interface RunParts {
+  readonly door: ProgramDoor<JobMethods>
   readonly methods: DoorMethods<JobMethods>
-  readonly stop: AbortController
-  /** The reason of `stop` when the channel of the worker has ended. */
-  readonly loss: Error
-  readonly handler: JobHandler
-  readonly clock: Clock
-  readonly logger: Logger
+  readonly terms: WorkTerms
+  readonly admission: Admission
+  readonly kept: KeptRuns
+  /** The reason with which an attempt ends when the agent has gone. */
+  readonly loss: JobError
+  /** Called once, when the handler has ended or has used up its grace. */
+  vacated(): void
 }
 
-/** Never rejects. If the agent does not get the end, the job runs again. */
-export async function runJob(given: GivenJob, parts: RunParts): Promise<void> {
-  const { methods, stop, logger } = parts
-  const { run, queue, id: job, attempt } = given
-  let ending: Omit<Finishing, 'run'>
-  try {
-    const result = await currentJob.run(job, () => work(given, parts))
-    stop.signal.throwIfAborted()
-    ending = { result: encodeOrRefuse('result', result) }
-  } catch (thrown) {
-    const isFinal = thrown instanceof Refusal
-    if (!isFinal && !stop.signal.aborted)
-      logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(thrown) })
-    const isShared = !isFinal && 'sharesStacks' in given && given.sharesStacks === true
-    const { error, stack } = isShared ? detailsOf(thrown) : { error: reasonOf(thrown), stack: '' }
-    ending = { error: failureText(given, error, stack), isFinal }
+type Ask = (
+  query: Omit<LeaseQuery, 'run'>,
+  signal?: AbortSignal,
+) => Promise<JobMethods['job-lease']['result']>
+
+/** If the agent does not get its end, the job runs again. */
+export function relayedAttempt(given: RelayedLease, parts: RunParts): Attempt {
+  const { door, methods, terms, admission, kept, loss } = parts
+  const { run, self, sharesStacks } = given
+  const fail = (thrown: unknown): never => {
+    const error = asJobError(door, thrown)
+    if (hasCode(error, 'JOB_UNREACHABLE')) attempt.lose(loss)
+    throw hasCode(error, 'JOB_UNREACHABLE') ? loss : error
   }
-  // The agent hands the job over, and would count an error that came first as a failure.
-  if (stop.signal.reason === parts.loss) return
-  await methods.call('job-finish', { run, ...ending, isExact: true }).catch(() => {})
+  const lease = leaseOf(given, (query, signal) =>
+    methods.call('job-lease', { ...query, run }, signal).catch(fail),
+  )
+  const reports = new RelayedReports({
+    lease,
+    send: (report) => methods.call('job-report', { ...report, run }).catch(fail),
+    isHandlerRunning: () => attempt.isRunning,
+    refused: (error) => attempt.lose(error),
+  })
+  const attempt: Attempt = new Attempt(lease, {
+    ...runOptionsOf(terms.options),
+    queue: terms.queue,
+    handler: terms.handler,
+    clock: door.clock,
+    logger: door.logger,
+    random: systemRandom,
+    waits: { parent: currentJob },
+    admission,
+    kept,
+    self,
+    sharesStacks,
+    reports,
+    // The agent records the span, signs the result and checks the senders of messages.
+    tracer: noTracer,
+    sign: async () => emptyBytes,
+    mayAnswer: () => false,
+    vacated: () => {
+      reports.leave()
+      parts.vacated()
+    },
+    ended: () => {},
+  })
+  return attempt
 }
 
-async function work(given: GivenJob, parts: RunParts): Promise<unknown> {
-  const { methods, stop, handler, clock } = parts
-  const asleep = Promise.withResolvers<never>()
-  const ahead = { parts: 0, bytes: 0, last: Promise.resolve() }
-  const add = (value: unknown): Promise<void> | undefined => {
-    const part = encodeOrRefuse('part', value)
-    const count = (sign: number): void => {
-      ahead.parts += sign
-      ahead.bytes += sign * part.length
-    }
-    count(1)
-    ahead.last = methods.call('job-yield', { run: given.run, parts: [part], isExact: true }).then(
-      () => count(-1),
-      (error: unknown) => stop.abort(error),
-    )
-    const isFull = ahead.parts >= unconfirmed.partsMax || ahead.bytes >= unconfirmed.bytesMax
-    return isFull ? ahead.last : undefined
-  }
-  const call = async (): Promise<unknown> => {
-    const returned = await handler(describe(given, parts, asleep))
-    if (!isParts(returned)) return returned
-    const result = await streamParts(returned, { clock, add, isStopped: () => stop.signal.aborted })
-    await ahead.last
-    return result
-  }
-  return await Promise.race([call(), asleep.promise])
-}
-
-function describe(
-  given: GivenJob,
-  { methods, stop }: RunParts,
-  asleep: PromiseWithResolvers<never>,
-): RunningJob {
-  const { run, id, queue, from, submitter, attempt, fence, trace } = given
-  const missing = (name: string) => () =>
-    Promise.reject(
-      new Refusal(`job.${name} needs a worker of createAgent; an attached one has no steps`),
-    )
+function leaseOf(given: RelayedLease, ask: Ask): Lease {
+  const services: Lease['services'] = () => ({
+    news: async (after, signal) => (await ask({ news: { after } }, signal)).view as JournalView,
+    stepTerms: async () => (await ask({ stepTerms: true })).terms as StepTerms,
+    takeStart: async (limit) => (await ask({ takeStart: limit })).waitMs,
+  })
+  const checkChild: Lease['checkChild'] = async ({ name, queue, value, proof }) =>
+    void (await ask({ child: { name, queue, value, proof } }))
+  const unrelayed = () => Promise.reject(jobError('JOB_PROTOCOL', 'only the agent sends reports'))
   return {
-    id,
-    queue,
-    from,
-    submitter,
-    attempt,
-    fence,
-    trace,
-    input: decodeValue('input', given.input as Uint8Array),
-    checkpoint: decodeValue('checkpoint', (given.checkpoint ?? emptyBytes) as Uint8Array),
-    signal: stop.signal,
-    save: (value) => {
-      const saving = (async () => {
-        await methods.call('job-save', {
-          run,
-          checkpoint: encodeValue('checkpoint', value),
-          isExact: true,
-        })
-      })()
-      // A handler may leave the promise alone. The loss of its lease must not end the process then.
-      saving.catch(() => {})
-      return saving
-    },
-    retryAfter: async (delayMs) => {
-      await methods.call('job-step', { run, action: 'retry', delayMs })
-      stop.abort(jobError('JOB_ASLEEP', `the job ${id} has gone to sleep`))
-      asleep.reject(stop.signal.reason)
-      return await new Promise<never>(() => {})
-    },
-    step: missing('step'),
-    sleep: missing('sleep'),
-    receive: missing('receive'),
-    child: missing('child'),
+    ...given.assignment,
+    from: given.from,
+    ageMs: given.ageMs,
+    timeLimitMs: undefined,
+    isolation: undefined,
+    services: given.hasServices ? services : undefined,
+    checkChild: given.checksChildren ? checkChild : undefined,
+    entries: async (index) => (await ask({ entriesFrom: index })).entries ?? [],
+    acceptsSender: async (sender) => (await ask({ sender })).isAccepted === true,
+    stored: unrelayed,
+    report: unrelayed,
   }
 }

@@ -1,13 +1,20 @@
-// A worker in an attached program. The agent takes the jobs and holds their leases, and this runs the handler.
+// A worker in an attached program. The agent takes the jobs and holds their leases, and this runs the
+// handler and replays its steps.
 
 import type { Timer } from '@myelin/base'
 import type { Subscription } from '@myelin/fabric'
 import type { DoorMethods, ProgramDoor } from '@myelin/feature'
+import { Admission } from '../../admission.ts'
+import type { Attempt } from '../../attempt.ts'
+import { interruptions } from '../../attempt-relay.ts'
 import { type JobErrorCode, jobError } from '../../errors.ts'
+import { KeptRuns } from '../../kept-runs.ts'
+import { keepRunsMsDefault } from '../../limits.ts'
+import { runOptionsOf } from '../../run-options.ts'
 import type { WorkTerms } from '../job-worker.ts'
 import type { JobMethods } from '../protocol.ts'
 import type { WorkNews } from '../worker-protocol.ts'
-import { runJob } from './attached-run.ts'
+import { relayedAttempt } from './attached-run.ts'
 
 /** The agent outlives a program that hangs, and gives its jobs to others after this time. */
 const leaseMs = 30_000
@@ -17,7 +24,9 @@ export class AttachedWorker {
   readonly ready: Promise<void>
   readonly #door: ProgramDoor<JobMethods>
   readonly #terms: WorkTerms
-  readonly #kept: Subscription
+  readonly #channel: Subscription
+  /** The sleeping runs that have begun on the present channel. */
+  #kept: KeptRuns | undefined
   /** Undefined while the agent is away. */
   #tell: ((method: 'job-beat' | 'job-drain', params?: object) => Promise<unknown>) | undefined
   #isClosing = false
@@ -26,19 +35,20 @@ export class AttachedWorker {
     const { queue, options } = terms
     this.#door = door
     this.#terms = terms
-    this.#kept = door.keep(`the worker of "${queue}"`, async (methods, signal) => {
+    this.#channel = door.keep(`the worker of "${queue}"`, async (methods, signal) => {
       if (this.#isClosing) return { ended: Promise.resolve() }
-      const params = { ...options, queue, leaseMs, isExact: true }
+      const params = { ...options, queue, leaseMs, replays: true }
       const news = await methods.follow('job-work', params, signal)
       return { ended: this.#serve(methods, news, signal) }
     })
-    this.ready = this.#kept.ready
+    this.ready = this.#channel.ready
   }
 
   async close(drainMs: number | undefined): Promise<void> {
     this.#isClosing = true
+    this.#kept?.close()
     await this.#tell?.('job-drain', { drainMs })
-    this.#kept[Symbol.dispose]()
+    this.#channel[Symbol.dispose]()
   }
 
   async #serve(
@@ -46,8 +56,12 @@ export class AttachedWorker {
     all: AsyncIterable<WorkNews>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, logger } = this.#door
-    const runs = new Map<number, AbortController>()
+    const [door, terms] = [this.#door, this.#terms]
+    const { clock } = door
+    const attempts = new Map<number, Attempt>()
+    const admission = new Admission(clock)
+    const kept = new KeptRuns(clock, runOptionsOf(terms.options).keepRunsMs ?? keepRunsMsDefault)
+    this.#kept = kept
     const loss = jobError('JOB_CLOSED', 'its worker or its agent has stopped')
     let timer: Timer | undefined
     const beat = (): void => {
@@ -61,17 +75,23 @@ export class AttachedWorker {
           this.#tell = (method, params) =>
             methods.call(method, { ...params, worker: news.worker }).catch(() => {})
           beat()
-        } else if (news.kind === 'job' && !signal.aborted) {
-          const stop = new AbortController()
-          runs.set(news.run, stop)
-          const parts = { methods, stop, loss, clock, logger, handler: this.#terms.handler }
-          void runJob(news, parts).then(() => runs.delete(news.run))
-        } else if (news.kind === 'abort')
-          runs.get(news.run)?.abort(jobError(news.code as JobErrorCode, news.message))
+        } else if (news.kind === 'lease' && !signal.aborted) {
+          const vacated = () => void attempts.delete(news.run)
+          const parts = { door, methods, terms, admission, kept, loss, vacated }
+          const attempt = relayedAttempt(news, parts)
+          attempts.set(news.run, attempt)
+          attempt.start()
+        } else if (news.kind === 'abort') {
+          const reason = jobError(news.code as JobErrorCode, news.message)
+          const outcome = interruptions.find((one) => one === news.outcome)
+          if (outcome === undefined) attempts.get(news.run)?.lose(reason)
+          else attempts.get(news.run)?.interrupt(outcome, reason)
+        }
     } finally {
       timer?.cancel()
       this.#tell = undefined
-      for (const stop of runs.values()) stop.abort(loss)
+      kept.close()
+      for (const attempt of attempts.values()) attempt.interrupt('handover', loss)
     }
   }
 }

@@ -1,0 +1,127 @@
+// The methods by which an attached program uses the lease of an attempt, so that it can replay the
+// steps itself. Only the attached client of this package calls them. Pure.
+
+import {
+  anyText,
+  bytes,
+  type Check,
+  count,
+  custom,
+  flag,
+  listOf,
+  oneOf,
+  optional,
+  partial,
+  type RecordOf,
+  record,
+  where,
+} from '@myelin/base/check'
+import { agentId, anyBytes, internal, type MethodDeclarations } from '@myelin/feature/methods'
+import type { AgentId } from '@myelin/identity'
+import { interruptions } from '../attempt-relay.ts'
+import type { Assignment } from '../backend.ts'
+import { entryKinds } from '../journal.ts'
+import * as limits from '../limits.ts'
+import { queueRule, span, stepName } from '../options.ts'
+
+/** An attempt, as the channel of `job-work` gives it to a program that has passed `replays`. */
+export interface RelayedLease {
+  readonly kind: 'lease'
+  readonly run: number
+  /** The agent itself applies the time limit and the isolation. */
+  readonly assignment: Omit<Assignment, 'timeLimitMs' | 'isolation'>
+  readonly from: AgentId
+  /** The time since the lease has arrived at the agent. */
+  readonly ageMs: number
+  readonly hasServices: boolean
+  readonly checksChildren: boolean
+  /** The id of the agent. */
+  readonly self: string
+  readonly sharesStacks: boolean
+}
+
+function bytesUpTo(lengthMax: number): Check<Uint8Array> {
+  return where(bytes(), ({ length }) => length <= lengthMax, `at most ${lengthMax} bytes`)
+}
+
+function internalOption<Value>(check: Check<Value>) {
+  return internal(optional(check))
+}
+
+/** In ms. The clock of a backend may have fractions. */
+const time = custom<number>('a time', Number.isFinite)
+
+const newEntry = record({
+  kind: oneOf('outcome', 'timer', 'child', 'failure'),
+  name: anyText,
+  data: bytesUpTo(limits.entryBytesMax),
+})
+const sleep = record({
+  delayMs: optional(span),
+  messages: listOf(stepName, limits.awaitedTypesMax),
+  children: count,
+  isRetry: flag,
+})
+const ending = record({
+  outcome: oneOf('failed', 'refused', 'asleep'),
+  ...partial({ error: anyText, stack: anyText, sleep }),
+})
+
+/** Apart from `run` and `serial`, a call has one of these. */
+const report = {
+  run: internal(count),
+  /** Counts the reports of a run from 1, so that the agent notices one that is missing. */
+  serial: internal(count),
+  continueAt: internalOption(count),
+  parts: internalOption(listOf(anyBytes, limits.batchPartsMax)),
+  checkpoint: internalOption(anyBytes),
+  entries: internalOption(listOf(newEntry, limits.batchPartsMax)),
+  /** Ends the attempt while its handler is running. */
+  interruption: internalOption(record({ outcome: oneOf(...interruptions), error: anyText })),
+  /** The last report, which frees the slot. It is empty if the attempt was aborted. */
+  end: internalOption(record(partial({ result: anyBytes, ending }))),
+}
+
+/** Apart from `run`, a call has one of these. */
+const query = {
+  run: internal(count),
+  entriesFrom: internalOption(count),
+  news: internalOption(record({ after: optional(count) })),
+  stepTerms: internalOption(flag),
+  takeStart: internalOption(queueRule),
+  sender: internalOption(record({ sender: agentId, isNamed: flag, wasTaken: flag })),
+  child: internalOption(
+    record({ name: anyText, queue: queueRule, value: anyBytes, proof: optional(anyBytes) }),
+  ),
+}
+
+const leaseAnswer = record(
+  partial({
+    entries: listOf(
+      record({ kind: oneOf(...entryKinds), name: anyText, data: anyBytes, atMs: time }),
+    ),
+    view: record({ length: count, retriedAt: count, nowMs: time }),
+    terms: record({ attempts: optional(count), backoffMs: count }),
+    waitMs: time,
+    isAccepted: flag,
+  }),
+)
+
+export const relayMethods = {
+  'job-report': {
+    describes:
+      'Stores parts, a checkpoint, journal entries or the end of a run. Only `attachAgent` uses it.',
+    caller: 'whole',
+    params: report,
+  },
+  'job-lease': {
+    describes:
+      'Reads the journal of a run, takes a start of a rate limit, or checks a signer. Only `attachAgent` uses it.',
+    caller: 'whole',
+    params: query,
+    result: leaseAnswer,
+  },
+} as const satisfies MethodDeclarations
+
+export type RelayReport = RecordOf<typeof report>
+export type LeaseQuery = RecordOf<typeof query>

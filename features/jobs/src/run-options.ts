@@ -1,0 +1,11 @@
+// The options of a worker with their defaults, as its attempts use them. Pure.
+
+import { graceMsDefault } from './limits.ts'
+import type { WorkOptions } from './options.ts'
+
+/** `keepRunsMs` stays undefined if the program has not chosen it, because it is warned then. */
+export function runOptionsOf(options: WorkOptions) {
+  const { concurrency = 1, graceMs = graceMsDefault, cleansUp, skipsTime, legacySteps } = options
+  const { keepRunsMs = legacySteps ? 0 : undefined } = options
+  return { concurrency, graceMs, keepRunsMs, cleansUp, skipsTime, legacySteps }
+}
