@@ -79,6 +79,7 @@ export const gate: readonly string[] = Object.entries({
     'requirements',
     'restarts',
     'rpc-stream',
+    'workflows/attached.e2e',
     'workflows/keeper',
   ],
   'features/threshold/test': ['resharing'],

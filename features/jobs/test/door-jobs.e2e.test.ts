@@ -187,3 +187,20 @@ test('a program that shares its agent names no broker', async () => {
   assert.equal(await attempt(client, working), 'NODE_DOOR_FORBIDDEN')
   assert.equal(await attempt(client, calling('job-submit', { ...asked, at: 'alice' })), 'ok')
 })
+
+test('a job is not done if a report of its attached worker is missing or malformed', async () => {
+  await using world = await openDoorWorld()
+  const program = sorting(await world.program())
+  const work = await program.work({ replays: true })
+  const faults = [
+    [{ serial: 2, end: { result: { $bytes: 'AQ==' } } }, /a report of its program is missing/],
+    [{ serial: 1, end: { result: { $bytes: 'kg==' } } }, /the result cannot be stored/],
+  ] as const
+  for (const [report, message] of faults) {
+    const job = await world.host.jobs.submit('q', 0, { attempts: 1 })
+    let news = await work.next()
+    while (news.kind !== 'lease') news = await work.next()
+    await assert.rejects(program.call('job-report', { run: news.run, ...report }), { message })
+    await assert.rejects(job.result(), { code: 'JOB_DEAD', message })
+  }
+})

@@ -1,95 +1,17 @@
 // Handlers of any shape, whose workers are replaced at any point.
 
-import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setTimeout } from 'node:timers/promises'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
-import { type NodeAgent, Refusal, type RunningJob } from '@myelin/node'
+import { Refusal } from '@myelin/node'
 import fc from 'fast-check'
-import { keptCallsMin } from '../../src/limits.ts'
-import { range } from './cases.ts'
-import { type Program, programs, runProgram } from './programs.ts'
-
-const trials = fc.record({
-  program: programs,
-  restarts: fc.uniqueArray(fc.nat(40), { maxLength: 4 }),
-  isKept: fc.boolean(),
-  workers: fc.integer({ min: 1, max: 2 }),
-})
-
-let queues = 0
-
-async function judge(
-  { jobs }: NodeAgent,
-  trial: { program: Program; restarts: number[]; isKept: boolean; workers: number },
-): Promise<void> {
-  const queue = `q${++queues}`
-  const calls = new Map<string, number>()
-  const [asked, stored] = [new Set<string>(), new Set<string>()]
-  const faults: string[] = []
-  const sending: Promise<unknown>[] = []
-  /** What each run that has reached the end has got. */
-  const traces: Map<string, string>[] = []
-  let ticks = 0
-  const tick = () => {
-    if (!trial.restarts.includes(ticks++)) return
-    sending.push(...workers.map((worker) => worker.close({ drainMs: 0 })))
-    workers = start()
-  }
-  const handler = async (job: RunningJob) => {
-    const trace = new Map<string, string>()
-    await Promise.all(
-      range(trial.isKept ? keptCallsMin : 0).map((at) => job.step(`${at}`, () => 0)),
-    )
-    await runProgram(job, trial.program, {
-      tick,
-      called: (name) => {
-        if (stored.has(name)) faults.push(`"${name}" runs again`)
-        tick()
-        return calls.set(name, 1 + (calls.get(name) ?? 0)).get(name) as number
-      },
-      got: (name, outcome) => {
-        if (!outcome.startsWith('JOB_')) stored.add(name)
-        trace.set(name, outcome)
-        tick()
-      },
-      asked: (name, delayMs) => {
-        const send = async () => await (await jobs.get(job.id)).send(name)
-        if (!asked.has(name))
-          sending.push(
-            setTimeout(delayMs)
-              .then(send)
-              .catch(() => {}),
-          )
-        asked.add(name)
-      },
-    })
-    // The next run has only the journal.
-    if (traces.push(trace) === 1) throw new Error('once more')
-  }
-  const start = () => range(trial.workers).map(() => jobs.work(queue, handler))
-  let workers = start()
-  const job = await jobs.submit(queue, 0, { backoffMs: 1 })
-  try {
-    await job.result({ timeoutMs: 60_000 })
-  } finally {
-    await Promise.all([...sending, ...workers.map((worker) => worker.close({ drainMs: 0 }))])
-  }
-  const [first, ...replays] = traces as [Map<string, string>]
-  const history = (await job.history()).filter(
-    ({ kind, name }) => kind !== 'message' && !/^\d/.test(name),
-  )
-  assert.deepEqual(faults, [])
-  for (const replay of replays) assert.deepEqual([...replay], [...first])
-  assert.deepEqual(history.map(({ name }) => name).sort(), [...first.keys()].sort())
-}
+import { runTrial, trials } from './replay-trial.ts'
 
 test('each run takes the branches that its journal records, and no stored step runs twice', async (t) => {
   const agent = await scene(t).boot('solo')
   agent.jobs.work('leaf', ({ input }) => input && Promise.reject(new Refusal('no')))
   const numRuns = 60
   await fc.assert(
-    fc.asyncProperty(trials, (trial) => judge(agent, trial)),
+    fc.asyncProperty(trials, (trial) => runTrial([agent.jobs], trial)),
     { numRuns, endOnFailure: true },
   )
 })
