@@ -8,10 +8,10 @@ import { openAttachedWorld } from './attached-world.ts'
 const control = await builtInFeatures.find(({ name }) => name === 'jobs')?.control?.()
 Reflect.deleteProperty(Object(control?.schemas)['job-work'], 'replays')
 
-test('a worker says that an earlier agent needs an upgrade, and takes no job', async () => {
+test('a worker runs plain jobs at an earlier agent, and a step says that it needs an upgrade', async () => {
   await using world = await openAttachedWorld()
-  const job = await world.agent.jobs.submit('q')
-  await assert.rejects(world.agent.jobs.work('q', () => 1).ready, /too old .* upgrade it/)
-  const { state, attempt } = await job.status()
-  assert.deepEqual([state, attempt], ['waiting', 0])
+  const { jobs } = world.agent
+  await jobs.work('q', (job) => (job.input ? job.step('one', () => 1) : 'plain')).ready
+  assert.equal(await (await jobs.submit('q', false)).result(), 'plain')
+  await assert.rejects((await jobs.submit('q', true)).result(), /needs a newer agent; upgrade it/)
 })
