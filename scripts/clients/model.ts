@@ -64,7 +64,9 @@ export async function loadServices(): Promise<Service[]> {
 
 function serviceOf(service: string, declarations: MethodDeclarations): Service {
   const structs = new Structs()
-  const offered = Object.entries(declarations).filter(([, { caller }]) => caller !== undefined)
+  const offered = Object.entries(declarations).filter(
+    ([, one]) => one.caller !== undefined && !one.isInternal,
+  )
   const methods = offered.map(([key, { describes, caller, params, result, yields }]): Method => {
     const name = key.replace(/^door\//, '')
     const returned = yields ?? result

@@ -16,7 +16,7 @@ import {
   record,
   where,
 } from '@myelin/base/check'
-import { agentId, anyBytes, internal, type MethodDeclarations } from '@myelin/feature/methods'
+import { agentId, anyBytes, type MethodDeclarations } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import { interruptions } from '../attempt-relay.ts'
 import type { Assignment } from '../backend.ts'
@@ -44,10 +44,6 @@ function bytesUpTo(lengthMax: number): Check<Uint8Array> {
   return where(bytes(), ({ length }) => length <= lengthMax, `at most ${lengthMax} bytes`)
 }
 
-function internalOption<Value>(check: Check<Value>) {
-  return internal(optional(check))
-}
-
 /** In ms. The clock of a backend may have fractions. */
 const time = custom<number>('a time', Number.isFinite)
 
@@ -69,28 +65,28 @@ const ending = record({
 
 /** Apart from `run` and `serial`, a call has one of these. */
 const report = {
-  run: internal(count),
+  run: count,
   /** Counts the reports of a run from 1, so that the agent notices one that is missing. */
-  serial: internal(count),
-  continueAt: internalOption(count),
-  parts: internalOption(listOf(anyBytes, limits.batchPartsMax)),
-  checkpoint: internalOption(anyBytes),
-  entries: internalOption(listOf(newEntry, limits.batchPartsMax)),
+  serial: count,
+  continueAt: optional(count),
+  parts: optional(listOf(anyBytes, limits.batchPartsMax)),
+  checkpoint: optional(anyBytes),
+  entries: optional(listOf(newEntry, limits.batchPartsMax)),
   /** Ends the attempt while its handler is running. */
-  interruption: internalOption(record({ outcome: oneOf(...interruptions), error: anyText })),
+  interruption: optional(record({ outcome: oneOf(...interruptions), error: anyText })),
   /** The last report, which frees the slot. It is empty if the attempt was aborted. */
-  end: internalOption(record(partial({ result: anyBytes, ending }))),
+  end: optional(record(partial({ result: anyBytes, ending }))),
 }
 
 /** Apart from `run`, a call has one of these. */
 const query = {
-  run: internal(count),
-  entriesFrom: internalOption(count),
-  news: internalOption(record({ after: optional(count) })),
-  stepTerms: internalOption(flag),
-  takeStart: internalOption(queueRule),
-  sender: internalOption(record({ sender: agentId, isNamed: flag, wasTaken: flag })),
-  child: internalOption(
+  run: count,
+  entriesFrom: optional(count),
+  news: optional(record({ after: optional(count) })),
+  stepTerms: optional(flag),
+  takeStart: optional(queueRule),
+  sender: optional(record({ sender: agentId, isNamed: flag, wasTaken: flag })),
+  child: optional(
     record({ name: anyText, queue: queueRule, value: anyBytes, proof: optional(anyBytes) }),
   ),
 }
@@ -109,14 +105,14 @@ const leaseAnswer = record(
 
 export const relayMethods = {
   'job-report': {
-    describes:
-      'Stores parts, a checkpoint, journal entries or the end of a run. Only `attachAgent` uses it.',
+    describes: 'Stores parts, a checkpoint, journal entries or the end of a run.',
+    isInternal: true,
     caller: 'whole',
     params: report,
   },
   'job-lease': {
-    describes:
-      'Reads the journal of a run, takes a start of a rate limit, or checks a signer. Only `attachAgent` uses it.',
+    describes: 'Reads the journal of a run, takes a start of a rate limit, or checks a signer.',
+    isInternal: true,
     caller: 'whole',
     params: query,
     result: leaseAnswer,

@@ -21,6 +21,8 @@ export interface MethodDeclaration extends DoorTerms {
   readonly result?: Check<unknown>
   /** Each value of a method that streams. */
   readonly yields?: Check<unknown>
+  /** Set if only `attachAgent` calls it. It then has no wrappers and is not in the reference. */
+  readonly isInternal?: true
   /** Set if the method only calls one of the feature. Its handler and its attached member are derived then. */
   readonly member?: Member
 }
