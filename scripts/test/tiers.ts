@@ -106,6 +106,7 @@ export const gate: readonly string[] = Object.entries({
   ],
   'packages/node/test/mesh': ['anycast'],
   'packages/node/test/messages': ['topics'],
+  'packages/node/test/parity': ['differences.e2e', 'messages.e2e', 'streams.e2e', 'vaults.e2e'],
   'packages/node/test/reference': ['architecture.e2e', 'exports'],
   'packages/node/test/relay': ['relay.e2e'],
   'packages/session/test': [

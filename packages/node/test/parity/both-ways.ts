@@ -49,10 +49,7 @@ export function bothWays(
       }
       const peer = await meet('peer')
       const agent = control ? opened.use(await attachAgent({ home, logger: silentLogger })) : owner
-      assert.deepEqual(
-        await program({ agent: agent as unknown as CommonAgent, owner, peer, meet }),
-        expected,
-      )
+      assert.deepEqual(await program({ agent, owner, peer, meet }), expected)
       assert.deepEqual(misfits.splice(0), [], 'each result has the form that its method declares')
     })
 }
