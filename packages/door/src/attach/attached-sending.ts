@@ -74,10 +74,10 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
     post,
     async send(to: string, type: string, value: unknown, options: Sending | Mailing = {}) {
       checkOptions('send', options, rules.sendRules)
-      const receipt = await deliver(
-        { op: op.message, ...frameOf(to, type, value, options) },
-        options,
-      )
+      const frame = { op: op.message, ...frameOf(to, type, value, options) }
+      // Mail is copied at once, so its sender may go on using the bytes.
+      if ((options as Mailing).receipt !== undefined) frame.payload = new Uint8Array(frame.payload)
+      const receipt = await deliver(frame, options)
       return receipt.length === 0 ? undefined : receiptOf(JSON.parse(`${receipt}`).encoded)
     },
     async sendMany(to: string, type: string, values: readonly unknown[], options: Abortable = {}) {

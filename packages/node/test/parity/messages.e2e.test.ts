@@ -107,3 +107,17 @@ bothWays(
   },
   [true, 0, 'peer', undefined, 'NODE_JOIN'],
 )
+
+bothWays(
+  'mail has the bytes that its buffer had at the call',
+  async ({ agent, peer }) => {
+    const got: unknown[] = []
+    peer.handle('data', ({ payload }) => void got.push(payload[0]))
+    const reused = new Uint8Array(1)
+    const send = (byte: number) =>
+      agent.mail.send('peer', 'data', reused.fill(byte), { receipt: 'read' })
+    await Promise.all([1, 2, 3].map(send))
+    return got
+  },
+  [1, 2, 3],
+)
