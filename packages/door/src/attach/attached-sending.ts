@@ -2,6 +2,8 @@
 
 import { base64urlDecode, emptyBytes } from '@myelin/base'
 import { encodePayload, openReceipt, type PublishOutcome, type Receipt } from '@myelin/fabric'
+import { doorTimeMs } from '@myelin/feature/attached'
+import { controlTimeoutMsMax } from '@myelin/feature/methods'
 import type { MessageTypes } from '@myelin/wire'
 import { misuse } from '../protocol/door-faults.ts'
 import { cancellableFlag, type FrameParts, op, streamedFlag } from '../protocol/door-frame.ts'
@@ -26,10 +28,8 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
     payload: encodePayload(types, type, value),
   })
   const requestOf = (to: string, type: string, value: unknown, options: Request) => {
-    const { timeoutMs: ms = Infinity } = options
-    // A handler passes on what is left of its deadline, which may be a fraction, or have no limit.
-    const timeoutMs = ms === Infinity ? undefined : Math.max(1, Math.ceil(ms))
-    return { op: op.request, ...frameOf(to, type, value, { ...options, timeoutMs }) }
+    const limits = { timeoutMs: limitMs(options.timeoutMs), stallMs: limitMs(options.stallMs) }
+    return { op: op.request, ...frameOf(to, type, value, { ...options, ...limits }) }
   }
   /** An earlier agent would go on after the abort. */
   const deliver = async (frame: FrameParts, { signal }: Abortable): Promise<Buffer> => {
@@ -74,7 +74,8 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
     post,
     async send(to: string, type: string, value: unknown, options: Sending | Mailing = {}) {
       checkOptions('send', options, rules.sendRules)
-      const frame = { op: op.message, ...frameOf(to, type, value, options) }
+      const ttlMs = options.ttlMs && doorTimeMs(options.ttlMs)
+      const frame = { op: op.message, ...frameOf(to, type, value, { ...options, ttlMs }) }
       // Mail is copied at once, so its sender may go on using the bytes.
       if ((options as Mailing).receipt !== undefined) frame.payload = new Uint8Array(frame.payload)
       const receipt = await deliver(frame, options)
@@ -113,6 +114,11 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
       return await post(topic, value, options)
     },
   }
+}
+
+/** A handler passes on what is left of its deadline, which may be a fraction, or have no limit. */
+function limitMs(timeMs: number | undefined): number | undefined {
+  return timeMs === Infinity ? controlTimeoutMsMax : doorTimeMs(timeMs)
 }
 
 function optionsOf({ signal: _, ...options }: Abortable): string {

@@ -121,3 +121,19 @@ bothWays(
   },
   [1, 2, 3],
 )
+
+bothWays(
+  'a time limit may be infinite, or a fraction',
+  async ({ agent, peer }) => {
+    peer.handle('json', ({ deadlineMs }) => deadlineMs - Date.now() > 23 * 3_600_000)
+    const isLong = async (options: object) =>
+      (await agent.request('peer', 'json', 1, options)).payload
+    return [
+      await isLong({ timeoutMs: Infinity }),
+      await isLong({ stallMs: Infinity }),
+      await isLong({ stallMs: 30_000.5 }),
+      await codeOf(() => agent.mail.send('peer', 'json', 1, { ttlMs: 30_000.5 })),
+    ]
+  },
+  [true, true, false, 'ok'],
+)
