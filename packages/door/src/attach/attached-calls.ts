@@ -35,17 +35,17 @@ export function callsOf(
   attachment: Attachment,
   types: MessageTypes,
 ): Calls & Pick<AttachedMail, 'box'> {
-  const reach = async (signal?: AbortSignal) =>
-    methodsAt<CoreMethods>(await attachment.reach(signal))
+  // With a further `await`, later messages would overtake a broadcast.
   const call: DoorMethods<CoreMethods>['call'] = async (method, params, signal) =>
-    await (await reach(signal)).call(method, params, signal)
+    await methodsAt<CoreMethods>(await attachment.reach(signal)).call(method, params, signal)
   const read = <Value>(name: string, run: () => Promise<Value>): Promise<Value> =>
     PendingRead.start({ clock, closeSignal: attachment.closeSignal }, name, run)
   const endLetter = async (number: number, isRevived: boolean) =>
     (await call('dead-letter-end', { number, isRevived })).isFound
   const readLetters = async (after?: number, limit?: number) => {
     const { closeSignal } = attachment
-    const flow = await (await reach()).follow('dead-letter-read', { after, limit }, closeSignal)
+    const methods = methodsAt<CoreMethods>(await attachment.reach())
+    const flow = await methods.follow('dead-letter-read', { after, limit }, closeSignal)
     const letters: DeadLetter[] = []
     for await (const letter of flow) letters.push(letter)
     return letters

@@ -137,3 +137,19 @@ bothWays(
   },
   [true, true, false, 'ok'],
 )
+
+bothWays(
+  'a broadcast keeps its place among messages',
+  async ({ agent, peer }) => {
+    const got: unknown[] = []
+    peer.handle('json', ({ payload }) => void got.push(payload))
+    await Promise.all([
+      agent.send('peer', 'json', 1),
+      agent.broadcast('json', 2),
+      agent.send('peer', 'json', 3),
+    ])
+    await eventually(() => got.length === 3)
+    return got
+  },
+  [1, 2, 3],
+)
