@@ -98,7 +98,7 @@ class Mirror {
   readonly take = (frame: DoorFrame): void => {
     const { stream } = this
     this.id = frame.id
-    if (frame.op === op.data) stream.receive(frame.payload, false)
+    if (frame.op === op.data) stream.receive(plainBytes(frame.payload), false)
     else if (frame.op === op.end) stream.receive(emptyBytes, true)
     else if (frame.op === op.state) this.#apply(frame.type as StreamState, frame.number)
     else if (frame.op === op.credit) {
@@ -152,4 +152,9 @@ class Mirror {
     this.#isEndSent = true
     this.#link.write({ op: op.end, id })
   }
+}
+
+/** A session gives no `Buffer`, whose `slice` and `toString` work differently. */
+function plainBytes({ buffer, byteOffset, length }: Buffer): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, length)
 }

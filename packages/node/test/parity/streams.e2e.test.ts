@@ -157,3 +157,16 @@ bothWays(
   },
   [true, 20],
 )
+
+bothWays(
+  'the chunks of a stream are plain bytes',
+  async ({ agent, peer }) => {
+    peer.handleStream('file', (stream) => {
+      stream.write(Uint8Array.of(1, 2))
+      stream.finish()
+    })
+    await using stream = await agent.stream('peer', 'file')
+    return await Array.fromAsync(stream)
+  },
+  [Uint8Array.of(1, 2)],
+)
