@@ -20,6 +20,8 @@ export class StreamRelay implements Entry {
   readonly #reported = new Set<StreamState>()
   readonly #handled = Promise.withResolvers<void>()
   #isFinished = false
+  #readError: Error | undefined
+  #wake: (() => void) | undefined
 
   /** If the stream cannot get its number, it is cancelled and the error thrown. */
   constructor({ stream, check }: PermittedStream, id: number, parts: ProgramParts) {
@@ -42,7 +44,9 @@ export class StreamRelay implements Entry {
 
   /** Resolves when the program's handler has returned, or the stream has ended. */
   carry(): Promise<void> {
-    this.#stream.watchSending(({ stopCode, hasLostBytes, isAnswered, isFinSent }) => {
+    this.#stream.watchSending(({ stopCode, hasLostBytes, isAnswered, isFinSent, readError }) => {
+      this.#readError = readError
+      if (readError !== undefined) this.#wake?.()
       if (stopCode !== undefined) this.#report(hasLostBytes ? 'lost' : 'stop', stopCode)
       if (isAnswered) this.#report('answered')
       if (isFinSent) this.#report('sent')
@@ -83,8 +87,10 @@ export class StreamRelay implements Entry {
   async #read(): Promise<void> {
     const id = this.#id
     try {
-      for await (const payload of this.#stream)
-        await this.#inflow.deliver({ op: op.data, id, payload })
+      for await (const payload of this.#stream) {
+        await this.#room()
+        this.#inflow.deliver({ op: op.data, id, payload })
+      }
       if (!this.#inflow.isClosed) this.#parts.write({ op: op.end, id })
     } catch (error) {
       if (!isStreamReset(error)) throw error
@@ -92,6 +98,17 @@ export class StreamRelay implements Entry {
     }
     // The session may still end under the other direction.
     await this.#stream.closed()
+  }
+
+  /** Waits for credit. A program that does not read still has to learn that the stream is broken. */
+  async #room(): Promise<void> {
+    for (let room = this.#inflow.room(); room !== undefined; room = this.#inflow.room()) {
+      if (this.#readError !== undefined) throw this.#readError
+      await new Promise<void>((wake) => {
+        this.#wake = wake
+        void room.then(wake)
+      })
+    }
   }
 
   #report(state: StreamState, number = 0): void {

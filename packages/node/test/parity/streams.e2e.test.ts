@@ -170,3 +170,29 @@ bothWays(
   },
   [Uint8Array.of(1, 2)],
 )
+
+for (const [title, code] of [
+  ['aborts', 'SESSION_STREAM_RESET'],
+  ['leaves', 'SESSION_GOING_AWAY'],
+] as const)
+  bothWays(
+    `a program that has not read its bytes learns that the peer ${title}`,
+    async ({ agent, peer }) => {
+      const began = Promise.withResolvers<SessionStream>()
+      peer.handleStream('file', began.resolve)
+      await using stream = await agent.stream('peer', 'file')
+      stream.finish()
+      const theirs = await began.promise
+      theirs.write(new Uint8Array(40_000_000))
+      await sleep(700)
+      const closed = codeOf(() => stream.closed())
+      if (title === 'aborts') theirs.reset(5)
+      else await peer.close({ drainMs: 0 })
+      return [
+        await closed,
+        await codeOf(() => stream.delivered()),
+        await codeOf(() => textOf(stream)),
+      ]
+    },
+    [code, code, code],
+  )

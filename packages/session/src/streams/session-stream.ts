@@ -254,12 +254,13 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   /** Calls `listener` whenever the sending direction may have come further. @internal */
   watchSending(listener: (progress: SendProgress) => void): void {
     this.#changed = () => {
-      const { stopCode, hasLostBytes } = this.#outcome
+      const { stopCode, hasLostBytes, resetError, failure } = this.#outcome
       listener({
         stopCode,
         hasLostBytes,
         isFinSent: this.#output.isFinSent,
         isAnswered: !this.#isUnanswered,
+        readError: resetError ?? (this.#input.isDone ? undefined : failure),
       })
     }
     this.#changed()

@@ -24,4 +24,6 @@ export interface StreamHost<Stream> {
 export interface SendProgress extends Pick<StreamOutcome, 'stopCode' | 'hasLostBytes'> {
   readonly isFinSent: boolean
   readonly isAnswered: boolean
+  /** The error that the reader will get behind the bytes that have arrived. */
+  readonly readError: Error | undefined
 }
