@@ -26,6 +26,8 @@ export interface ProgramDoor<Methods extends MethodTypes<Methods>> {
   readonly closeSignal: AbortSignal
   /** Waits a while for an agent that is away. */
   reach(signal?: AbortSignal): Promise<DoorMethods<Methods>>
+  /** Lets `close` wait up to its `drainMs` for a write that has begun, and returns it. */
+  hold<Value>(work: Promise<Value>): Promise<Value>
   /** Calls `open` on each connection, and again when what it has opened ends. */
   keep(
     what: string,

@@ -44,9 +44,10 @@ export async function attach(
   const close: AttachedCore['close'] = async (terms = {}) => {
     checkOptions('close', terms, rules.closeRules)
     const limit = { clock, timeoutMs: terms.drainMs ?? drainMsDefault, what: 'the handlers' }
-    closing ??= attachment.close(() =>
-      withDeadline(handlers.drain(closeSignal.reason), limit).catch(() => {}),
-    )
+    closing ??= attachment.close((link) => {
+      const drained = handlers.drain(closeSignal.reason).then(() => link.settle())
+      return withDeadline(drained, limit).catch(() => {})
+    })
     await closing
   }
   return {
@@ -107,6 +108,7 @@ async function featureMembers(
     logger: attachment.logger,
     closeSignal: attachment.closeSignal,
     reach: async (signal) => methodsAt(await attachment.reach(signal)),
+    hold: (work) => attachment.hold(work),
     keep: (what, open) => attachment.keep(what, (link, signal) => open(methodsAt(link), signal)),
   }
   return Object.assign({}, ...(await Promise.all(features.map((one) => one.atDoor?.(door)))))

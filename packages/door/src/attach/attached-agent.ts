@@ -158,7 +158,7 @@ export interface CommonCore
   readonly topics: CommonTopics
   /** Undefined if the agent is in no mesh. */
   readonly mesh: CommonMesh | undefined
-  /** Waits up to `drainMs` for handlers. An own agent then ends, and an attached program detaches. */
+  /** Waits up to `drainMs` for handlers and writes. An own agent then ends, and an attached program detaches. */
   close(options?: { readonly drainMs?: number | undefined }): Promise<void>
   /** Aborts with `FABRIC_CLOSED` when you call `close`. */
   readonly closeSignal: AbortSignal

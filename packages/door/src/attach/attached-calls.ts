@@ -54,7 +54,8 @@ export function callsOf(
     broadcast: async (type, value, options = {}) => {
       checkOptions('broadcast', options, rules.broadcastRules)
       const payload = encodePayload(types, type, value)
-      return await call('broadcast', { type, payload, priority: options.priority }, options.signal)
+      const params = { type, payload, priority: options.priority }
+      return await attachment.hold(call('broadcast', params, options.signal))
     },
     peers: () => read('peers', async () => (await call('peers', {})).peers),
     connect: async (agent, options = {}) => {

@@ -66,7 +66,7 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
     options: Publishing & { isMesh?: true },
   ): Promise<PublishOutcome> => {
     const frame = { ...frameOf('', options.type ?? 'data', value, options), type: topic }
-    return JSON.parse(`${await deliver({ op: op.publish, ...frame }, options)}`)
+    return JSON.parse(`${await attachment.hold(deliver({ op: op.publish, ...frame }, options))}`)
   }
   return {
     ask,
@@ -78,7 +78,9 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
       const frame = { op: op.message, ...frameOf(to, type, value, { ...options, ttlMs }) }
       // Mail is copied at once, so its sender may go on using the bytes.
       if ((options as Mailing).receipt !== undefined) frame.payload = new Uint8Array(frame.payload)
-      const receipt = await deliver(frame, options)
+      const delivering = deliver(frame, options)
+      if (!awaitsPeer(options)) attachment.hold(delivering)
+      const receipt = await delivering
       return receipt.length === 0 ? undefined : receiptOf(JSON.parse(`${receipt}`).encoded)
     },
     async sendMany(to: string, type: string, values: readonly unknown[], options: Abortable = {}) {
@@ -89,7 +91,7 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
       }))
       // Many listeners on the caller's own signal would raise a warning.
       const own = () => ({ signal: options.signal && AbortSignal.any([options.signal]) })
-      await Promise.all(frames.map((frame) => deliver(frame, own())))
+      await attachment.hold(Promise.all(frames.map((frame) => deliver(frame, own()))))
     },
     async request(to: string, type: string, value: unknown, options: Asking = {}) {
       checkOptions('request', options, rules.requestRules)
@@ -114,6 +116,12 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
       return await post(topic, value, options)
     },
   }
+}
+
+/** Such a call fails when an own agent closes, because the peer may stay away for days. */
+function awaitsPeer(options: Sending | Mailing): boolean {
+  const { delivery, receipt = 'none' } = options as { delivery?: string; receipt?: string }
+  return delivery === 'at-least-once' || receipt !== 'none'
 }
 
 /** A handler passes on what is left of its deadline, which may be a fraction, or have no limit. */

@@ -71,6 +71,8 @@ class Mirror {
   id = 0
   readonly #link: DoorLink
   readonly #close: () => void
+  /** Resolves when the agent has all that it will get. */
+  readonly #passed = Promise.withResolvers<void>()
   #creditBytes = doorCreditBytes
   #isFlushDue = false
   #isEndSent = false
@@ -81,9 +83,15 @@ class Mirror {
     this.#close = terms.close
     this.#isExpected = terms.isOpener
     const relay = {
-      ready: () => this.#flushSoon(),
+      ready: () => {
+        if (this.stream.isFinishing) link.hold(this.#passed.promise)
+        this.#flushSoon()
+      },
       taken: (_: unknown, bytes: number) => link.credit({ id: this.id, bytes: bytes + headBytes }),
-      sendReset: (_: unknown, code: number) => this.report('reset', code),
+      sendReset: (_: unknown, code: number) => {
+        this.#passed.resolve()
+        this.report('reset', code)
+      },
       sendStop: (_: unknown, code: number) => this.report('stop', code),
       // The refusal of a handler may follow in the same turn.
       finished: () => queueMicrotask(terms.close),
@@ -112,6 +120,7 @@ class Mirror {
 
   readonly lose = (cause: unknown): void => {
     const message = `the stream has ended with the connection to its agent: ${Object(cause).message}`
+    this.#passed.resolve()
     this.stream.fail(
       cause instanceof SessionError
         ? cause
@@ -151,6 +160,7 @@ class Mirror {
     if (stream.queuedBytes > 0 || !stream.isFinishing || this.#isEndSent) return
     this.#isEndSent = true
     this.#link.write({ op: op.end, id })
+    this.#passed.resolve()
   }
 }
 

@@ -90,13 +90,18 @@ export class Attachment {
     return { ready: ready.promise, [Symbol.dispose]: () => stop.abort(closed()) }
   }
 
+  /** Marks work that an own agent finishes when it closes, and returns it. */
+  hold<Value>(work: Promise<Value>): Promise<Value> {
+    return this.#door.link.hold(work)
+  }
+
   /** Closes the channels at once, and the connection after `drain`. */
-  async close(drain: () => Promise<unknown>): Promise<void> {
+  async close(drain: (link: DoorLink) => Promise<unknown>): Promise<void> {
     this.#closing.abort(closed())
     for (const stop of this.#kept) stop.abort(this.closeSignal.reason)
     for (const wake of this.#waiting) wake()
     const { link } = this.#door
-    await drain()
+    await drain(link)
     await link.greet().catch(() => {})
     link.close()
     await link.ended

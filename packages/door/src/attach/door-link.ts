@@ -56,6 +56,7 @@ export class DoorLink {
   readonly #entries = new Map<number, Entry>()
   /** Operations that wait for the window, in their order. */
   readonly #unsent = new Map<number, Uint8Array>()
+  readonly #held = new Set<Promise<unknown>>()
   #windowBytes = doorWindowBytes
   #lastId = 0
   #silentLooks = 0
@@ -142,6 +143,19 @@ export class DoorLink {
     if (entry.owedBytes < doorPartsCreditBytes / 4) return
     this.write({ op: op.credit, id, number: entry.owedBytes })
     entry.owedBytes = 0
+  }
+
+  /** Lets `settle` wait for the work, and returns it. */
+  hold<Value>(work: Promise<Value>): Promise<Value> {
+    const forget = () => this.#held.delete(work)
+    this.#held.add(work)
+    work.then(forget, forget)
+    return work
+  }
+
+  /** Resolves when the work that is held now has settled, or the connection has ended. */
+  async settle(): Promise<void> {
+    await Promise.race([Promise.allSettled(this.#held), this.ended])
   }
 
   close(): void {

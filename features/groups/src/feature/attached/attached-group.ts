@@ -85,7 +85,8 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
   }
 
   async send(type: string, payload: Uint8Array): Promise<string> {
-    return (await this.#client.call('door/group-publish', { group: this.id, type, payload })).id
+    const sending = this.#client.call('door/group-publish', { group: this.id, type, payload })
+    return (await this.#client.door.hold(sending)).id
   }
 
   async alert(level: AlertLevel, text: string): Promise<string> {

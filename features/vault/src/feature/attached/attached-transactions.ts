@@ -196,7 +196,7 @@ export class AttachedTransactions {
     const forget = () => this.#unfinished.delete(work)
     this.#unfinished.add(work)
     work.then(forget, forget)
-    return work
+    return this.#client.door.hold(work)
   }
 }
 
