@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '@myelin/testkit'
 import { bothWays, codeOf } from './both-ways.ts'
 
@@ -82,4 +83,28 @@ bothWays(
     return await read
   },
   fileBytes,
+)
+
+bothWays(
+  'close gives no lock away while its handler is running',
+  async ({ agent, owner, peer, meet }) => {
+    const third = await meet('third')
+    await third.join(await peer.invite())
+    const members = [owner, peer, third]
+    await Promise.all(members.map(({ cluster }) => cluster.start(members.map(({ id }) => id))))
+    const events: unknown[] = []
+    const began = Promise.withResolvers<void>()
+    await agent.handle('json', async () => {
+      await using lock = await agent.cluster.lock('printer')
+      began.resolve()
+      await sleep(1500)
+      events.push(['printed', lock.signal.aborted])
+    }).ready
+    await peer.send('office', 'json', 1)
+    await began.promise
+    const locking = peer.cluster.lock('printer').then(() => events.push('taken'))
+    await Promise.all([agent.close(), locking])
+    return events
+  },
+  [['printed', true], 'taken'],
 )

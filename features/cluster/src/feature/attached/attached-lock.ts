@@ -22,7 +22,8 @@ export async function takeLock(
   let isReleased = false
   const lose = () => {
     if (!isReleased) lost.abort(new NodeError('NODE_CLUSTER', `the lock "${params.key}" is lost`))
-    channel.abort()
+    // Handlers that `close` waits for may still work under the lock. It ends with the connection.
+    if (!closeSignal.aborted) channel.abort()
   }
   const giveUp = () => channel.abort(signal?.reason)
   signal?.addEventListener('abort', giveUp)
