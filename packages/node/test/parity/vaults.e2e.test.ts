@@ -220,3 +220,19 @@ bothWays(
     ...Array(2).fill('WIRE_MSGPACK_VALUE'),
   ],
 )
+
+bothWays(
+  'a transaction that waits for its turn holds up no other read or write',
+  async ({ agent, owner }) => {
+    const vault = await agent.vault.open('shop')
+    const theirs = await owner.vault.open('shop')
+    const answered = Promise.withResolvers()
+    const first = theirs.transaction(async (one) => one.set('stock', await answered.promise))
+    const second = vault.transaction(async (one) => one.set('copy', await one.get('stock')))
+    await vault.set('delivered', 7)
+    answered.resolve(await vault.get('delivered'))
+    await Promise.all([first, second])
+    return await vault.get('copy')
+  },
+  7,
+)

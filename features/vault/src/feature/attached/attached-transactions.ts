@@ -30,6 +30,8 @@ interface Turn {
   readonly ending: AbortController
   /** Set from the first read on. */
   opening?: Promise<void>
+  /** The reads that wait for the opening. Until they are sent, it holds back no other call. */
+  waiting?: (() => void)[] | undefined
   /** The connection that has the turn at the agent. No other can go on with it. */
   held?: { readonly methods: DoorMethods<VaultMethods>; readonly number: number }
 }
@@ -63,14 +65,12 @@ export class AttachedTransactions {
   /** Reads the changes of which an entry consists. */
   async entry(key: string, turn = this.#callingTurn): Promise<readonly Change[]> {
     if (!canExist(key)) return []
-    this.#noteRead(key, turn)
-    return (await this.#call(turn, 'door/vault-get', { key })).value as readonly Change[]
+    return (await this.#ask(turn, 'door/vault-get', key)).value as readonly Change[]
   }
 
   async updates(key: string): Promise<readonly Uint8Array[]> {
     if (!canExist(key)) return []
-    this.#noteRead(key, this.#callingTurn)
-    return (await this.#call(this.#callingTurn, 'door/vault-updates', { key })).updates
+    return (await this.#ask(this.#callingTurn, 'door/vault-updates', key)).updates
   }
 
   single(change: (transaction: VaultTransaction) => void): Promise<number> {
@@ -142,14 +142,37 @@ export class AttachedTransactions {
   #noteRead(key: string, turn: Turn | undefined): void {
     if (turn === undefined) return
     this.#order.read(key)
-    turn.opening ??= this.#client.before(
-      this.#client.send(async (methods) => {
-        const params = { vault: this.#vault }
-        const begun = await methods.follow('door/vault-transaction', params, turn.ending.signal)
-        const { value } = await begun[Symbol.asyncIterator]().next()
-        turn.held = { methods, number: value.transaction }
-      }),
-    )
+    if (turn.opening !== undefined) return
+    turn.waiting = []
+    turn.opening = this.#client.send(async (methods) => {
+      const params = { vault: this.#vault }
+      const begun = await methods.follow('door/vault-transaction', params, turn.ending.signal)
+      const { value } = await begun[Symbol.asyncIterator]().next()
+      turn.held = { methods, number: value.transaction }
+    })
+    const send = () => this.#sendWaiting(turn)
+    turn.opening.then(send, send)
+  }
+
+  /** From now on, all calls are sent behind the opening. */
+  #sendWaiting(turn: Turn | undefined): void {
+    if (turn?.waiting === undefined) return
+    const { waiting, opening } = turn
+    turn.waiting = undefined
+    this.#client.before(opening as Promise<void>)
+    for (const send of waiting) send()
+  }
+
+  /** Another program may have the turn for long, and wait for an answer of this one. */
+  #ask<Name extends 'door/vault-get' | 'door/vault-updates'>(
+    turn: Turn | undefined,
+    method: Name,
+    key: string,
+  ): Promise<VaultMethods[Name]['result']> {
+    this.#noteRead(key, turn)
+    const waiting = turn?.waiting
+    const call = () => this.#call(turn, method, { key })
+    return waiting ? new Promise((resolve) => waiting.push(() => resolve(call()))) : call()
   }
 
   async #write([change]: readonly Change[]): Promise<number> {
@@ -184,6 +207,7 @@ export class AttachedTransactions {
   ): Promise<VaultMethods[Name]['result']> {
     const params = { ...given, vault: this.#vault, isExact: true }
     const opening = turn?.opening
+    this.#sendWaiting(turn)
     return this.#client.send((methods) => {
       if (opening === undefined) return methods.call(method, params as never)
       // The opening has settled by now, and has failed if nothing is held.
