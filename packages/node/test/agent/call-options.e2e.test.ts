@@ -58,6 +58,7 @@ async function receivers(stack: AsyncDisposableStack): Promise<Record<string, un
     'myelin:attachAgent().mail.inbox()': attached.mail.inbox(),
     'myelin:attachAgent().jobs.submit()': job,
     'myelin:attachAgent().jobs.get()': job,
+    'myelin:attachAgent().vault.open()': await attached.vault.open('vault'),
     'myelin:createAgent()': agent,
     [at('mail.inbox()')]: agent.mail.inbox(),
     [at('jobs.work()')]: agent.jobs.work('idle', () => {}),
