@@ -41,6 +41,7 @@ export class GroupDatabase implements GroupStore, Disposable {
   #written: Promise<void> | undefined
   #failure: NodeError | undefined
   #again: Timer | undefined
+  #isClosed = false
 
   private constructor(path: string, parts: GroupDatabaseParts) {
     this.#path = path
@@ -85,6 +86,7 @@ export class GroupDatabase implements GroupStore, Disposable {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     this.#written ??= Promise.resolve().then(() => {
       this.#written = undefined
+      if (this.#isClosed) throw this.#failure
       try {
         this.#commit()
       } catch (cause) {
@@ -98,7 +100,10 @@ export class GroupDatabase implements GroupStore, Disposable {
   /** Changes that the file does not accept now are lost. They have been reported. */
   close(): void {
     this.#again?.cancel()
-    if (this.#failure !== undefined) this.#tryAgain()
+    if (this.#failure !== undefined && !this.#isClosed) this.#tryAgain()
+    // A later write must not count as a failure of the disk, whose retry would open the file again.
+    this.#isClosed = true
+    this.#failure = new NodeError('NODE_GROUPS', 'the agent is closed', { kind: 'usage' })
     this.#open[Symbol.dispose]()
   }
 

@@ -54,6 +54,8 @@ export function sealedGroupStore(
       return records
     },
     write: async (changes) => {
+      if (key.every((byte) => byte === 0))
+        throw new GroupError('GROUP_STATE', 'the groups are closed, and their key is wiped')
       const sealed = new Map<string, Uint8Array | undefined>()
       for (const [name, value] of changes) {
         const nonce = random.fill(new Uint8Array(nonceBytes))
