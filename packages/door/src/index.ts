@@ -2,7 +2,6 @@
 
 export type { ControlPeer } from './protocol/control-peer.ts'
 export { type ControlReceipt, describeReceipt } from './protocol/control-receipt.ts'
-export { doorAddress, doorPath } from './protocol/door-address.ts'
 export { type AnycastOptions, type DoorAgent, requireMesh } from './protocol/door-agent.ts'
 export { forbidden, misuse } from './protocol/door-faults.ts'
 export { headBytes, packedFlag } from './protocol/door-frame.ts'
@@ -23,10 +22,8 @@ export {
 } from './protocol/limits.ts'
 export { AccessChecks } from './serving/access-checks.ts'
 export { DoorProgram } from './serving/door-program.ts'
-export { dialDoor, isDoorOpen, listenForDoor, relay } from './serving/door-relay.ts'
 export { type DoorLimits, DoorRights } from './serving/door-rights.ts'
 export { NarrowedAgent } from './serving/narrowed-agent.ts'
 export { isPlaceholder } from './serving/payloads.ts'
 export type { AskedCall, PermittedMethod } from './serving/permitted-method.ts'
 export { SharedTypes } from './serving/shared-types.ts'
-export { directReadOf } from './serving/standard-input.ts'

@@ -4,7 +4,7 @@
 import { type Clock, type Logger, MyelinError, type Random } from '@myelin/base'
 import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { doorPath } from '@myelin/door'
+import { doorPath } from '@myelin/door/socket'
 import { type Handler, type Received, reply } from '@myelin/fabric'
 import { forPeersOnly } from '@myelin/fabric/local'
 import { type AnyFeature, NodeError } from '@myelin/feature'

@@ -2,15 +2,8 @@
 
 import { resolve } from 'node:path'
 import { packetPayloadBytesMax, silentLogger } from '@myelin/base'
-import {
-  AccessChecks,
-  DoorProgram,
-  DoorRights,
-  directReadOf,
-  doorAddress,
-  doorProgramsMax,
-  NarrowedAgent,
-} from '@myelin/door'
+import { AccessChecks, DoorProgram, DoorRights, doorProgramsMax, NarrowedAgent } from '@myelin/door'
+import { directReadOf, doorAddress } from '@myelin/door/socket'
 import type { LocalProgram } from '@myelin/fabric/local'
 import { peerFault } from '@myelin/feature'
 import { type ByteStream, ipc } from '@myelin/transport'

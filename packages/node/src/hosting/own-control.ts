@@ -1,7 +1,7 @@
 // Lets the `myelin` commands and attached programs reach the agent of a program as they reach a daemon.
 
 import type { Clock, Logger } from '@myelin/base'
-import { doorPath } from '@myelin/door'
+import { doorPath } from '@myelin/door/socket'
 import type { LocalProgram } from '@myelin/fabric/local'
 import { NodeError } from '@myelin/feature'
 import type { ConfiguredAgent } from '../agent/configured-agent.ts'
