@@ -108,3 +108,14 @@ bothWays(
   },
   [['printed', true], 'taken'],
 )
+
+bothWays(
+  'close lets a job be submitted',
+  async ({ agent }) => {
+    await agent.jobs.queues()
+    const submitted = codeOf(() => agent.jobs.submit('mail', 1))
+    await agent.close()
+    return await submitted
+  },
+  'ok',
+)

@@ -17,12 +17,12 @@ export async function callJobs<Method extends keyof JobMethods>(
   method: Method,
   { signal, ...params }: JobMethods[Method]['params'] & Pick<WaitOptions, 'signal'>,
 ): Promise<JobMethods[Method]['result']> {
+  const calling = door
+    .reach(signal)
+    .then((methods) => methods.call(method, params as JobMethods[Method]['params'], signal))
   try {
-    return await (await door.reach(signal)).call(
-      method,
-      params as JobMethods[Method]['params'],
-      signal,
-    )
+    // The wait for a result changes nothing, so `close` ends it at once.
+    return await (method === 'job-result' ? calling : door.hold(calling))
   } catch (error) {
     throw asJobError(door, error)
   }
@@ -32,7 +32,8 @@ export async function callJobs<Method extends keyof JobMethods>(
 export function asJobError(door: ProgramDoor<JobMethods>, error: unknown): unknown {
   if (!(error instanceof MyelinError)) return error
   const { code, message } = error
-  if (!/_CLOSED$|^NODE_DAEMON_ABSENT$/.test(code))
+  const isClosing = code === 'NODE_FEATURE' && message === 'the agent is closed'
+  if (!isClosing && !/_CLOSED$|^NODE_DAEMON_ABSENT$/.test(code))
     return code.startsWith('JOB_') ? jobError(code as JobErrorCode, message) : error
   return door.closeSignal.aborted ? closed('agent') : jobError('JOB_UNREACHABLE', message, error)
 }
