@@ -69,7 +69,7 @@ function serviceOf(service: string, declarations: MethodDeclarations): Service {
   )
   const methods = offered.map(([key, { describes, caller, params, result, yields }]): Method => {
     const name = key.replace(/^door\//, '')
-    const returned = yields ?? result
+    const returned = yields ?? (isHidden(result) ? undefined : result)
     return {
       name,
       shortName: service === 'core' ? name : name.replace(/^\w+-/, ''),
@@ -81,6 +81,12 @@ function serviceOf(service: string, declarations: MethodDeclarations): Service {
     }
   })
   return { name: service, methods, structs: [...structs.all.values()] }
+}
+
+/** Whether it is a record with only internal fields. */
+function isHidden(check: Check<unknown> | undefined): boolean {
+  const form = check?.form
+  return form?.kind === 'record' && Object.values(form.fields).every((one) => 'isInternal' in one)
 }
 
 class Structs {
@@ -131,6 +137,8 @@ class Structs {
       fields: this.fieldsOf(source, name, use),
       uses: new Set(this.all.get(name)?.uses),
     }
+    if (struct.fields.length === 0) throw new Error(`the record ${name} has no fields`)
+    if ('self' in source) throw new Error(`the field "self" of ${name} has no name in Rust`)
     struct.uses.add(use)
     this.all.set(name, struct)
     return { kind: 'record', name }

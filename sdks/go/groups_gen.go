@@ -351,7 +351,7 @@ type GroupGap struct {
 type GroupState struct {
 	ID string `json:"id"`
 	// The id of this agent.
-	Self  string `json:"self"`
+	Agent string `json:"agent"`
 	Suite int64  `json:"suite"`
 	Epoch int64  `json:"epoch"`
 	// It is equal for members in the same epoch with the same history.

@@ -197,8 +197,8 @@ type VaultTransactionParams struct {
 }
 
 // Commit stores the changes together, after those of the transaction if there is one.
-func (s Vaults) Commit(ctx context.Context, params VaultCommitParams) (VaultCommitResult, error) {
-	return call[VaultCommitResult](ctx, s.agent, "vault-commit", params)
+func (s Vaults) Commit(ctx context.Context, params VaultCommitParams) error {
+	return do(ctx, s.agent, "vault-commit", params)
 }
 
 // VaultCommitParams are the parameters of [Vaults.Commit].
@@ -445,10 +445,6 @@ type VaultUpdatesResult struct {
 // VaultTransaction is a result, or a part of one.
 type VaultTransaction struct {
 	Transaction int64 `json:"transaction"`
-}
-
-// VaultCommitResult is a result, or a part of one.
-type VaultCommitResult struct {
 }
 
 // VaultChange is a result, or a part of one.

@@ -24,7 +24,7 @@ export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
     const group = await running.open(name)
     const status = await group.status()
     const { id, suite, epoch, authenticator, charter, members, isMember, isAdmin, gaps } = group
-    const roster = { self: host.fabric.id, charter, members, isMember, isAdmin }
+    const roster = { agent: host.fabric.id, charter, members, isMember, isAdmin }
     return { id, suite, epoch: Number(epoch), authenticator, gaps, ...roster, ...status }
   },
   'door/group-invitations': async (_params, { running }) => ({

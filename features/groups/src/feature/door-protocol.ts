@@ -83,7 +83,7 @@ const invitation = recordFor<Invitation>(
 const state = record(
   {
     id: anyText,
-    self: about('The id of this agent.', agentId),
+    agent: about('The id of this agent.', agentId),
     suite: count,
     epoch: count,
     authenticator: about(

@@ -633,7 +633,7 @@ public final class Groups {
     }
 
     /**
-     * @param self The id of this agent.
+     * @param agent The id of this agent.
      * @param authenticator It is equal for members in the same epoch with the same history.
      * @param gaps The latest messages that were not delivered.
      * @param outOfStep The members whose last frames were of an unknown epoch.
@@ -641,7 +641,7 @@ public final class Groups {
      */
     public record GroupState(
             String id,
-            String self,
+            String agent,
             long suite,
             long epoch,
             String authenticator,
@@ -658,7 +658,7 @@ public final class Groups {
             Map<String, Object> fields = Fields.object(json);
             return new GroupState(
                     Fields.text(fields.get("id")),
-                    Fields.text(fields.get("self")),
+                    Fields.text(fields.get("agent")),
                     Fields.integer(fields.get("suite")),
                     Fields.integer(fields.get("epoch")),
                     Fields.text(fields.get("authenticator")),

@@ -85,8 +85,8 @@ public final class Vaults {
     }
 
     /** Stores the {@code changes} together, after those of the {@code transaction} if there is one. */
-    public CompletableFuture<VaultCommitResult> commit(VaultCommitParams params) {
-        return links.call("vault-commit", params.fields, VaultCommitResult::read);
+    public CompletableFuture<Void> commit(VaultCommitParams params) {
+        return links.call("vault-commit", params.fields, result -> null);
     }
 
     /** Watches the changes from now on, or behind the cursor {@code after}. */
@@ -816,13 +816,6 @@ public final class Vaults {
             Map<String, Object> fields = Fields.object(json);
             return new VaultTransaction(
                     Fields.integer(fields.get("transaction")));
-        }
-    }
-
-    public record VaultCommitResult(
-        static VaultCommitResult read(Object json) {
-            Map<String, Object> fields = Fields.object(json);
-            return new VaultCommitResult(
         }
     }
 

@@ -365,7 +365,7 @@ GroupGap = TypedDict(
 class GroupState(TypedDict):
     id: str
     # The id of this agent.
-    self: str
+    agent: str
     suite: int
     epoch: int
     # It is equal for members in the same epoch with the same history.
@@ -752,9 +752,6 @@ class VaultUpdatesResult(TypedDict):
 
 class VaultTransaction(TypedDict):
     transaction: int
-
-
-class VaultCommitResult(TypedDict):
 
 
 class VaultChange(TypedDict):

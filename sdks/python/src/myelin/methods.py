@@ -2047,20 +2047,19 @@ class Methods(Caller):
         within: int | None = None,
         transaction: int | None = None,
         changes: Sequence[t.VaultWrite] | None = None,
-    ) -> t.VaultCommitResult:
+    ) -> None:
         """Stores the ``changes`` together, after those of the ``transaction`` if there is one.
 
         :param vault: The name or id of the vault.
         :param within: An open transaction that the call must not wait for.
         """
-        result: t.VaultCommitResult = await self._call(
+        await self._call(
             "vault-commit",
             vault=vault,
             within=within,
             transaction=transaction,
             changes=changes,
         )
-        return result
 
     async def vault_changes(
         self,

@@ -645,7 +645,7 @@ impl Decode for GroupGap {
 pub struct GroupState {
     pub id: String,
     /// The id of this agent.
-    pub self: String,
+    pub agent: String,
     pub suite: u64,
     pub epoch: u64,
     /// It is equal for members in the same epoch with the same history.
@@ -669,7 +669,7 @@ impl Decode for GroupState {
         let fields = Fields::of(json);
         Self {
             id: fields.get("id"),
-            self: fields.get("self"),
+            agent: fields.get("agent"),
             suite: fields.get("suite"),
             epoch: fields.get("epoch"),
             authenticator: fields.get("authenticator"),

@@ -98,7 +98,7 @@ impl<'a> Vaults<'a> {
     }
 
     /// Stores the `changes` together, after those of the `transaction` if there is one.
-    pub fn commit(&self, params: &VaultCommitParams) -> Result<VaultCommitResult, Error> {
+    pub fn commit(&self, params: &VaultCommitParams) -> Result<(), Error> {
         self.0.call("vault-commit", params)
     }
 
@@ -884,20 +884,6 @@ impl Decode for VaultTransaction {
         let fields = Fields::of(json);
         Self {
             transaction: fields.get("transaction"),
-        }
-    }
-}
-
-/// A result, or a part of one.
-#[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
-pub struct VaultCommitResult {
-}
-
-impl Decode for VaultCommitResult {
-    fn decode(json: &str) -> Self {
-        let fields = Fields::of(json);
-        Self {
         }
     }
 }

@@ -86,7 +86,7 @@ export class GroupMirror {
 
   /** Returns the events that have led to a ballot. An agent gets none for its own proposal. */
   #eventsOf(ballot: Ballot): BallotEvent[] {
-    const proposed = ballot.proposal.by === this.state.self ? [] : (['proposed'] as const)
+    const proposed = ballot.proposal.by === this.state.agent ? [] : (['proposed'] as const)
     const decided = ballot.isDecided ? (['decided'] as const) : []
     return [...proposed, ...decided].map((kind) => ({ kind, ballot }))
   }
