@@ -72,6 +72,7 @@ export class GroupDatabase implements GroupStore, Disposable {
   }
 
   async read(prefix: string): Promise<readonly (readonly [string, Uint8Array])[]> {
+    if (this.#isClosed) throw this.#failure
     const records = new Map(this.#open.read(prefix))
     for (const [key, value] of this.#waiting) {
       if (!key.startsWith(prefix)) continue

@@ -18,6 +18,7 @@ test('a send after the agent has closed fails, and leaves the group whole', asyn
   await agent.close()
   const send = () => group.send('text', Uint8Array.of(1))
   await assert.rejects(send, { code: 'NODE_GROUPS' })
+  await assert.rejects(agent.groups.create('other'), { code: 'NODE_GROUPS' })
   // A failed write is tried again after a second.
   await sleep(1300)
   await assert.rejects(send, { code: 'NODE_GROUPS' })
