@@ -3,8 +3,10 @@
  *
  * ```ts
  * // Fragment: the package `myelin` does not export this entry.
+ * import type { ProgramDoor } from '@myelin/feature'
  * import { DoorClient } from '@myelin/feature/attached'
  *
+ * declare const door: ProgramDoor<{ 'lamp-on': { params: { lamp: string }; result: object } }>
  * const client = new DoorClient(door, { refusal: (message) => new Error(message) })
  * await client.call('lamp-on', { lamp: 'kitchen' })
  * ```
