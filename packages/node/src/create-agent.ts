@@ -159,6 +159,7 @@ async function compose(
     create: createAgent,
     hasOwnStore: options.store !== undefined,
     hasOwnEngine: options.policyEngine !== undefined,
+    onClosing: (): void => hosting?.closing(),
   }
   // The door closes after the fabric, so that attached programs can answer during the drain.
   const hosting = options.control

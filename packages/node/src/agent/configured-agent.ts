@@ -86,8 +86,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   nat: AgentNat | undefined
   /** The addresses on which it could not listen as usual. */
   portHealth: readonly HealthLine[] = []
-  /** Called when `close` begins, before the features close. */
-  onClosing: (() => void) | undefined
   readonly #state: AgentState
   readonly #health: AgentHealth
   readonly #homeWatch: HomeWatch
@@ -267,7 +265,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   /** Features use everything else, so they close first. */
   async #close(): Promise<void> {
     await using _rest = this.#opened
-    this.onClosing?.()
+    this.#state.onClosing()
     this.fabric.isCloseLimited = this.#closeOptions?.drainMs !== undefined
     this.fabric.abortHandlers()
     await this.features.close(this.#closeOptions?.drainMs ?? drainMsByDefault)

@@ -61,6 +61,8 @@ export interface AgentState {
   readonly hasOwnStore: boolean
   /** Whether the program has given a `policyEngine`. */
   readonly hasOwnEngine: boolean
+  /** Called when `close` begins, before the features close. */
+  onClosing(): void
 }
 
 /** The mesh and the relay are there before any configured feature opens, but not yet for `attach`. */

@@ -24,7 +24,11 @@ export class OwnControl implements AsyncDisposable {
   prepare(configured: ConfiguredAgent): void {
     const agent = configured as unknown as NodeAgent
     this.#program = addHostingProgram(agent, (to) => isOwnAgent(agent, to))
-    configured.onClosing = () => this.#door?.closing()
+  }
+
+  /** Call this when the agent begins to close, before its features do. */
+  closing(): void {
+    this.#door?.closing()
   }
 
   /** Throws `NODE_DAEMON_RUNS` if the home already has a daemon, and `NODE_CONFIGURATION` without a home. */
