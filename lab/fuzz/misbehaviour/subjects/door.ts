@@ -56,7 +56,7 @@ export const openDoor: OpenSubject = async (scene) => {
     weight: 3,
     send: () => {
       const program = random.pick(programs)
-      const peer = random.pick(['', ann.id, ben.id, 'insider', twister.text()])
+      const peer = random.pick(['', ann.id, ben.id, scene.agent.id, 'insider', twister.text()])
       const type = random.pick(['data', 'data', 'parcel', 'json', 'team/news', '*', twister.text()])
       const given = optionsOf[name as keyof typeof op]
       const options = given === undefined || random.chance(0.3) ? '' : jsonText(sometimes(given))

@@ -55,6 +55,9 @@ const side = 'node/src/certificates/lapse-calls.ts'
 /** A visitor has no id that a state could belong to. It has a table of its own, in visit-matrix.ts. */
 const visits = ['credentials/src/feature/visit.ts', 'credentials/src/feature/visitor.ts']
 
+/** Only the agent's own programs send this way, so no peer's rights apply. Their limits are checked at the door. */
+const local = 'fabric/src/local/local-routes.ts'
+
 test('whatever hands messages to the program belongs to a way that is tried', () => {
   const found = libraryFolders
     .flatMap((folder) => globSync('*/src/**/*.ts', { cwd: join(root, folder) }))
@@ -63,6 +66,7 @@ test('whatever hands messages to the program belongs to a way that is tried', ()
         !path.startsWith('guard/') &&
         door.test(readFileSync(join(root, packagePath(path)), 'utf8')),
     )
-  const known = new Set([...common, radio, side, ...visits, ...ways.flatMap(({ doors }) => doors)])
+  const tried = ways.flatMap(({ doors }) => doors)
+  const known = new Set([...common, radio, side, local, ...visits, ...tried])
   assert.deepEqual(found.toSorted(), [...known].toSorted())
 })
