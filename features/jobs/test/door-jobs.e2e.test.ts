@@ -56,11 +56,13 @@ const text = (value: string) =>
   Buffer.concat([Buffer.of(0xd9, value.length), Buffer.from(value)]).toString('hex')
 
 test('the reference lists each method, which a limited program cannot call', async () => {
-  const page = readFileSync(new URL('../../../docs/reference/jobs.md', import.meta.url), 'utf8')
+  const read = (name: string) =>
+    readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8')
+  const pages = read('sdk-methods.md') + read('jobs.md').split('## At the door')[1]
   await using world = await openDoorWorld()
   const limited = await world.program({ types: ['*'] })
   for (const name of methods) {
-    assert.ok(page.split('## At the door')[1]?.includes(`\`${name}\``), name)
+    assert.ok(pages.includes(`\`${name}\``), name)
     assert.equal(await attempt(limited, calling(name)), 'NODE_DOOR_FORBIDDEN', name)
   }
 })
