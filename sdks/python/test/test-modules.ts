@@ -46,7 +46,9 @@ export function modulesOf(topic: 'queues' | 'models' | 'state' | 'others'): read
   const topicOf = (name: string): typeof topic => {
     if (name.startsWith('test_job')) return 'queues'
     if (name === 'test_state.py') return 'state'
-    return /^test_(?:flower|learn|stages|steering|swarm|train)/.test(name) ? 'models' : 'others'
+    return /^test_(?:flower|learn|split|stages|steering|swarm|train)/.test(name)
+      ? 'models'
+      : 'others'
   }
   const names = readdirSync(join(folder, 'tests')).filter((name) => /^test.*\.py$/.test(name))
   return names.filter((name) => topicOf(name) === topic).sort()

@@ -1,0 +1,128 @@
+"""The caller's side of a session: its commands, and the move to other stages after a failure."""
+
+from __future__ import annotations
+
+import logging
+import time
+import weakref
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
+
+from .._stage_client import StageLost
+from ..errors import MyelinError
+from . import _wire as wire
+from ._chain import Chain, HopFailed
+from ._changes import Changes
+from ._directory import Directory
+from ._overrides import layer_of
+from ._route import Hop
+
+log = logging.getLogger("myelin")
+
+Result = TypeVar("Result")
+
+# How often one call may lose the same stage, which may be back at once after a reset connection.
+_LOSSES_MAX = 3
+
+
+@dataclass
+class Step:
+    about: dict[str, Any]
+    entering: wire.Tensors
+    """For the stage that begins."""
+    common: wire.Tensors = field(default_factory=dict)
+    """For all stages."""
+    by_layer: dict[int, wire.Tensors] = field(default_factory=dict)
+    is_backward: bool = False
+
+
+class Session:
+    """It holds nothing that the caller could not send again, so closing it only frees memory."""
+
+    def __init__(self, directory: Directory, silence_seconds: float) -> None:
+        self._directory = directory
+        self._silence_seconds = silence_seconds
+        self._chain: Chain | None = None
+        self._closing: Callable[[], object] = lambda: None
+        self._sent: object = None
+
+    def close(self) -> None:
+        self._chain = None
+        self._closing()
+
+    def attempt(self, work: Callable[[bool], Result]) -> Result:
+        """Repeats the work until it has succeeded on one route. Its argument says whether the stages have
+        nothing of this session yet."""
+        failures: list[HopFailed] = []
+        while True:
+            try:
+                if self._chain is not None:
+                    self._chain.raise_if_lost()
+                is_new = self._chain is None or self._chain.is_closed
+                if is_new:
+                    self._open(self._route(failures))
+                return work(is_new)
+            except HopFailed as failure:
+                self.close()
+                failures.append(failure)
+            except BaseException:
+                self.close()
+                raise
+
+    def _route(self, failures: list[HopFailed]) -> list[Hop]:
+        directory, avoided = self._directory, [one.hop for one in failures]
+        if not failures:
+            return directory.route
+        last = failures[-1]
+        is_lost = isinstance(last.error, StageLost)
+        if avoided.count(last.hop) >= (_LOSSES_MAX if is_lost else 2):
+            raise last.error from None
+        if (route := directory.route_without(avoided)) is None:
+            try:
+                route = directory.search(directory.wait if is_lost else 0, avoided)
+            except StageLost as error:
+                raise (
+                    StageLost(f"{last.error.message}; {error.message}") if is_lost else last.error
+                ) from None
+        if last.hop in route:
+            if not is_lost:
+                raise last.error from None
+            time.sleep(avoided.count(last.hop) - 1)
+        log.warning("%s; the model goes on with %s", last.error.message, " and ".join(map(str, route)))
+        return route
+
+    def _open(self, route: list[Hop]) -> None:
+        self.close()
+        chain = self._directory.run(lambda: _opened(self._directory, route, self._silence_seconds))
+        self._chain, self._closing, self._sent = chain, weakref.finalize(self, chain.close), None
+
+    def step(self, step: Step, changes: Changes) -> wire.Tensors:
+        """Call it within ``attempt``."""
+        chain = self._chain
+        assert chain is not None
+        chain.steps += 1
+        overrides = changes.overrides() if changes.version != self._sent else None
+        commands = []
+        for at, hop in enumerate(chain.route):
+            about, given = {"s": chain.ids[at], "n": chain.steps, **step.about}, dict(step.common)
+            if at == (len(chain.route) - 1 if step.is_backward else 0):
+                given |= step.entering
+            for layer in hop.layers if step.by_layer else ():
+                given |= step.by_layer.get(layer, {})
+            if "wanted" in about:
+                about["wanted"] = [name for name in about["wanted"] if layer_of(name) in hop.layers]
+            if overrides is not None:
+                own = overrides.within(hop.layers)
+                about, given = about | {"overrides": own.outline()}, given | own.tensors
+            commands.append(wire.encode(about, given))
+        self._sent = changes.version
+        wants_all = step.is_backward or step.about.get("wantsEach", False)
+        found = self._directory.run(lambda: chain.step(commands, step.is_backward, wants_all))
+        if found[wire.HIDDEN].shape != step.entering[wire.HIDDEN].shape:
+            raise MyelinError("STAGE_FAILED", "the stages have answered with another shape", "protocol")
+        return found
+
+
+async def _opened(directory: Directory, route: list[Hop], silence_seconds: float) -> Chain:
+    return await Chain(directory.agent, route, silence_seconds).open()
