@@ -11,6 +11,7 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 import myelin
 from myelin import MyelinError
@@ -319,6 +320,13 @@ class Stages(unittest.TestCase):
             remote.step()
         with self.assertRaisesRegex(MyelinError, "only for its owners"):
             self.served(layers(), "private", owners=[self.bob.id])(batch())
+
+    def test_a_pytorch_without_a_private_function_is_named(self):
+        y = self.served(layers())(batch())
+        with mock.patch.dict(vars(torch._C)):
+            del torch._C._will_engine_execute_node
+            with self.assertRaisesRegex(MyelinError, r"_will_engine_execute_node, which PyTorch \d.* lacks"):
+                y.sum().backward()
 
     def test_agents_with_asyncio_serve_and_call(self):
         async def run():

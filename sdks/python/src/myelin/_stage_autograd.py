@@ -8,6 +8,7 @@ from typing import Any
 import torch
 
 from ._stage_client import StageClient
+from ._stage_torch import keeps_graph, will_execute
 from ._stage_values import flatten, restore
 
 
@@ -50,9 +51,7 @@ class _Remote(torch.autograd.Function):  # type: ignore[misc]
     def backward(ctx: Any, *gradients: Any) -> tuple[Any, ...]:
         if torch.is_grad_enabled():
             raise RuntimeError(f"{ctx.client.label} has no second derivatives; leave out create_graph=True")
-        # PyTorch has no public way to learn retain_graph, or whether autograd.grad leaves out parameters.
-        is_kept = torch._C._autograd._get_current_graph_task_keep_graph()
-        accumulates = torch._C._will_engine_execute_node(ctx.parameters)
+        is_kept, accumulates = keeps_graph(), will_execute(ctx.parameters)
         about = {"batch": ctx.batch, "isKept": is_kept, "accumulates": accumulates}
         results = ctx.client.backward(ctx.run, about, gradients)
         if not is_kept:

@@ -11,6 +11,7 @@ from typing import Any
 import torch
 
 from ._kept import Kept
+from ._stage_torch import version_of
 from ._stage_values import flatten, restore
 
 Outcome = tuple[dict[str, Any], Sequence[Any]]
@@ -72,7 +73,7 @@ class Passes:
 
         def save(tensor: torch.Tensor) -> tuple[torch.Tensor, int]:
             sizes.update(_storages([tensor]))
-            return tensor.detach(), tensor._version
+            return tensor.detach(), version_of(tensor)
 
         with torch.set_grad_enabled(call["isKept"]), torch.autograd.graph.saved_tensors_hooks(save, _saved):
             # A module may change its input in place, which autograd forbids for a leaf.
@@ -147,7 +148,7 @@ class Passes:
 def _saved(saved: tuple[torch.Tensor, int]) -> torch.Tensor:
     """Autograd leaves this check to the hooks, once there are any."""
     tensor, version = saved
-    if tensor._version != version:
+    if version_of(tensor) != version:
         raise RuntimeError(
             "a tensor that the gradient needs has been changed in place since the forward pass"
         )
