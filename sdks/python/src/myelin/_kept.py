@@ -43,6 +43,10 @@ class Kept(Generic[Value]):
             if not self._of[caller]:
                 del self._of[caller]
 
+    def drop_all(self, caller: str, prefix: str) -> None:
+        for id in [id for id in self._of.get(caller, ()) if id.startswith(prefix)]:
+            self.drop(caller, id)
+
     def clear(self) -> None:
         self._of.clear()
         self.count = self.bytes = 0

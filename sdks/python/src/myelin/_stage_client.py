@@ -13,6 +13,7 @@ from . import _stage_values as values
 from . import sync
 from ._loop import _result_of
 from ._piece_client import SESSION_ENDS
+from ._stage_program import Program, program_of
 from ._stage_server import BACKWARD, FORWARD
 from ._threads import running_loop
 from .agent import Agent
@@ -38,14 +39,23 @@ class StageClient:
         self.label = f'the stage "{name}" at {to}'
         self.dropped: deque[str] = deque()
         """Batches whose graph has been collected here. The next call tells the stage."""
+        self.run: str | None = None
+        """The run of the stage that has answered last."""
+        self.facts: dict[str, Any] = {}
+        """What that answer has said about the stage. One of release 0.3 says nothing."""
         self._agent = agent
+        self._inner = agent._inner if isinstance(agent, sync.Agent) else agent
         self._to = to
         self._name = name
         self._timeout = timeout
         self._answered: deque[str] = deque()
-        # The run of the stage that has gradients or steps of this caller, so that its restart is a loss.
+        # The run of the stage that has gradients, steps or state of this caller. Its restart is a loss.
         self._trained: str | None = None
         self._is_spoiled = False
+
+    @property
+    def program(self) -> Program:
+        return program_of(self._inner)
 
     def forward(self, about: dict[str, Any], inputs: Sequence[Any]) -> tuple[dict[str, Any], list[Any]]:
         answer, outputs = self._call("forward", self._trained, about, inputs)
@@ -60,6 +70,8 @@ class StageClient:
             answer, outputs = self._call("forward", self._trained, about, inputs)
         if "fault" in answer:
             raise MyelinError("STAGE_FAILED", f"{self.label}: {answer['text']}", "recoverable")
+        if self.facts.get("hasState"):
+            self._trained = answer["run"]
         return answer, outputs
 
     def backward(self, run: str, about: dict[str, Any], gradients: Sequence[Any]) -> list[Any]:
@@ -80,7 +92,12 @@ class StageClient:
         if self._is_spoiled:
             text = f"{self.label}: a backward pass has failed; call zero_grad(), and repeat the batches"
             raise MyelinError("STAGE_FAILED", text, "usage")
-        self._call("step", self._trained)
+        if self._call("step", self._trained)[0].get("hasLeftOut"):
+            self.program.warn_once(
+                "STAGE_GRADIENTS_SEPARATE",
+                f"a step of {self.label} has used only the gradients of this program, and not those of its "
+                "other callers; pass shared_gradients=True to serve if they belong together",
+            )
 
     def zero_grad(self) -> None:
         try:
@@ -96,9 +113,12 @@ class StageClient:
         self, action: str, run: str | None, about: dict[str, Any] | None = None, given: Sequence[Any] = ()
     ) -> tuple[dict[str, Any], list[Any]]:
         """Raises for every fault but a missing permit."""
-        id = secrets.token_hex(16)
+        id, program = secrets.token_hex(16), self.program
+        if (about or {}).get("isKept") or action == "backward":
+            self._hold()
         freed = {"answered": _drained(self._answered), "dropped": _drained(self.dropped)}
-        payload = values.encode({**(about or {}), **freed, "action": action, "id": id, "run": run}, given)
+        head = {"action": action, "id": id, "run": run, "program": program.id}
+        payload = values.encode({**(about or {}), **freed, **head}, given)
         message = self._deliver((FORWARD if action == "forward" else BACKWARD) + self._name, payload)
         self._answered.append(id)
         try:
@@ -108,11 +128,32 @@ class StageClient:
         fault, text = answer.get("fault"), f"{self.label}: {answer.get('text')}"
         if fault == "restarted" and run == self._trained:
             self._trained = None
+        if fault == "restarted" and run == self.run:
+            self.run = None
         if fault in ("restarted", "lost"):
             raise StageLost(text)
+        if fault == "full":
+            raise MyelinError("STAGE_FULL", text, "recoverable")
         if fault is not None and (fault, action) != ("permit", "forward"):
             raise MyelinError("STAGE_FAILED", text, "usage")
+        if fault is None:
+            self._note(answer)
         return answer, results
+
+    def _hold(self) -> None:
+        if self.run is None or self.facts:
+            self.program.hold(self._inner, self._to, FORWARD + self._name)
+
+    def _note(self, answer: dict[str, Any]) -> None:
+        # False is the word of the stage's program, while None only says that no state was seen.
+        may_have_state = self.run not in (None, answer["run"]) and self.facts.get("hasState") is not False
+        self.run, self.facts = answer["run"], answer.get("stage", {})
+        if may_have_state:
+            self.program.warn_once(
+                "STAGE_RESTARTED",
+                f"{self.label} has restarted, so it has lost whatever it remembered of earlier calls; pass "
+                "stateful=True to serve to make that an error, or stateful=False if it remembers nothing",
+            )
 
     def _deliver(self, type: str, payload: bytes) -> Message:
         pauses = iter(_RETRY_SECONDS)

@@ -1,7 +1,8 @@
-"""The forward and backward passes of a served module, and the steps of its optimiser. One runs at a time."""
+"""The forward and backward passes of a served module. One runs at a time."""
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import secrets
 from collections.abc import Sequence
@@ -11,19 +12,11 @@ from typing import Any
 import torch
 
 from ._kept import Kept
+from ._stage_callers import Caller
+from ._stage_gradients import Gradients
+from ._stage_state import Snapshot
 from ._stage_torch import version_of
-from ._stage_values import flatten, restore
-
-Outcome = tuple[dict[str, Any], Sequence[Any]]
-"""What an answer says, and its tensors."""
-
-
-class Fault(Exception):
-    """The caller reads its text."""
-
-    def __init__(self, text: str, kind: str = "failed") -> None:
-        super().__init__(text)
-        self.kind = kind
+from ._stage_values import Fault, Outcome, flatten, restore
 
 
 @dataclass
@@ -37,17 +30,17 @@ class Batch:
 
 class Passes:
     def __init__(
-        self, module: torch.nn.Module, optimizer: torch.optim.Optimizer | None, batches: Kept[Batch]
+        self, module: torch.nn.Module, gradients: Gradients, batches: Kept[Batch], has_state: bool | None
     ) -> None:
         self.module = module
         self.batches = batches
-        self._optimizer = optimizer
+        self.gradients = gradients
+        self.has_state = has_state
+        """Whether forward passes change the module. None until one is seen to."""
         self._modes = [(part, part.training) for part in module.modules()]
         stored = module.state_dict().keys() & dict(module.named_buffers()).keys()
         self._with_state = [module.get_submodule(name.rpartition(".")[0]) for name in stored]
         self._mode: bool | None = None
-        self._steps = 0
-        self._is_spoiled = False
 
     def set_mode(self, is_training: bool | None) -> None:
         """None restores the modes that the module had when it was served."""
@@ -63,7 +56,7 @@ class Passes:
         """Whether a forward pass may change stored buffers, as the running statistics of BatchNorm."""
         return any(one.training for one in self._with_state)
 
-    def forward(self, caller: str, call: dict[str, Any], given: list[torch.Tensor]) -> Outcome:
+    def forward(self, caller: Caller, call: dict[str, Any], given: list[torch.Tensor]) -> Outcome:
         own = list(itertools.chain(self.module.parameters(), self.module.buffers()))
         given = [tensor.to(own[0].device) for tensor in given] if own else given
         inputs = [
@@ -79,14 +72,14 @@ class Passes:
             # A module may change its input in place, which autograd forbids for a leaf.
             copies = [one.clone() if one.requires_grad else one for one in given]
             args, kwargs = restore(call["value"], copies)
-            value, results = flatten(self.module(*args, **kwargs))
+            value, results = flatten(self._compute(args, kwargs))
         outputs = [one if call["isKept"] and one.requires_grad else None for one in results]
-        # A call that arrives twice makes two batches, whose dropout differs.
         id = secrets.token_hex(16)
         if any(one is not None for one in outputs):
             sizes.update(_storages([*inputs, *outputs]))
             size = sum(sizes[at] for at in sizes.keys() - _storages(own).keys())
-            if not self.batches.put(caller, id, Batch(inputs, outputs, self._steps, self._mode), size):
+            batch = Batch(inputs, outputs, self.gradients.steps, self._mode)
+            if not self.batches.put(caller.agent, caller.key(id), batch, size):
                 raise Fault(
                     f"the activations of this batch have {size:,} bytes, and it keeps at most "
                     f"{self.batches.bytes_max:,}; use smaller batches or torch.no_grad(), or raise "
@@ -95,18 +88,18 @@ class Passes:
         needs = [one is not None for one in outputs]
         return {"batch": id, "value": value, "needs": needs, "isTraining": self.module.training}, results
 
-    def backward(self, caller: str, call: dict[str, Any], gradients: list[torch.Tensor | None]) -> Outcome:
-        batch = self.batches.get(caller, call["batch"])
+    def backward(self, caller: Caller, call: dict[str, Any], gradients: list[torch.Tensor | None]) -> Outcome:
+        batch = self.batches.get(caller.agent, caller.key(call["batch"]))
         if batch is None:
             raise Fault(
                 "it no longer has the activations of this batch. A backward pass has used them, or they gave "
-                "way to later batches; pass retain_graph=True, keep fewer batches in flight, or raise "
-                "batches_max or kept_bytes_max of serve",
+                "way to later batches, or you were not connected for a minute; pass retain_graph=True, "
+                "keep fewer batches in flight, or raise batches_max or kept_bytes_max of serve",
                 "lost",
             )
         if not call["isKept"]:
-            self.batches.drop(caller, call["batch"])
-        if batch.steps != self._steps:
+            self.batches.drop(caller.agent, caller.key(call["batch"]))
+        if batch.steps != self.gradients.steps:
             raise Fault("its weights have changed since the forward pass; call step() after all backward()")
         pairs = [
             (output, gradient.to(output.device))
@@ -122,27 +115,17 @@ class Passes:
         for leaf in leaves:
             leaf.grad = None
         if pairs and (call["accumulates"] or leaves):
-            was_spoiled, self._is_spoiled = self._is_spoiled, self._is_spoiled or call["accumulates"]
             only = None if call["accumulates"] else leaves
-            torch.autograd.backward(*zip(*pairs, strict=True), retain_graph=call["isKept"], inputs=only)
-            self._is_spoiled = was_spoiled
+            with self.gradients.using(caller) if call["accumulates"] else contextlib.nullcontext():
+                torch.autograd.backward(*zip(*pairs, strict=True), retain_graph=call["isKept"], inputs=only)
         return {}, [None if one is None else one.grad for one in batch.inputs]
 
-    def step(self) -> Outcome:
-        if self._optimizer is None:
-            raise Fault("it has no optimiser; pass optimizer= to serve")
-        if self._is_spoiled:
-            raise Fault("a backward pass has failed halfway; call zero_grad(), and repeat the batches")
-        self._steps += 1
-        self._optimizer.step()
-        return self.zero_grad()
-
-    def zero_grad(self) -> Outcome:
-        self.module.zero_grad()
-        if self._optimizer is not None:
-            self._optimizer.zero_grad()
-        self._is_spoiled = False
-        return {}, []
+    def _compute(self, args: Any, kwargs: Any) -> Any:
+        before = Snapshot(self.module) if self.has_state is None else None
+        result = self.module(*args, **kwargs)
+        if before is not None and Snapshot(self.module).differs_from(before):
+            self.has_state = True
+        return result
 
 
 def _saved(saved: tuple[torch.Tensor, int]) -> torch.Tensor:

@@ -8,18 +8,21 @@ import secrets
 import threading
 import time
 import weakref
-from collections.abc import Collection
-from typing import Any
+from collections.abc import Callable, Collection
+from typing import Any, TypeVar
 
 from . import _stage_values as values
 from ._callbacks import in_thread
 from ._kept import Kept
-from ._stage_passes import Fault, Outcome, Passes
+from ._stage_callers import Caller, Callers
+from ._stage_passes import Passes
+from ._stage_values import Fault, Outcome
 from ._threads import Threads
 from .errors import Refused
 from .messages import Message
 
 log = logging.getLogger("myelin")
+Result = TypeVar("Result")
 
 FORWARD, BACKWARD = "module-forward-", "module-backward-"
 # The ids of calls that have run, and their answers until the caller has them.
@@ -32,11 +35,13 @@ _REASON_CHARACTERS_MAX = 500
 
 
 class StageServer:
-    def __init__(self, name: str, passes: Passes, owners: Collection[str] | None) -> None:
+    def __init__(self, name: str, passes: Passes, owners: Collection[str] | None, callers_max: int) -> None:
         self.passes = passes
         self._lock = threading.RLock()
         self._name = name
         self._owners = owners
+        self._callers_max = callers_max
+        self._callers = Callers(self._ended)
         self._run = secrets.token_hex(8)
         self._calls: Kept[bool] = Kept(_CALLS_MAX)
         self._answers: Kept[bytes] = Kept(_CALLS_MAX, _ANSWER_BYTES_MAX)
@@ -47,24 +52,39 @@ class StageServer:
     async def handle(self, message: Message) -> Any:
         if self._owners is not None and message.sender not in self._owners:
             raise Refused("this stage computes only for its owners")
-        return await in_thread(lambda: self._answer(message), self._threads)
+        if message.is_streamed:
+            return self._callers.hold(_caller_of(message, values.decode(message.buffer)[0]), message)
+        return await self.between_passes(lambda: self._answer(message))
+
+    async def between_passes(self, work: Callable[[], Result]) -> Result:
+        result: Result = await in_thread(lambda: self._locked(work), self._threads)
+        return result
 
     async def clear(self) -> None:
         def clear() -> None:
-            with self._lock:
-                self.passes.batches.clear()
-                self._answers.clear()
+            self.passes.batches.clear()
+            self._answers.clear()
 
-        await in_thread(clear, self._threads)
+        await self._callers.close()
+        await self.between_passes(clear)
+
+    def _locked(self, work: Callable[[], Result]) -> Result:
+        with self._lock:
+            return work()
+
+    def _ended(self, caller: Caller) -> None:
+        self._threads.submit(lambda: self._locked(lambda: self._free(caller)))
+
+    def _free(self, caller: Caller) -> None:
+        if not self._callers.is_present(caller):
+            self.passes.batches.drop_all(caller.agent, caller.key(""))
+            self._answers.drop_all(caller.agent, caller.key(""))
+            self.passes.gradients.free(caller)
 
     def _answer(self, message: Message) -> bytes:
-        caller = message.sender
         try:
             call, given = values.decode(message.buffer)
-            if not isinstance(call["id"], str) or len(call["id"]) > _ID_CHARACTERS_MAX:
-                raise Fault("the call has no valid id")
-            with self._lock:
-                return self._once(caller, message.type, call, given)
+            return self._once(_caller_of(message, call), message.type, call, given)
         except Fault as fault:
             return values.encode({"fault": fault.kind, "text": str(fault)})
         except Exception as error:
@@ -72,49 +92,76 @@ class StageServer:
             text = f"{type(error).__name__}: {error}"[:_REASON_CHARACTERS_MAX]
             return values.encode({"fault": "failed", "text": text})
 
-    def _once(self, caller: str, type: str, call: dict[str, Any], given: list[Any]) -> bytes:
+    def _once(self, caller: Caller, type: str, call: dict[str, Any], given: list[Any]) -> bytes:
         if call["run"] not in (None, self._run):
-            text = "it has restarted, so its activations, its gradients and all unsaved steps are gone"
+            text = "it has restarted, so its state, activations, gradients and all unsaved steps are gone"
             raise Fault(text, "restarted")
         for id in call["answered"]:
-            self._answers.drop(caller, id)
+            self._answers.drop(caller.agent, caller.key(id))
         for id in call["dropped"]:
-            self.passes.batches.drop(caller, id)
-        id, is_forward = call["id"], type.startswith(FORWARD)
+            self.passes.batches.drop(caller.agent, caller.key(id))
+        id, is_forward = caller.key(call["id"]), type.startswith(FORWARD)
         # The type has decided which capability was needed, so it limits the action.
         if is_forward != (call["action"] == "forward"):
             raise Fault("the action does not belong to the type of the message")
-        if (known := self._answers.get(caller, id)) is not None:
+        if (known := self._answers.get(caller.agent, id)) is not None:
             return known
-        if self._calls.get(caller, id):
+        if self._calls.get(caller.agent, id):
             raise Fault("the call has run, but its answer was lost", "lost")
         if is_forward:
             self._prepare(caller, call)
-        is_repeatable = is_forward and not self.passes.learns_in_forward
-        if not is_repeatable:
-            self._calls.put(caller, id, True)
+        self._calls.put(caller.agent, id, True)
         about, results = self._act(caller, call, given)
-        answer = values.encode({**about, "run": self._run}, results)
-        if not is_repeatable:
-            self._answers.put(caller, id, answer, len(answer))
+        answer = values.encode({**about, "run": self._run, "stage": self._facts(caller)}, results)
+        self._answers.put(caller.agent, id, answer, len(answer))
         return answer
 
-    def _prepare(self, caller: str, call: dict[str, Any]) -> None:
+    def _prepare(self, caller: Caller, call: dict[str, Any]) -> None:
         self.passes.set_mode(call["isTraining"])
-        if self.passes.learns_in_forward and (self._permits.get(caller, "") or 0) <= time.monotonic():
+        if self.passes.learns_in_forward and (self._permits.get(caller.agent, "") or 0) <= time.monotonic():
             raise Fault("a forward pass in training mode may change its buffers", "permit")
 
-    def _act(self, caller: str, call: dict[str, Any], given: list[Any]) -> Outcome:
+    def _act(self, caller: Caller, call: dict[str, Any], given: list[Any]) -> Outcome:
+        gradients = self.passes.gradients
         match call["action"]:
             case "forward":
                 return self.passes.forward(caller, call, given)
             case "backward":
+                if call["accumulates"] and gradients.needs_room(caller):
+                    self._make_room()
                 return self.passes.backward(caller, call, given)
             case "step":
-                return self.passes.step()
+                is_empty = gradients.has_lost_all(caller)
+                gradients.step(caller)
+                return {"hasLeftOut": is_empty or any(map(self._callers.is_present, gradients.separate))}, []
             case "zero-grad":
-                return self.passes.zero_grad()
+                gradients.clear(caller)
             case "permit":
-                self._permits.put(caller, "", time.monotonic() + _PERMIT_SECONDS)
-                return {}, []
-        raise Fault("it does not know this action; upgrade it")
+                self._permits.put(caller.agent, "", time.monotonic() + _PERMIT_SECONDS)
+            case _:
+                raise Fault("it does not know this action; upgrade it")
+        return {}, []
+
+    def _make_room(self) -> None:
+        """For one more caller that trains. Only those that are not connected give way."""
+        for caller in self.passes.gradients.separate:
+            if self._trainers() >= self._callers_max:
+                self._free(caller)
+        if self._trainers() >= self._callers_max:
+            text = f"it is full; wait for another caller, or raise callers_max={self._callers_max} of serve"
+            raise Fault(text, "full")
+
+    def _trainers(self) -> int:
+        return len(self.passes.gradients.separate)
+
+    def _facts(self, caller: Caller) -> dict[str, Any]:
+        """What every answer tells about the stage."""
+        return {"hasState": self.passes.has_state}
+
+
+def _caller_of(message: Message, call: dict[str, Any]) -> Caller:
+    program = call.get("program", "")
+    for id in (call["id"], program):
+        if not isinstance(id, str) or len(id) > _ID_CHARACTERS_MAX or "/" in id:
+            raise Fault("the call has no valid id")
+    return Caller(message.sender, program)

@@ -14,6 +14,17 @@ from ._frames import Buffer
 
 _DEPTH_MAX = 32
 
+Outcome = tuple[dict[str, Any], Sequence[Any]]
+"""What an answer says, and its tensors."""
+
+
+class Fault(Exception):
+    """The stage answers with its text in place of a result."""
+
+    def __init__(self, text: str, kind: str = "failed") -> None:
+        super().__init__(text)
+        self.kind = kind
+
 
 class Fields(dict[str, Any]):
     """Stands for a ``ModelOutput`` of Transformers: its fields are keys, attributes and positions."""

@@ -21,6 +21,7 @@ import torch
 from . import _stage_autograd, payloads, sync
 from ._kept import Kept
 from ._stage_client import StageClient, StageLost
+from ._stage_gradients import Gradients
 from ._stage_passes import Passes
 from ._stage_server import BACKWARD, FORWARD, StageServer
 from ._twin import Twin
@@ -32,6 +33,7 @@ __all__ = ["RemoteModule", "StageLost", "serve"]
 
 _BATCHES_MAX = 256
 _KEPT_BYTES_MAX = 4 << 30
+_CALLERS_MAX = 16
 # With its prefix, the name is a message type of at most 64 bytes.
 _NAME = re.compile(r"(?=.{1,48}$)[a-z0-9]+(?:-[a-z0-9]+)*")
 
@@ -77,6 +79,9 @@ def serve(
     owners: Collection[str] | None = None,
     batches_max: int = ...,
     kept_bytes_max: int = ...,
+    callers_max: int = ...,
+    shared_gradients: bool = ...,
+    stateful: bool | None = ...,
 ) -> Twin[Stage]: ...
 
 
@@ -90,6 +95,9 @@ def serve(
     owners: Collection[str] | None = None,
     batches_max: int = ...,
     kept_bytes_max: int = ...,
+    callers_max: int = ...,
+    shared_gradients: bool = ...,
+    stateful: bool | None = ...,
 ) -> Coroutine[Any, Any, Stage]: ...
 
 
@@ -102,6 +110,9 @@ def serve(
     owners: Collection[str] | None = None,
     batches_max: int = _BATCHES_MAX,
     kept_bytes_max: int = _KEPT_BYTES_MAX,
+    callers_max: int = _CALLERS_MAX,
+    shared_gradients: bool = False,
+    stateful: bool | None = None,
 ) -> Any:
     """Serves a module at a running agent, until you close the result. With ``myelin.Agent``, await it.
 
@@ -109,17 +120,23 @@ def serve(
     :param owners: the ids of the agents that may call it. By default, all whose roles permit it may.
     :param batches_max: how many forward passes may wait for their backward pass.
     :param kept_bytes_max: the memory that their activations may have together.
+    :param callers_max: how many callers may have gradients at the stage at a time.
+    :param shared_gradients: add up the gradients of all callers, so that a step of one uses them all.
+    :param stateful: whether the module remembers its calls, so that a restart is an error for its callers.
+        By default, it counts as stateful once a forward pass has changed an attribute or a buffer.
     """
     name = _checked(name)
     if not isinstance(module, torch.nn.Module):
         raise TypeError(f"a stage serves a torch.nn.Module, not {type(module).__name__}")
     if isinstance(owners, str):
         raise TypeError("owners must be a list of agent ids, not one text")
-    for option, bound in (("batches_max", batches_max), ("kept_bytes_max", kept_bytes_max)):
+    bounds = {"batches_max": batches_max, "kept_bytes_max": kept_bytes_max, "callers_max": callers_max}
+    for option, bound in bounds.items():
         if not isinstance(bound, int) or bound < 1:
             raise ValueError(f"{option} must be a whole number from 1, not {bound!r}")
-    passes = Passes(module, optimizer, Kept(batches_max, kept_bytes_max))
-    server = StageServer(name, passes, None if owners is None else frozenset(owners))
+    gradients = Gradients(module, optimizer, shared_gradients)
+    passes = Passes(module, gradients, Kept(batches_max, kept_bytes_max), stateful)
+    server = StageServer(name, passes, None if owners is None else frozenset(owners), callers_max)
     if isinstance(agent, sync.Agent):
         return agent._bridge.call(_open, agent._inner, name, server)
     return _open(agent, name, server)

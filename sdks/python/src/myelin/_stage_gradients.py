@@ -1,0 +1,112 @@
+"""The gradients of each caller for the parameters of a stage, and the steps of its optimiser."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+import torch
+
+from ._kept import Kept
+from ._stage_callers import Caller
+from ._stage_values import Fault
+
+# The owner of gradients that several programs share.
+_ALL = Caller("", "")
+_FREED_MAX = 4096
+
+
+class Gradients:
+    """Those of the latest caller are in ``grad``, where the stage's own program can read them. Those of
+    the others are set aside."""
+
+    def __init__(self, module: torch.nn.Module, optimizer: torch.optim.Optimizer | None, is_shared: bool):
+        self.optimizer = optimizer
+        self.steps = 0
+        """Counts the changes of the weights."""
+        self.owners: set[Caller] = set()
+        self._module = module
+        # Without an optimiser, only the stage's own program can use them.
+        self._is_shared = is_shared or optimizer is None
+        self._current: Caller | None = None
+        self._aside: dict[Caller, list[tuple[torch.Tensor, torch.Tensor | None]]] = {}
+        self._spoiled: set[Caller] = set()
+        self._steps_at_loss: int | None = None
+        self._freed: Kept[bool] = Kept(_FREED_MAX)
+
+    @property
+    def separate(self) -> set[Caller]:
+        """The callers that have gradients of their own."""
+        return self.owners - {_ALL}
+
+    def owner(self, caller: Caller) -> Caller:
+        return _ALL if self._is_shared or not caller.program else caller
+
+    def needs_room(self, caller: Caller) -> bool:
+        return self.owner(caller) not in (_ALL, *self.owners)
+
+    def has_lost_all(self, caller: Caller) -> bool:
+        """Whether the only gradients since the last step were those of other callers that have ended."""
+        return self._steps_at_loss == self.steps and self.owner(caller) not in self.owners
+
+    @contextlib.contextmanager
+    def using(self, caller: Caller) -> Iterator[None]:
+        """Surrounds work on the gradients of a caller. If that fails, they are unfit for a step."""
+        owner = self._select(caller)
+        self.owners.add(owner)
+        try:
+            yield
+        except BaseException:
+            self._spoiled.add(owner)
+            raise
+
+    def step(self, caller: Caller) -> None:
+        if self.optimizer is None:
+            raise Fault("it has no optimiser; pass optimizer= to serve")
+        hint = "call zero_grad(), and repeat the batches"
+        if self._freed.get(*caller):
+            raise Fault(f"it has freed your gradients while you were not connected; {hint}", "lost")
+        if self.owner(caller) in self._spoiled:
+            raise Fault(f"a backward pass has failed halfway; {hint}")
+        self.steps += 1
+        with self.using(caller):
+            self.optimizer.step()
+        self.clear(caller)
+
+    def clear(self, caller: Caller) -> None:
+        owner = self._select(caller)
+        self._module.zero_grad()
+        if self.optimizer is not None:
+            self.optimizer.zero_grad()
+        self._current = None
+        self.owners.discard(owner)
+        self._spoiled.discard(owner)
+        if self._freed.get(*caller):
+            self._freed.drop(*caller)
+            self._steps_at_loss = None
+
+    def free(self, caller: Caller) -> None:
+        """If the caller comes back after all, its next step is refused."""
+        if caller in self.owners:
+            if self._aside.pop(caller, None) is None:
+                self.clear(caller)
+            self.owners.discard(caller)
+            self._spoiled.discard(caller)
+            self._freed.put(*caller, True)
+            self._steps_at_loss = self.steps
+
+    def _select(self, caller: Caller) -> Caller:
+        owner = self.owner(caller)
+        if self._current not in (None, owner):
+            assert self._current is not None
+            self._aside[self._current] = [(one, one.grad) for one in self._parameters()]
+            for one in self._parameters():
+                one.grad = None
+        for one, gradient in self._aside.pop(owner, ()):
+            one.grad = gradient
+        self._current = owner
+        return owner
+
+    def _parameters(self) -> set[torch.Tensor]:
+        groups = () if self.optimizer is None else self.optimizer.param_groups
+        return {*self._module.parameters(), *(one for group in groups for one in group["params"])}

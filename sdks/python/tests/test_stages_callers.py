@@ -1,0 +1,183 @@
+"""What a stage keeps belongs to one calling program, and ends with it."""
+
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from unittest import mock
+
+from myelin import MyelinError
+from myelin.sync import Agent
+
+from .stage_case import HAS_TORCH, StageCase, assert_same_weights, loss_of, sgd, tiny
+
+if HAS_TORCH:
+    import torch
+    from torch import nn
+
+    from myelin import _stage_callers, _stage_program, _stage_values
+    from myelin.stages import RemoteModule, StageLost
+
+KILLED_CALLER = """
+import time, torch
+from myelin.stages import RemoteModule
+from myelin.sync import Agent
+agent = Agent().start()
+agent.join(input())
+remote = RemoteModule(agent, "bob", "part")
+remote(torch.ones(8)).sum().backward()
+kept = remote(torch.ones(8))
+print(flush=True)
+time.sleep(60)
+"""
+
+
+def remembering():
+    class Remembering(nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.cache = {"tokens": []}
+
+        def forward(self, token):
+            self.cache["tokens"].append(token)
+            return list(self.cache["tokens"])
+
+    return Remembering()
+
+
+@unittest.skipUnless(HAS_TORCH, "Python lacks torch")
+class StageCallers(StageCase):
+    def trained(self, **options):
+        self.there = tiny()[1]
+        self.serve(self.there, optimizer=sgd(self.there), **options)
+
+    def assert_stepped_with(self, *seeds):
+        whole = tiny()
+        for seed in seeds:
+            loss_of(whole, seed).backward()
+        sgd(whole).step()
+        assert_same_weights(self.there, whole[1])
+
+    def test_two_programs_of_one_agent_have_gradients_of_their_own(self):
+        self.trained()
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        with Agent(home) as one, Agent(home) as other:
+            one.join(self.bob.invite())
+            first, second = self.split(one), self.split(other)
+            for model, seed in ((first, 1), (second, 2), (first, 3), (second, 4)):
+                loss_of(model, seed).backward()
+            with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE.*shared_gradients=True"):
+                first[1].step()
+            self.assert_stepped_with(1, 3)
+            first[1].zero_grad()
+            second[1].step()
+            self.assert_stepped_with(1, 2, 3, 4)
+
+    def test_gradients_are_shared_on_request(self):
+        self.trained(shared_gradients=True)
+        with Agent() as other:
+            other.join(self.bob.invite())
+            loss_of(self.split(other), 1).backward()
+        loss_of(model := self.split(), 2).backward()
+        model[1].step()
+        self.assert_stepped_with(1, 2)
+
+    def test_two_modules_of_one_program_share_their_gradients(self):
+        self.trained()
+        for seed in (1, 2):
+            loss_of(self.split(), seed).backward()
+        RemoteModule(self.alice, self.bob.id, "part").step()
+        self.assert_stepped_with(1, 2)
+
+    def test_a_killed_program_leaves_nothing(self):
+        self.trained()
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+        with subprocess.Popen([sys.executable, "-c", KILLED_CALLER], **pipes) as caller:
+            try:
+                print(self.bob.invite(), file=caller.stdin, flush=True)
+                caller.stdout.readline()
+                self.assertEqual(self.stage.kept_batches, 1)
+                self.assertIsNotNone(self.there[0].weight.grad)
+            finally:
+                caller.kill()
+        self.assert_soon(lambda: self.there[0].weight.grad is None and self.stage.kept_batches == 0)
+        with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE"):
+            self.split()[1].step()
+
+    def test_state_outlasts_a_short_disconnect_and_its_loss_is_an_error(self):
+        self.enterContext(mock.patch.object(_stage_callers, "GRACE_SECONDS", 2))
+        self.enterContext(mock.patch.object(_stage_callers, "HOLD_SECONDS", 0.5))
+        self.trained()
+        agent = self.other_caller()
+        loss_of(model := self.split(agent)).backward()
+        agent.disconnect("bob")
+        time.sleep(3)
+        model[1].step()
+        self.assert_stepped_with(0)
+        with mock.patch.object(_stage_program, "_RETRY_SECONDS", (30,)):
+            agent = self.other_caller()
+            loss_of(model := self.split(agent)).backward()
+            agent.disconnect("bob")
+            self.assert_soon(lambda: self.there[0].weight.grad is None)
+        with self.assertRaisesRegex(StageLost, "has freed your gradients"):
+            model[1].step()
+        model[1].zero_grad()
+        model[1].step()
+
+    def test_a_full_stage_refuses_until_a_caller_makes_room(self):
+        self.trained(callers_max=1)
+        first, second = self.split(), self.split(self.other_caller())
+        loss_of(first).backward()
+        with self.assertRaisesRegex(MyelinError, "^STAGE_FULL.*callers_max=1"):
+            loss_of(second).backward()
+        first[1].step()
+        self.assert_stepped_with(0)
+        second[1].zero_grad()
+        loss_of(second).backward()
+
+    def test_a_caller_of_the_released_protocol_trains(self):
+        def call(type, action, given=(), **about):
+            head = {"action": action, "id": action, "run": None, "answered": [], "dropped": []}
+            payload = _stage_values.encode({**head, **about}, given)
+            return _stage_values.decode(self.alice.request("bob", f"module-{type}-part", payload).buffer)[0]
+
+        self.trained()
+        here, x = tiny()[1], torch.ones(8)
+        value = _stage_values.flatten(((x,), {}))[0]
+        answer = call("forward", "forward", [x], value=value, needs=[False], isKept=True, isTraining=None)
+        call("backward", "backward", [x], batch=answer["batch"], isKept=False, accumulates=True)
+        call("backward", "step")
+        here(x).sum().backward()
+        sgd(here).step()
+        assert_same_weights(self.there, here)
+
+    def test_a_repeated_forward_pass_runs_once(self):
+        self.serve(remembering())
+        remote = RemoteModule(self.alice, "bob", "part")
+        request = remote._client._request
+        remote._client._request = lambda *call: request(*call) and request(*call)
+        with torch.no_grad():
+            self.assertEqual([remote(token) for token in range(3)][-1], [0, 1, 2])
+
+    def restarted(self, make, **options):
+        self.serve(make(), **options)
+        remote = RemoteModule(self.alice, "bob", "part")
+        remote(torch.ones(1))
+        self.stage.close()
+        self.serve(make(), **options)
+        self.addCleanup(self.stage.close)
+        return lambda: (remote(torch.ones(1)), remote(torch.ones(1)))
+
+    def test_the_restart_of_a_stage_with_state_is_an_error(self):
+        for make, options in ((remembering, {}), (nn.Tanh, {"stateful": True})):
+            call = self.restarted(make, **options)
+            self.assertRaisesRegex(StageLost, "restarted", call)
+            call()
+            self.stage.close()
+
+    def test_the_restart_of_another_stage_is_a_warning_unless_it_is_declared_stateless(self):
+        self.restarted(remembering, stateful=False)()
+        self.stage.close()
+        with self.assert_warns_once("STAGE_RESTARTED.*stateful=True"):
+            self.restarted(nn.Tanh)()
