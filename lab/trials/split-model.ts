@@ -2,7 +2,7 @@
 // the split model gives the tokens of the whole one, and its gradients within 1e-5.
 //
 //   npm run lab -- split-model
-// inputs: sdks/python/tests/test_stages.py sdks/python/tests/*split_*.py
+// inputs: sdks/python/tests/*stage*.py sdks/python/tests/*split_*.py
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -30,6 +30,7 @@ const run = (...words: string[]) =>
 
 // The other tests of that module need no PyTorch, and run with those of the package.
 run('-m', 'unittest', 'tests.test_stages.Stages')
+run('-m', 'unittest', 'tests.test_stages_callers', 'tests.test_stages_training')
 run('-m', 'unittest', 'tests.test_split_generation', 'tests.test_split_training')
 const said = run(join(root, 'examples/split-model/split.py'))
 console.log(said)

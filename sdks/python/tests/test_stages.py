@@ -291,6 +291,7 @@ class Stages(unittest.TestCase):
                 lambda: remote(batch()),
                 lambda: remote.eval()(batch()).sum().backward(),
                 RemoteModule(reader, "bob", "part").step,
+                lambda: RemoteModule(reader, "bob", "part", local_parameters=True),
             ):
                 with self.assertRaisesRegex(MyelinError, "^FABRIC_INCAPABLE"):
                     refused()

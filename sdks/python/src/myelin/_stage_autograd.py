@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import weakref
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import torch
@@ -11,20 +12,25 @@ from ._stage_client import StageClient
 from ._stage_torch import keeps_graph, will_execute
 from ._stage_values import flatten, restore
 
+Forward = Callable[[dict[str, Any], Sequence[Any]], tuple[dict[str, Any], list[Any], list[Any]]]
+"""A forward pass with the caller's own parameters. It also returns those that get gradients."""
 
-def call(client: StageClient, is_training: bool | None, arguments: Any) -> tuple[Any, bool]:
+
+def call(
+    client: StageClient, is_training: bool | None, arguments: Any, forward: Forward | None
+) -> tuple[Any, bool]:
     """Returns the result of the module, and whether it was in training mode."""
     value, inputs = flatten(arguments)
     is_kept = torch.is_grad_enabled()
     needs = [is_kept and one.requires_grad for one in inputs]
     about = {"value": value, "needs": needs, "isKept": is_kept, "isTraining": is_training}
-    answer, outputs = client.forward(about, inputs)
+    answer, outputs, local = forward(about, inputs) if forward else (*client.forward(about, inputs), [])
     if inputs:
         outputs = [one.to(inputs[0].device) for one in outputs]
     if is_kept and any(answer["needs"]):
         # It stands for the parameters of the stage, which need gradients even if no input does.
-        parameters = torch.empty(0, requires_grad=True).clone()
-        outputs = _Remote.apply(client, answer, outputs, parameters, *inputs)
+        parameters = torch.empty(0, requires_grad=forward is None).clone()
+        outputs = _Remote.apply(client, answer, outputs, parameters, *inputs, *local)
     return restore(answer["value"], outputs), answer["isTraining"]
 
 
@@ -41,6 +47,10 @@ class _Remote(torch.autograd.Function):  # type: ignore[misc]
         ctx.client, ctx.batch, ctx.run = client, answer["batch"], answer["run"]
         ctx.parameters, ctx.devices = parameters.grad_fn, [one.device for one in inputs]
         ctx.release = weakref.finalize(ctx, client.dropped.append, answer["batch"])
+        if ctx.parameters is None:
+            # Activation checkpointing repeats a pass only if it has saved something. A local module would
+            # be repeated, and would update its running statistics again.
+            ctx.save_for_backward(parameters)
         ctx.set_materialize_grads(False)
         ctx.mark_non_differentiable(
             *(o for o, needs in zip(outputs, answer["needs"], strict=True) if not needs)
@@ -51,7 +61,9 @@ class _Remote(torch.autograd.Function):  # type: ignore[misc]
     def backward(ctx: Any, *gradients: Any) -> tuple[Any, ...]:
         if torch.is_grad_enabled():
             raise RuntimeError(f"{ctx.client.label} has no second derivatives; leave out create_graph=True")
-        is_kept, accumulates = keeps_graph(), will_execute(ctx.parameters)
+        if ctx.parameters is None:
+            _ = ctx.saved_tensors
+        is_kept, accumulates = keeps_graph(), ctx.parameters is not None and will_execute(ctx.parameters)
         about = {"batch": ctx.batch, "isKept": is_kept, "accumulates": accumulates}
         results = ctx.client.backward(ctx.run, about, gradients)
         if not is_kept:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import time
+import weakref
 from collections import deque
 from collections.abc import Sequence
 from typing import Any
@@ -34,11 +35,15 @@ class StageLost(MyelinError):
         super().__init__("STAGE_LOST", message, "recoverable")
 
 
+class WeightsMissing(MyelinError):
+    """The stage lacks values that an earlier call has carried."""
+
+
 class StageClient:
     def __init__(self, agent: Agent | sync.Agent, to: str, name: str, timeout: float | None) -> None:
         self.label = f'the stage "{name}" at {to}'
-        self.dropped: deque[str] = deque()
-        """Batches whose graph has been collected here. The next call tells the stage."""
+        self.id = secrets.token_hex(16)
+        """Names the copy of the weights that the stage keeps for this client."""
         self.run: str | None = None
         """The run of the stage that has answered last."""
         self.facts: dict[str, Any] = {}
@@ -52,12 +57,23 @@ class StageClient:
         # The run of the stage that has gradients, steps or state of this caller. Its restart is a loss.
         self._trained: str | None = None
         self._is_spoiled = False
+        self._has_copy = False
+
+    def __deepcopy__(self, _: object) -> StageClient:
+        return StageClient(self._agent, self._to, self._name, self._timeout)
+
+    @property
+    def dropped(self) -> deque[str]:
+        return self.program.dropped[self._to, self._name]
 
     @property
     def program(self) -> Program:
         return program_of(self._inner)
 
     def forward(self, about: dict[str, Any], inputs: Sequence[Any]) -> tuple[dict[str, Any], list[Any]]:
+        if "own" in about and not self._has_copy:
+            self._has_copy = True
+            weakref.finalize(self, self.dropped.append, self.id)
         answer, outputs = self._call("forward", self._trained, about, inputs)
         if "fault" in answer:
             try:
@@ -65,7 +81,8 @@ class StageClient:
             except MyelinError as error:
                 if error.code not in _FORBIDDEN:
                     raise
-                text = f"{self.label}: {answer['text']}, which needs the right to backpropagate; call eval()"
+                hint = "" if "own" in about else "; call eval()"
+                text = f"{self.label}: {answer['text']}, which needs the right to backpropagate{hint}"
                 raise MyelinError(error.code, text, error.kind) from error
             answer, outputs = self._call("forward", self._trained, about, inputs)
         if "fault" in answer:
@@ -87,6 +104,11 @@ class StageClient:
         except BaseException:
             self._is_spoiled = True
             raise
+
+    def ask(self, action: str, value: Any = None) -> tuple[dict[str, Any], list[Any]]:
+        """A call about the weights."""
+        outline, given = values.flatten(value)
+        return self._call(action, self._trained, {"value": outline}, given)
 
     def step(self) -> None:
         if self._is_spoiled:
@@ -114,7 +136,7 @@ class StageClient:
     ) -> tuple[dict[str, Any], list[Any]]:
         """Raises for every fault but a missing permit."""
         id, program = secrets.token_hex(16), self.program
-        if (about or {}).get("isKept") or action == "backward":
+        if (about or {}).get("isKept") or action == "backward" or self._has_copy:
             self._hold()
         freed = {"answered": _drained(self._answered), "dropped": _drained(self.dropped)}
         head = {"action": action, "id": id, "run": run, "program": program.id}
@@ -132,6 +154,8 @@ class StageClient:
             self.run = None
         if fault in ("restarted", "lost"):
             raise StageLost(text)
+        if fault == "weights":
+            raise WeightsMissing("STAGE_FAILED", text, "recoverable")
         if fault == "full":
             raise MyelinError("STAGE_FULL", text, "recoverable")
         if fault is not None and (fault, action) != ("permit", "forward"):

@@ -8,6 +8,7 @@ import os
 import secrets
 import warnings
 import weakref
+from collections import defaultdict, deque
 from concurrent.futures import Future
 
 from . import _stage_values as values
@@ -23,6 +24,8 @@ _UNSERVED = ("FABRIC_NO_HANDLER", "FABRIC_TYPE_UNKNOWN", "FABRIC_HANDLER_REFUSED
 class Program:
     def __init__(self) -> None:
         self.id = secrets.token_hex(16)
+        self.dropped: defaultdict[tuple[str, str], deque[str]] = defaultdict(deque)
+        """For each stage, the batches and copies that have been collected here. The next call frees them."""
         self._holds: dict[tuple[str, str], Future[None]] = {}
         self._warned: set[str] = set()
 

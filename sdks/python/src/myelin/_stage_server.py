@@ -33,11 +33,14 @@ _ID_CHARACTERS_MAX = 32
 _PERMIT_SECONDS = 60
 _REASON_CHARACTERS_MAX = 500
 
+# Two stages may serve one module, and neither may see the values that the other has put into it.
+_locks: weakref.WeakKeyDictionary[Any, threading.RLock] = weakref.WeakKeyDictionary()
+
 
 class StageServer:
     def __init__(self, name: str, passes: Passes, owners: Collection[str] | None, callers_max: int) -> None:
         self.passes = passes
-        self._lock = threading.RLock()
+        self._lock = _locks.setdefault(passes.module, threading.RLock())
         self._name = name
         self._owners = owners
         self._callers_max = callers_max
@@ -63,6 +66,7 @@ class StageServer:
     async def clear(self) -> None:
         def clear() -> None:
             self.passes.batches.clear()
+            self.passes.weights.copies.clear()
             self._answers.clear()
 
         await self._callers.close()
@@ -77,9 +81,8 @@ class StageServer:
 
     def _free(self, caller: Caller) -> None:
         if not self._callers.is_present(caller):
-            self.passes.batches.drop_all(caller.agent, caller.key(""))
             self._answers.drop_all(caller.agent, caller.key(""))
-            self.passes.gradients.free(caller)
+            self.passes.free(caller)
 
     def _answer(self, message: Message) -> bytes:
         try:
@@ -99,7 +102,7 @@ class StageServer:
         for id in call["answered"]:
             self._answers.drop(caller.agent, caller.key(id))
         for id in call["dropped"]:
-            self.passes.batches.drop(caller.agent, caller.key(id))
+            self.passes.drop(caller, id)
         id, is_forward = caller.key(call["id"]), type.startswith(FORWARD)
         # The type has decided which capability was needed, so it limits the action.
         if is_forward != (call["action"] == "forward"):
@@ -117,15 +120,23 @@ class StageServer:
         return answer
 
     def _prepare(self, caller: Caller, call: dict[str, Any]) -> None:
-        self.passes.set_mode(call["isTraining"])
-        if self.passes.learns_in_forward and (self._permits.get(caller.agent, "") or 0) <= time.monotonic():
+        own, weights = call.get("own"), self.passes.weights
+        is_permitted = (self._permits.get(caller.agent, "") or 0) > time.monotonic()
+        if own is not None:
+            weights.require_readable()
+            if not is_permitted:
+                raise Fault("a forward pass with local_parameters=True is part of training", "permit")
+            if (caller, _checked_id(own["id"])) not in weights.copies:
+                self._make_room()
+        self.passes.set_mode(call["isTraining"], {} if own is None else own["modes"])
+        if self.passes.learns_in_forward and not is_permitted:
             raise Fault("a forward pass in training mode may change its buffers", "permit")
 
     def _act(self, caller: Caller, call: dict[str, Any], given: list[Any]) -> Outcome:
-        gradients = self.passes.gradients
+        gradients, weights = self.passes.gradients, self.passes.weights
         match call["action"]:
             case "forward":
-                return self.passes.forward(caller, call, given)
+                return self._forward(caller, call, given)
             case "backward":
                 if call["accumulates"] and gradients.needs_room(caller):
                     self._make_room()
@@ -136,23 +147,39 @@ class StageServer:
                 return {"hasLeftOut": is_empty or any(map(self._callers.is_present, gradients.separate))}, []
             case "zero-grad":
                 gradients.clear(caller)
+            case "describe":
+                self.passes.set_mode(None, {})
+                return weights.describe()
+            case "store":
+                weights.store(values.restore(call["value"], given))
+                gradients.steps += 1
             case "permit":
                 self._permits.put(caller.agent, "", time.monotonic() + _PERMIT_SECONDS)
             case _:
                 raise Fault("it does not know this action; upgrade it")
         return {}, []
 
+    def _forward(self, caller: Caller, call: dict[str, Any], given: list[Any]) -> Outcome:
+        try:
+            return self.passes.forward(caller, call, given)
+        except Fault as fault:
+            if fault.kind != "types":
+                raise
+            self.passes.drop(caller, call["own"]["id"])
+            raise Fault(str(fault), "weights") from None
+
     def _make_room(self) -> None:
         """For one more caller that trains. Only those that are not connected give way."""
-        for caller in self.passes.gradients.separate:
-            if self._trainers() >= self._callers_max:
+        for caller in self._trainers():
+            if len(self._trainers()) >= self._callers_max:
                 self._free(caller)
-        if self._trainers() >= self._callers_max:
+        if len(self._trainers()) >= self._callers_max:
             text = f"it is full; wait for another caller, or raise callers_max={self._callers_max} of serve"
             raise Fault(text, "full")
 
-    def _trainers(self) -> int:
-        return len(self.passes.gradients.separate)
+    def _trainers(self) -> list[Caller]:
+        """A caller counts once for its gradients, and once for each copy of the weights."""
+        return [*self.passes.gradients.separate, *(caller for caller, _ in self.passes.weights.copies)]
 
     def _facts(self, caller: Caller) -> dict[str, Any]:
         """What every answer tells about the stage."""
@@ -160,8 +187,11 @@ class StageServer:
 
 
 def _caller_of(message: Message, call: dict[str, Any]) -> Caller:
-    program = call.get("program", "")
-    for id in (call["id"], program):
-        if not isinstance(id, str) or len(id) > _ID_CHARACTERS_MAX or "/" in id:
-            raise Fault("the call has no valid id")
-    return Caller(message.sender, program)
+    _checked_id(call["id"])
+    return Caller(message.sender, _checked_id(call.get("program", "")))
+
+
+def _checked_id(id: object) -> str:
+    if not isinstance(id, str) or len(id) > _ID_CHARACTERS_MAX or "/" in id:
+        raise Fault("the call has no valid id")
+    return id

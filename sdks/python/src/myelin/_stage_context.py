@@ -1,0 +1,31 @@
+"""The random state and the autocast of a caller, which a stage adopts for one forward pass."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+import torch
+
+_AUTOCAST_TYPES = {str(one): one for one in (torch.float16, torch.bfloat16)}
+
+
+class CallerContext:
+    def __init__(self, random_state: torch.Tensor, autocast: str | None, device: torch.device) -> None:
+        self.new_random_state: torch.Tensor | None = None
+        """The state after the pass, if that has drawn numbers."""
+        self._random_state = random_state
+        self._type = None if autocast is None else _AUTOCAST_TYPES[autocast]
+        self._device = device
+
+    @contextlib.contextmanager
+    def adopted(self) -> Iterator[None]:
+        own = torch.get_rng_state()
+        torch.set_rng_state(self._random_state)
+        try:
+            with torch.autocast(self._device.type, self._type) if self._type else contextlib.nullcontext():
+                yield
+            if not (after := torch.get_rng_state()).equal(self._random_state):
+                self.new_random_state = after
+        finally:
+            torch.set_rng_state(own)
