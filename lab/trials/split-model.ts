@@ -30,7 +30,13 @@ const run = (...words: string[]) =>
 
 // The other tests of that module need no PyTorch, and run with those of the package.
 run('-m', 'unittest', 'tests.test_stages.Stages')
-run('-m', 'unittest', 'tests.test_stages_callers', 'tests.test_stages_training')
+run(
+  '-m',
+  'unittest',
+  'tests.test_stages_callers',
+  'tests.test_stages_loops',
+  'tests.test_stages_training',
+)
 run('-m', 'unittest', 'tests.test_split_generation', 'tests.test_split_training')
 const said = run(join(root, 'examples/split-model/split.py'))
 console.log(said)

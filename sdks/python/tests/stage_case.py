@@ -9,6 +9,7 @@ import warnings
 from myelin.sync import Agent
 
 HAS_TORCH = importlib.util.find_spec("torch") is not None
+HAS_TRAINER = all(map(importlib.util.find_spec, ("torch", "transformers", "accelerate")))
 if HAS_TORCH:
     import torch
     from torch import nn

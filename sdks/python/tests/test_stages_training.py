@@ -3,7 +3,6 @@ weights."""
 
 import copy
 import gc
-import importlib.util
 import io
 import tempfile
 import unittest
@@ -11,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from myelin import MyelinError
 
-from .stage_case import HAS_TORCH, StageCase, assert_same_weights, loss_of, sgd, tiny
+from .stage_case import HAS_TORCH, HAS_TRAINER, StageCase, assert_same_weights, loss_of, sgd, tiny
 
 if HAS_TORCH:
     import torch
@@ -20,8 +19,6 @@ if HAS_TORCH:
 
     from myelin import _stage_values
     from myelin.stages import RemoteModule
-
-HAS_TRAINER = all(map(importlib.util.find_spec, ("torch", "transformers", "accelerate")))
 
 
 def middle():

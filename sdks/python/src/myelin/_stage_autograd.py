@@ -9,7 +9,7 @@ from typing import Any
 import torch
 
 from ._stage_client import StageClient
-from ._stage_torch import keeps_graph, will_execute
+from ._stage_torch import is_in_backward_pass, keeps_graph, will_execute
 from ._stage_values import flatten, restore
 
 Forward = Callable[[dict[str, Any], Sequence[Any]], tuple[dict[str, Any], list[Any], list[Any]]]
@@ -46,6 +46,7 @@ class _Remote(torch.autograd.Function):  # type: ignore[misc]
     ) -> tuple[Any, ...]:
         ctx.client, ctx.batch, ctx.run = client, answer["batch"], answer["run"]
         ctx.parameters, ctx.devices = parameters.grad_fn, [one.device for one in inputs]
+        ctx.is_nested = is_in_backward_pass()
         ctx.release = weakref.finalize(ctx, client.dropped.append, answer["batch"])
         if ctx.parameters is None:
             # Activation checkpointing repeats a pass only if it has saved something. A local module would
@@ -65,6 +66,8 @@ class _Remote(torch.autograd.Function):  # type: ignore[misc]
             _ = ctx.saved_tensors
         is_kept, accumulates = keeps_graph(), ctx.parameters is not None and will_execute(ctx.parameters)
         about = {"batch": ctx.batch, "isKept": is_kept, "accumulates": accumulates}
+        if accumulates and (loop := ctx.client.loop) is not None:
+            loop.before_backward(ctx.client.facts, ctx.is_nested)
         results = ctx.client.backward(ctx.run, about, gradients)
         if not is_kept:
             ctx.release.detach()

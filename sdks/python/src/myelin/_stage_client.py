@@ -14,6 +14,7 @@ from . import _stage_values as values
 from . import sync
 from ._loop import _result_of
 from ._piece_client import SESSION_ENDS
+from ._stage_loop import Loop
 from ._stage_program import Program, program_of
 from ._stage_server import BACKWARD, FORWARD
 from ._threads import running_loop
@@ -70,6 +71,14 @@ class StageClient:
     def program(self) -> Program:
         return program_of(self._inner)
 
+    @property
+    def loop(self) -> Loop | None:
+        """None unless the stage has an optimiser."""
+        if self.run is None or not self.facts.get("hasOptimizer"):
+            return None
+        loops = self.program.loops
+        return loops.get(self.run) or loops.setdefault(self.run, Loop(self.label, self.program.warn_once))
+
     def forward(self, about: dict[str, Any], inputs: Sequence[Any]) -> tuple[dict[str, Any], list[Any]]:
         if "own" in about and not self._has_copy:
             self._has_copy = True
@@ -114,6 +123,8 @@ class StageClient:
         if self._is_spoiled:
             text = f"{self.label}: a backward pass has failed; call zero_grad(), and repeat the batches"
             raise MyelinError("STAGE_FAILED", text, "usage")
+        if (loop := self.program.loops.get(self.run or "")) is not None:
+            loop.before_step(self.facts)
         if self._call("step", self._trained)[0].get("hasLeftOut"):
             self.program.warn_once(
                 "STAGE_GRADIENTS_SEPARATE",
@@ -162,6 +173,8 @@ class StageClient:
             raise MyelinError("STAGE_FAILED", text, "usage")
         if fault is None:
             self._note(answer)
+            if action in ("step", "zero-grad") and (loop := program.loops.get(answer["run"])) is not None:
+                loop.after_clearing(action == "step")
         return answer, results
 
     def _hold(self) -> None:
@@ -171,6 +184,8 @@ class StageClient:
     def _note(self, answer: dict[str, Any]) -> None:
         # False is the word of the stage's program, while None only says that no state was seen.
         may_have_state = self.run not in (None, answer["run"]) and self.facts.get("hasState") is not False
+        if self.run not in (None, answer["run"]):
+            self.program.loops.pop(self.run or "", None)
         self.run, self.facts = answer["run"], answer.get("stage", {})
         if may_have_state:
             self.program.warn_once(

@@ -9,6 +9,7 @@ import torch
 
 from ._kept import Kept
 from ._stage_callers import Caller
+from ._stage_optimizers import Rates, of_stages
 from ._stage_values import Fault
 
 # The owner of gradients that several programs share.
@@ -33,6 +34,21 @@ class Gradients:
         self._spoiled: set[Caller] = set()
         self._steps_at_loss: int | None = None
         self._freed: Kept[bool] = Kept(_FREED_MAX)
+        self._rates = None
+        if isinstance(optimizer, torch.optim.Optimizer):
+            self._rates = Rates(optimizer)
+            of_stages.add(optimizer)
+
+    @property
+    def facts(self) -> dict[str, bool]:
+        """What a caller needs to check its loop."""
+        if self.optimizer is None:
+            return {}
+        has_schedule = self._rates is not None and (
+            any("initial_lr" in group for group in self.optimizer.param_groups)
+            or self._rates.have_changed(self.optimizer)
+        )
+        return {"hasOptimizer": True, "isShared": self._is_shared, "hasSchedule": has_schedule}
 
     @property
     def separate(self) -> set[Caller]:

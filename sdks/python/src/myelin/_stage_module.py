@@ -10,6 +10,7 @@ import torch
 
 from . import _stage_autograd, payloads, sync
 from ._stage_client import StageClient
+from ._stage_loop import LOCAL_PARAMETERS
 from ._stage_parameters import LocalParameters
 from .agent import Agent
 from .errors import MyelinError
@@ -41,6 +42,7 @@ class RemoteModule(torch.nn.Module):  # type: ignore[misc]
         # Until train() or eval(), the module keeps the mode in which it was served, as a local one would.
         self._mode: bool | None = None
         self._local = LocalParameters(self, self._client) if local_parameters else None
+        self.register_state_dict_pre_hook(RemoteModule._before_saving)
 
     def forward(self, /, *args: Any, **kwargs: Any) -> Any:
         if self._local is not None:
@@ -79,6 +81,15 @@ class RemoteModule(torch.nn.Module):  # type: ignore[misc]
 
     def extra_repr(self) -> str:
         return self._client.label
+
+    def _before_saving(self, *_: object) -> None:
+        # The weights of a stage without an optimiser are still those that its program has loaded.
+        if self._local is None and self._client.facts.get("hasOptimizer"):
+            self._client.program.warn_once(
+                "STAGE_WEIGHTS_NOT_SAVED",
+                f"state_dict() lacks the weights of {self._client.label}; save them in the program that "
+                f"serves it, or {LOCAL_PARAMETERS}",
+            )
 
     def _misuse(self, text: str) -> MyelinError:
         return MyelinError("STAGE_FAILED", f"{self._client.label} {text}", "usage")

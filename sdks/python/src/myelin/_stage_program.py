@@ -13,6 +13,7 @@ from concurrent.futures import Future
 
 from . import _stage_values as values
 from ._piece_client import SESSION_ENDS
+from ._stage_loop import Loop
 from .agent import Agent
 from .errors import AgentGone, MyelinError
 
@@ -26,6 +27,8 @@ class Program:
         self.id = secrets.token_hex(16)
         self.dropped: defaultdict[tuple[str, str], deque[str]] = defaultdict(deque)
         """For each stage, the batches and copies that have been collected here. The next call frees them."""
+        self.loops: dict[str, Loop] = {}
+        """By the run of their stage."""
         self._holds: dict[tuple[str, str], Future[None]] = {}
         self._warned: set[str] = set()
 
@@ -36,10 +39,11 @@ class Program:
             self._holds[to, type] = asyncio.run_coroutine_threadsafe(self._hold(agent, to, type), link.loop)
 
     def warn_once(self, code: str, text: str) -> None:
-        """It is a warning of Python, like those of PyTorch about a training loop, so filters apply."""
+        """It is a warning of Python, like those of PyTorch about a training loop, so filters apply. One that
+        a filter turns into an error is raised each time."""
         if code not in self._warned:
-            self._warned.add(code)
             warnings.warn(f"{code}: {text}", stacklevel=2)
+            self._warned.add(code)
 
     async def _hold(self, agent: Agent, to: str, type: str) -> None:
         # A stage of release 0.3 needs the other fields to refuse it without a traceback.

@@ -115,7 +115,7 @@ class StageServer:
             self._prepare(caller, call)
         self._calls.put(caller.agent, id, True)
         about, results = self._act(caller, call, given)
-        answer = values.encode({**about, "run": self._run, "stage": self._facts(caller)}, results)
+        answer = values.encode({**about, "run": self._run, "stage": self._facts()}, results)
         self._answers.put(caller.agent, id, answer, len(answer))
         return answer
 
@@ -181,9 +181,9 @@ class StageServer:
         """A caller counts once for its gradients, and once for each copy of the weights."""
         return [*self.passes.gradients.separate, *(caller for caller, _ in self.passes.weights.copies)]
 
-    def _facts(self, caller: Caller) -> dict[str, Any]:
+    def _facts(self) -> dict[str, Any]:
         """What every answer tells about the stage."""
-        return {"hasState": self.passes.has_state}
+        return {"hasState": self.passes.has_state, **self.passes.gradients.facts}
 
 
 def _caller_of(message: Message, call: dict[str, Any]) -> Caller:

@@ -20,6 +20,11 @@ def will_execute(node: Any) -> bool:
     return bool(_private(torch, "_C._will_engine_execute_node")(node))
 
 
+def is_in_backward_pass() -> bool:
+    """A forward pass is in one when activation checkpointing repeats it."""
+    return bool(_private(torch, "_C._current_graph_task_id")() != -1)
+
+
 def version_of(tensor: torch.Tensor) -> int:
     """A number that grows when the tensor is changed in place. One of ``inference_mode`` has none."""
     return 0 if tensor.is_inference() else int(_private(tensor, "_version"))
