@@ -170,14 +170,27 @@ class StageCallers(StageCase):
         return lambda: (remote(torch.ones(1)), remote(torch.ones(1)))
 
     def test_the_restart_of_a_stage_with_state_is_an_error(self):
-        for make, options in ((remembering, {}), (nn.Tanh, {"stateful": True})):
+        def counting():
+            module = nn.Tanh()
+            module.register_buffer("calls", torch.zeros(1))
+            module.register_forward_hook(lambda module, _, y: y + module.calls.add_(1))
+            return module
+
+        for make, options in ((remembering, {}), (counting, {}), (nn.Tanh, {"stateful": True})):
             call = self.restarted(make, **options)
             self.assertRaisesRegex(StageLost, "restarted", call)
             call()
             self.stage.close()
 
     def test_the_restart_of_another_stage_is_a_warning_unless_it_is_declared_stateless(self):
+        class Own(nn.Tanh):
+            pass
+
         self.restarted(remembering, stateful=False)()
         self.stage.close()
         with self.assert_warns_once("STAGE_RESTARTED.*stateful=True"):
-            self.restarted(nn.Tanh)()
+            self.restarted(Own)()
+
+    def test_layers_of_pytorch_and_calls_of_further_stages_restart_without_a_word(self):
+        self.serve(nn.Tanh(), "further")
+        self.restarted(lambda: nn.Sequential(nn.Linear(1, 1), RemoteModule(self.alice, "bob", "further")))()

@@ -182,7 +182,7 @@ class StageClient:
             self.program.hold(self._inner, self._to, FORWARD + self._name)
 
     def _note(self, answer: dict[str, Any]) -> None:
-        # False is the word of the stage's program, while None only says that no state was seen.
+        # False rules state out, while None only says that no state was seen.
         may_have_state = self.run not in (None, answer["run"]) and self.facts.get("hasState") is not False
         if self.run not in (None, answer["run"]):
             self.program.loops.pop(self.run or "", None)

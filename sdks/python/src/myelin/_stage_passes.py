@@ -16,7 +16,7 @@ from ._kept import Kept
 from ._stage_callers import Caller
 from ._stage_context import CallerContext
 from ._stage_gradients import Gradients
-from ._stage_state import Snapshot
+from ._stage_state import Snapshot, is_transparent
 from ._stage_torch import version_of
 from ._stage_values import Fault, Outcome, flatten, restore
 from ._stage_weights import Substitute, Weights
@@ -45,8 +45,9 @@ class Passes:
         self.weights = weights
         self.batches = batches
         self.gradients = gradients
-        self.has_state = has_state
-        """Whether forward passes change the module. None until one is seen to."""
+        self.has_state = False if has_state is None and is_transparent(module) else has_state
+        """Whether forward passes change the module. None if they may do so unseen."""
+        self._seeks_state = has_state is None
         self._modes = [(part, part.training) for part in module.modules()]
         stored = module.state_dict().keys() & dict(module.named_buffers()).keys()
         self._with_state = [module.get_submodule(name.rpartition(".")[0]) for name in stored]
@@ -161,7 +162,7 @@ class Passes:
             sizes.update(_storages([tensor]))
             return tensor.detach(), version_of(tensor)
 
-        before = Snapshot(self.module) if self.has_state is None else None
+        before = Snapshot(self.module) if self._seeks_state else None
         with torch.set_grad_enabled(call["isKept"]), torch.autograd.graph.saved_tensors_hooks(save, _saved):
             # A module may change its input in place, which autograd forbids for a leaf.
             copies = [one.clone() if one.requires_grad else one for one in given]
@@ -169,7 +170,7 @@ class Passes:
             run = partial(self.module, *args, **kwargs)
             value, results = flatten(substitute.forward(run) if substitute else run())
         if before is not None and Snapshot(self.module).differs_from(before):
-            self.has_state = True
+            self.has_state, self._seeks_state = True, False
         return value, results, sizes
 
     def _keep(self, caller: Caller, id: str, batch: Batch, size: int) -> None:

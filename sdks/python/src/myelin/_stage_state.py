@@ -15,7 +15,16 @@ from ._stage_torch import version_of
 _DEPTH_MAX = 5
 # Of a longer collection, the length and the items at its beginning count.
 _ITEMS_MAX = 64
+_LIBRARIES = ("torch", "transformers", "myelin")
 _OF_EVERY_MODULE = frozenset(vars(torch.nn.Module()))
+
+
+def is_transparent(module: torch.nn.Module) -> bool:
+    """Whether it has only code of libraries whose modules keep no state that a snapshot misses."""
+    return all(
+        type(part).__module__.partition(".")[0] in _LIBRARIES and "forward" not in vars(part)
+        for part in module.modules()
+    )
 
 
 class Snapshot:
@@ -49,6 +58,9 @@ class Snapshot:
             for item in list(itertools.islice(items, _ITEMS_MAX)):
                 self._add(item, depth + 1)
         elif callable(value) or isinstance(value, (ModuleType, logging.Logger)):
+            return
+        elif type(value).__module__.startswith("myelin."):
+            # The module calls a further stage, which answers for its own state.
             return
         elif hasattr(value, "__dict__"):
             self._add(vars(value), depth)
