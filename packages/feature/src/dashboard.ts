@@ -11,10 +11,10 @@ export interface DashboardPart<Running> {
   answer?(running: Running, question: string, text: string): Promise<void>
 }
 
-export interface DashboardViewPart<Running, Host> {
+export interface DashboardViewPart<Running, Host, Service = never> {
   readonly title: string
-  /** Called once for each opening of the feature. */
-  open(running: Running, host: Host): Promise<DashboardView>
+  /** Called once for each opening of the feature. `service` is what its `serve` has returned. */
+  open(running: Running, host: Host, service: Service | undefined): Promise<DashboardView>
   /** Whether a page opens the feature for its view although it has no stored state. */
   isWanted?(host: Host): boolean
 }

@@ -232,7 +232,11 @@ export interface Feature<
   readonly completions?: Readonly<Record<string, CompletedNames<MethodsOf<Shape>>>>
   readonly dashboard?: DashboardPart<Running>
   /** Shown in place of the tables. It is for the built-in features, and can change with any version. */
-  readonly dashboardView?: DashboardViewPart<Running, HostOf<Settings, Shape>>
+  readonly dashboardView?: DashboardViewPart<
+    Running,
+    HostOf<Settings, Shape>,
+    ShapePart<Shape, 'service', never>
+  >
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: a list holds features of all types.

@@ -26,7 +26,7 @@ export async function suppliedBy(slot: Slot): Promise<readonly Supplied[]> {
           },
         ]
   const view = (): Promise<DashboardView> => {
-    const opening = views.get(running) ?? part.open(running, host)
+    const opening = views.get(running) ?? part.open(running, host, slot.service as never)
     views.set(running, opening)
     opening.catch(() => views.delete(running))
     return opening
