@@ -41,6 +41,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
     command('share'),
     command('(?:port|file)', 'share', 'use', 'send', 'receive'),
   ],
+  'features/stages': [command('stage', 'list'), 'stage-list'],
   'features/tables': [],
   'features/threshold': ['threshold', command('ca', 'approve', 'members', 'reshare')],
   'features/vault': ['vault'],

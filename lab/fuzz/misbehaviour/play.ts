@@ -23,6 +23,7 @@ import { openJobs } from './subjects/jobs.ts'
 import { openNetworks } from './subjects/networks.ts'
 import { openScores } from './subjects/scores.ts'
 import { openShares } from './subjects/shares.ts'
+import { openStages, stageType } from './subjects/stages.ts'
 import { openThreshold } from './subjects/threshold.ts'
 import { openTraining } from './subjects/training.ts'
 import { openVaults } from './subjects/vaults.ts'
@@ -44,6 +45,7 @@ const openers: readonly OpenSubject[] = [
   openInference,
   ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested, openShares],
   openWeights,
+  openStages,
   openBoundedMesh,
 ]
 
@@ -86,8 +88,8 @@ async function requireGenerators(targets: Targets, scene: Scene, all: () => Gene
   await eventually(() => missing().length === 0, { withinMs: 5000 }).catch(() => {})
   for (const target of missing())
     scene.find(`"${target}" has no generator in lab/fuzz/misbehaviour`)
-  // Clients for encrypted inference in other languages send its type through the door.
-  for (const type of types.filter((name) => name !== 'encrypted-inference'))
+  // Clients for encrypted inference in other languages send its type through the door, and stages are programs too.
+  for (const type of types.filter((name) => name !== 'encrypted-inference' && name !== stageType))
     if (!Object.hasOwn(builtInTypes, type) && !isFeatureType(scene.agent.types, type))
       scene.find(`programs can use "${type}", because no feature declares it`)
   for (const file of targets.unused) scene.find(`no subject uses the feature of ${file}`)

@@ -1,0 +1,71 @@
+// The view "Stages" of the dashboard. Stages are asked only for its page. To learn whether to list the
+// view, the agent asks only peers that are connected anyway, and only for their message types.
+
+import type { Clock } from '@myelin/base'
+import type { DashboardView, FeatureHost } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { listingMs, reportsMs, searchMs } from '../limits.ts'
+import { readStageType } from '../stage-report.ts'
+import type { Control, Survey } from '../survey.ts'
+import { stagesPage } from './stages-page.ts'
+
+export interface StagesDaemon {
+  openControl(): Control & Disposable
+}
+
+export function stagesView(
+  survey: Survey,
+  { fabric, clock }: Pick<FeatureHost, 'fabric' | 'clock'>,
+  daemon: StagesDaemon | undefined,
+): DashboardView {
+  if (daemon === undefined) return { isUsed: () => false, page: async () => undefined }
+  const controlled = async <Value>(work: (control: Control) => Promise<Value>) => {
+    using control = daemon.openControl()
+    return await work(control)
+  }
+  let hasPeerStages = false
+  /** A peer may count a question that its roles refuse against this agent, so it is asked once. */
+  const refusing = new WeakSet<object>()
+  const searchConnected = refreshed(clock, listingMs, async () => {
+    const sessionOf = (peer: AgentId) => fabric.sessionsWith(peer)[0] ?? {}
+    const peers = [...fabric.sessions().keys()].filter((peer) => !refusing.has(sessionOf(peer)))
+    const { stages, unanswered } = await controlled((control) => survey.search(control, peers))
+    for (const { agent, reason } of unanswered)
+      if (reason !== 'BASE_DEADLINE') refusing.add(sessionOf(agent))
+    hasPeerStages = stages.length > 0
+  })
+  const search = refreshed(clock, searchMs, () => controlled((control) => survey.search(control)))
+  const list = refreshed(clock, reportsMs, async () => {
+    const found = await search()
+    hasPeerStages = found.stages.some(({ agent }) => agent !== fabric.id)
+    return await controlled((control) => survey.ask(control, found))
+  })
+  return {
+    isUsed() {
+      if (fabric.handledTypes.some(readStageType)) return true
+      // A slow peer must not hold up the navigation.
+      searchConnected().catch(() => {})
+      return hasPeerStages
+    },
+    page: async (request) =>
+      request.path.length === 0 ? stagesPage(await list(), request) : undefined,
+  }
+}
+
+/** Returns a function that repeats `look` only when its last outcome is older than `ageMsMax`. */
+function refreshed<Value>(
+  clock: Clock,
+  ageMsMax: number,
+  look: () => Promise<Value>,
+): () => Promise<Value> {
+  let last: Promise<Value> | undefined
+  let dueMs = 0
+  return () => {
+    if (last !== undefined && clock.monotonicMs() < dueMs) return last
+    dueMs = Number.POSITIVE_INFINITY
+    last = look().finally(() => {
+      dueMs = clock.monotonicMs() + ageMsMax
+    })
+    return last
+  }
+}
