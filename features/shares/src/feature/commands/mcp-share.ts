@@ -6,16 +6,7 @@ import { printable, usageError } from '@myelin/command'
 import { type Environment, requireProgram } from '@myelin/command/processes'
 import { define, lifetime } from './agent-calls.ts'
 import { keepSharing, offeredOf, peerOption, repeated, sharingOptions, warn } from './sharing.ts'
-
-/** What programs need to start, and clients of MCP pass too. */
-const inherited =
-  process.platform === 'win32'
-    ? 'APPDATA HOMEDRIVE HOMEPATH LOCALAPPDATA PATH PATHEXT PROGRAMFILES SYSTEMDRIVE SYSTEMROOT TEMP USERNAME USERPROFILE'
-    : 'HOME LANG LOGNAME PATH SHELL TERM TMPDIR USER'
-
-/** Without these, a server may reach nothing, or reach it in another way than its owner expects. */
-const forNetworks =
-  /^(?:(?:HTTPS?|ALL)_PROXY|NODE_EXTRA_CA_CERTS|SSL_CERT_(?:FILE|DIR)|REQUESTS_CA_BUNDLE)$/i
+import { forNetworks, inherited, variableOf } from './variables.ts'
 
 export const mcpShare = define({
   name: 'mcp share',
@@ -67,7 +58,7 @@ export const mcpShare = define({
       const headers = Object.fromEntries(options.header.map((line) => headerOf(line, own)))
       return await keepSharing(context, 'share-url', { ...terms, url, headers })
     }
-    const names = inherited.split(' ').filter((name) => own[name] !== undefined)
+    const names = inherited.filter((name) => own[name] !== undefined)
     const environment = Object.fromEntries(
       [...names, ...options.env].map((one) => variableOf(one, own)),
     )
@@ -81,16 +72,6 @@ export const mcpShare = define({
     return await keepSharing(context, 'share-command', { ...terms, ...server })
   },
 })
-
-/** Errors quote no value, and no name that may be a misplaced one. */
-function variableOf(written: string, own: Environment): [string, string] {
-  const [, name, given] = /^([A-Za-z_]\w*)(?:=(.*))?$/s.exec(written) ?? []
-  if (name === undefined) throw usageError('write --env as NAME or NAME=VALUE')
-  if (/^MYELIN_/i.test(name)) throw usageError('a shared server gets no variable of Myelin')
-  const value = given ?? own[name]
-  if (value !== undefined) return [name, value]
-  throw usageError(`${/^[A-Z_]+$/.test(name) ? name : 'a variable that you name'} is not set`)
-}
 
 function headerOf(written: string, own: Environment): [string, string] {
   const line = written.replace(

@@ -1,6 +1,5 @@
 // Keeps what runs equal to what is stored. A share that cannot start is tried again, and holds up no other.
 
-import { isDeepStrictEqual } from 'node:util'
 import { backoffBoundMs, describeError, Mutex, type Timer } from '@myelin/base'
 import type { HealthLine, RemainingPart, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -9,6 +8,7 @@ import { sharesMax, storedBackoff } from '../../limits.ts'
 import { peerName, type Shares } from '../agent-shares.ts'
 import type { SharesHost } from '../host.ts'
 import type { Plan } from '../share-plans.ts'
+import { isSameTarget, peersOf, titleIn, withEarlierPort } from './record-queries.ts'
 import * as records from './share-records.ts'
 import { type Found, type ShareRecord, titleOf } from './share-records.ts'
 import { type StoredShare, troublesOf } from './stored-report.ts'
@@ -206,35 +206,4 @@ export class StoredShares {
       events: run?.events ?? [],
     }
   }
-}
-
-/** A forward that names no port keeps the one that it has. */
-function withEarlierPort(plan: Plan, all: ReadonlyMap<string, Found>): Plan {
-  if (plan.method !== 'share-forward' || plan.terms.port !== 0) return plan
-  const { peer, name } = plan.terms
-  for (const one of all.values())
-    if ('terms' in one && one.terms.peer === peer && one.terms.name === name)
-      return { ...plan, terms: { peer, name, port: one.terms.port ?? 0 } }
-  return plan
-}
-
-function peersOf({ terms: { peer, peers = [] } }: ShareRecord): AgentId[] {
-  return (peer === undefined ? peers : [peer]) as AgentId[]
-}
-
-/** Whether two records differ only in what a running share can change. */
-function isSameTarget(one: ShareRecord, other: ShareRecord): boolean {
-  const open = { peers: [], roles: [], description: '', connectionsMax: 0 }
-  const fixed = (record: ShareRecord): unknown =>
-    JSON.parse(JSON.stringify({ ...record, terms: { ...record.terms, ...open } }))
-  return isDeepStrictEqual(fixed(one), fixed(other))
-}
-
-/** The kind can be left out if only one share has the name. */
-function titleIn(all: ReadonlyMap<string, Found>, written: string): string {
-  const found = [...all.keys()].filter((one) => one === written || one.endsWith(`/${written}`))
-  if (found.length > 1)
-    throw inputError(`several shares have this name; write ${found.join(' or ')}`)
-  if (found[0] !== undefined) return found[0]
-  throw inputError('no stored share has this name; "myelin share list" shows them')
 }
