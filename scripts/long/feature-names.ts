@@ -40,6 +40,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
     word('(?:shares|offers|mcp)'),
     command('share'),
     command('(?:port|file)', 'share', 'use', 'send', 'receive'),
+    command('stage', 'serve'),
   ],
   'features/stages': [command('stage', 'list'), 'stage-list'],
   'features/tables': [],

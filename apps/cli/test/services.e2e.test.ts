@@ -36,6 +36,7 @@ test('the commands that serve others are marked as services', async () => {
     'model serve',
     'port share',
     'port use',
+    'stage serve',
     'up',
     'work',
   ])

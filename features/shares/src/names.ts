@@ -9,6 +9,16 @@ export const storeName = 'myelin-shares'
 export const shareKinds = ['mcp', 'port', 'files'] as const
 export type ShareKind = (typeof shareKinds)[number]
 
+/** How the message type of each stage of a language model begins. */
+export const stageType = 'module-forward-layers-'
+/** Among the roles of a stage, it stands for all that the policy lets call a stage. */
+export const everyRole = '*'
+export const dtypes = ['float32', 'bfloat16', 'float16'] as const
+
+export function roleText(role: string): string {
+  return role === everyRole ? 'all whose roles permit it' : `the role ${role}`
+}
+
 export function isShareName(name: unknown): name is string {
   return typeof name === 'string' && /^[A-Za-z0-9][\w.-]{0,63}$/.test(name)
 }

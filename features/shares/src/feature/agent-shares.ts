@@ -8,10 +8,11 @@ import { checks } from '@myelin/wire'
 import { forPeer, inputError, ShareError } from '../errors.ts'
 import * as limits from '../limits.ts'
 import type { Link } from '../link.ts'
-import { type ShareKind, shareKinds, streamType } from '../names.ts'
+import { roleText, type ShareKind, shareKinds, streamType } from '../names.ts'
 import { type Opening, readLine, refuse } from '../protocol.ts'
 import type { AuditedCall, Service, ShareEvent } from '../service.ts'
 import { type SessionStream, StreamLink } from '../stream-link.ts'
+import { Stages } from './agent-stages.ts'
 import { Forwards } from './forwards.ts'
 import type { SharesHost } from './host.ts'
 import { handledFor, type Queues, tellOffers } from './offers.ts'
@@ -53,6 +54,7 @@ const openingSchema = {
 
 export class Shares {
   readonly forwards: Forwards
+  readonly stages: Stages
   readonly #host: SharesHost
   readonly #queues: () => Queues
   readonly #shares = new Map<string, Share>()
@@ -63,6 +65,7 @@ export class Shares {
     this.#queues = queues
     this.#host = host
     this.forwards = new Forwards(host)
+    this.stages = new Stages(host)
     this.#refusals = new TokenBucket(limits.refusalRate, host.clock.monotonicMs())
   }
 
@@ -155,14 +158,17 @@ export class Shares {
   }
 
   requireNoCommands(): void {
-    const titles = [...this.#shares.values()].filter((one) => !one.isStored).map(titleOf)
+    const titles = [
+      ...[...this.#shares.values()].filter((one) => !one.isStored).map(titleOf),
+      ...this.stages.list().flatMap(({ isStored, title }) => (isStored ? [] : title)),
+    ]
     if (titles.length > 0)
       throw inputError(`first stop the commands that share ${titles.join(', ')}`)
   }
 
   async close(): Promise<void> {
     for (const share of this.#shares.values()) void this.#remove(share)
-    await Promise.all(this.#closing)
+    await Promise.all([...this.#closing, this.stages.close()])
   }
 
   async #remove(share: Share): Promise<void> {
@@ -261,7 +267,7 @@ function titleOf({ kind, name }: Opening): string {
 
 function audienceOf(share: ShareTerms): string {
   const peers = share.peers.map((peer) => share.nameOf(peer) || peer)
-  const all = [...peers, ...share.roles.map((role) => `the role ${role}`)]
+  const all = [...peers, ...share.roles.map(roleText)]
   return `${titleOf(share)} for ${all.join(', ') || 'nobody'}`
 }
 

@@ -62,6 +62,7 @@ export const shares: Feature<OpenShares, typeof settings, Shape> = {
     'port use': async () => (await import('./commands/port.ts')).portUse,
     'file receive': async () => (await import('./commands/file.ts')).fileReceive,
     'file send': async () => (await import('./commands/file-send.ts')).fileSend,
+    'stage serve': async () => (await import('./commands/stage-serve.ts')).stageServe,
     'share list': async () => (await import('./commands/stored.ts')).shareList,
     'share show': async () => (await import('./commands/stored.ts')).shareShow,
     'share change': async () => (await import('./commands/stored.ts')).shareChange,

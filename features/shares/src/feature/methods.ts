@@ -8,6 +8,7 @@ import type { Progress, Sent } from '../files/send-files.ts'
 import type { Skipped, Source } from '../files/source-files.ts'
 import type { Link } from '../link.ts'
 import type { ShareEvent } from '../service.ts'
+import type { StageEvent } from '../stage/stage-run.ts'
 import type { Confinement } from '../surroundings.ts'
 import type { Offer } from './offers.ts'
 import { changeable, name, planSchemas, text, texts } from './plan-schemas.ts'
@@ -46,6 +47,15 @@ export type ForwardEvent =
       readonly warnings?: readonly string[]
     }
   | { readonly event: 'failed'; readonly text: string }
+  | Stored
+
+export type StageCallEvent =
+  | {
+      readonly event: 'starting'
+      readonly peers: readonly AgentId[]
+      readonly warnings: readonly string[]
+    }
+  | StageEvent
   | Stored
 
 const confinement = custom<Confinement>(
@@ -92,6 +102,18 @@ export const shareMethods = {
     describes: 'Lets peers send files into a folder.',
     params: { ...planSchemas['share-folder'], ...asking },
     yields,
+  },
+  'share-stage': {
+    describes: 'Serves layers of a language model, in a Python process that the agent starts.',
+    params: {
+      ...planSchemas['share-stage'],
+      ...asking,
+      ownCommand: about(
+        'The words that start `myelin`. With them, a stage is tried in an agent in memory before it is stored.',
+        optional(texts),
+      ),
+    },
+    yields: objectOf<StageCallEvent>(),
   },
   'share-forward': {
     describes: 'Forwards a local port to the share of a peer.',

@@ -19,7 +19,9 @@ export function openShares(host: SharesHost, queues: () => Queues): OpenShares {
     stored,
     async health() {
       const { lines, others } = await stored.health()
-      return [...shares.health(others), ...lines]
+      const stages = shares.stages.list().filter(({ run }) => run.state === 'running')
+      const served = stages.map(({ title, target }) => `${title} serves ${target}`)
+      return [...shares.health([...served, ...others]), ...shares.stages.troubles(), ...lines]
     },
     // The connections of the peer have ended with its sessions.
     forgetPeer: (peer) => stored.forgetPeer(peer),

@@ -9,11 +9,13 @@ import { inputError } from '../errors.ts'
 import { offerCheckMs } from '../limits.ts'
 import { confinementOf, lostConfinement, lostPriority, lostWarning } from '../surroundings.ts'
 import { notOffered, type ShareTerms } from './agent-shares.ts'
+import { requireStageRoles } from './agent-stages.ts'
 import type { Asking, Change, ForwardEvent, OwnerEvent, ShareMethods, Stored } from './methods.ts'
 import { askOffers } from './offers.ts'
 import { eventsUntil, type ShareCall } from './share-call.ts'
 import type { Plan, SharePlan } from './share-plans.ts'
 import * as plans from './share-plans.ts'
+import { serveStage } from './stage-call.ts'
 import type { ShareRecord } from './stored/share-records.ts'
 import type { StoredShare } from './stored/stored-report.ts'
 import type { StoredShares } from './stored/stored-shares.ts'
@@ -25,6 +27,14 @@ export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
   'share-url': (terms, call) => share({ method: 'share-url', terms }, terms, call),
   'share-port': (terms, call) => share({ method: 'share-port', terms }, terms, call),
   'share-folder': (terms, call) => share({ method: 'share-folder', terms }, terms, call),
+
+  async *'share-stage'({ store, confinement, ownCommand, ...asked }, call) {
+    const peers = await Promise.all(asked.peers.map((one) => idOf(one, call, store)))
+    const terms = { ...asked, peers }
+    const warnings = lostWarnings({ method: 'share-stage', terms }, { confinement })
+    const stored = store === true ? await storedOf(call) : undefined
+    yield* serveStage(terms, { warnings, ownCommand, stored }, call)
+  },
 
   async *'share-forward'(params, call) {
     const { host, signal } = call
@@ -122,7 +132,7 @@ function lostWarnings({ method, terms }: Plan, { confinement = {} }: Asking): st
   const isServer = method === 'share-command'
   const lost = [
     ...lostConfinement(confinement, confinementOf()),
-    ...(isServer ? lostPriority(terms) : []),
+    ...(isServer || method === 'share-stage' ? lostPriority(terms) : []),
   ]
   return lost.length === 0 ? [] : [lostWarning(isServer, lost)]
 }
@@ -140,6 +150,11 @@ function changed(
     if (lists.flat().length === 0 && description === undefined && connectionsMax === undefined)
       return { ...record, isPaused }
     throw inputError('a forward can only be paused or resumed; to change it, store it again')
+  }
+  if (record.method === 'share-stage') {
+    requireStageRoles(change.addedRoles)
+    if (description !== undefined || connectionsMax !== undefined)
+      throw inputError('a stage has neither a description nor a limit of connections')
   }
   const isMeant = (id: string, written: string) =>
     id === written || lookup.nameOf(id as AgentId) === written

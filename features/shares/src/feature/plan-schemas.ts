@@ -7,14 +7,17 @@ import {
   custom,
   listOf,
   mapOf,
+  oneOf,
   optional,
+  positiveCount,
+  record,
   text as sizedText,
   where,
   whole,
 } from '@myelin/base/check'
 import { option } from '@myelin/feature/methods'
 import { descriptionBytesMax, listedMax, nameBytesMax } from '../limits.ts'
-import { isShareName } from '../names.ts'
+import { dtypes, isShareName } from '../names.ts'
 
 export const text = where(anyText, (value) => !value.includes('\0'), 'text without a zero byte')
 export const texts: Check<readonly string[]> = listOf(text, listedMax)
@@ -25,15 +28,9 @@ export const changeable = {
   description: optional(sizedText(descriptionBytesMax)),
   connectionsMax: optional(whole(1, listedMax)),
 }
-const offered = {
-  name,
-  ...changeable,
-  peers: texts,
-  roles: texts,
-  umask: optional(whole(0, 0o777)),
-  priority: optional(whole(-20, 20)),
-  authorities: optional(texts),
-}
+const rule = { peers: texts, roles: texts }
+const carried = { umask: optional(whole(0, 0o777)), priority: optional(whole(-20, 20)) }
+const offered = { name, ...changeable, ...rule, ...carried, authorities: optional(texts) }
 const mcp = { ...offered, roots: optional(texts), tools: optional(texts) }
 
 export const planSchemas = {
@@ -46,5 +43,19 @@ export const planSchemas = {
     isAnyLoopback: option,
   },
   'share-folder': { ...offered, folder: text, quotaBytes: count },
+  'share-stage': {
+    name,
+    ...rule,
+    ...carried,
+    python: text,
+    environment: textsByName,
+    model: text,
+    layers: optional(record({ first: count, last: count })),
+    dtype: optional(oneOf(...dtypes)),
+    device: optional(text),
+    revision: optional(text),
+    threads: optional(whole(1, listedMax)),
+    memoryBytesMax: optional(positiveCount),
+  },
   'share-forward': { peer: text, name, port: count },
 }

@@ -14,6 +14,7 @@ import { type PortTarget, portService } from '../port-service.ts'
 import type { Service } from '../service.ts'
 import { type Carried, ownUmask, surrounded } from '../surroundings.ts'
 import type { ShareTerms } from './agent-shares.ts'
+import { type StageTerms, stageTarget } from './agent-stages.ts'
 import type { ForwardTerms } from './forwards.ts'
 import type { SharesHost } from './host.ts'
 
@@ -33,6 +34,7 @@ export interface PlanTerms {
   readonly 'share-url': Offered & Omit<McpTerms, 'server'> & ServerUrl
   readonly 'share-port': Offered & PortTarget
   readonly 'share-folder': Offered & FolderTerms
+  readonly 'share-stage': StageTerms
   readonly 'share-forward': ForwardTerms
 }
 
@@ -40,7 +42,7 @@ export interface PlanTerms {
 export type Plan = {
   [Method in keyof PlanTerms]: { readonly method: Method; readonly terms: PlanTerms[Method] }
 }[keyof PlanTerms]
-export type SharePlan = Exclude<Plan, { method: 'share-forward' }>
+export type SharePlan = Exclude<Plan, { method: 'share-forward' | 'share-stage' }>
 
 export const kindOfMethod: Readonly<Record<SharePlan['method'], ShareKind>> = {
   'share-command': 'mcp',
@@ -55,6 +57,7 @@ export function targetOf({ method, terms }: Plan): string {
   if (method === 'share-url') return URL.parse(terms.url)?.origin ?? ''
   if (method === 'share-folder') return `${terms.folder}, up to ${terms.quotaBytes} bytes`
   if (method === 'share-forward') return terms.name
+  if (method === 'share-stage') return stageTarget(terms)
   return `${terms.host.includes(':') ? `[${terms.host}]` : terms.host}:${terms.port}`
 }
 

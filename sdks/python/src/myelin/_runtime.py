@@ -64,12 +64,14 @@ def environment() -> dict[str, str]:
 def main() -> NoReturn:
     """Runs ``myelin`` with the arguments of this process, in its place."""
     words = [*command(), *sys.argv[1:]]
+    # "myelin stage serve" starts the interpreter that has this package.
+    variables = {**environment(), "_MYELIN_PYTHON": sys.executable}
     if os.name == "posix":
-        os.execvpe(words[0], words, environment())
+        os.execvpe(words[0], words, variables)
     # Windows cannot replace a process: its exec returns to the shell at once, and splits words at spaces.
     # The command gets Ctrl+C from the console itself.
     signal.signal(signal.SIGINT, lambda *_: None)
-    sys.exit(subprocess.call(words, env=environment()))
+    sys.exit(subprocess.call(words, env=variables))
 
 
 def _crypto_options(written: str) -> str:

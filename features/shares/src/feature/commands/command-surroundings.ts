@@ -17,6 +17,7 @@ type Method = keyof PlanTerms
 /** Only a server that the agent starts depends on all of them. */
 const concerns: Readonly<Record<Method, RegExp>> = {
   'share-command': /./,
+  'share-stage': /./,
   'share-url': /^network namespace$/,
   'share-port': /^network namespace$/,
   'share-forward': /^network namespace$/,
@@ -25,10 +26,11 @@ const concerns: Readonly<Record<Method, RegExp>> = {
 
 export function surroundingsFor(method: Method): Carried & { readonly confinement: Confinement } {
   const own = Object.entries(confinementOf()).filter(([name]) => concerns[method].test(name))
+  const isProcess = method === 'share-command' || method === 'share-stage'
   return {
     confinement: Object.fromEntries(own),
-    ...((method === 'share-command' || method === 'share-folder') && { umask: ownUmask() }),
-    ...(method === 'share-command' && { priority: getPriority() }),
+    ...((isProcess || method === 'share-folder') && { umask: ownUmask() }),
+    ...(isProcess && { priority: getPriority() }),
     ...(method === 'share-url' && { authorities: furtherAuthorities() }),
   }
 }

@@ -10,9 +10,9 @@ import {
   usageError,
 } from '@myelin/command'
 import { connectionsByDefault, listedMax, peersAtFullUse } from '../../limits.ts'
-import { isShareName, type ShareKind } from '../../names.ts'
+import { isShareName, roleText, type ShareKind } from '../../names.ts'
 import type { OwnerEvent, ShareMethods, Stored } from '../methods.ts'
-import type { Offered, PlanTerms, Remote } from '../share-plans.ts'
+import type { Offered, PlanTerms, Remote, SharePlan } from '../share-plans.ts'
 import {
   asCaller,
   isTooOld,
@@ -90,7 +90,7 @@ type Method = keyof PlanTerms
 type Context = ShareContext & { readonly options: { readonly store: boolean } }
 
 /** Shares until the command is stopped, and prints what happens. */
-export async function keepSharing<Kind extends Exclude<Method, 'share-forward'>>(
+export async function keepSharing<Kind extends SharePlan['method']>(
   context: Context,
   method: Kind,
   terms: PlanTerms[Kind],
@@ -140,41 +140,48 @@ export async function follow<Kind extends Method>(
 
 /** Needs no running agent. `describe` says for whom it is. */
 export async function store<Kind extends Method>(
-  { host, options, output, signal }: Context,
+  context: Context,
   method: Kind,
   terms: PlanTerms[Kind],
   describe: (stored: Stored) => string,
 ): Promise<0> {
+  const { output, signal } = context
+  await using agent = await openStore(context)
+  const params = { ...terms, ...surroundingsFor(method), store: true }
+  const events = await orTooOld(agent.follow(method, params as never, signal))
+  const answer = (await events.next()).value as Stored
+  const warnings = [...answer.warnings, ...(agent.isDaemon ? [] : lostToLaterAgent(method))]
+  warn(output, warnings)
+  printStored(output, { ...answer, warnings }, describe(answer))
+  return 0
+}
+
+/** Connects to the running agent, or opens its home. */
+export async function openStore({ host, options }: ShareContext): Promise<ShareAgent> {
   const starting = ['mesh', 'mesh-key', 'name', 'listen', 'peer'].find((name) =>
     [Object(options)[name]].flat().some(Boolean),
   )
   if (starting !== undefined)
     throw usageError(`--store starts no agent; give --${starting} to "myelin up" instead`)
-  await using agent = await host.openAgent<ShareMethods>(asCaller(options))
-  const params = { ...terms, ...surroundingsFor(method), store: true }
-  const events = await orTooOld(agent.follow(method, params as never, signal))
-  const answer = (await events.next()).value as Stored
-  const warnings = [...answer.warnings, ...(agent.isDaemon ? [] : lostToLaterAgent(method))]
-  const stored = { ...answer, warnings }
-  warn(output, warnings)
+  return await host.openAgent<ShareMethods>(asCaller(options))
+}
+
+export function printStored(output: Output, stored: Stored, audience: string): void {
   output.result(stored, () => [
-    printableReason(
-      `${stored.isReplaced ? 'replaced' : 'stored'} ${stored.share} ${describe(stored)}`,
-    ),
+    printableReason(`${stored.isReplaced ? 'replaced' : 'stored'} ${stored.share} ${audience}`),
     stored.isRunning
       ? 'it runs in the agent; "myelin service install" starts that with the machine'
       : 'it does not run yet; it starts with "myelin up" or the service of the agent',
   ])
-  return 0
 }
 
 export function warn(output: Output, warnings: readonly string[]): void {
   for (const warning of warnings) output.note(`warning: ${printableReason(warning)}`)
 }
 
-function audienceOf(found: Pick<Stored, 'peers'>, { peers, roles }: Offered): string {
+export function audienceOf(found: Pick<Offered, 'peers'>, { peers, roles }: Offered): string {
   const named = found.peers.map((id, at) => (id === peers[at] ? id : `${peers[at]} (${id})`))
-  const all = [...named, ...roles.map((role) => `the role ${role}`)]
+  const all = [...named, ...roles.map(roleText)]
   return all.join(', ') || 'nobody; name peers or roles, see --help'
 }
 

@@ -9,6 +9,7 @@ import {
   usageError,
 } from '@myelin/command'
 import { listedMax } from '../../limits.ts'
+import { everyRole, roleText } from '../../names.ts'
 import type { ShareMethods } from '../methods.ts'
 import type { StoredShare } from '../stored/stored-report.ts'
 import { define, orTooOld } from './agent-calls.ts'
@@ -22,7 +23,7 @@ export const shareList = define({
   name: 'share list',
   summary: 'List the stored shares and forwards, and who may use them.',
   details: [
-    'Add --store to "myelin mcp share", "port share", "port use" or "file receive" to store one. "myelin status" also shows those of running commands.',
+    'Add --store to "myelin mcp share", "port share", "port use", "file receive" or "stage serve" to store one. "myelin status" also shows those of running commands.',
     'With --json, the result has shares (share, state, problem, target, peers, roles, description, connectionsMax).',
   ],
   options: agentOptions,
@@ -63,7 +64,7 @@ export const shareChange = define({
   name: 'share change',
   summary: 'Change who may use a stored share, or pause it.',
   details: [
-    'It takes effect at once, and ends only the connections that lose their right. To change anything else, run the command that stored it again.',
+    'It takes effect at once, and ends only the connections that lose their right. A stage loads its layers again. To change anything else, run the command that stored it again.',
   ],
   options: {
     add: repeated('AGENT', 'A further peer that may use it.'),
@@ -143,9 +144,10 @@ function namesOf({ peers }: StoredShare): string[] {
 
 function usersOf(one: StoredShare): string {
   if (one.share.startsWith('forward/')) return 'this machine'
-  return (
-    [...namesOf(one), ...one.roles.map((role) => `role ${printable(role)}`)].join(', ') || 'nobody'
+  const roles = one.roles.map((role) =>
+    role === everyRole ? roleText(role) : `role ${printable(role)}`,
   )
+  return [...namesOf(one), ...roles].join(', ') || 'nobody'
 }
 
 function targetOf(one: StoredShare): string {

@@ -22,7 +22,9 @@ export function peersOf({ terms: { peer, peers = [] } }: ShareRecord): AgentId[]
 
 /** Whether two records differ only in what a running share can change. */
 export function isSameTarget(one: ShareRecord, other: ShareRecord): boolean {
-  const open = { peers: [], roles: [], description: '', connectionsMax: 0 }
+  const changeable = { peers: [], roles: [], description: '', connectionsMax: 0 }
+  // The process of a stage learns its callers when it starts.
+  const open = one.method === 'share-stage' ? {} : changeable
   const fixed = (record: ShareRecord): unknown =>
     JSON.parse(JSON.stringify({ ...record, terms: { ...record.terms, ...open } }))
   return isDeepStrictEqual(fixed(one), fixed(other))

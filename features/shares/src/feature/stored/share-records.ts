@@ -12,7 +12,7 @@ import { planSchemas } from '../plan-schemas.ts'
 import { kindOfMethod, type Plan, type PlanTerms, targetOf } from '../share-plans.ts'
 
 const secretFields = ['command', 'environment', 'url', 'headers']
-const keyForm = new RegExp(`^${storeName}/(mcp|port|files|forward)-([\\w.-]+)\\.json$`)
+const keyForm = new RegExp(`^${storeName}/(mcp|port|files|stage|forward)-([\\w.-]+)\\.json$`)
 
 export interface ShareRecord {
   readonly version: 1
@@ -36,6 +36,7 @@ interface Place {
 
 /** `KIND/NAME`, or `forward/PORT`. */
 export function titleOf({ method, terms }: Pick<ShareRecord, 'method' | 'terms'>): string {
+  if (method === 'share-stage') return `stage/${terms.name}`
   return method === 'share-forward'
     ? `forward/${terms.port}`
     : `${kindOfMethod[method]}/${terms.name}`

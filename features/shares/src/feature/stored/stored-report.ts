@@ -7,8 +7,8 @@ import type { StoredEvent } from './stored-run.ts'
 export interface StoredShare {
   /** `KIND/NAME`, or `forward/PORT`. */
   readonly share: string
-  /** `stopped` in an agent that does not run as a daemon, and `waiting` while it cannot start. */
-  readonly state: 'running' | 'paused' | 'stopped' | 'waiting' | 'damaged'
+  /** `stopped` in an agent that does not run as a daemon, and `waiting` while it cannot start. A stage is `starting` while it loads its layers. */
+  readonly state: 'running' | 'starting' | 'paused' | 'stopped' | 'waiting' | 'damaged'
   readonly problem?: string | undefined
   readonly target?: string
   /** Those who may use a share, or the owner to whom a forward leads. */
@@ -29,6 +29,10 @@ export function troublesOf({ share, state, problem }: StoredShare, failure?: str
     return [{ check, state: 'warning', says, mend }]
   }
   if (state === 'running' || state === 'paused') return []
+  if (state === 'starting') {
+    const says = `the stored share ${share} is loading its layers`
+    return [{ check, state: 'warning', says, mend: `wait, or run: myelin share show ${share}` }]
+  }
   const why = problem ?? 'stored shares run only in an agent that a command has started'
   const says = `the stored share ${share} does not run: ${why}`
   const mend = state === 'stopped' ? 'myelin up' : `myelin share show ${share}`

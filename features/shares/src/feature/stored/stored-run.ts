@@ -5,10 +5,14 @@ import type { AgentId } from '@myelin/identity'
 import { ShareError } from '../../errors.ts'
 import { storedEventsMax } from '../../limits.ts'
 import type { ShareEvent } from '../../service.ts'
+import type { StageEvent } from '../../stage/stage-run.ts'
 import { peerName, type Shared, type Shares } from '../agent-shares.ts'
+import type { Stage, StageStart } from '../agent-stages.ts'
 import type { SharesHost } from '../host.ts'
 import { exposuresOf, kindOfMethod, openService, type Plan } from '../share-plans.ts'
 import { planOf, type ShareRecord, titleOf } from './share-records.ts'
+
+const servingEvent = { event: 'log', text: 'the stage serves its layers' } as const
 
 export type StoredEvent = ShareEvent & {
   readonly peer: AgentId
@@ -16,10 +20,18 @@ export type StoredEvent = ShareEvent & {
   readonly timestamp: string
 }
 
+/** The command that waits for a new stage to serve. */
+export interface Trial extends Omit<StageStart, 'isStored'> {
+  readonly signal: AbortSignal
+}
+
 export class StoredRun {
   readonly events: StoredEvent[] = []
   record: ShareRecord
   warnings: readonly string[] = []
+  stage: Stage | undefined
+  /** Whether it is a stage that is stored only once it serves. */
+  isOnTrial = false
   readonly #host: SharesHost
   readonly #ended = new AbortController()
   #shared: Shared | undefined
@@ -33,7 +45,7 @@ export class StoredRun {
   static async start(
     { host, shares }: { readonly host: SharesHost; readonly shares: Shares },
     record: ShareRecord,
-    { isNew }: { readonly isNew: boolean },
+    { isNew, trial }: { readonly isNew: boolean; readonly trial?: Trial | undefined },
   ): Promise<StoredRun> {
     const run = new StoredRun(host, record)
     const plan = planOf(record, host.home)
@@ -44,6 +56,15 @@ export class StoredRun {
         failed: (text) => run.#tell(plan.terms.peer as AgentId, { event: 'failed', text }),
       })
       run.record = { ...record, terms: { ...record.terms, port } }
+      return run
+    }
+    if (plan.method === 'share-stage') {
+      const tell = (event: StageEvent) => {
+        if (run.isOnTrial) trial?.tell(event)
+        run.#tell(host.fabric.id, event.event === 'serving' ? servingEvent : event)
+      }
+      run.isOnTrial = trial !== undefined
+      run.stage = shares.stages.start(plan.terms, { ...trial, isStored: true, tell })
       return run
     }
     if (!isNew) requireFolder(plan)
@@ -79,14 +100,15 @@ export class StoredRun {
 
   async stop(): Promise<void> {
     this.#ended.abort()
-    await this.#shared?.[Symbol.asyncDispose]()
+    await (this.#shared ?? this.stage)?.[Symbol.asyncDispose]()
   }
 
   #tell(peer: AgentId, event: ShareEvent): void {
-    const { clock, logger } = this.#host
+    const { clock, fabric, logger } = this.#host
     const timestamp = new Date(clock.wallMs()).toISOString()
     const last = this.events.at(-1)
-    this.events.push({ ...event, peer, name: peerName(this.#host, peer), timestamp })
+    const name = peer === fabric.id ? fabric.name : peerName(this.#host, peer)
+    this.events.push({ ...event, peer, name, timestamp })
     if (this.events.length > storedEventsMax) this.events.shift()
     const fields = { share: titleOf(this.record), agent: peer }
     // What a server prints may hold its secrets, so it stays out of the log.

@@ -1,10 +1,11 @@
 // Keeps what runs equal to what is stored. A share that cannot start is tried again, and holds up no other.
 
-import { backoffBoundMs, describeError, Mutex, type Timer } from '@myelin/base'
+import { backoffBoundMs, describeError, Mutex, type Timer, withDeadline } from '@myelin/base'
 import type { HealthLine, RemainingPart, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { inputError, ShareError } from '../../errors.ts'
 import { sharesMax, storedBackoff } from '../../limits.ts'
+import { stoppedEarly } from '../../stage/stage-run.ts'
 import { peerName, type Shares } from '../agent-shares.ts'
 import type { SharesHost } from '../host.ts'
 import type { Plan } from '../share-plans.ts'
@@ -12,7 +13,7 @@ import { isSameTarget, peersOf, titleIn, withEarlierPort } from './record-querie
 import * as records from './share-records.ts'
 import { type Found, type ShareRecord, titleOf } from './share-records.ts'
 import { type StoredShare, troublesOf } from './stored-report.ts'
-import { StoredRun } from './stored-run.ts'
+import { StoredRun, type Trial } from './stored-run.ts'
 
 export class StoredShares {
   readonly #host: SharesHost
@@ -37,20 +38,24 @@ export class StoredShares {
   }
 
   /** Stores a plan only if it can start, in the place of one with its title. */
-  put(asked: Plan): Promise<{ share: string; isReplaced: boolean; warnings: readonly string[] }> {
+  async put(
+    asked: Plan,
+    trial?: Trial,
+  ): Promise<{ share: string; isReplaced: boolean; warnings: readonly string[] }> {
     const { home, random } = this.#host
-    return this.#exclusively(async (all) => {
+    const { run, isReplaced } = await this.#exclusively(async (all) => {
       const plan = withEarlierPort(asked, all)
       const isReplaced = all.has(titleOf(plan))
       if (!isReplaced && all.size >= sharesMax)
         throw inputError(`an agent can store at most ${sharesMax} shares and forwards`)
       const record = records.recordOf(plan, home, random)
       await this.#stop(titleOf(plan))
-      const run = await this.#startRun(record, true)
-      const share = titleOf(run.record)
-      await records.writeRecord(home, run.record)
-      return { share, isReplaced, warnings: run.warnings }
+      const run = await this.#startRun(record, true, trial)
+      if (!run.isOnTrial) await records.writeRecord(home, run.record)
+      return { run, isReplaced }
     })
+    if (run.isOnTrial) await this.#storeIfServing(run, trial?.signal)
+    return { share: titleOf(run.record), isReplaced, warnings: run.warnings }
   }
 
   change(written: string, edit: (record: ShareRecord) => ShareRecord): Promise<string> {
@@ -60,8 +65,10 @@ export class StoredShares {
       if ('problem' in before) throw inputError(before.problem)
       const after = edit(before)
       const { roles = [] } = after.terms
-      this.#shares.requireRoles(roles.filter((role) => !before.terms.roles?.includes(role)))
+      if (after.method !== 'share-stage')
+        this.#shares.requireRoles(roles.filter((role) => !before.terms.roles?.includes(role)))
       await records.writeRecord(this.#host.home, after)
+      await this.#endTrials((record) => titleOf(record) === title)
       return title
     })
   }
@@ -70,6 +77,7 @@ export class StoredShares {
     return this.#exclusively(async (all) => {
       const title = titleIn(all, written)
       await records.deleteRecord(this.#host.home, title)
+      await this.#endTrials((record) => titleOf(record) === title)
       return title
     })
   }
@@ -79,6 +87,7 @@ export class StoredShares {
     const { home } = this.#host
     return this.#exclusively(async (all) => {
       const ended: RemainingPart[] = []
+      await this.#endTrials((record) => peersOf(record).includes(peer))
       for (const [name, one] of all) {
         if ('problem' in one || !peersOf(one).includes(peer)) continue
         const peers = peersOf(one).filter((other) => other !== peer)
@@ -121,6 +130,25 @@ export class StoredShares {
     await Promise.all([...this.#runs.keys()].map((title) => this.#stop(title)))
   }
 
+  /** Other changes go on while the stage loads. One that concerns it ends its trial. */
+  async #storeIfServing(run: StoredRun, signal: AbortSignal | undefined): Promise<void> {
+    const { clock, home } = this.#host
+    const starting = Promise.resolve(run.stage?.run.started)
+    const serving = withDeadline(starting, { clock, signal, what: 'the stage' })
+    await serving.catch(() => {})
+    await this.#exclusively(async () => {
+      run.isOnTrial = false
+      await serving
+      if (this.#runs.get(titleOf(run.record)) !== run) throw stoppedEarly()
+      await records.writeRecord(home, run.record)
+    })
+  }
+
+  async #endTrials(concerns: (record: ShareRecord) => boolean): Promise<void> {
+    for (const [title, run] of this.#runs)
+      if (run.isOnTrial && concerns(run.record)) await this.#stop(title)
+  }
+
   /** One change at a time. Whatever its outcome, what runs is then made equal to the files. */
   #exclusively<Value>(work: (all: ReadonlyMap<string, Found>) => Promise<Value>): Promise<Value> {
     return this.#mutex.run(async () => {
@@ -142,6 +170,7 @@ export class StoredShares {
     const wanted = new Map<string, ShareRecord>()
     for (const [title, one] of all) if (!('problem' in one) && !one.isPaused) wanted.set(title, one)
     for (const [title, run] of this.#runs) {
+      if (run.isOnTrial) continue
       const record = wanted.get(title)
       if (record !== undefined && isSameTarget(run.record, record)) run.change(record)
       else await this.#stop(title)
@@ -175,8 +204,9 @@ export class StoredShares {
     }
   }
 
-  async #startRun(record: ShareRecord, isNew: boolean): Promise<StoredRun> {
-    const run = await StoredRun.start({ host: this.#host, shares: this.#shares }, record, { isNew })
+  async #startRun(record: ShareRecord, isNew: boolean, trial?: Trial): Promise<StoredRun> {
+    const parts = { host: this.#host, shares: this.#shares }
+    const run = await StoredRun.start(parts, record, { isNew, trial })
     this.#runs.set(titleOf(run.record), run)
     return run
   }
@@ -193,7 +223,9 @@ export class StoredShares {
     const run = this.#runs.get(share)
     const { roles = [], description, connectionsMax } = one.terms
     const idle = this.#isOn ? 'waiting' : 'stopped'
-    const state = one.isPaused ? 'paused' : run ? 'running' : idle
+    const stage = run?.stage?.run
+    const state = one.isPaused ? 'paused' : run ? (stage?.state ?? 'running') : idle
+    const problem = stage?.problem ?? this.#problems.get(share) ?? 'it is starting'
     return {
       share,
       state,
@@ -201,7 +233,7 @@ export class StoredShares {
       roles,
       description,
       connectionsMax,
-      problem: state === 'waiting' ? (this.#problems.get(share) ?? 'it is starting') : undefined,
+      problem: state === 'waiting' ? problem : undefined,
       peers: peersOf(one).map((agent) => ({ agent, name: peerName(this.#host, agent) })),
       events: run?.events ?? [],
     }

@@ -26,7 +26,7 @@ export interface ShareEntry
 
 export async function shareEntries({ shares, stored }: OpenShares): Promise<ShareEntry[]> {
   const records = await stored.list()
-  const running = [...runningShares(shares), ...runningForwards(shares)]
+  const running = [...runningShares(shares), ...runningForwards(shares), ...startedStages(shares)]
   const resting = records
     .filter(({ share }) => !running.some(({ title, isStored }) => isStored && title === share))
     .map(
@@ -35,6 +35,7 @@ export async function shareEntries({ shares, stored }: OpenShares): Promise<Shar
         title: share,
         peers: peers.map(({ agent }) => agent),
         isStored: true,
+        isStage: share.startsWith('stage/'),
         connections: 0,
       }),
     )
@@ -63,6 +64,13 @@ function runningShares(shares: OpenShares['shares']): ShareEntry[] {
       failure,
       usedMs,
     }
+  })
+}
+
+function startedStages({ stages }: OpenShares['shares']): ShareEntry[] {
+  return stages.list().map(({ title, target, peers, roles, isStored, run }) => {
+    const { state, problem } = run
+    return { title, target, peers, roles, isStored, state, problem, isStage: true, connections: 0 }
   })
 }
 

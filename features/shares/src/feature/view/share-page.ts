@@ -55,7 +55,9 @@ function usersBlock(host: ViewHost, entry: ShareEntry, request: ViewRequest): Vi
   const uncovered = candidates.length - users.length
   const notes = [
     uncovered > 0 && `Other known machines, which may not use it: ${uncovered}.`,
-    entry.roles.length > 0 && 'Every machine that gets one of its roles later may use it too.',
+    entry.roles.length > 0 &&
+      !entry.isStage &&
+      'Every machine that gets one of its roles later may use it too.',
   ]
   return {
     id: 'users',
@@ -76,7 +78,7 @@ function rowOf({ peers, roles, users = [] }: ShareEntry, user: ShareUser): ViewR
     ...(peers.includes(id) ? ['is named'] : []),
     ...user.roles.filter((role) => roles.includes(role)).map((role) => `has the role ${role}`),
   ]
-  const why = `It ${grounds.join(' and ')}${obstacle === undefined ? '' : `, but ${obstacle}`}.`
+  const why = `It ${grounds.join(' and ') || 'need not be named'}${obstacle === undefined ? '' : `, but ${obstacle}`}.`
   const presence = isConnected ? 'connected' : 'not connected'
   return {
     key: id,

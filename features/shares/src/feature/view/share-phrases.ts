@@ -2,6 +2,7 @@
 
 import { redactUrls } from '@myelin/base'
 import type { Cell, Phrase, Tone, ViewAddress } from '@myelin/feature'
+import { roleText } from '../../names.ts'
 import { isForward, type ShareEntry } from './share-entries.ts'
 import type { ViewHost } from './share-users.ts'
 
@@ -10,10 +11,12 @@ const kinds: Readonly<Record<string, string>> = {
   mcp: 'Tool server',
   port: 'Port',
   files: 'Folder',
+  stage: 'Stage',
   forward: 'Forward',
 }
 const tones: Readonly<Record<ShareEntry['state'], Tone>> = {
   running: 'good',
+  starting: 'active',
   paused: 'quiet',
   stopped: 'warning',
   waiting: 'bad',
@@ -47,7 +50,8 @@ export function troubleOf({ state, problem, failure }: ShareEntry): string | und
   return problem && `It does not run: ${redactUrls(problem)}`
 }
 
-export function useOf({ state, connections, usedMs }: ShareEntry): Cell {
+export function useOf({ state, connections, usedMs, isStage }: ShareEntry): Cell {
+  if (isStage && state === 'running') return 'see "Stages"'
   if (connections > 0)
     return `${connections} open ${connections === 1 ? 'connection' : 'connections'}`
   if (usedMs !== undefined) return ['last opened ', { atMs: usedMs }]
@@ -57,7 +61,7 @@ export function useOf({ state, connections, usedMs }: ShareEntry): Cell {
 export function ruleOf(host: ViewHost, entry: ShareEntry): string {
   if (entry.state === 'damaged') return 'unknown'
   if (isForward(entry)) return 'every program on this machine'
-  const roles = entry.roles.map((role) => `the role ${role}`)
+  const roles = entry.roles.map(roleText)
   return listed([...roles, ...entry.peers.map((id) => host.nameOf(id))])
 }
 

@@ -3,9 +3,8 @@
 import type { ViewRequest } from '@myelin/feature'
 import type { Grant } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import { streamType } from '../../names.ts'
 import type { SharesHost } from '../host.ts'
-import { isCovered, mayUse, type ShareRule } from '../share-rule.ts'
+import { isCovered, mayUse, type ShareRule, typeOf } from '../share-rule.ts'
 
 export type ViewHost = SharesHost & Pick<ViewRequest, 'nameOf'>
 
@@ -46,7 +45,7 @@ export function usersOf(
   rule: ShareRule,
   candidates: readonly Candidate[],
 ): ShareUser[] {
-  const obstacle = `its rights do not include "${streamType}"`
+  const obstacle = `its rights do not include "${typeOf(rule)}${rule.isStage ? '*' : ''}"`
   return candidates
     .filter(({ id, roles }) => isCovered(rule, id, roles))
     .map((one): ShareUser => {

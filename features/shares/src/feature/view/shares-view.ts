@@ -18,7 +18,7 @@ export function sharesView(open: OpenShares, sharesHost: SharesHost): DashboardV
   const { shares, stored } = open
   return {
     isUsed: async () =>
-      shares.running().length + shares.forwards.list().length > 0 ||
+      shares.running().length + shares.forwards.list().length + shares.stages.list().length > 0 ||
       (await stored.list()).length > 0,
     async page(request) {
       const { path, nameOf } = request

@@ -1,0 +1,128 @@
+// The stages of one agent: stored ones, and those of running commands. Peers call a stage with message
+// types of its own, so it has no connections as the other shares do.
+
+import { shellWord } from '@myelin/base'
+import { doorPath } from '@myelin/door/socket'
+import type { HealthLine } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { inputError } from '../errors.ts'
+import { sharesMax } from '../limits.ts'
+import { everyRole, stageType } from '../names.ts'
+import type { StageProgram } from '../stage/stage-process.ts'
+import { type StageEvent, StageRun } from '../stage/stage-run.ts'
+import type { Carried } from '../surroundings.ts'
+import type { SharesHost } from './host.ts'
+
+export interface StageTerms extends StageProgram, Omit<Carried, 'authorities'> {
+  readonly name: string
+  readonly peers: readonly string[]
+  readonly roles: readonly string[]
+}
+
+export interface Stage extends AsyncDisposable {
+  /** `stage/NAME`. */
+  readonly title: string
+  readonly target: string
+  readonly peers: readonly AgentId[]
+  readonly roles: readonly string[]
+  readonly isStored: boolean
+  readonly run: StageRun
+}
+
+export interface StageStart {
+  readonly isStored: boolean
+  /** For an agent that has no door: the words that start `myelin`, with which Python gets an agent in memory. */
+  readonly ownCommand?: readonly string[] | undefined
+  tell(event: StageEvent): void
+}
+
+export class Stages {
+  readonly #host: SharesHost
+  readonly #stages = new Map<string, Stage>()
+
+  constructor(host: SharesHost) {
+    this.#host = host
+  }
+
+  /** Returns before the stage serves. Disposing of the result ends its process. */
+  start(terms: StageTerms, { isStored, ownCommand, tell }: StageStart): Stage {
+    const { home, fabric, clock } = this.#host
+    const title = `stage/${terms.name}`
+    const other = this.#stages.get(title)
+    const stop = other?.isStored ? `run "myelin share remove ${title}"` : 'stop that command'
+    if (other) throw inputError(`${title} is served already; ${stop}, or name this one with --as`)
+    if (this.#stages.size >= sharesMax)
+      throw inputError(`an agent can have at most ${sharesMax} stages`)
+    if (home.path === undefined) throw inputError('an agent without a home starts no stages')
+    requireStageRoles(terms.roles)
+    const launch = {
+      ...terms,
+      folder: home.path,
+      door: ownCommand ? undefined : doorPath(home.path),
+      environment: {
+        ...terms.environment,
+        ...(ownCommand && { MYELIN_COMMAND: ownCommand.map(commandWord).join(' ') }),
+      },
+      owners: terms.roles.includes(everyRole) ? undefined : [fabric.id, ...terms.peers],
+    }
+    const stage: Stage = {
+      title,
+      target: stageTarget(terms),
+      peers: terms.peers as AgentId[],
+      roles: terms.roles,
+      isStored,
+      run: new StageRun(launch, clock, tell),
+      [Symbol.asyncDispose]: async () => {
+        if (this.#stages.get(title) === stage) this.#stages.delete(title)
+        await stage.run.stop()
+      },
+    }
+    this.#stages.set(title, stage)
+    return stage
+  }
+
+  /** Returns a warning for each named peer that its roles keep out. */
+  warningsFor({ peers }: StageTerms): string[] {
+    return (peers as AgentId[]).flatMap((peer) => {
+      if (this.#host.judge.gateOf(peer)?.maySend(stageType) !== false) return []
+      return `the roles of ${peer} may not permit it to call a stage; see docs/guides/split-models.md#permissions`
+    })
+  }
+
+  list(): readonly Stage[] {
+    return [...this.#stages.values()]
+  }
+
+  /** The report on stored shares has the troubles of stored stages. */
+  troubles(): HealthLine[] {
+    return this.list()
+      .filter(({ isStored, run }) => !isStored && run.state === 'waiting')
+      .map(({ title, run }) => ({
+        check: 'stages',
+        state: 'fault',
+        says: `${title} does not run: ${run.problem}`,
+        mend: 'read the output of the command that serves it',
+      }))
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.list().map((stage) => stage[Symbol.asyncDispose]()))
+  }
+}
+
+/** What is served, for people. */
+export function stageTarget({ layers, model }: StageProgram): string {
+  return `${layers ? `layers ${layers.first}-${layers.last}` : 'all layers'} of ${model}`
+}
+
+/** As myelin/_runtime.py splits the variable. */
+function commandWord(word: string): string {
+  return process.platform === 'win32' ? `"${word}"` : shellWord(word)
+}
+
+export function requireStageRoles(roles: readonly string[]): void {
+  if (roles.some((role) => role !== everyRole))
+    throw inputError(
+      `a stage takes only the role '${everyRole}', which stands for all that the policy permits`,
+    )
+}

@@ -1,0 +1,71 @@
+// The interpreter, the variables and the model of a stage. The agent starts it in another folder, and
+// perhaps after a reboot, so every path becomes absolute.
+
+import { execFile } from 'node:child_process'
+import { statSync } from 'node:fs'
+import { basename, delimiter, isAbsolute, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { CliError, printable } from '@myelin/command'
+import { type Environment, requireProgram } from '@myelin/command/processes'
+import { answerMs } from '../../limits.ts'
+import { forNetworks, inherited, variableOf } from './variables.ts'
+
+/** What chooses the packages, the model, the device and the threads. */
+const forModels =
+  /^(?:(?:HF|HUGGING_?FACE|TRANSFORMERS|(?:PY)?TORCH|CUDA|HIP|ROCR|HSA|OMP|MKL)_\w+|PYTHON\w+|(?:DY)?LD_LIBRARY_PATH|XDG_CACHE_HOME|NO_PROXY|no_proxy)$/
+const pathLists = /^(?:PYTHON|(?:DY)?LD_LIBRARY_)?PATH$/
+const paths = /_(?:HOME|CACHE|PATH|FILE|DIR|BUNDLE)$|^PYTHON(?:USERBASE|PYCACHEPREFIX)$/
+/** A name on Hugging Face, with or without its owner. */
+const modelName = /^\w[\w.-]*(?:\/\w[\w.-]*)?$/
+
+/** `added` are the values of `--env`. */
+export function stageEnvironment(
+  own: Environment,
+  added: readonly string[],
+): Record<string, string> {
+  const names = Object.keys(own).filter(
+    (name) => inherited.includes(name) || forNetworks.test(name) || forModels.test(name),
+  )
+  const variables = [...names, ...added].map((one) => variableOf(one, own))
+  return {
+    // Each step of a bar would be a line of the log.
+    HF_HUB_DISABLE_PROGRESS_BARS: '1',
+    ...Object.fromEntries(variables.map(([name, value]) => [name, absolute(name, value)])),
+  }
+}
+
+function absolute(name: string, value: string): string {
+  // Hugging Face expands these itself. Numbers are switches, as in PYTORCH_NO_CUDA_MEMORY_CACHE.
+  if (/^(?:$|[~$]|\d+$)/.test(value)) return value
+  const whole = (path: string) => (isAbsolute(path) ? path : resolve(path))
+  if (pathLists.test(name)) return value.split(delimiter).map(whole).join(delimiter)
+  return paths.test(name) && (forModels.test(name) || forNetworks.test(name)) ? whole(value) : value
+}
+
+/** Links are not followed, because a virtual environment is known by its link to the interpreter. */
+export async function findPython(written: string | undefined, own: Environment): Promise<string> {
+  const usual = process.platform === 'win32' ? 'python' : 'python3'
+  const python = written ?? own._MYELIN_PYTHON ?? usual
+  try {
+    requireProgram(python, own)
+    if (basename(python) !== python) return resolve(python)
+    // A shim, as of pyenv, chooses its interpreter by the current folder.
+    const words = ['-c', 'import sys; print(sys.executable)']
+    const { stdout } = await promisify(execFile)(python, words, { env: own, timeout: answerMs })
+    const path = stdout.trim().split('\n').at(-1) ?? ''
+    if (isAbsolute(path)) return path
+  } catch {
+    // The advice is the same for each cause.
+  }
+  const advice = 'install Python 3.10 or later, or name its path with --python'
+  throw new CliError('CLI_INPUT', `there is no Python "${printable(python)}" to run; ${advice}`)
+}
+
+/** A folder wins over a name, as it does in Transformers. */
+export function findModel(written: string): string {
+  const isFolder = written !== '' && statSync(written, { throwIfNoEntry: false })?.isDirectory()
+  if (isFolder) return resolve(written)
+  if (modelName.test(written)) return written
+  const message = `"${printable(written)}" is neither a folder nor the name of a model on Hugging Face`
+  throw new CliError('CLI_INPUT', message)
+}

@@ -1,0 +1,82 @@
+"""The program behind ``myelin stage serve``, which the agent starts (docs/reference/shares.md#stages).
+
+The first line of its input has the terms as JSON, and it ends when that input does. It reports with one
+line of JSON on its output: ``{"serving": …}`` or ``{"error": TEXT}``."""
+
+from __future__ import annotations
+
+import importlib.util
+import json
+import os
+import shlex
+import sys
+import threading
+from typing import Any, NoReturn, TextIO
+
+from .errors import MyelinError
+from .sync import Agent
+
+# An agent starts its stored stages before it opens its door.
+_DOOR_SECONDS = 60
+_PACKAGES = ("torch", "transformers")
+
+
+def main() -> NoReturn:
+    reports = os.fdopen(os.dup(1), "w", encoding="utf-8")
+    # What libraries print must not pass for a report.
+    os.dup2(2, 1)
+    terms = _read_terms()
+    threading.Thread(target=_end_with_input, daemon=True).start()
+    try:
+        _serve(terms, reports)
+    except (ImportError, MyelinError, OSError, ValueError) as error:
+        _report(reports, {"error": str(error)})
+    except Exception as error:
+        sys.excepthook(type(error), error, error.__traceback__)
+        _report(reports, {"error": f"{type(error).__name__}: {error}"})
+    sys.stdout.flush()
+    sys.stderr.flush()
+    os._exit(1)
+
+
+def _read_terms() -> dict[str, Any]:
+    line = b""
+    while not line.endswith(b"\n"):
+        line += os.read(0, 1 << 16) or os._exit(0)
+    terms: dict[str, Any] = json.loads(line)
+    return terms
+
+
+def _end_with_input() -> None:
+    """The agent holds the other end, which the system closes even if the agent is killed."""
+    while os.read(0, 1 << 16):
+        pass
+    os._exit(0)
+
+
+def _serve(terms: dict[str, Any], reports: TextIO) -> None:
+    missing = [name for name in _PACKAGES if importlib.util.find_spec(name) is None]
+    if missing:
+        install = shlex.join([sys.executable, "-m", "pip", "install", *missing])
+        raise ImportError(f"Python lacks {' and '.join(missing)}; use another --python, or run: {install}")
+    if "threads" in terms:
+        os.environ["OMP_NUM_THREADS"] = os.environ["MKL_NUM_THREADS"] = str(terms["threads"])
+    serve_layers = importlib.import_module("myelin.language_models").serve_layers
+    options = {name: terms[name] for name in ("dtype", "device", "revision", "owners") if name in terms}
+    if "layers" in terms:
+        options["layers"] = range(terms["layers"]["first"], terms["layers"]["last"] + 1)
+    if "memoryBytesMax" in terms:
+        options["memory_bytes_max"] = terms["memoryBytesMax"]
+    # Without a door, this is a trial before the stage is stored, in an agent that no peer can reach.
+    agent = Agent(socket=terms["door"], wait=_DOOR_SECONDS) if "door" in terms else Agent()
+    stage = serve_layers(agent.start(), terms["model"], **options)
+    _report(reports, {"serving": stage.describe()})
+    agent.serve_forever()
+
+
+def _report(reports: TextIO, report: dict[str, Any]) -> None:
+    print(json.dumps(report), file=reports, flush=True)
+
+
+if __name__ == "__main__":
+    main()
