@@ -247,6 +247,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/split-model.ts',
       summary: 'split distilgpt2 over three agents, and compare it with the whole model',
     },
+    'split-chat': {
+      file: 'lab/trials/split-chat.ts',
+      summary: 'start SmolLM2 in three stages with the command, and call it with the AI SDK',
+    },
     mcp: {
       file: 'lab/trials/mcp/main.ts',
       summary: 'check the MCP server with the software of others',

@@ -148,6 +148,13 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     after: 'language-model',
     minutes: 4,
   },
+  'split-chat': {
+    summary: 'SmolLM2 in three stages of the command, behind the chat API that the AI SDK calls',
+    ...tool('split-chat'),
+    after: 'split-model',
+    minutes: 4,
+    weight: 2,
+  },
   storm: {
     summary: 'every feature under kills, full disks, wrong clocks, restores and upgrades',
     ...tool('storm', '--minutes', '5'),

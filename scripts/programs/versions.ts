@@ -61,6 +61,7 @@ export const versions = {
   },
   npm: {
     '@ai-sdk/mcp': '2.0.108',
+    '@ai-sdk/openai-compatible': '3.0.103',
     '@foundry-rs': '1.7.1',
     '@modelcontextprotocol/client': '2.6.0',
     '@modelcontextprotocol/node': '2.1.2',
