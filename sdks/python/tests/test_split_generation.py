@@ -108,7 +108,6 @@ class Generation(SplitCase):
 
     def test_hidden_states_and_packed_sequences_are_the_local_ones(self):
         for family in ("llama", "gpt2"):
-            # Weights that are mapped from a file are not aligned, which changes the rounding.
             models, ids = copy.deepcopy(self.both(self.saved(family))), single()["input_ids"]
             for options in (
                 {"output_hidden_states": True},

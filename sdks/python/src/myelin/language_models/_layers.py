@@ -154,6 +154,8 @@ class Layers:
     @contextlib.contextmanager
     def _arranged(self, state: State, about: dict[str, Any], wanted: Any = ()) -> Iterator[Tensors]:
         """Gives the base model the layers, the modes and the weights of a session."""
+        # Until a new thread has asked, it ignores torch.set_num_threads, and rounds differently.
+        torch.get_num_threads()
         if self._selected != state.layers:
             self._select(state.layers)
         if self._rotary is not None and "dynamic" in self._rotary.rope_type:
