@@ -22,8 +22,18 @@ from ._history import History, check_cache, record
 from ._random_state import set_random_state
 from ._session import Session, Step
 
-_begun: ContextVar[list[tuple[Any, History]] | None] = ContextVar("begun", default=None)
-"""The caches that the running ``generate`` has begun to use."""
+
+@dataclass
+class _Generation:
+    """One call of ``generate``."""
+
+    begun: list[tuple[Any, History]] = field(default_factory=list)
+    """The caches that it has begun to use."""
+    changes: weakref.WeakKeyDictionary[Any, Changes] = field(default_factory=weakref.WeakKeyDictionary)
+    """By cache. To look at all layers again for each token would take as long as a layer."""
+
+
+_generation: ContextVar[_Generation | None] = ContextVar("generation", default=None)
 
 
 @dataclass
@@ -68,7 +78,7 @@ class Runner:
             raise ValueError("the layers of a split model cannot be removed, replaced or reordered")
 
     def run(self, call: _Call, hidden: torch.Tensor, positions: torch.Tensor, cache: Any) -> wire.Tensors:
-        changes = Changes.of(call.layers, self._original)
+        changes = self._changes(call.layers, cache)
         step = self._step(call, hidden, cache)
         needs_gradients = torch.is_grad_enabled() and (
             hidden.requires_grad or any(one.requires_grad for one in changes.parameters.values())
@@ -91,6 +101,13 @@ class Runner:
         names = [f"h{at}" for at in range(len(call.layers) - 1) if call.wants_each] + [wire.HIDDEN]
         outputs = {name: found[name].to(hidden.device) for name in names}
         return attach(Pass(session, step, changes, outputs), hidden) if needs_gradients else outputs
+
+    def _changes(self, layers: nn.ModuleList, cache: Any) -> Changes:
+        if (generation := _generation.get()) is None or cache is None:
+            return Changes.of(layers, self._original)
+        if cache not in generation.changes:
+            generation.changes[cache] = Changes.of(layers, self._original)
+        return generation.changes[cache]
 
     def _step(self, call: _Call, hidden: torch.Tensor, cache: Any) -> Step:
         dtype, step = self.directory.dtype, Step({}, {wire.HIDDEN: hidden.detach()})
@@ -116,8 +133,8 @@ class Runner:
     def _history(self, cache: Any) -> History:
         if cache not in self._histories:
             history = self._histories[cache] = History(Session(self.directory, self._silence_seconds))
-            if (begun := _begun.get()) is not None:
-                begun.append((cache, history))
+            if (generation := _generation.get()) is not None:
+                generation.begun.append((cache, history))
         return self._histories[cache]
 
 
@@ -152,15 +169,14 @@ def _layer(at: int, hidden: torch.Tensor, cache: Any = None, *_: Any, **options:
 
 def _generate(model: Any, *args: Any, **options: Any) -> Any:
     """Frees the stages' memory at its end, unless the program has the cache to go on with."""
-    begun: list[tuple[Any, History]] = []
-    held = list(options.values())
-    before = _begun.set(begun)
+    generation, held = _Generation(), list(options.values())
+    before = _generation.set(generation)
     try:
         result = type(model).generate(model, *args, **options)
         held.append(getattr(result, "cache", None))
         return result
     finally:
-        _begun.reset(before)
-        for cache, history in begun:
+        _generation.reset(before)
+        for cache, history in generation.begun:
             if not any(cache is one for one in held):
                 history.session.close()
