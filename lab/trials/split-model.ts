@@ -1,5 +1,6 @@
 // Runs the tests of PyTorch stages, and the example that splits distilgpt2 over three agents. Fails unless
-// the split model gives the tokens of the whole one, and its gradients within 1e-5.
+// the split model gives the tokens of the whole one, and its gradients within 1e-5. Then it kills a stage of
+// SmolLM2 at token 50 of 100, and fails unless a spare one gives the tokens of the whole model.
 //
 //   npm run lab -- split-model
 // inputs: sdks/python/tests/*stage*.py sdks/python/tests/*split_*.py
@@ -10,6 +11,7 @@ import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { environment } from '../../sdks/compliance/environment.ts'
+import { openScene } from '../bench/split-model/open-scene.ts'
 import { pythonWithTransformers } from './science-python.ts'
 
 const python = pythonWithTransformers()
@@ -42,3 +44,9 @@ const said = run(join(root, 'examples/split-model/split.py'))
 console.log(said)
 assert.match(said, /^same tokens: True$/m)
 assert.ok(Number(/^gradients of 76 tensors within (.+)$/m.exec(said)?.[1]) <= 1e-5)
+
+for (const dtype of ['float32', 'bfloat16'] as const) {
+  await using scene = await openScene({ spares: 1, dtype })
+  await scene.kill(100, 50)
+  console.log(`${dtype}: the same 100 tokens, with a stage killed at token 50`)
+}

@@ -15,6 +15,7 @@ export const versions = {
     langchain: '1.7.1',
     'langchain-mcp-adapters': '0.3.2',
     langgraph: '1.3.6',
+    'language-pipes': '2.5.0',
     mcp: '2.4.1',
     mypy: '2.5.0',
     numpy: '2.4.6',

@@ -235,6 +235,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'session',
     'shares',
     'speed',
+    'split-model',
     'start',
     'two-hosts',
     'vault',

@@ -16,6 +16,10 @@ export class LineProgram implements AsyncDisposable {
     this.#lines = output[Symbol.asyncIterator]()
   }
 
+  get pid(): number {
+    return this.#child.pid as number
+  }
+
   ask(...words: (string | number)[]): Promise<string> {
     this.#child.stdin?.write(`${words.join(' ')}\n`)
     return this.next()
