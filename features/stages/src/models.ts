@@ -20,18 +20,26 @@ export interface SplitModel extends Pick<ServingStage, 'model' | 'configuration'
 
 /**
  * A fine-tuned model has the configuration of its base, so the names have to agree too. Their owners
- * do not count, because a folder has none.
+ * do not count, because a folder has none. A caller never mixes types or commits, so neither does this.
  */
 export function modelsOf(all: readonly ServingStage[]): SplitModel[] {
-  const keyOf = ({ model, configuration, layerCount }: ServingStage) =>
-    `${model.split('/').at(-1)} ${configuration} ${layerCount}`
+  const keyOf = ({ model, configuration, layerCount, dtype }: ServingStage) =>
+    `${model.split('/').at(-1)} ${configuration} ${layerCount} ${dtype}`
   const ordered = all.toSorted((one, other) => one.first - other.first || one.last - other.last)
   return [...Map.groupBy(ordered, keyOf)]
     .sort(([one], [other]) => one.localeCompare(other, 'en'))
-    .map(([, stages]) => {
+    .flatMap(([, stages]) => byOrigin(stages))
+    .map((stages) => {
       const { model, configuration, layerCount } = stages[0] as ServingStage
       return { model, configuration, layerCount, missingLayers: gaps(stages, layerCount), stages }
     })
+}
+
+/** A folder can hold any commit, so its stage counts for each. */
+function byOrigin(stages: readonly ServingStage[]): (readonly ServingStage[])[] {
+  const origins = new Set(stages.flatMap(({ origin }) => origin ?? []))
+  if (origins.size === 0) return [stages]
+  return [...origins].sort().map((one) => stages.filter(({ origin }) => (origin ?? one) === one))
 }
 
 /** Says in one sentence whether the model is whole. */

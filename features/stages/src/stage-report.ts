@@ -4,6 +4,8 @@ import { base64urlDecode, parseBoundedJson, utf8Decode } from '@myelin/base'
 import {
   between,
   count,
+  custom,
+  either,
   fraction,
   invalidField,
   isRecord,
@@ -30,6 +32,11 @@ const typeForm = /^module-forward-layers-([\da-f]{8})-(\d{1,5})-(\d{1,5})$/
 
 const reportFields = {
   model: text(nameBytesMax),
+  /** `NAME@COMMIT` on Hugging Face, or null for a folder. */
+  origin: either(
+    text(2 * nameBytesMax),
+    custom<null>('null', (value) => value === null),
+  ),
   weights: matching(/^[\da-f]{1,64}$/),
   first: count,
   last: count,

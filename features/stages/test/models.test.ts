@@ -27,6 +27,16 @@ test('stages of another model fill no gap', () => {
     )
 })
 
+test('stages of another type or commit fill no gap, but that of a folder does', () => {
+  const rest = stage(10, 29, { origin: 'org/tiny@1' })
+  for (const other of [{ dtype: 'bfloat16' }, { origin: 'org/tiny@2' }])
+    assert.deepEqual(coverage(rest, stage(0, 9, other)).sort(), [
+      'No stage serves these of its 30 layers: 0-9.',
+      'No stage serves these of its 30 layers: 10-29.',
+    ])
+  assert.deepEqual(coverage(rest, stage(0, 9)), ['All 30 layers are served.'])
+})
+
 test('only the forward type of a stage is one', () => {
   assert.equal(readStageType('module-forward-layers-0a1b2c3d-0-9')?.last, 9)
   for (const type of [

@@ -3,6 +3,7 @@ import type { StageReport } from '../src/stage-report.ts'
 export function reportOf(first: number, last: number): StageReport {
   return {
     model: 'org/tiny',
+    origin: null,
     weights: '0123abcd',
     first,
     last,

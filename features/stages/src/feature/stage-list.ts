@@ -11,7 +11,7 @@ export const stageList = defineCommand({
   summary: 'List who serves which layers of language models, and which layers are missing.',
   details: [
     'It shows the stages that this agent may call, its own included. Their figures are their own claims. The load and the tokens a second cover the last ten seconds.',
-    'With --json, the result has models (model, configuration, layerCount, missingLayers, stages), unanswered and isPartial. A stage has agent, name, first, last, weights, dtype, device, sessions, memoryBytes, memoryBytesMax, load, tokensPerSecond and tokens.',
+    'With --json, the result has models (model, configuration, layerCount, missingLayers, stages), unanswered and isPartial. A stage has agent, name, first, last, origin, weights, dtype, device, sessions, memoryBytes, memoryBytesMax, load, tokensPerSecond and tokens.',
   ],
   options: agentOptions,
   examples: ['myelin stage list'],

@@ -12,6 +12,7 @@ export const stageType = 'module-forward-layers-0a1b2c3d-0-9'
 
 const report = {
   model: 'org/tiny',
+  origin: null,
   weights: '0123abcd',
   dtype: 'float32',
   device: 'cpu',
