@@ -56,7 +56,7 @@ class Checkpoint:
             # The branch may move on, and all files have to be of one commit.
             self.revision = config_file.parent.name
         self.origin = None if self._folder else f"{self.source}@{self.revision}"
-        self.family = _family_of(self.name, json.loads(config_file.read_text("utf8")))
+        self.family = _family_of(self.name, _json_of(config_file))
         self.config = AutoConfig.from_pretrained(config_file.parent)
         self.config.name_or_path = self.source
         self.layer_count: int = self.config.num_hidden_layers
@@ -104,7 +104,7 @@ class Checkpoint:
     def _locations(self) -> dict[str, tuple[str, str]]:
         """The file and the key of each tensor. Some checkpoints have the prefix of the base model."""
         if (index := self.optional_file(_INDEX)) is not None:
-            files = json.loads(index.read_text("utf8"))["weight_map"]
+            files = _json_of(index)["weight_map"]
         else:
             with self._open(_SINGLE) as opened:
                 files = dict.fromkeys(opened.keys(), _SINGLE)
@@ -139,6 +139,13 @@ def digest_of(tensor: torch.Tensor) -> str:
     digest = hashlib.sha256(f"{tensor.dtype} {list(tensor.shape)}".encode())
     digest.update(tensor.detach().cpu().contiguous().view(-1).view(torch.uint8).numpy())
     return digest.hexdigest()
+
+
+def _json_of(file: Path) -> dict[str, Any]:
+    try:
+        return dict(json.loads(file.read_text("utf8")))
+    except (ValueError, TypeError) as error:
+        raise OSError(f"{file} is not a JSON object: {error}") from None
 
 
 def _family_of(name: str, config: dict[str, Any]) -> Family:
