@@ -62,7 +62,8 @@ def _serve(terms: dict[str, Any], reports: TextIO) -> None:
     if "threads" in terms:
         os.environ["OMP_NUM_THREADS"] = os.environ["MKL_NUM_THREADS"] = str(terms["threads"])
     serve_layers = importlib.import_module("myelin.language_models").serve_layers
-    options = {name: terms[name] for name in ("dtype", "device", "revision", "owners") if name in terms}
+    plain = ("dtype", "device", "revision", "owners")
+    options: dict[str, Any] = {name: terms[name] for name in plain if name in terms}
     if "layers" in terms:
         options["layers"] = range(terms["layers"]["first"], terms["layers"]["last"] + 1)
     if "memoryBytesMax" in terms:
