@@ -17,7 +17,7 @@ if HAS_TORCH:
     from torch import nn
 
     from myelin import _stage_callers, _stage_program, _stage_values
-    from myelin.stages import RemoteModule, StageLost
+    from myelin.stages import RemoteModule, StageLost, serve
 
 KILLED_CALLER = """
 import time, torch
@@ -73,6 +73,27 @@ class StageCallers(StageCase):
             first[1].zero_grad()
             second[1].step()
             self.assert_stepped_with(1, 2, 3, 4)
+
+    def test_a_step_without_the_gradients_of_an_ended_caller_is_warned(self):
+        self.trained()
+        with Agent() as other:
+            other.join(self.bob.invite())
+            loss_of(self.split(other), 1).backward()
+        self.assert_soon(lambda: self.there[0].weight.grad is None)
+        loss_of(model := self.split(), 2).backward()
+        with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE"):
+            model[1].step()
+        self.assert_stepped_with(2)
+
+    def test_a_step_of_the_stages_own_program_for_several_callers_is_warned(self):
+        module = nn.Linear(1, 1)
+        self.enterContext(serve(self.bob, "own", module, optimizer=(optimizer := sgd(module))))
+        for agent in (self.alice, self.other_caller()):
+            optimizer.step()
+            RemoteModule(agent, self.bob.id, "own")(torch.ones(1)).backward()
+        with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE.*served optimiser"):
+            optimizer.step()
+            optimizer.step()
 
     def test_gradients_are_shared_on_request(self):
         self.trained(shared_gradients=True)

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import warnings
+import weakref
 from collections.abc import Iterator
+from functools import partial
 
 import torch
 
@@ -34,10 +37,13 @@ class Gradients:
         self._spoiled: set[Caller] = set()
         self._steps_at_loss: int | None = None
         self._freed: Kept[bool] = Kept(_FREED_MAX)
+        self._is_stepping = self._has_warned = False
         self._rates = None
         if isinstance(optimizer, torch.optim.Optimizer):
             self._rates = Rates(optimizer)
             of_stages.add(optimizer)
+            hook = optimizer.register_step_pre_hook(partial(_before_step, weakref.ref(self)))
+            weakref.finalize(self, hook.remove)
 
     @property
     def facts(self) -> dict[str, bool]:
@@ -61,9 +67,10 @@ class Gradients:
     def needs_room(self, caller: Caller) -> bool:
         return self.owner(caller) not in (_ALL, *self.owners)
 
-    def has_lost_all(self, caller: Caller) -> bool:
-        """Whether the only gradients since the last step were those of other callers that have ended."""
-        return self._steps_at_loss == self.steps and self.owner(caller) not in self.owners
+    @property
+    def has_lost(self) -> bool:
+        """Whether a caller has ended with gradients since the last step."""
+        return self._steps_at_loss == self.steps
 
     @contextlib.contextmanager
     def using(self, caller: Caller) -> Iterator[None]:
@@ -85,9 +92,23 @@ class Gradients:
         if self.owner(caller) in self._spoiled:
             raise Fault(f"a backward pass has failed halfway; {hint}")
         self.steps += 1
-        with self.using(caller):
-            self.optimizer.step()
+        self._is_stepping = True
+        try:
+            with self.using(caller):
+                self.optimizer.step()
+        finally:
+            self._is_stepping = False
         self.clear(caller)
+
+    def check_own_step(self) -> None:
+        """The stage's own program steps, which uses only the gradients in ``grad``."""
+        if not (self._is_stepping or self._has_warned) and (self._aside or self.has_lost):
+            warnings.warn(
+                "STAGE_GRADIENTS_SEPARATE: this step of a served optimiser uses only the gradients of the "
+                "latest caller that is still running; pass shared_gradients=True to serve for all",
+                stacklevel=5,
+            )
+            self._has_warned = True
 
     def clear(self, caller: Caller) -> None:
         owner = self._select(caller)
@@ -126,3 +147,8 @@ class Gradients:
     def _parameters(self) -> set[torch.Tensor]:
         groups = () if self.optimizer is None else self.optimizer.param_groups
         return {*self._module.parameters(), *(one for group in groups for one in group["params"])}
+
+
+def _before_step(gradients: weakref.ref[Gradients], *_: object) -> None:
+    if (found := gradients()) is not None:
+        found.check_own_step()

@@ -142,9 +142,9 @@ class StageServer:
                     self._make_room()
                 return self.passes.backward(caller, call, given)
             case "step":
-                is_empty = gradients.has_lost_all(caller)
+                has_lost = gradients.has_lost
                 gradients.step(caller)
-                return {"hasLeftOut": is_empty or any(map(self._callers.is_present, gradients.separate))}, []
+                return {"hasLeftOut": has_lost or any(map(self._callers.is_present, gradients.separate))}, []
             case "zero-grad":
                 gradients.clear(caller)
             case "describe":
