@@ -165,6 +165,7 @@ class StageTraining(StageCase):
 
         self.compare(train, lambda: Codebook(8, 8))
         self.compare(train, lambda: nn.utils.parametrizations.spectral_norm(nn.Linear(8, 8)))
+        self.compare(train, lambda: nn.Sequential(nn.utils.parametrizations.spectral_norm(nn.Linear(8, 8))))
 
     def test_a_weight_that_is_tied_across_the_split(self):
         def recipe(model):
@@ -278,5 +279,19 @@ class StageTraining(StageCase):
         ):
             model = self.split(local_parameters=True)
             self.assertIn("BatchNorm1d(8", repr(model))
+            change(model[1])
+            self.assertRaisesRegex(MyelinError, f"cannot follow your change of '{name}'", loss_of, model)
+
+    def test_so_is_a_change_of_any_other_module(self):
+        served = nn.Sequential(nn.LeakyReLU(), nn.Tanh(), nn.Sigmoid())
+        served.factor = 1
+        self.serve(served, weights="readable")
+        for change, name in (
+            (lambda remote: setattr(remote.get_submodule("0"), "negative_slope", 0.5), "0"),
+            (lambda remote: remote.add_module("1", copy.copy(remote.get_submodule("2"))), "1"),
+            (lambda remote: remote.get_submodule("2").register_forward_hook(print), "2"),
+            (lambda remote: setattr(remote, "factor", 2), ""),
+        ):
+            loss_of(model := self.split(local_parameters=True))
             change(model[1])
             self.assertRaisesRegex(MyelinError, f"cannot follow your change of '{name}'", loss_of, model)

@@ -16,6 +16,7 @@ _LAYERS = {
     *(f"{name}{n}d" for name in ("Conv", "ConvTranspose", "BatchNorm", "InstanceNorm") for n in (1, 2, 3)),
 }
 _OPTIONAL_TENSORS = ("weight", "bias", "running_mean", "running_var", "num_batches_tracked")
+_SERVED_NAME = "_myelin_name"
 
 
 class Placeholder(torch.nn.Module):  # type: ignore[misc]
@@ -46,8 +47,7 @@ def describe(module: torch.nn.Module) -> dict[str, Any]:
     parts = []
     for name, part in module.named_modules(remove_duplicate=False):
         layer = next((one for one in sorted(_LAYERS) if isinstance(part, getattr(torch.nn, one))), None)
-        settings = _settings_of(part) if layer and name else {}
-        parts.append((name, first[id(part)], layer, settings, part.training))
+        parts.append((name, first[id(part)], layer, _settings_of(part), part.training))
     parameters = dict(module.named_parameters(remove_duplicate=False))
     return {
         "parts": parts,
@@ -64,6 +64,7 @@ def build(root: torch.nn.Module, layout: dict[str, Any]) -> None:
         if first not in parts:
             parts[first] = _placeholder_class(layer if layer in _LAYERS else None)()
             vars(parts[first]).update({key: one for key, one in settings.items() if _is_setting(key, one)})
+            vars(parts[first])[_SERVED_NAME] = first
         parts[name] = parts[first]
         parts[name].training = is_training
         if name:
@@ -85,7 +86,10 @@ def structure_of(root: torch.nn.Module, layout: dict[str, Any]) -> dict[str, Any
     settings = {name: list(own) for name, _, _, own, _ in layout["parts"]}
     structure: dict[str, Any] = dict.fromkeys(tensors_of(root))
     for name, part in root.named_modules():
-        structure[name] = isinstance(part, Placeholder), [vars(part).get(k) for k in settings.get(name, ())]
+        own = vars(part)
+        # The hooks of the root run, around the call to the stage.
+        has_hooks = bool(name) and any(map(own.get, ("forward", "_forward_hooks", "_forward_pre_hooks")))
+        structure[name] = own.get(_SERVED_NAME), has_hooks, [own.get(key) for key in settings.get(name, ())]
     return structure
 
 
@@ -95,7 +99,9 @@ def _placeholder_class(layer: str | None) -> Any:
 
 
 def _settings_of(part: torch.nn.Module) -> dict[str, Any]:
-    absent = {name: None for name in _OPTIONAL_TENSORS if getattr(part, name, True) is None}
+    # Reading a parametrised weight can change the module, as spectral normalisation does.
+    stored = (name for name in _OPTIONAL_TENSORS if not hasattr(type(part), name))
+    absent = {name: None for name in stored if getattr(part, name, True) is None}
     return absent | {name: value for name, value in vars(part).items() if _is_setting(name, value)}
 
 
