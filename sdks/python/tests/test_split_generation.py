@@ -151,9 +151,9 @@ class Generation(SplitCase):
         with self.assertRaisesRegex(StageLost, "serves the layers 2-3 .* other weights in the layer 3"):
             generated(split, **at_token(5, lambda: restart(other)))
 
-    def changed(self, folder, layer):
+    def changed(self, folder, layer, by=1e-6):
         model = AutoModelForCausalLM.from_pretrained(folder)
-        model.model.layers[layer].mlp.up_proj.weight.data[-1, -1] += 1e-6
+        model.model.layers[layer].mlp.up_proj.weight.data[-1, -1] += by
         model.save_pretrained(other := folder.parent / "other" / folder.name)
         return other
 
@@ -201,6 +201,59 @@ class Generation(SplitCase):
             self.assertRaisesRegex(ValueError, "2.mlp of the layers has a hook", split, ids)
         del split.model.layers[3]
         self.assertRaisesRegex(ValueError, "cannot be removed", split, ids)
+
+    def test_a_change_that_the_stages_cannot_follow_is_refused(self):
+        split, ids = self.both()[1], single()["input_ids"]
+        self.assertRaisesRegex(ValueError, "no is_causal", split, ids, is_causal=False)
+        bias = torch.nn.Parameter(torch.ones(48))
+        for text, path, name, value in (
+            ("change of is_causal", "", "config", copy.deepcopy(split.config)),
+            ("change of rotary_emb", "rotary_emb", "inv_freq", split.model.rotary_emb.inv_freq / 2),
+            ("has another scaling", "layers.1.self_attn", "scaling", 1.0),
+            ("has another forward", "layers.1.mlp", "forward", torch.relu),
+            ("has got a bias", "layers.1.mlp.up_proj", "bias", bias),
+        ):
+            changed = copy.deepcopy(split)
+            setattr(changed.model.get_submodule(path), name, value)
+            changed.model.config.is_causal = False if name == "config" else None
+            self.assertRaisesRegex(ValueError, text, changed, ids)
+
+    def test_a_module_of_another_split_model_brings_its_weights(self):
+        first, other = self.both(), self.changed(self.model, 2, 1)
+        self.serve(0, other, None)
+        second = AutoModelForCausalLM.from_pretrained(other), load_model(self.alice, other)
+        for model, donor in zip(first, second, strict=True):
+            model.model.layers[2].mlp = donor.model.layers[2].mlp
+        assert_close(*(model(**prompts()).logits for model in first))
+
+    def test_a_cache_goes_on_with_changed_weights_but_is_not_rebuilt_with_them(self):
+        ids, found = single()["input_ids"], []
+        for model in self.both():
+            weight = model.model.layers[2].mlp.up_proj.weight
+            with torch.no_grad():
+                weight.data.mul_(2)
+                cache = model(ids).cache
+                weight.data.mul_(2)
+                found.append(model(ids, cache=cache).logits)
+        assert_close(*found, atol=1e-4, rtol=1e-4)
+        with self.assertRaisesRegex(ValueError, "weights or adapters have changed"):
+            model(ids, cache=copy.deepcopy(cache))
+
+    def test_positions_that_depend_on_the_length_are_the_same_after_a_loss(self):
+        rope = {"rope_type": "dynamic", "factor": 4.0, "rope_theta": 100.0}
+        whole, split = self.both(self.saved(max_position_embeddings=8, rope_parameters=rope))
+        self.serve(0, self.model, THIRDS[1])
+        options = {"output_logits": True, "return_dict_in_generate": True}
+        with self.moving():
+            found = generated(split, **options, **at_token(8, self.stages[1].close))
+        assert_close(found.logits, generated(whole, **options).logits, atol=1e-3, rtol=0)
+
+    def test_a_later_stage_without_room_for_its_input_refuses(self):
+        folder = self.saved()
+        self.serve(0, folder, range(3))
+        self.serve(1, folder, range(3, 6), memory_bytes_max=50_000)
+        with self.assertRaisesRegex(MyelinError, "^STAGE_FULL: .* at carol"):
+            load_model(self.alice, folder)(torch.ones(10, 50, dtype=torch.long))
 
     def test_each_stage_checks_the_capability_of_the_caller(self):
         whole, _ = self.both()

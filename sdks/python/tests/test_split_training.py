@@ -4,6 +4,9 @@ import copy
 import gc
 import io
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
+
+from myelin import MyelinError
 
 from .split_case import FAMILIES, HAS_LIBRARIES, THIRDS, SplitCase, prompts
 
@@ -70,6 +73,35 @@ def without_dropout(model):
     return loop(model)
 
 
+def without_attention_dropout(model):
+    for module in model.modules():
+        if "attention_dropout" in vars(module):
+            module.attention_dropout = 0
+    return loop(model)
+
+
+def in_modes(is_training):
+    """Some modules within the layers are in another mode than the model."""
+
+    def recipe(model):
+        model.train(is_training)
+        for name, module in model.named_modules():
+            if name.endswith(("self_attn", "resid_dropout")):
+                module.train(not is_training)
+        return as_it_is(model)
+
+    return recipe
+
+
+def as_it_is(model):
+    optimizer = torch.optim.AdamW(model.parameters(), 1e-2)
+    for step in range(3):
+        loss_of(model, step).backward()
+        optimizer.step()
+        optimizer.zero_grad()
+    return model
+
+
 def changed_behind_autograd(model):
     for step in range(2):
         loss_of(model, step).backward()
@@ -113,6 +145,10 @@ RECIPES = {
     "freezing": frozen,
     "activation checkpointing": checkpointed,
     "no dropout": without_dropout,
+    "no dropout in attention": without_attention_dropout,
+    "dropout in evaluation": in_modes(False),
+    "some modules in evaluation": in_modes(True),
+    "LoRA without train()": lambda model: as_it_is(with_lora(model)),
     "steps by hand": changed_behind_autograd,
     "Trainer": by_trainer,
     "LoRA": lambda model: loop(with_lora(model)),
@@ -210,6 +246,42 @@ class Training(SplitCase):
             ]
 
         assert_close(*map(gradients, self.both()), atol=1e-4, rtol=1e-4)
+
+    def test_the_gradients_pass_through_each_hidden_state(self):
+        def gradients(model):
+            torch.manual_seed(0)
+            ids = prompts()["input_ids"]
+            found = model.train()(ids, labels=ids, output_hidden_states=True)
+            found.hidden_states[3].retain_grad()
+            loss = found.loss + found.hidden_states[2].mean()
+            (direct,) = torch.autograd.grad(loss, found.hidden_states[2], retain_graph=True)
+            loss.backward()
+            return direct, found.hidden_states[3].grad, [one.grad for one in model.parameters()]
+
+        for family in ("qwen2", "gpt2"):
+            assert_close(*map(gradients, self.both(self.saved(family))), atol=1e-5, rtol=1e-5)
+            self.assert_freed()
+
+    def test_a_stage_is_replaced_in_a_pass_with_hidden_states(self):
+        models = self.both()
+        found = [model(**prompts(), output_hidden_states=True).hidden_states[4] for model in models]
+        self.stages[1].close()
+        self.serve(2, self.model, THIRDS[1])
+        with self.moving():
+            sum(one.sum() for one in found).backward()
+        assert_close(*(model.model.embed_tokens.weight.grad for model in models), atol=1e-3, rtol=1e-4)
+
+    def test_threads_draw_different_numbers(self):
+        split = self.both()[1].train()
+        with ThreadPoolExecutor(4) as pool:
+            losses = set(pool.map(lambda _: loss_of(split).item(), range(8)))
+        self.assertEqual(len(losses), 8)
+
+    def test_the_matrices_of_attention_with_dropout_count_as_memory(self):
+        _, split = self.both(memory_bytes_max=16 << 20)
+        ids = torch.ones(1, 512, dtype=torch.long)
+        split(ids, labels=ids).loss.backward()
+        self.assertRaisesRegex(MyelinError, "^STAGE_FULL", split.train(), ids)
 
     def test_a_stage_that_is_lost_between_the_passes_is_replaced(self):
         models = self.both()

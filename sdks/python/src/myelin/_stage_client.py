@@ -25,8 +25,8 @@ from .messages import Message
 # A call is repeated after a lost session. The stage knows it by its id, and runs it once.
 _RETRY_SECONDS = (0.1, 1.0)
 _FORBIDDEN = ("FABRIC_FORBIDDEN", "FABRIC_INCAPABLE")
-_REFUSALS = (*_FORBIDDEN, "FABRIC_HANDLER_REFUSED", "FABRIC_RATE_LIMITED", "FABRIC_CERTIFICATE_EXPIRED")
-_ABSENT = ("FABRIC_NO_HANDLER", "FABRIC_TYPE_UNKNOWN")
+REFUSALS = (*_FORBIDDEN, "FABRIC_HANDLER_REFUSED", "FABRIC_RATE_LIMITED", "FABRIC_CERTIFICATE_EXPIRED")
+ABSENT = ("FABRIC_NO_HANDLER", "FABRIC_TYPE_UNKNOWN")
 
 
 class StageLost(MyelinError):
@@ -204,10 +204,10 @@ class StageClient:
             except MyelinError as error:
                 if error.code in SESSION_ENDS and (pause := next(pauses, None)) is not None:
                     time.sleep(pause)
-                elif error.code in _ABSENT:
+                elif error.code in ABSENT:
                     raise StageLost(f"{self.label} is not served; check its name, or start it") from error
                 elif error.code in SESSION_ENDS or (
-                    error.kind == "recoverable" and error.code not in _REFUSALS
+                    error.kind == "recoverable" and error.code not in REFUSALS
                 ):
                     raise StageLost(f"{self.label} does not answer: {error}") from error
                 else:

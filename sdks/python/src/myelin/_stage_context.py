@@ -3,11 +3,23 @@
 from __future__ import annotations
 
 import contextlib
+import struct
 from collections.abc import Iterator
 
 import torch
 
 _AUTOCAST_TYPES = {str(one): one for one in (torch.float16, torch.bfloat16)}
+# Of the Mersenne Twister: the seed, the words that are left, whether it is seeded, and the next word.
+_HEAD = struct.Struct("=QiiQ")
+_WORDS = 624
+
+
+def set_random_state(state: torch.Tensor) -> None:
+    """PyTorch does not check that the position in a peer's state lies within it."""
+    _, left, _, position = _HEAD.unpack_from(state.numpy())
+    if left < 1 or left + position > _WORDS + 1:
+        raise ValueError("the random state is malformed")
+    torch.set_rng_state(state)
 
 
 class CallerContext:
@@ -21,7 +33,7 @@ class CallerContext:
     @contextlib.contextmanager
     def adopted(self) -> Iterator[None]:
         own = torch.get_rng_state()
-        torch.set_rng_state(self._random_state)
+        set_random_state(self._random_state)
         try:
             with torch.autocast(self._device.type, self._type) if self._type else contextlib.nullcontext():
                 yield

@@ -10,6 +10,7 @@ import torch
 
 from . import _stage_layout
 from ._stage_client import StageClient, WeightsMissing
+from ._stage_context import set_random_state
 from ._stage_values import restore
 from .errors import MyelinError
 
@@ -61,7 +62,7 @@ class LocalParameters:
                 raise MyelinError("STAGE_FAILED", text, "usage")
             tensors[name].detach().copy_(value)
         if random_state is not None:
-            torch.set_rng_state(random_state)
+            set_random_state(random_state)
         return answer, results[:count], [tensors[name] for name in needs]
 
     def _tagged(self, name: str, tensor: torch.Tensor) -> tuple[str, torch.Tensor]:

@@ -1,4 +1,4 @@
-"""All layers of a split model, as one node in the autograd graph of its caller."""
+"""A pass through the layers of a split model, as one node in the autograd graph of its caller."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 
 import torch
 
+from .._stage_torch import version_of
 from . import _wire as wire
 from ._changes import Changes
 from ._parameters import UnloadedParameter
@@ -36,12 +37,12 @@ class _Layers(torch.autograd.Function):  # type: ignore[misc]
     @staticmethod
     def forward(ctx: Any, done: Pass, names: list[str], *inputs: torch.Tensor) -> tuple[torch.Tensor, ...]:
         # Outputs that their own node holds would never be freed.
-        ctx.done, ctx.names, ctx.outputs = replace(done, outputs={}), names, list(done.outputs)
+        ctx.done, ctx.names = replace(done, outputs={}), names
         ctx.devices = [one.device for one in inputs]
         # Autograd then notices if they are changed before the backward pass, or if that runs twice.
         ctx.save_for_backward(*(one for one in inputs if not isinstance(one, UnloadedParameter)))
         ctx.unloaded = [one for one in inputs if isinstance(one, UnloadedParameter)]
-        ctx.versions = _versions(ctx.unloaded)
+        ctx.versions = list(map(version_of, ctx.unloaded))
         return tuple(done.outputs.values())
 
     @staticmethod
@@ -54,11 +55,10 @@ class _Layers(torch.autograd.Function):  # type: ignore[misc]
                 "a split model has no gradients through its cache; pass the whole text at once"
             )
         _ = ctx.saved_tensors
-        if _versions(ctx.unloaded) != ctx.versions:
+        if list(map(version_of, ctx.unloaded)) != ctx.versions:
             raise RuntimeError("a weight of the layers has been modified since the forward pass")
-        *inner, last = gradients
-        by_layer = {int(name[1:]): {name: one} for name, one in zip(ctx.outputs, inner, strict=False)}
-        step = Step({"wanted": ctx.names}, {wire.HIDDEN: last}, by_layer=by_layer, is_backward=True)
+        (gradient,) = gradients
+        step = Step({"wanted": ctx.names}, {wire.HIDDEN: gradient}, is_backward=True)
 
         def work(is_new: bool) -> wire.Tensors:
             if is_new:
@@ -70,7 +70,3 @@ class _Layers(torch.autograd.Function):  # type: ignore[misc]
         results = [found.get(name) for name in (wire.HIDDEN, *ctx.names)]
         moved = (None if one is None else one.to(at) for one, at in zip(results, ctx.devices, strict=True))
         return None, None, *moved
-
-
-def _versions(tensors: list[torch.Tensor]) -> list[int | None]:
-    return [getattr(one, "_version", None) for one in tensors]

@@ -7,7 +7,7 @@ import contextlib
 from collections.abc import Coroutine, Sequence
 from typing import Any
 
-from .._stage_client import StageLost
+from .._stage_client import ABSENT, REFUSALS, StageLost
 from ..agent import Agent
 from ..errors import AgentGone, MyelinError
 from . import _wire as wire
@@ -16,8 +16,6 @@ from ._sessions import session_id
 
 # A step may take any time, as long as the sessions have their heartbeats.
 _STEP_SECONDS = 24 * 60 * 60
-_REFUSALS = ("FABRIC_FORBIDDEN", "FABRIC_INCAPABLE", "FABRIC_HANDLER_REFUSED", "FABRIC_RATE_LIMITED")
-_ABSENT = ("FABRIC_NO_HANDLER", "FABRIC_TYPE_UNKNOWN")
 
 
 class HopFailed(Exception):
@@ -124,9 +122,9 @@ class Chain:
         if isinstance(error, AgentGone):
             return error
         text = f"{hop}: {error.message}"
-        if error.code in ("STAGE_FULL", "STAGE_FAILED", *_REFUSALS):
+        if error.code in ("STAGE_FULL", "STAGE_FAILED", *REFUSALS):
             return HopFailed(hop, MyelinError(error.code, text, error.kind))
-        if error.kind == "usage" and error.code not in _ABSENT:
+        if error.kind == "usage" and error.code not in ABSENT:
             return MyelinError(error.code, text, error.kind)
         return HopFailed(hop, StageLost(text))
 

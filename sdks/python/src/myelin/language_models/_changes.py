@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import copy
+import hashlib
+import json
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cached_property, partial
 from typing import Any
 
 import torch
 from torch import nn
 
+from .._stage_torch import version_of
 from ._checkpoint import Checkpoint, digest_of
-from ._overrides import Overrides
+from ._overrides import SETTINGS, Overrides, layer_of
 from ._parameters import UnloadedParameter, unloaded
 
 # Their hooks only collect the results of whole layers.
 _OWN_HOOKS = "transformers."
+# What the layers and their masks read from the configuration during a pass.
+_CONFIGURATION = ("is_causal", "sliding_window", "layer_types", "rope_parameters")
+_INTEGERS = {1: torch.int8, 2: torch.int16, 4: torch.int32, 8: torch.int64}
 
 
 @dataclass(frozen=True)
@@ -23,27 +29,67 @@ class _Shape:
     kind: type
     children: dict[str, _Shape]
     parameters: tuple[str, ...]
-    dropout: float | None
+    attributes: dict[str, Any]
 
 
 class Original:
     """The layers as the checkpoint has them. It replaces their parameters with unloaded ones."""
 
-    def __init__(self, layers: Iterable[nn.Module], checkpoint: Checkpoint) -> None:
+    def __init__(self, base: Any, checkpoint: Checkpoint) -> None:
         self._checkpoint = checkpoint
+        self._configuration = {
+            name: copy.deepcopy(getattr(base.config, name, None)) for name in _CONFIGURATION
+        }
+        self._rotary: Any = copy.deepcopy(getattr(base, "rotary_emb", None))
+        self.sources: dict[str, object] = {}
+        """They tell its unloaded parameters from those of another model."""
         self.digests: dict[str, str] = {}
         """Of the parameters that have been loaded, until one is seen to have changed."""
+        layers = getattr(base, checkpoint.family.layers)
         self.shapes = [self._prepare(layer, str(at)) for at, layer in enumerate(layers)]
+
+    @property
+    def has_fixed_positions(self) -> bool:
+        """Otherwise the encoding of a position depends on the length of the text at that time."""
+        kind = getattr(self._rotary, "rope_type", "")
+        return "dynamic" not in kind and kind != "longrope"
+
+    def require_configuration(self, base: Any) -> None:
+        changed = [
+            name for name, one in self._configuration.items() if getattr(base.config, name, None) != one
+        ]
+        if self._rotary is not None and not self._is_same_rotary(base.rotary_emb):
+            changed.append("rotary_emb")
+        if changed:
+            raise ValueError(
+                f"the stages cannot follow your change of {changed[0]}; "
+                "save the model with that configuration, and serve that"
+            )
+
+    def _is_same_rotary(self, found: Any) -> bool:
+        if type(found) is not type(self._rotary) or found.rope_type != self._rotary.rope_type:
+            return False
+        # Module.to() rounds the frequencies.
+        return not self.has_fixed_positions or (
+            found.attention_scaling == self._rotary.attention_scaling
+            and torch.allclose(found.inv_freq.to(self._rotary.inv_freq), self._rotary.inv_freq, 0.01, 1e-7)
+        )
 
     def _prepare(self, module: nn.Module, path: str) -> _Shape:
         own = dict(module.named_parameters(recurse=False))
         for name, one in own.items():
             key = f"{path}.{name}"
             setattr(module, name, unloaded(one, key, partial(self._read, key, one.dtype)))
+            self.sources[key] = getattr(module, name).source
         children = {name: self._prepare(one, f"{path}.{name}") for name, one in module.named_children()}
-        return _Shape(
-            type(module), children, tuple(own), module.p if isinstance(module, nn.Dropout) else None
-        )
+        attributes = {
+            name: value
+            for name, value in vars(module).items()
+            if isinstance(value, (int, float, str, type(None)))
+            and not name.startswith("_")
+            and name not in ("training", "gradient_checkpointing")
+        }
+        return _Shape(type(module), children, tuple(own), attributes)
 
     def _read(self, name: str, dtype: torch.dtype) -> torch.Tensor:
         values = self._checkpoint.read(f"{self._checkpoint.family.layers}.{name}", dtype)
@@ -59,20 +105,40 @@ class Changes:
     parameters: dict[str, torch.Tensor] = field(default_factory=dict)
     """All that take part in it."""
     _loaded: Overrides = field(default_factory=Overrides)
-    version: Any = None
-    """Equal for two calls if the stages need nothing new, and None if they need nothing at all."""
 
     @classmethod
-    def of(cls, layers: Iterable[nn.Module], original: Original) -> Changes:
+    def of(cls, layers: nn.ModuleList, original: Original) -> Changes:
         changes = cls(original)
         for at, (layer, shape) in enumerate(zip(layers, original.shapes, strict=True)):
-            changes._visit(layer, shape, str(at))
-        loaded = changes._loaded
-        if loaded.tensors or loaded.dropouts:
-            # PyTorch counts changes in place, but has no public name for the count.
-            marks = [(one.data_ptr(), getattr(one, "_version", object())) for one in loaded.tensors.values()]
-            changes.version = loaded.outline(), marks
+            changes._visit(layer, shape, str(at), layer.training)
         return changes
+
+    @cached_property
+    def version(self) -> object:
+        """Equal for two calls if the stages need nothing new, and None if they need nothing at all."""
+        loaded = self._loaded
+        if not (loaded.tensors or loaded.settings):
+            return None
+        # PyTorch does not count a change through .data.
+        return loaded.outline(), [(version_of(one), _checksum(one)) for one in loaded.tensors.values()]
+
+    @property
+    def may_draw(self) -> bool:
+        """Whether a layer that is not in training mode can have dropout."""
+        adapters = (one for each in self._loaded.adapters.values() for one in each)
+        return bool(self._loaded.settings) or any(one["dropout"] for one in adapters)
+
+    def weights_mark(self) -> int:
+        """A number that is the same for the same weights and adapters, in any process."""
+        own = self.overrides()
+        sums = {name: _checksum(one) for name, one in own.tensors.items()}
+        scalings = {path: [one["scaling"] for one in each] for path, each in own.adapters.items()}
+        text = json.dumps([list(sums.values()), scalings])
+        return int(hashlib.sha256(text.encode()).hexdigest()[:15], 16)
+
+    def within(self, layers: range) -> Changes:
+        parameters = {name: one for name, one in self.parameters.items() if layer_of(name) in layers}
+        return Changes(self.original, parameters, self._loaded.within(layers))
 
     def overrides(self) -> Overrides:
         """It leaves out the weights that were only read, for example to be saved."""
@@ -84,22 +150,27 @@ class Changes:
                 digests.pop(name, None)
         tensors = {name: one for name, one in loaded.tensors.items() if name not in same}
         weights = [name for name in loaded.weights if name not in same]
-        return Overrides(tensors, weights, loaded.adapters, loaded.dropouts)
+        return Overrides(tensors, weights, loaded.adapters, loaded.settings)
 
-    def _visit(self, module: Any, shape: _Shape, path: str) -> None:
+    def _visit(self, module: Any, shape: _Shape, path: str, is_training: bool) -> None:
         if type(module) is not shape.kind:
             module = self._without_lora(module, shape, path)
         _refuse_hooks(module, path)
-        if shape.dropout is not None and module.p != shape.dropout:
-            self._loaded.dropouts[path] = module.p
+        for name, value in (shape.attributes | {"training": is_training}).items():
+            if (found := getattr(module, name)) != value:
+                if name not in SETTINGS:
+                    raise _unsupported(path, f"has another {name}")
+                self._loaded.settings[f"{path}.{name}"] = SETTINGS[name](found)
+        if "bias" not in shape.parameters and isinstance(getattr(module, "bias", None), nn.Parameter):
+            raise _unsupported(path, "has got a bias")
         for name in shape.parameters:
             key = f"{path}.{name}"
             one = self.parameters[key] = getattr(module, name)
-            if not (isinstance(one, UnloadedParameter) and one.source[0] == key):
+            if not (isinstance(one, UnloadedParameter) and one.source is self.original.sources[key]):
                 self._loaded.tensors[key] = one
                 self._loaded.weights.append(key)
         for name, child in shape.children.items():
-            self._visit(getattr(module, name), child, f"{path}.{name}")
+            self._visit(getattr(module, name), child, f"{path}.{name}", is_training)
 
     def _without_lora(self, module: Any, shape: _Shape, path: str) -> nn.Module:
         kind = type(module)
@@ -128,10 +199,18 @@ class Changes:
 
 def _refuse_hooks(module: nn.Module, path: str) -> None:
     """The module does not run here, so they would see nothing or the wrong values."""
+    # The runner has checked that of the layer itself.
+    if "." in path and "forward" in vars(module):
+        raise _unsupported(path, "has another forward")
     for kind in ("_forward_hooks", "_forward_pre_hooks", "_backward_hooks", "_backward_pre_hooks"):
         for hook in vars(module).get(kind, {}).values():
             if not getattr(hook, "__module__", "").startswith(_OWN_HOOKS):
                 raise _unsupported(path, "has a hook")
+
+
+def _checksum(tensor: torch.Tensor) -> int:
+    """The sum of its bit patterns."""
+    return int(tensor.detach().view(_INTEGERS[tensor.element_size()]).sum(dtype=torch.int64))
 
 
 def _unsupported(path: str, what: str) -> ValueError:

@@ -35,7 +35,7 @@ class Handover:
             if len(self._probes) >= _KNOWN_MAX:
                 del self._probes[next(iter(self._probes))]
             is_new = probe is None
-            probe = asyncio.ensure_future(_is_taken(agent, *key, b""))
+            probe = asyncio.ensure_future(_is_reached(agent, *key))
             self._probes[key] = probe, now
             if is_new:
                 await asyncio.wait([probe], timeout=_PROBE_WAIT_SECONDS)
@@ -49,22 +49,26 @@ class Handover:
             return False
         key = to.agent, wire.type_of(to.name, is_backward)
         payload = wire.encode({"s": to.session, "input": step}, wire.handed_on(results))
-        if await _is_taken(agent, *key, payload):
-            return True
+        if (answer := await _answer(agent, *key, payload)) is not None:
+            # The caller learns of a fault when it carries the result itself.
+            return not answer
         failed: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
         failed.set_result(False)
         self._probes[key] = failed, time.monotonic()
         return False
 
 
-async def _is_taken(agent: Agent, to: str, type: str, payload: bytes) -> bool:
-    """A stage that answers with a fault has been reached, and tells the caller itself."""
+async def _is_reached(agent: Agent, to: str, type: str) -> bool:
+    return await _answer(agent, to, type, b"") is not None
+
+
+async def _answer(agent: Agent, to: str, type: str, payload: bytes) -> bytes | None:
+    """It is empty unless the stage reports a fault."""
     try:
         seconds = _ANSWER_SECONDS + len(payload) / _SLOWEST_BYTES_PER_SECOND
-        await agent.request(to, type, payload, timeout=seconds)
+        return (await agent.request(to, type, payload, timeout=seconds)).payload
     except MyelinError:
-        return False
-    return True
+        return None
 
 
 def neighbour_of(value: Any) -> Neighbour | None:

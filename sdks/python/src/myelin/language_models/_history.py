@@ -1,9 +1,9 @@
 """The cache of a split model.
 
 The stages have the keys and values. The caller has a plain ``DynamicCache`` with the input of the first
-layer instead, and with a tag and a position for each token. Transformers crops, reorders and copies it as
-any other. Before each step, the tags show how the stages have to follow, and what they have to compute
-again."""
+layer instead, and with a tag, a position and a mark of the weights for each token. Transformers crops,
+reorders and copies it as any other. Before each step, the tags show how the stages have to follow, and what
+they have to compute again."""
 
 from __future__ import annotations
 
@@ -35,10 +35,10 @@ def check_cache(cache: Any) -> None:
         raise ValueError("a split model cannot use the keys and values of another model, nor prefix tuning")
 
 
-def record(cache: Any, hidden: torch.Tensor, positions: torch.Tensor) -> None:
+def record(cache: Any, hidden: torch.Tensor, positions: torch.Tensor, weights: int) -> None:
     rows, count, _ = hidden.shape
     tags = next(_steps) * _ROWS_MAX + torch.arange(rows, device=hidden.device)[:, None]
-    marks = torch.stack([tags.expand(rows, count), positions.expand(rows, count)], -1)
+    marks = torch.stack([one.expand(rows, count) for one in (tags, positions, tags.new_tensor(weights))], -1)
     cache.update(hidden.detach()[:, None], marks[:, None], 0)
 
 
@@ -49,14 +49,25 @@ class History:
         self.session = session
         self._tags: torch.Tensor | None = None
         """Of the tokens that the stages have."""
+        self._weights: tuple[object, int] | None = None
+        """The last version of the changes, and its mark."""
 
     def advance(self, cache: Any, step: Step, positions: torch.Tensor, changes: Changes) -> wire.Tensors:
         """``step`` has the new tokens, and the attention mask of all tokens."""
         past, hidden = cache.get_seq_length(), step.entering[wire.HIDDEN]
 
+        if self._weights is None or self._weights[0] != changes.version:
+            self._weights = changes.version, changes.weights_mark()
+        weights = self._weights[1]
+
         def work(is_new: bool) -> wire.Tensors:
             start, rows = (0, None) if is_new or past == 0 else self._common(cache.layers[0].values[:, 0])
-            for end in _ends(cache, start, past):
+            if start < past and (cache.layers[0].values[:, 0, start:, 2] != weights).any():
+                raise ValueError(
+                    "the stages have to compute this cache again, but the weights or adapters have changed "
+                    "since its tokens; begin a new cache"
+                )
+            for end in _ends(cache, start, past, changes.original.has_fixed_positions):
                 inputs, marks = (
                     one[:, 0, start:end] for one in (cache.layers[0].keys, cache.layers[0].values)
                 )
@@ -69,7 +80,7 @@ class History:
         if past > 0 and len(cache.layers[0].keys) != len(hidden):
             raise ValueError(f"the cache has {len(cache.layers[0].keys)} rows, and the input {len(hidden)}")
         found = self.session.attempt(work)
-        record(cache, hidden, positions)
+        record(cache, hidden, positions, weights)
         self._tags = cache.layers[0].values[:, 0, :, 0]
         return found
 
@@ -85,15 +96,15 @@ class History:
         return (length, rows) if torch.equal(marks[:, :length, 0], self._tags[rows, :length]) else (0, None)
 
 
-def _ends(cache: Any, start: int, past: int) -> list[int]:
+def _ends(cache: Any, start: int, past: int, has_fixed_positions: bool) -> list[int]:
     """Where the steps end in which the stages catch up."""
     if start == past:
         return []
     layer, ends = cache.layers[0], [past]
-    if layer.keys.dtype != torch.float32:
+    if layer.keys.dtype != torch.float32 or not has_fixed_positions:
         steps = layer.values[0, 0, start:, 0] // _ROWS_MAX
         ends = [*(steps.diff().nonzero()[:, 0] + start + 1).tolist(), past]
-        if len(ends) <= _EXACT_STEPS:
+        if len(ends) <= _EXACT_STEPS or not has_fixed_positions:
             return ends
     return [*range(start + _CHUNK_TOKENS, past, _CHUNK_TOKENS), past]
 

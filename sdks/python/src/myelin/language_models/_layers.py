@@ -77,12 +77,23 @@ class Layers:
         width = getattr(config, "head_dim", None) or config.hidden_size // config.num_attention_heads
         return int(2 * len(layers) * heads * width * tokens * self.dtype.itemsize)
 
-    def pass_bytes(self, tokens: int, length: int, layer_count: int) -> int:
-        """An estimate of the activations of so many layers, and of an attention mask in 32 bits."""
+    def pass_bytes(
+        self, state: State, about: dict[str, Any], tokens: int, length: int, is_backward: bool
+    ) -> int:
+        """An estimate of the activations, of the results, and of an attention mask in 32 bits."""
+        about = state.kept[0] if is_backward and state.kept else about
+        kept = len(state.layers) if is_backward and not about.get("isCheckpointed") else 1
         config = self._base.config
         inner = getattr(config, "intermediate_size", None) or 4 * config.hidden_size
         each = (8 * config.hidden_size + 4 * inner) * self.dtype.itemsize
-        return int(tokens * (layer_count * each + 5 * length))
+        rate = getattr(config, "attention_dropout", 0) or getattr(config, "attn_pdrop", 0)
+        if state.overrides.settings or (rate and about.get("training")):
+            # With dropout, attention holds several matrices in 32 bits for each head.
+            each += 20 * config.num_attention_heads * length
+        results = (
+            3 * len(state.layers) * config.hidden_size * self.dtype.itemsize * bool(about.get("wantsEach"))
+        )
+        return int(tokens * (kept * each + results + 5 * length))
 
     def forward(self, state: State, about: dict[str, Any], given: Tensors) -> Tensors:
         """Continues the cache, or with ``isKept`` keeps the input for a backward pass."""
@@ -106,13 +117,10 @@ class Layers:
         with self._arranged(state, before, about["wanted"]) as wanted, torch.enable_grad():
             with drawing_from(given, {}, self.device), self._checkpointed(state, before):
                 outputs = self._run(before, given, hidden, None)
-            names = [*(f"h{at}" for at in state.layers[: len(outputs) - 1]), HIDDEN]
-            used = {name: one for name, one in zip(names, outputs, strict=True) if name in gradients}
-            inputs = {HIDDEN: hidden, **wanted}
-            upstream = [gradients[name].to(self.device) for name in used]
+            inputs, upstream = {HIDDEN: hidden, **wanted}, gradients[HIDDEN].to(self.device)
             # Checkpointed layers draw their random numbers again.
             with drawing_from(given, {}, self.device):
-                found = torch.autograd.grad([*used.values()], [*inputs.values()], upstream, allow_unused=True)
+                found = torch.autograd.grad(outputs[-1], [*inputs.values()], upstream, allow_unused=True)
         return {name: one for name, one in zip(inputs, found, strict=True) if one is not None}
 
     def _align(self, state: State, past: int, rows: torch.Tensor | None) -> None:

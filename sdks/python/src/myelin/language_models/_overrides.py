@@ -1,4 +1,4 @@
-"""What one caller has changed in the layers of a stage: weights, LoRA adapters and rates of dropout. They
+"""What one caller has changed in the layers of a stage: weights, LoRA adapters, modes and dropout. They
 apply during its passes only."""
 
 from __future__ import annotations
@@ -15,6 +15,9 @@ from torch.nn import functional
 
 from ._wire import Tensors
 
+SETTINGS: dict[str, type] = {"training": bool, "p": float, "attention_dropout": float}
+"""The attributes of a module that a caller may set."""
+
 
 @dataclass
 class Overrides:
@@ -25,22 +28,23 @@ class Overrides:
     """The tensors that replace weights of the stage. The others belong to adapters."""
     adapters: dict[str, list[dict[str, Any]]] = field(default_factory=dict)
     """By module. Each has the names of its tensors ``a``, ``b`` and ``bias``, ``scaling`` and ``dropout``."""
-    dropouts: dict[str, float] = field(default_factory=dict)
+    settings: dict[str, float] = field(default_factory=dict)
+    """For example ``3.mlp.dropout.p``."""
 
     def outline(self) -> dict[str, Any]:
-        return {"weights": self.weights, "adapters": self.adapters, "dropouts": self.dropouts}
+        return {"weights": self.weights, "adapters": self.adapters, "settings": self.settings}
 
     def within(self, layers: range) -> Overrides:
         def kept(entries: Mapping[str, Any]) -> dict[str, Any]:
             return {name: one for name, one in entries.items() if layer_of(name) in layers}
 
         weights = [name for name in self.weights if layer_of(name) in layers]
-        return Overrides(kept(self.tensors), weights, kept(self.adapters), kept(self.dropouts))
+        return Overrides(kept(self.tensors), weights, kept(self.adapters), kept(self.settings))
 
     @contextlib.contextmanager
     def applied(self, layers: Mapping[int, nn.Module], wanted: Collection[str]) -> Iterator[Tensors]:
         """Gives the tensors for the gradients with the names in ``wanted``."""
-        if not (self.tensors or self.dropouts or wanted):
+        if not (self.tensors or self.settings or wanted):
             yield {}
             return
 
@@ -63,8 +67,9 @@ class Overrides:
                 replace(module(path), own, used[name])
             for path, adapters in self.adapters.items():
                 stack.enter_context(module(path).register_forward_hook(partial(_add_lora, adapters, used)))
-            for path, rate in self.dropouts.items():
-                replace(module(path), "p", float(rate))
+            for name, value in self.settings.items():
+                path, _, own = name.rpartition(".")
+                replace(module(path), own, SETTINGS[own](value))
             yield {name: used[name] for name in wanted}
 
 

@@ -24,6 +24,7 @@ _WITHOUT_VALUES = frozenset(
         "element_size",
         "is_floating_point",
         "is_complex",
+        "is_inference",
         "get_device",
         "requires_grad_",
         "__len__",

@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import contextlib
-import struct
+import secrets
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import torch
 
+from .._stage_context import set_random_state
 from ._wire import RANDOM, Tensors
 
 # The generator belongs to the process, which may have several stages.
 _lock = threading.Lock()
-# Of the Mersenne Twister: the seed, the words that are left, whether it is seeded, and the next word.
-_HEAD = struct.Struct("=QiiQ")
-_WORDS = 624
+_lent = threading.Lock()
 
 
 @contextlib.contextmanager
@@ -33,9 +32,14 @@ def drawing_from(given: Tensors, results: Tensors, device: torch.device) -> Iter
         results[RANDOM] = torch.get_rng_state()
 
 
-def set_random_state(state: torch.Tensor) -> None:
-    """PyTorch does not check that the position in a peer's state lies within it."""
-    _, left, _, position = _HEAD.unpack_from(state.numpy())
-    if left + position > _WORDS + 1:
-        raise ValueError("the random state is malformed")
-    torch.set_rng_state(state)
+def with_random_state(run: Callable[[Tensors], Tensors]) -> Tensors:
+    """Runs a pass from the caller's state, and adopts the state after it. A pass beside another one gets a
+    new state instead, since both would draw the same numbers."""
+    if not _lent.acquire(blocking=False):
+        return run({RANDOM: torch.Generator().manual_seed(secrets.randbits(63)).get_state()})
+    try:
+        found = run({RANDOM: torch.get_rng_state()})
+        set_random_state(found[RANDOM])
+        return found
+    finally:
+        _lent.release()

@@ -5,8 +5,9 @@ from __future__ import annotations
 import functools
 import inspect
 import weakref
+from collections.abc import Callable
 from contextvars import ContextVar
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from types import MethodType
 from typing import Any
 
@@ -19,7 +20,7 @@ from ._changes import Changes, Original
 from ._checkpoint import DTYPES, Checkpoint
 from ._directory import Directory
 from ._history import History, check_cache, record
-from ._random_state import set_random_state
+from ._random_state import with_random_state
 from ._session import Session, Step
 
 
@@ -41,6 +42,7 @@ class _Call:
     """One call of the base model. It reaches the layers as a keyword argument."""
 
     runner: Runner
+    base: nn.Module
     layers: nn.ModuleList
     mask: torch.Tensor | None
     wants_each: bool
@@ -57,7 +59,7 @@ class Runner:
         self._histories: weakref.WeakKeyDictionary[Any, History] = weakref.WeakKeyDictionary()
         base = model.base_model
         layers = getattr(base, self.layers_name)
-        self._original = Original(layers, checkpoint)
+        self._original = Original(base, checkpoint)
         for at, layer in enumerate(layers):
             layer.forward = functools.partial(_layer, at)
         base.myelin_runner = self
@@ -78,36 +80,70 @@ class Runner:
             raise ValueError("the layers of a split model cannot be removed, replaced or reordered")
 
     def run(self, call: _Call, hidden: torch.Tensor, positions: torch.Tensor, cache: Any) -> wire.Tensors:
-        changes = self._changes(call.layers, cache)
-        step = self._step(call, hidden, cache)
-        needs_gradients = torch.is_grad_enabled() and (
-            hidden.requires_grad or any(one.requires_grad for one in changes.parameters.values())
-        )
-        session = None
+        changes, count = self._changes(call, cache), len(call.layers)
+        needs_gradients = _needs_gradients(hidden, changes)
         if cache is not None and (cache.get_seq_length() > 0 or not needs_gradients):
-            found = self._history(cache).advance(cache, step, positions, changes)
+            step, history = self._step(call, hidden, cache), self._history(cache)
+            outputs = self._outputs(
+                call, step, changes, lambda: history.advance(cache, step, positions, changes)
+            )
+            return attach(Pass(None, step, changes, outputs), hidden) if needs_gradients else outputs
+        if call.wants_each and needs_gradients:
+            # Each hidden state has to lie on the way of the gradients, so each layer is a node of its own.
+            single, outputs, last = replace(call, wants_each=False), {}, hidden
+            for at in range(count):
+                own = range(at, at + 1)
+                last = self._pass(single, last, positions, cache, changes.within(own), own)[wire.HIDDEN]
+                outputs[f"h{at}" if at < count - 1 else wire.HIDDEN] = last
         else:
-            is_checkpointed = any(layer.gradient_checkpointing and layer.training for layer in call.layers)
-            step.about |= {"isKept": needs_gradients, "isCheckpointed": is_checkpointed}
-            step.about["hasCache"], step.common["at"] = cache is not None and not is_checkpointed, positions
-            session = own = Session(self.directory, self._silence_seconds)
-            found = session.attempt(lambda _: own.step(step, changes))
-            if not needs_gradients:
-                session.close()
-            if cache is not None:
-                record(cache, hidden, positions)
-        if wire.RANDOM in step.entering:
-            set_random_state(found[wire.RANDOM])
-        names = [f"h{at}" for at in range(len(call.layers) - 1) if call.wants_each] + [wire.HIDDEN]
-        outputs = {name: found[name].to(hidden.device) for name in names}
-        return attach(Pass(session, step, changes, outputs), hidden) if needs_gradients else outputs
+            outputs = self._pass(call, hidden, positions, cache, changes, None)
+        if cache is not None:
+            record(cache, hidden, positions, changes.weights_mark())
+        return outputs
 
-    def _changes(self, layers: nn.ModuleList, cache: Any) -> Changes:
-        if (generation := _generation.get()) is None or cache is None:
-            return Changes.of(layers, self._original)
-        if cache not in generation.changes:
-            generation.changes[cache] = Changes.of(layers, self._original)
-        return generation.changes[cache]
+    def _pass(
+        self,
+        call: _Call,
+        hidden: torch.Tensor,
+        positions: torch.Tensor,
+        cache: Any,
+        changes: Changes,
+        layers: range | None,
+    ) -> wire.Tensors:
+        """A pass that leaves no keys and values at the stages."""
+        step, needs_gradients = self._step(call, hidden, cache), _needs_gradients(hidden, changes)
+        is_checkpointed = any(layer.gradient_checkpointing and layer.training for layer in call.layers)
+        step.about |= {"isKept": needs_gradients, "isCheckpointed": is_checkpointed}
+        step.about["hasCache"], step.common["at"] = cache is not None and not is_checkpointed, positions
+        session = Session(self.directory, self._silence_seconds, layers)
+        outputs = self._outputs(
+            call, step, changes, lambda: session.attempt(lambda _: session.step(step, changes))
+        )
+        if needs_gradients:
+            return attach(Pass(session, step, changes, outputs), hidden)
+        session.close()
+        return outputs
+
+    def _outputs(
+        self, call: _Call, step: Step, changes: Changes, run: Callable[[], wire.Tensors]
+    ) -> wire.Tensors:
+        def run_from(state: wire.Tensors) -> wire.Tensors:
+            step.entering |= state
+            return run()
+
+        found = with_random_state(run_from) if "training" in step.about or changes.may_draw else run()
+        names = [f"h{at}" for at in range(len(call.layers) - 1) if call.wants_each] + [wire.HIDDEN]
+        return {name: found[name].to(step.entering[wire.HIDDEN].device) for name in names}
+
+    def _changes(self, call: _Call, cache: Any) -> Changes:
+        generation = None if cache is None else _generation.get()
+        if generation is not None and cache in generation.changes:
+            return generation.changes[cache]
+        self._original.require_configuration(call.base)
+        changes = Changes.of(call.layers, self._original)
+        if generation is not None:
+            generation.changes[cache] = changes
+        return changes
 
     def _step(self, call: _Call, hidden: torch.Tensor, cache: Any) -> Step:
         dtype, step = self.directory.dtype, Step({}, {wire.HIDDEN: hidden.detach()})
@@ -122,8 +158,6 @@ class Runner:
         training = [at for at, layer in enumerate(call.layers) if layer.training]
         if training:
             step.about["training"] = training
-        if training or call.layers.training:
-            step.entering[wire.RANDOM] = torch.get_rng_state()
         if torch.is_autocast_enabled(hidden.device.type):
             step.about["autocast"] = str(torch.get_autocast_dtype(hidden.device.type)).removeprefix("torch.")
         if call.wants_each:
@@ -136,6 +170,11 @@ class Runner:
             if (generation := _generation.get()) is not None:
                 generation.begun.append((cache, history))
         return self._histories[cache]
+
+
+def _needs_gradients(hidden: torch.Tensor, changes: Changes) -> bool:
+    inputs = (hidden, *changes.parameters.values())
+    return torch.is_grad_enabled() and any(one.requires_grad for one in inputs)
 
 
 @functools.cache
@@ -153,8 +192,10 @@ def _base_forward(base: Any, *args: Any, **options: Any) -> Any:
 
     if wants("output_attentions"):
         raise ValueError("a split model has no output_attentions")
+    if given.get("is_causal") not in (None, True):
+        raise ValueError("a split model has no is_causal=False; pass an attention mask of four dimensions")
     layers = getattr(base, runner.layers_name)
-    call = _Call(runner, layers, given.get("attention_mask"), wants("output_hidden_states"))
+    call = _Call(runner, base, layers, given.get("attention_mask"), wants("output_hidden_states"))
     return type(base).forward(base, *args, **options, myelin_call=call)
 
 

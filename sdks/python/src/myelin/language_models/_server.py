@@ -183,8 +183,7 @@ class LayerServer:
         sizes["overrides"] = wire.size_of(state.overrides.tensors)
         if "past" in about:
             sizes["cache"] = layers.cache_bytes(state.layers, rows * length)
-        keeps_all = is_backward and not (state.kept and state.kept[0].get("isCheckpointed"))
-        running = layers.pass_bytes(rows * count, length, len(state.layers) if keeps_all else 1)
+        running = layers.pass_bytes(state, about, rows * count, length, is_backward)
         self.sessions.reserve(session, sizes, running + wire.size_of(given))
         return int(rows * count)
 

@@ -6,7 +6,7 @@ import logging
 import time
 import weakref
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from .._stage_client import StageLost
@@ -33,15 +33,16 @@ class Step:
     """For the stage that begins."""
     common: wire.Tensors = field(default_factory=dict)
     """For all stages."""
-    by_layer: dict[int, wire.Tensors] = field(default_factory=dict)
     is_backward: bool = False
 
 
 class Session:
     """It holds nothing that the caller could not send again, so closing it only frees memory."""
 
-    def __init__(self, directory: Directory, silence_seconds: float) -> None:
+    def __init__(self, directory: Directory, silence_seconds: float, layers: range | None = None) -> None:
+        """:param layers: by default all."""
         self._directory = directory
+        self._layers = layers
         self._silence_seconds = silence_seconds
         self._chain: Chain | None = None
         self._closing: Callable[[], object] = lambda: None
@@ -73,7 +74,7 @@ class Session:
     def _route(self, failures: list[HopFailed]) -> list[Hop]:
         directory, avoided = self._directory, [one.hop for one in failures]
         if not failures:
-            return directory.route
+            return self._within(directory.route)
         last = failures[-1]
         is_lost = isinstance(last.error, StageLost)
         if avoided.count(last.hop) >= (_LOSSES_MAX if is_lost else 2):
@@ -85,12 +86,18 @@ class Session:
                 raise (
                     StageLost(f"{last.error.message}; {error.message}") if is_lost else last.error
                 ) from None
-        if last.hop in route:
+        if last.hop in self._within(route):
             if not is_lost:
                 raise last.error from None
             time.sleep(avoided.count(last.hop) - 1)
         log.warning("%s; the model goes on with %s", last.error.message, " and ".join(map(str, route)))
-        return route
+        return self._within(route)
+
+    def _within(self, route: list[Hop]) -> list[Hop]:
+        if (own := self._layers) is None:
+            return route
+        parts = (range(max(hop.layers.start, own.start), min(hop.layers.stop, own.stop)) for hop in route)
+        return [replace(hop, layers=part) for hop, part in zip(route, parts, strict=True) if part]
 
     def _open(self, route: list[Hop]) -> None:
         self.close()
@@ -108,8 +115,6 @@ class Session:
             about, given = {"s": chain.ids[at], "n": chain.steps, **step.about}, dict(step.common)
             if at == (len(chain.route) - 1 if step.is_backward else 0):
                 given |= step.entering
-            for layer in hop.layers if step.by_layer else ():
-                given |= step.by_layer.get(layer, {})
             if "wanted" in about:
                 about["wanted"] = [name for name in about["wanted"] if layer_of(name) in hop.layers]
             if overrides is not None:
