@@ -14,6 +14,10 @@ from myelin.language_models import load_model
 from myelin.sync import Agent
 from transformers import AutoTokenizer, TextStreamer
 
+KNOWN = {"model", "messages", "max_tokens", "max_completion_tokens", "temperature", "top_p"}
+KNOWN |= {"stream", "stream_options", "user"}
+DEFAULTS = {"n": 1, "frequency_penalty": 0, "presence_penalty": 0, "logprobs": False, "tools": [], "stop": []}
+
 name = sys.argv[1] if len(sys.argv) > 1 else "HuggingFaceTB/SmolLM2-135M-Instruct"
 port = int(sys.argv[2]) if len(sys.argv) > 2 else 8000
 tokenizer = AutoTokenizer.from_pretrained(name)
@@ -33,8 +37,9 @@ class Pieces(TextStreamer):
 
 def generation_options(asked: dict[str, Any]) -> dict[str, Any]:
     """Translates a request into the arguments of ``generate``."""
-    for key in ("tools", "stop", "response_format", "logprobs"):
-        if asked.get(key):
+    asked = {key: value for key, value in asked.items() if value is not None}
+    for key in asked.keys() - KNOWN:
+        if key not in DEFAULTS or asked[key] != DEFAULTS[key]:
             raise ValueError(f"this server does not support {key}")
     for message in asked["messages"]:
         if not isinstance(message["content"], str):
@@ -46,8 +51,10 @@ def generation_options(asked: dict[str, Any]) -> dict[str, Any]:
     tokens = min(room, int(asked.get("max_completion_tokens") or asked.get("max_tokens") or room))
     if tokens < 1:
         raise ValueError("there is no room for an answer")
-    temperature = float(asked.get("temperature", 1))
-    sampling = {"temperature": temperature, "top_p": float(asked.get("top_p", 1))} if temperature else {}
+    temperature, top_p = float(asked.get("temperature", 1)), float(asked.get("top_p", 1))
+    if not (0 <= temperature <= 2 and 0 <= top_p <= 1):
+        raise ValueError("temperature must be from 0 to 2, and top_p from 0 to 1")
+    sampling = {"temperature": temperature, "top_p": top_p, "top_k": 0} if temperature else {}
     return {**prompt, **sampling, "do_sample": bool(sampling), "max_new_tokens": tokens}
 
 

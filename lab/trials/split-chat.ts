@@ -103,6 +103,7 @@ const post = (body: object, signal = AbortSignal.timeout(lifetimeMs)) =>
   fetch(`${url}/chat/completions`, { method: 'POST', body: JSON.stringify(body), signal })
 const long = { messages: [{ role: 'user', content: 'Write a long story.' }], temperature: 0 }
 assert.equal((await post({ messages: 'none' })).status, 400)
+assert.equal((await post({ messages: [{ role: 'user', content: 'Hi' }], n: 2 })).status, 400)
 const leaving = new AbortController()
 await (await post({ ...long, stream: true }, leaving.signal)).body?.getReader().read()
 leaving.abort()
