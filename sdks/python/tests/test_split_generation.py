@@ -17,6 +17,7 @@ from myelin.sync import Agent
 from .split_case import FAMILIES, HAS_LIBRARIES, LOOPBACK, THIRDS, SplitCase, prompts
 
 if HAS_LIBRARIES:
+    import peft
     import torch
     from torch.testing import assert_close
     from transformers import AutoModelForCausalLM, DynamicCache
@@ -58,7 +59,52 @@ def carried(test):
     return inputs
 
 
+def with_adapters_of_each_size(test):
+    """The commands of later stages then exceed the credit of a channel, or the window of a program."""
+    whole, split = test.both(test.saved(hidden_size=256, intermediate_size=1024))
+    for rank, modules in (
+        (2, "all-linear"),
+        (64, "all-linear"),
+        (256, r".*\.[23]\..*_proj"),
+        (512, "all-linear"),
+    ):
+        found = []
+        for model in (whole, split):
+            torch.manual_seed(0)
+            config = peft.LoraConfig(r=rank, target_modules=modules, init_lora_weights=False)
+            tuned = peft.get_peft_model(copy.deepcopy(model), config)
+            (loss := tuned(**prompts(), labels=prompts()["input_ids"]).loss).backward()
+            found.append([loss, *(one.grad for one in tuned.parameters() if one.requires_grad)])
+        assert_close(*found, atol=1e-4, rtol=1e-4)
+
+
 class Generation(SplitCase):
+    def test_adapters_of_each_size_pass(self):
+        with_adapters_of_each_size(self)
+
+    def test_many_commands_that_wait_leave_room_for_their_inputs(self):
+        whole, split = self.both()
+        ids = torch.ones(1, 120, dtype=torch.long)
+        options = {"attention_mask": torch.ones(1, 1, 120, 120, dtype=torch.bool), "use_cache": False}
+        with ThreadPoolExecutor(100) as pool:
+            found = list(pool.map(torch.no_grad()(lambda _: split(ids, **options).logits), range(100)))
+        assert_close(found, [whole(ids, **options).logits] * 100, atol=1e-4, rtol=1e-4)
+
+    def test_the_role_of_the_guide_may_generate(self):
+        whole, _ = self.both()
+        with Agent() as eve:
+            for server in self.servers:
+                eve.join(server.invite(roles=["least"]))
+            assert_close(generated(load_model(eve, self.model, wait=0)), generated(whole))
+
+    def test_the_error_names_a_role_or_an_option_that_hides_a_stage(self):
+        self.both()
+        with self.assertRaisesRegex(StageLost, "layers 2-3 at carol is not among your agents"):
+            load_model(self.alice, self.model, dtype="auto", agents=["bob", "karol", "dave"], wait=0)
+        with Agent() as eve, self.assertRaisesRegex(StageLost, "may not send and receive mesh-services"):
+            eve.join(self.servers[0].invite(roles=["mute"]))
+            load_model(eve, self.model, wait=0)
+
     def test_each_family_generates_the_local_text_in_each_way(self):
         inputs = carried(self)
         for family in FAMILIES:
@@ -350,6 +396,9 @@ class Generation(SplitCase):
 
 class StagesThatCannotReachEachOther(SplitCase):
     are_linked = False
+
+    def test_adapters_of_each_size_pass(self):
+        with_adapters_of_each_size(self)
 
     def test_the_caller_carries_activations_and_gradients(self):
         models, inputs = self.both(), carried(self)

@@ -300,6 +300,8 @@ class Training(SplitCase):
         self.assertRaisesRegex(RuntimeError, "modified", loss.backward)
         continued = split(ids, cache=split(ids).cache).logits.sum()
         self.assertRaisesRegex(RuntimeError, "through its cache", continued.backward)
+        mixed = with_lora(copy.deepcopy(split)).eval()
+        self.assertRaisesRegex(ValueError, "no adapter_names", mixed, ids, adapter_names=["default"] * 2)
         self.assertRaisesRegex(ValueError, "has DoraLinearVariant", loss_of, with_lora(split, use_dora=True))
         del loss, continued
         gc.collect()

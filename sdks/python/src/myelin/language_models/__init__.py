@@ -22,6 +22,7 @@ from . import _versions  # noqa: F401  # isort: skip  # It names what is missing
 import torch
 
 from .. import sync
+from .._frames import Buffer
 from .._stage_client import StageLost
 from .._twin import Twin
 from ..agent import Agent
@@ -37,6 +38,17 @@ from ._server import LayerServer
 __all__ = ["StageLost", "load_model", "route_of", "serve_layers"]
 
 _MEMORY_BYTES_MAX = 4 << 30
+
+
+class _Unthrottled(Handling):
+    """Returns the credit for a request at once. A command waits for its input, which needs credit to arrive,
+    and the sessions bound what waits."""
+
+    def arrived(
+        self, op: int, number: int, peer: str, type: str, options: bytes, payload: Buffer, size: int
+    ) -> None:
+        super().arrived(op, number, peer, type, options, payload, 0)
+        self.done(size)
 
 
 class LayerStage:
@@ -142,8 +154,10 @@ async def _open(agent: Agent, name: str, server: LayerServer) -> LayerStage:
     stage = LayerStage(agent, server)
     try:
         for is_backward in (True, False):
-            handling = await agent.handle(wire.type_of(name, is_backward), partial(server.handle, agent))
-            stage._handlings.append(handling)
+            type, handler = wire.type_of(name, is_backward), partial(server.handle, agent)
+            stage._handlings.append(
+                await agent._life.lasting(partial(_Unthrottled.open, type, handler, False))
+            )
     except BaseException:
         await stage.aclose()
         raise
@@ -181,7 +195,7 @@ def load_model(
     built = empty_model(checkpoint, kind := checkpoint.dtype_name(dtype))
     names = [name for name, _ in getattr(built.base_model, checkpoint.family.layers)[0].named_parameters()]
     directory = Directory(agent, checkpoint, names, None if agents is None else frozenset(agents), wait)
-    directory.dtype = None if dtype is None else kind
+    directory.dtype = None if dtype in (None, "auto") else kind
     directory.search(wait)
     if directory.dtype != kind:
         built = empty_model(checkpoint, checkpoint.dtype_name(directory.dtype))

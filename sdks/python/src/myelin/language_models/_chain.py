@@ -60,16 +60,17 @@ class Chain:
         with contextlib.suppress(RuntimeError):
             self._loop.call_soon_threadsafe(self._fail, StageLost("the session has been closed"))
 
-    async def step(self, commands: Sequence[bytes], is_backward: bool, wants_all: bool) -> wire.Tensors:
-        """Sends each stage its command. Returns the tensors of the last answer, or of all answers."""
+    async def step(self, commands: Sequence[list[bytes]], is_backward: bool, wants_all: bool) -> wire.Tensors:
+        """Sends each stage its requests. Returns the tensors of the last answer, or of all answers."""
         order = range(len(self.route))[:: -1 if is_backward else 1]
         calls = [self._start(self._command(at, commands[at], self.steps, is_backward)) for at in order]
         awaited = calls if wants_all else calls[-1:]
         await self._all(awaited)
         return {name: one for call in awaited for name, one in call.result().items()}
 
-    async def _command(self, at: int, command: bytes, step: int, is_backward: bool) -> wire.Tensors:
-        found = await self._request(at, command, is_backward)
+    async def _command(self, at: int, requests: list[bytes], step: int, is_backward: bool) -> wire.Tensors:
+        for request in requests:
+            found = await self._request(at, request, is_backward)
         following = at - 1 if is_backward else at + 1
         if following not in range(len(self.route)):
             if wire.HIDDEN not in found:

@@ -204,6 +204,9 @@ def _refuse_hooks(module: nn.Module, path: str) -> None:
         raise _unsupported(path, "has another forward")
     for kind in ("_forward_hooks", "_forward_pre_hooks", "_backward_hooks", "_backward_pre_hooks"):
         for hook in vars(module).get(kind, {}).values():
+            if "adapter_names" in getattr(hook, "keywords", ()):
+                # PEFT leaves these hooks behind when a call raises.
+                raise ValueError("a split model takes no adapter_names; load it again, and use set_adapter")
             if not getattr(hook, "__module__", "").startswith(_OWN_HOOKS):
                 raise _unsupported(path, "has a hook")
 

@@ -66,7 +66,8 @@ class Checkpoint:
 
     def dtype_name(self, dtype: str | torch.dtype | None) -> str:
         """By default it is the type in which the model was saved, as in Transformers."""
-        name = str(dtype or self.config.dtype or "float32").removeprefix("torch.")
+        chosen = self.config.dtype if dtype in (None, "auto") else dtype
+        name = str(chosen or "float32").removeprefix("torch.")
         if name not in DTYPES:
             raise ValueError(f"dtype must be float32, bfloat16 or float16, not {name!r}")
         return name

@@ -15,6 +15,7 @@ from ..errors import AgentGone, MyelinError
 from . import _wire as wire
 
 _ANSWER_SECONDS = 5.0
+_SILENT_MAX = 10
 
 
 @dataclass(frozen=True)
@@ -46,13 +47,16 @@ async def discover(agent: Agent, config_digest: str, model: str, only: Collectio
     offered = [
         Hop(service.agent, service.name, range(int(parts[2]), int(parts[3]) + 1), parts[0], {})
         for service in services.agents
-        if only is None or service.agent in only or service.name in only
         for type in service.types
         if type.startswith(FORWARD) and (parts := wire.NAME.fullmatch(type.removeprefix(FORWARD)))
     ]
-    found = Found([], [])
+    found = Found([], [_silent(one, code) for one, code in services.unanswered.items()][:_SILENT_MAX])
 
     async def ask(hop: Hop) -> None:
+        if only is not None and hop.agent not in only and hop.name not in only:
+            if hop._stage.startswith(f"layers-{config_digest}-"):
+                found.left_out.append(f"{hop} is not among your agents")
+            return
         try:
             type = wire.type_of(hop._stage)
             answer = await agent.request(hop.agent, type, wire.DESCRIBE, timeout=_ANSWER_SECONDS)
@@ -74,6 +78,14 @@ async def discover(agent: Agent, config_digest: str, model: str, only: Collectio
 
     await asyncio.gather(*map(ask, offered))
     return found
+
+
+def _silent(agent: str, code: str) -> str:
+    if code == "FABRIC_FORBIDDEN":
+        return (
+            f"{agent} does not list its stages, since your role there may not send and receive mesh-services"
+        )
+    return f"{agent} does not list its stages ({code})"
 
 
 def choose(hops: Sequence[Hop], layer_count: int) -> list[Hop] | None:

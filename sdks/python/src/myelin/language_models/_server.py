@@ -117,6 +117,10 @@ class LayerServer:
                 return b""
             if message.sender != session.caller:
                 raise Fault("this session belongs to another caller")
+            if "ahead" in about:
+                self.sessions.reserve(session, {"ahead": wire.size_of(given)})
+                session.ahead = given
+                return b""
             try:
                 results = await self._step(session, about, given, is_backward)
             except BaseException:
@@ -148,9 +152,10 @@ class LayerServer:
         if session.is_busy or about["n"] != session.step + 1:
             raise Fault("this step is not the next one of its session", "lost")
         session.step, session.is_busy = about["n"], True
+        given, session.ahead = given | session.ahead, {}
         try:
             if wire.HIDDEN not in given:
-                self.sessions.reserve(session, {"command": wire.size_of(given)})
+                self.sessions.reserve(session, {"ahead": 0, "command": wire.size_of(given)})
                 given |= await session.input(session.step)
             if session.ended.is_set():
                 raise Fault("it no longer has this session", "lost")
@@ -179,7 +184,7 @@ class LayerServer:
         if "overrides" in about:
             names = [name for name in given if name[0].isdigit()]
             state.overrides = Overrides({name: given.pop(name) for name in names}, **about["overrides"])
-        sizes = {"input": 0, "command": wire.size_of(given) if about.get("isKept") else 0}
+        sizes = {"ahead": 0, "input": 0, "command": wire.size_of(given) if about.get("isKept") else 0}
         sizes["overrides"] = wire.size_of(state.overrides.tensors)
         if "past" in about:
             sizes["cache"] = layers.cache_bytes(state.layers, rows * length)

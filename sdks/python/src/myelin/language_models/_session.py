@@ -24,6 +24,9 @@ Result = TypeVar("Result")
 
 # How often one call may lose the same stage, which may be back at once after a reset connection.
 _LOSSES_MAX = 3
+# A command that waits for its input holds a part of the caller's window, which may be needed to carry that
+# input. So larger tensors go ahead, in a request that is answered at once.
+_WAITING_BYTES_MAX = 16 << 10
 
 
 @dataclass
@@ -113,14 +116,17 @@ class Session:
         commands = []
         for at, hop in enumerate(chain.route):
             about, given = {"s": chain.ids[at], "n": chain.steps, **step.about}, dict(step.common)
-            if at == (len(chain.route) - 1 if step.is_backward else 0):
+            if begins := at == (len(chain.route) - 1 if step.is_backward else 0):
                 given |= step.entering
             if "wanted" in about:
                 about["wanted"] = [name for name in about["wanted"] if layer_of(name) in hop.layers]
             if overrides is not None:
                 own = overrides.within(hop.layers)
                 about, given = about | {"overrides": own.outline()}, given | own.tensors
-            commands.append(wire.encode(about, given))
+            if begins or wire.size_of(given) <= _WAITING_BYTES_MAX:
+                commands.append([wire.encode(about, given)])
+            else:
+                commands.append([wire.encode({"s": about["s"], "ahead": True}, given), wire.encode(about)])
         self._sent = changes.version
         wants_all = step.is_backward or step.about.get("wantsEach", False)
         found = self._directory.run(lambda: chain.step(commands, step.is_backward, wants_all))

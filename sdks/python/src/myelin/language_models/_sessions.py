@@ -36,6 +36,8 @@ class Session:
     """The number of the last step that has begun."""
     inputs: dict[int, asyncio.Future[Tensors]] = field(default_factory=dict)
     """For the step that has begun and the next one, since an input can arrive before its command."""
+    ahead: Tensors = field(default_factory=dict)
+    """The tensors of the next command, if they have come before it."""
     bytes: dict[str, int] = field(default_factory=dict)
     is_busy: bool = False
     used: float = field(default_factory=time.monotonic)
