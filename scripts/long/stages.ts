@@ -142,7 +142,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     minutes: 4,
   },
   'split-model': {
-    summary: 'PyTorch modules at other agents, and distilgpt2 split over three',
+    summary: 'PyTorch modules and language models at other agents, with a killed stage',
     ...tool('split-model'),
     // Both install PyTorch if it is missing.
     after: 'language-model',
