@@ -12,8 +12,9 @@ import torch
 from .._stage_context import set_random_state
 from ._wire import RANDOM, Tensors
 
-# The generator belongs to the process, which may have several stages.
+# The generator belongs to the process, which may have several stages and callers.
 _lock = threading.Lock()
+# A pass holds this while it has the caller's state.
 _lent = threading.Lock()
 
 
@@ -38,8 +39,11 @@ def with_random_state(run: Callable[[Tensors], Tensors]) -> Tensors:
     if not _lent.acquire(blocking=False):
         return run({RANDOM: torch.Generator().manual_seed(secrets.randbits(63)).get_state()})
     try:
-        found = run({RANDOM: torch.get_rng_state()})
-        set_random_state(found[RANDOM])
+        with _lock:
+            state = torch.get_rng_state()
+        found = run({RANDOM: state})
+        with _lock:
+            set_random_state(found[RANDOM])
         return found
     finally:
         _lent.release()
