@@ -42,7 +42,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
     command('(?:port|file)', 'share', 'use', 'send', 'receive'),
     command('stage', 'serve'),
   ],
-  'features/stages': [command('stage', 'list'), 'stage-list'],
+  'features/stages': ['\\bstages: [{tf]', command('stage', 'list'), 'stage-list'],
   'features/tables': [],
   'features/threshold': ['threshold', command('ca', 'approve', 'members', 'reshare')],
   'features/vault': ['vault'],
