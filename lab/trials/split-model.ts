@@ -1,13 +1,13 @@
-// Runs the tests of PyTorch stages, and the example that splits distilgpt2 over three agents. Fails unless
+// Runs the tests and samples of PyTorch stages, and the example that splits distilgpt2 in three. Fails unless
 // the split model gives the tokens of the whole one, and its gradients within 1e-5. Then it kills a stage of
 // SmolLM2 at token 50 of 100, and fails unless a spare one gives the tokens of the whole model.
 //
 //   npm run lab -- split-model
-// inputs: sdks/python/tests/*stage*.py sdks/python/tests/*split_*.py
+// inputs: sdks/python/tests/*stage*.py sdks/python/tests/*split_*.py docs/guides/{language,split}-models.md
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdtempDisposableSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { environment } from '../../sdks/compliance/environment.ts'
@@ -40,6 +40,15 @@ run(
   'tests.test_stages_training',
 )
 run('-m', 'unittest', 'tests.test_split_generation', 'tests.test_split_training')
+for (const page of ['language-models', 'split-models']) {
+  const text = readFileSync(join(root, `docs/guides/${page}.md`), 'utf8')
+  const samples = [...text.matchAll(/^```python\n(.*?)^```/gms)]
+  assert.ok(samples.length > 0, page)
+  for (const [, code = ''] of samples) {
+    const printed = run('-c', `import os; os.chdir(${JSON.stringify(folder.path)})\n${code}`)
+    assert.deepEqual(printed.trim().split('\n'), code.match(/(?<=# prints: ).*/g), page)
+  }
+}
 const said = run(join(root, 'examples/split-model/split.py'))
 console.log(said)
 assert.match(said, /^same tokens: True$/m)

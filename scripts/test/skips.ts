@@ -9,7 +9,8 @@ const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[
     why: 'coding agents change every week, and some have licences of their own',
   },
   {
-    reason: /^(?:torch or safetensors for Python|torch, transformers or|Python lacks torch$)/,
+    reason:
+      /^(?:torch or safetensors for Python|torch, transformers or|Python lacks (?:torch|transformers|peft and torch)$)/,
     why: 'PyTorch from PyPI brings gigabytes of CUDA',
   },
   {
