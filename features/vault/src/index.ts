@@ -23,6 +23,7 @@ export type {
   StoredLog,
   VaultSigner,
   VaultStore,
+  VaultSynced,
 } from './ports.ts'
 export {
   type ProofFault,
@@ -57,6 +58,13 @@ export {
 } from './sync/question.ts'
 export type { VaultSuspect } from './sync/suspects.ts'
 export type { VaultTransaction } from './transaction.ts'
-export { Vault, type VaultKeysOptions, type VaultNews, type VaultParts } from './vault.ts'
+export {
+  Vault,
+  type VaultKeysOptions,
+  type VaultNews,
+  type VaultParts,
+  type VaultSyncOptions,
+  type VaultWriteOptions,
+} from './vault.ts'
 export type { VaultChangesOptions } from './watch/change-feed.ts'
 export type { WatchedVaultChange } from './watch/change-pages.ts'

@@ -106,6 +106,14 @@ export const comparingMsMax = 120_000
 /** Repeats are counted anew after so long without one. */
 export const repeatsKeptMs: number = 7 * dayMs
 
+/** How long `sync` tries to open a session with a member, and waits for its first answer. */
+export const connectMs = 5000
+
+/** Until `sync` calls the members again, after so many rounds. */
+export function syncPauseMs(rounds: number): number {
+  return Math.min(15_000, 500 * 2 ** rounds)
+}
+
 /** Between letters to a member, after so many without an answer. */
 export function postPauseMs(postings: number): number {
   return postings < 8 ? 0 : Math.min(dayMs / 4, Math.ceil(1000 * 2 ** ((postings - 8) / 2)))

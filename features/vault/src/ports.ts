@@ -1,6 +1,7 @@
-// What a vault needs: a place to store it, and keys to sign with.
+// What a vault needs: a place to store it, keys to sign with, and a way to its members.
 
 import type { AgentId } from '@myelin/identity'
+import type { SeenBatch } from './batches/batch.ts'
 
 /** Names the log of one writer in a store. Each store counts its own, from 1 on. */
 export type LogNumber = number
@@ -136,4 +137,24 @@ export interface VaultSigner {
   readonly agent: AgentId
   readonly publicKey: Uint8Array
   sign(message: Uint8Array): Uint8Array | Promise<Uint8Array>
+}
+
+/** The other members that may have a copy. */
+export interface VaultSynced {
+  /** They have all that this copy had at the call, and this copy has all that they had. */
+  readonly reached: readonly AgentId[]
+  readonly unreached: readonly AgentId[]
+}
+
+export interface SyncGoal {
+  /** Batches that this copy must have in the end. */
+  readonly heads?: readonly SeenBatch[] | undefined
+  readonly copies?: number | 'all' | undefined
+  /** A member that is not called. */
+  readonly except?: AgentId | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface VaultMembers {
+  sync(goal: SyncGoal): Promise<VaultSynced>
 }

@@ -6,7 +6,7 @@ import { AsyncLocalStorage } from '#platform'
 import type { Change } from './batches/content.ts'
 import { type EntryChange, entryAfter } from './entry-value.ts'
 import { VaultError } from './errors.ts'
-import type { Writer } from './replica/writer.ts'
+import type { Writer, WriteTerms } from './replica/writer.ts'
 import { beginDraft, requireFitting, type VaultTransaction } from './transaction.ts'
 
 export interface TransactionsParts {
@@ -51,25 +51,25 @@ export class Transactions {
   }
 
   /** Writes the one change that `change` makes. */
-  single(change: Changing): Promise<number> {
+  single(change: Changing, terms: WriteTerms = {}): Promise<number> {
     const draft = this.#begin()
     change(draft.transaction)
     const changes = draft.end()
     const { key } = changes[0] as Change
-    if (!this.#turn?.reads.has(key) || this.isInside) return this.#write(changes)
+    if (!this.#turn?.reads.has(key) || this.isInside) return this.#write(changes, terms)
     return new Promise((resolve) => {
-      this.#queue.push({ key, start: () => resolve(this.#writeLate(changes)) })
+      this.#queue.push({ key, start: () => resolve(this.#writeLate(changes, terms)) })
     })
   }
 
-  run(change: Changing): Promise<number> {
+  run(change: Changing, terms: WriteTerms = {}): Promise<number> {
     // One that is called from another would wait for itself.
-    if (this.isInside) return this.#collect(change, () => {})
-    if (this.#turn === undefined) return this.#takeTurn(change)
+    if (this.isInside) return this.#collect(change, terms, () => {})
+    if (this.#turn === undefined) return this.#takeTurn(change, terms)
     // It belongs to the transactions of other vaults that have called it, not to the one before it.
     const outer = callers.getStore() ?? []
     return new Promise((resolve) => {
-      this.#queue.push({ start: () => resolve(this.#takeTurn(change, outer)) })
+      this.#queue.push({ start: () => resolve(this.#takeTurn(change, terms, outer)) })
     })
   }
 
@@ -85,12 +85,16 @@ export class Transactions {
     return this.#turn !== undefined && callers.getStore()?.includes(this.#turn) === true
   }
 
-  #takeTurn(change: Changing, outer = callers.getStore() ?? []): Promise<number> {
+  #takeTurn(
+    change: Changing,
+    terms: WriteTerms,
+    outer = callers.getStore() ?? [],
+  ): Promise<number> {
     const turn: Turn = { reads: new Set(), isOpen: true }
     this.#turn = turn
     const inside: Changing = (transaction) =>
       callers.run([...outer.filter(({ isOpen }) => isOpen), turn], change, transaction)
-    return this.#collect(inside, () => {
+    return this.#collect(inside, terms, () => {
       turn.isOpen = false
       this.#turn = undefined
       this.#resume()
@@ -98,7 +102,7 @@ export class Transactions {
   }
 
   /** `ended` is called when the writer has the changes. Without a promise, that is within this call. */
-  async #collect(change: Changing, ended: () => void): Promise<number> {
+  async #collect(change: Changing, terms: WriteTerms, ended: () => void): Promise<number> {
     let written: Promise<number>
     try {
       const draft = this.#begin()
@@ -109,7 +113,8 @@ export class Transactions {
       } finally {
         draft.end()
       }
-      written = isThenable(result) ? this.#writeLate(draft.end()) : this.#write(draft.end())
+      const changes = draft.end()
+      written = isThenable(result) ? this.#writeLate(changes, terms) : this.#write(changes, terms)
     } finally {
       ended()
     }
@@ -147,15 +152,15 @@ export class Transactions {
   }
 
   /** The permission may have ended in the meantime. */
-  async #writeLate(changes: readonly Change[]): Promise<number> {
+  async #writeLate(changes: readonly Change[], terms: WriteTerms): Promise<number> {
     this.#requireOpen()
     for (const { key } of changes) this.#parts.requireRight(key)
-    return await this.#write(changes)
+    return await this.#write(changes, terms)
   }
 
-  #write(changes: readonly Change[]): Promise<number> {
+  #write(changes: readonly Change[], terms: WriteTerms): Promise<number> {
     requireFitting(changes)
-    return changes.length === 0 ? Promise.resolve(0) : this.#parts.writer.write(changes)
+    return changes.length === 0 ? Promise.resolve(0) : this.#parts.writer.write(changes, terms)
   }
 
   #requireOpen(): void {

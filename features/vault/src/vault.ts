@@ -19,8 +19,8 @@ import {
 import { checkOptions, unreadable, VaultError } from './errors.ts'
 import { KeyIndex } from './keys/key-index.ts'
 import { cutsMax } from './limits.ts'
-import { changesRules, keysRules } from './options.ts'
-import type { StoredBatch, VaultSigner, VaultStore } from './ports.ts'
+import { changesRules, keysRules, syncRules, writeRules } from './options.ts'
+import type { StoredBatch, VaultMembers, VaultSigner, VaultStore, VaultSynced } from './ports.ts'
 import { BatchTree } from './receipts/batch-tree.ts'
 import { encodeProof, type VaultProof } from './receipts/proof.ts'
 import { signReceipt } from './receipts/receipt.ts'
@@ -29,13 +29,14 @@ import { deleteUnneeded, findGaps, findUnneeded } from './replica/clean.ts'
 import type { Piece, PlacedChange } from './replica/entries.ts'
 import { Lacks, lackMend, lackTexts, type VaultLack } from './replica/lacks.ts'
 import { Replica, type Taken } from './replica/replica.ts'
-import { Writer } from './replica/writer.ts'
+import { Writer, type WriteTerms } from './replica/writer.ts'
 import { type ConsentRecord, consentRecords } from './rights/consents.ts'
 import { Permissions } from './rights/permissions.ts'
 import { encodePermits, requireGrant, type VaultRight, type VaultRule } from './rights/permits.ts'
 import { HybridClock, stampAt } from './stamp.ts'
 import { isEntryKey, type VaultTransaction } from './transaction.ts'
 import { Transactions } from './transactions.ts'
+import { decodeVersion, encodeVersion } from './version.ts'
 import { ChangeFeed, type VaultChangesOptions } from './watch/change-feed.ts'
 import type { WatchedVaultChange } from './watch/change-pages.ts'
 
@@ -57,6 +58,19 @@ export interface VaultKeysOptions {
   /** Only keys that sort behind this one. */
   readonly after?: string | undefined
   readonly limit?: number | undefined
+}
+
+export interface VaultWriteOptions {
+  /** The changes are stored only if this lock, such as that of a cluster, is still held then. */
+  readonly lock?: { assertHeld(): void } | undefined
+}
+
+export interface VaultSyncOptions {
+  /** Waits until this copy has this `version` of another one. */
+  readonly version?: string | undefined
+  /** Waits until so many other members have all that this copy had at the call. */
+  readonly copies?: number | 'all' | undefined
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface VaultCleaned {
@@ -88,6 +102,8 @@ export class Vault implements AsyncDisposable {
   readonly #writer: Writer
   readonly #transactions: Transactions
   readonly #watchers = new Set<(news: VaultNews) => void>()
+  readonly #guards = new Set<() => void>()
+  #calls: VaultMembers | undefined
   readonly #index: KeyIndex
   readonly #tree: BatchTree
   /** The number of the last data key that was made here. It is used when its permit is written. */
@@ -157,22 +173,26 @@ export class Vault implements AsyncDisposable {
   }
 
   /** Stores a value. Resolves when it is on the disk of this agent. Others get it when they can. */
-  async set(key: string, value: unknown): Promise<void> {
-    await this.#transactions.single((transaction) => transaction.set(key, value))
+  async set(key: string, value: unknown, options?: VaultWriteOptions): Promise<void> {
+    const terms = this.#termsOf('vault.set', options)
+    await this.#transactions.single((transaction) => transaction.set(key, value), terms)
   }
 
-  async delete(key: string): Promise<void> {
-    await this.#transactions.single((transaction) => transaction.delete(key))
+  async delete(key: string, options?: VaultWriteOptions): Promise<void> {
+    const terms = this.#termsOf('vault.delete', options)
+    await this.#transactions.single((transaction) => transaction.delete(key), terms)
   }
 
   /** Adds to a number. What several agents add at the same time is all counted. */
-  async add(key: string, amount = 1): Promise<void> {
-    await this.#transactions.single((transaction) => transaction.add(key, amount))
+  async add(key: string, amount = 1, options?: VaultWriteOptions): Promise<void> {
+    const terms = this.#termsOf('vault.add', options)
+    await this.#transactions.single((transaction) => transaction.add(key, amount), terms)
   }
 
   /** Adds an update of a document that a library such as Yjs merges. */
-  async append(key: string, update: Uint8Array): Promise<void> {
-    await this.#transactions.single((transaction) => transaction.append(key, update))
+  async append(key: string, update: Uint8Array, options?: VaultWriteOptions): Promise<void> {
+    const terms = this.#termsOf('vault.append', options)
+    await this.#transactions.single((transaction) => transaction.append(key, update), terms)
   }
 
   /**
@@ -180,8 +200,45 @@ export class Vault implements AsyncDisposable {
    * throws, nothing is stored. The transactions of one program run one after the other. Resolves with
    * the place of the changes, for `receipt`.
    */
-  async transaction(change: (transaction: VaultTransaction) => unknown): Promise<number> {
-    return await this.#transactions.run(change)
+  async transaction(
+    change: (transaction: VaultTransaction) => unknown,
+    options?: VaultWriteOptions,
+  ): Promise<number> {
+    return await this.#transactions.run(change, this.#termsOf('vault.transaction', options))
+  }
+
+  /** Lets `check` refuse each change of entries, right before it is stored. */
+  guardWrites(check: () => void): Disposable {
+    this.#guards.add(check)
+    return { [Symbol.dispose]: () => void this.#guards.delete(check) }
+  }
+
+  /** Names all that this copy has. Another member can wait for it with `sync`. */
+  version(): string {
+    return encodeVersion(this.#parts.id, this.replica.logs.heads())
+  }
+
+  /** Whether this copy has all that a `version` names. */
+  has(version: string): boolean {
+    return this.lacks.hasAll(decodeVersion(this.#parts.id, version))
+  }
+
+  /**
+   * Calls the other members. Resolves when this copy has what the reachable ones have, and they have
+   * what it had, also the changes that you have not awaited. The options make it wait for more.
+   */
+  async sync(options: VaultSyncOptions = {}): Promise<VaultSynced> {
+    checkOptions('vault.sync', options, syncRules)
+    const { version, copies, signal } = options
+    const heads = version === undefined ? [] : decodeVersion(this.#parts.id, version)
+    if (this.#calls === undefined) throw new VaultError('VAULT_INPUT', 'this vault has no exchange')
+    await this.#writer.flushed()
+    return await this.#calls.sync({ heads, copies, signal })
+  }
+
+  /** Called by the exchange of this copy. */
+  syncBy(calls: VaultMembers): void {
+    this.#calls = calls
   }
 
   /** Begins the log of a new vault. */
@@ -448,6 +505,16 @@ export class Vault implements AsyncDisposable {
   protected async flush(): Promise<void> {
     await this.#writer.close()
     await this.settled()
+  }
+
+  /** Callers such as `keys.map(vault.delete)` pass further arguments that are no options. */
+  #termsOf(call: string, options: VaultWriteOptions | undefined): WriteTerms {
+    if (typeof options === 'object' && options !== null) checkOptions(call, options, writeRules)
+    const check = () => {
+      options?.lock?.assertHeld()
+      for (const guard of this.#guards) guard()
+    }
+    return { check }
   }
 
   #changesOf(key: string): readonly PlacedChange[] {

@@ -13,7 +13,7 @@ import type { VaultPeers } from './vault-peers.ts'
 const mailTtlMs = 30 * 86_400_000
 
 export interface VaultCarrier
-  extends Pick<Fabric, 'send' | 'request' | 'peers' | 'mailbox' | 'sessionsWith'> {
+  extends Pick<Fabric, 'send' | 'request' | 'connect' | 'peers' | 'mailbox' | 'sessionsWith'> {
   readonly isCloseLimited?: boolean
   readonly audience: Pick<Audience, 'includes'>
 }
@@ -37,6 +37,10 @@ export class AgentNetwork implements VaultNetwork {
     const { payload } = await this.#agent.request(to, parcelType, parcel)
     // The payload's memory belongs to the session.
     return (payload as Uint8Array).slice()
+  }
+
+  connect(to: AgentId, signal: AbortSignal): Promise<unknown> {
+    return this.#agent.connect(to, { signal })
   }
 
   tell(to: AgentId, parcel: Uint8Array): void {

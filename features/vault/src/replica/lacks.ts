@@ -107,6 +107,11 @@ export class Lacks {
     return hasAll
   }
 
+  /** Whether this copy has these batches and all before them, with their keys if it may read. */
+  hasAll(heads: readonly SeenBatch[]): boolean {
+    return heads.length === 0 || (!this.#lacksAny(heads) && !this.#lacksKey)
+  }
+
   /** Why the present value of an entry is not known, if it is not. */
   of(key: string): VaultLack | undefined {
     const { replica, store, keys, permissions } = this.#parts

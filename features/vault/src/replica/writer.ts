@@ -39,8 +39,14 @@ export interface WriterParts {
   written(batch: Batch, taken: Taken): void
 }
 
-interface Waiting {
+export interface WriteTerms {
+  /** Throws if the changes must not be stored any more. */
+  readonly check?: (() => void) | undefined
+}
+
+interface Waiting extends WriteTerms {
   readonly work: Work
+  readonly promise: Promise<number>
   readonly resolve: (place: number) => void
   readonly reject: (error: unknown) => void
 }
@@ -60,6 +66,8 @@ export class Writer {
   #isResumed: boolean
   /** The ends of the other logs that the last own batch names, or that came before it. */
   #seen: LogEnds = new Map()
+  /** The same for the batch that was signed last, which may never be stored. */
+  #signedSeen: LogEnds = new Map()
 
   constructor(parts: WriterParts) {
     this.#parts = parts
@@ -70,11 +78,16 @@ export class Writer {
   }
 
   /** Resolves with the place of the batch when it is on the disk. */
-  write(work: Work): Promise<number> {
+  write(work: Work, terms?: WriteTerms): Promise<number> {
     const { promise, resolve, reject } = Promise.withResolvers<number>()
-    this.#waiting.push({ work, resolve, reject })
+    this.#waiting.push({ ...terms, work, promise, resolve, reject })
     this.#start()
     return promise
+  }
+
+  /** Resolves when all changes so far are stored or have failed. */
+  async flushed(): Promise<void> {
+    await Promise.allSettled([...this.#group, ...this.#waiting].map(({ promise }) => promise))
   }
 
   /** The changes of an entry that wait to be written, the oldest first. */
@@ -157,12 +170,15 @@ export class Writer {
         this.#group = group
         const first = group[0]?.work
         if (first === undefined) continue
-        const place = await this.#commit(
-          first instanceof Uint8Array ? first : folding.end(),
-          () => {
-            this.#group = []
-          },
-        )
+        const batch = await this.#sign(first instanceof Uint8Array ? first : folding.end())
+        this.#group = []
+        // A lock may have been lost while the batch was signed.
+        const left = group.filter((waiting) => admit(waiting))
+        if (left.length < group.length) {
+          this.#waiting.unshift(...left)
+          continue
+        }
+        const place = this.#store(batch)
         const { store } = this.#parts
         store.settled().then(
           () => {
@@ -252,12 +268,19 @@ export class Writer {
     work: Uint8Array | FoldedChanges,
     meanwhile?: (place: number) => void,
   ): Promise<number> {
-    const { replica, store, signer, written } = this.#parts
+    return this.#store(await this.#sign(work), meanwhile)
+  }
+
+  async #sign(work: Uint8Array | FoldedChanges): Promise<Batch> {
     const { head, content } = work instanceof Uint8Array ? this.#plain(work) : this.#sealed(work)
     const headBytes = encodeHead(head)
     const id = sha256(headBytes)
-    const signature = await signer.sign(signedBytes(id))
-    const batch = { id, head, headBytes, signature, content }
+    const signature = await this.#parts.signer.sign(signedBytes(id))
+    return { id, head, headBytes, signature, content }
+  }
+
+  #store(batch: Batch, meanwhile?: (place: number) => void): number {
+    const { replica, store, written } = this.#parts
     // The store fails for good if something throws within a change.
     let taken: ReturnType<Replica['take']> | undefined
     store.write(() => {
@@ -265,6 +288,7 @@ export class Writer {
       if (taken.ok) meanwhile?.(taken.value.place)
     })
     if (taken?.ok) {
+      this.#seen = this.#signedSeen
       written(batch, taken.value)
       return taken.value.place
     }
@@ -308,7 +332,7 @@ export class Writer {
       limit: seenMax,
       isAhead: (stamp) => clock.isAhead(stamp),
     })
-    this.#seen = ends
+    this.#signedSeen = ends
     // Some were dated in the future when this clock was corrected, and are not any more.
     clock.observe(replica.logs.newestStamp((stamp) => clock.isAhead(stamp)))
     return {
@@ -347,9 +371,10 @@ export class Writer {
 }
 
 /** What cannot be done fails alone, and the others of its group go on. */
-function admit({ work, reject }: Waiting, folding: Folding): boolean {
+function admit({ work, check, reject }: Waiting, folding?: Folding): boolean {
   try {
-    if (!(work instanceof Uint8Array)) folding.add(work)
+    check?.()
+    if (!(work instanceof Uint8Array)) folding?.add(work)
     return true
   } catch (error) {
     reject(error)

@@ -22,6 +22,7 @@ import type { Parcel } from './parcel.ts'
 import { Post } from './post.ts'
 import { Repairs } from './repairs.ts'
 import type { VaultSuspect } from './suspects.ts'
+import { SyncCalls } from './sync-calls.ts'
 import { Upload } from './upload.ts'
 
 export interface ExchangeParts extends IntakeParts, PackingParts {
@@ -50,6 +51,7 @@ export class Exchange implements AsyncDisposable {
   readonly #repairs: Repairs
   readonly #news: News
   readonly #post: Post
+  readonly #calls: SyncCalls
   /** Mails are handled side by side, but each builds on the one before it. */
   readonly #readMutex = new KeyedMutex<AgentId>({ startsSynchronously: true })
   #timer: Timer | undefined
@@ -77,6 +79,15 @@ export class Exchange implements AsyncDisposable {
       request: (member, heads) => network.request(member, packing.encode({ heads })),
       completed: (places) => this.#news.spreadValues(places),
     })
+    this.#calls = new SyncCalls({
+      ...parts,
+      members: () => this.members(),
+      askEnds: (member) => this.#askEnds(member),
+      endsOf: (member) => this.#post.endsOf(member),
+      compare: (member) => this.compare(member),
+      askByMail: () => this.askByMail(),
+    })
+    parts.vault.syncBy(this.#calls)
     this.#watch = parts.vault.watch(({ taken }) => {
       this.#pauseMs = compareMs
       this.#news.spread(taken)
@@ -192,6 +203,7 @@ export class Exchange implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true
+    this.#calls.close()
     this.#watch[Symbol.dispose]()
     this.#timer?.cancel()
     this.#post[Symbol.dispose]()
@@ -235,6 +247,17 @@ export class Exchange implements AsyncDisposable {
     }
   }
 
+  /** The answer to an empty parcel of an upload has no batches. */
+  async #askEnds(member: AgentId): Promise<Parcel | undefined> {
+    const terms = { step: 'upload', forkDepth: forkDepthFirst } as const
+    return await this.#ask(member, this.#packing.parcelFor(member, undefined, terms))
+  }
+
+  async #ask(member: AgentId, parcel: Uint8Array): Promise<Parcel | undefined> {
+    const answer = await this.#parts.network.request(member, parcel)
+    return this.#isClosed ? undefined : await this.#hearParcel(member, answer, 'session')
+  }
+
   #leavesToUpload(peer: AgentId, theirs: PeerCopy): boolean {
     return this.#packing.mayHave(peer) && this.#uploadTo(peer).takesOver(theirs)
   }
@@ -242,10 +265,7 @@ export class Exchange implements AsyncDisposable {
   #uploadTo(member: AgentId): Upload {
     const known = this.#uploads.get(member)
     if (known !== undefined) return known
-    const ask = async (parcel: Uint8Array): Promise<Parcel | undefined> => {
-      const answer = await this.#parts.network.request(member, parcel)
-      return this.#isClosed ? undefined : await this.#hearParcel(member, answer, 'session')
-    }
+    const ask = (parcel: Uint8Array): Promise<Parcel | undefined> => this.#ask(member, parcel)
     const failed = (error: unknown): void => this.#failed(member, error)
     const parts = { ...this.#parts, packing: this.#packing, isClosed: () => this.#isClosed }
     const compare = (): void => this.#compareAfresh(member)
@@ -285,6 +305,7 @@ export class Exchange implements AsyncDisposable {
     // A session that has begun meanwhile says more than mail that has waited for it.
     if (this.#parts.network.isConnected(from)) this.#compareAfresh(from)
     else if (this.#packing.mayHave(from)) this.#post.read(from, letter, parcel, !isBehind)
+    this.#calls.changed()
     return parcel
   }
 
@@ -303,6 +324,7 @@ export class Exchange implements AsyncDisposable {
       // The sender may only carry the vault, or have cleaned its copy.
       if (outcome.taken > 0 && !outcome.isBehind && this.#isLacking(parcel))
         for (const member of this.#connected()) this.#compareAfresh(member)
+      this.#calls.changed()
       return outcome
     } finally {
       // The permit of the sender may be in the parcel, so this is known only afterwards.

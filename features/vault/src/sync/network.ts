@@ -10,6 +10,10 @@ export interface VaultNetwork {
   /** Sends mail to a member that is away. Resolves when the mailbox has taken it. */
   post(to: AgentId, parcel: Uint8Array): Promise<void>
   isConnected(agent: AgentId): boolean
+  /** Opens a session. */
+  connect?(agent: AgentId, signal: AbortSignal): Promise<unknown>
+  /** How long a slow link may stand still, in ms. */
+  readonly outageMs?: number
   /** Whether mail can leave for an agent now, without a session. */
   hasMailPath?(agent: AgentId): boolean
   /** Whether mail for an agent would only wait in the outbox for a session. */
@@ -41,6 +45,10 @@ export function sendingWhenSettled(
       )
     },
     isConnected: (agent) => network.isConnected(agent),
+    connect: async (agent, signal) => await network.connect?.(agent, signal),
+    get outageMs() {
+      return network.outageMs ?? 0
+    },
     hasMailPath: (agent) => network.hasMailPath?.(agent) === true,
     needsSession: (agent) => network.needsSession?.(agent) === true,
     trusts: (agent) => network.trusts?.(agent) === true,

@@ -91,6 +91,12 @@ export class Post implements Disposable {
     return this.#contacts.get(member)?.known.isMet === true
   }
 
+  /** Where the logs of a member ended by its last parcel or letter. */
+  endsOf(member: AgentId): readonly SeenBatch[] | undefined {
+    const known = this.#contacts.get(member)?.known
+    return known?.isMet ? known.heads : undefined
+  }
+
   /** Whether a member writes letters, and has answered all of this copy's. */
   isInStep(member: AgentId): boolean {
     const known = this.#contacts.get(member)?.known
