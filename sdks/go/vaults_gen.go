@@ -510,6 +510,8 @@ type VaultCheckResult struct {
 type VaultCleanResult struct {
 	Batches int64 `json:"batches"`
 	Removed int64 `json:"removed"`
+	// Members with a version before 0.4.0, for which something has stayed.
+	Outdated []string `json:"outdated,omitempty"`
 }
 
 // VaultResumeResult is a result, or a part of one.

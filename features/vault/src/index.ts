@@ -60,6 +60,7 @@ export type { VaultSuspect } from './sync/suspects.ts'
 export type { VaultTransaction } from './transaction.ts'
 export {
   Vault,
+  type VaultConflict,
   type VaultKeysOptions,
   type VaultNews,
   type VaultParts,

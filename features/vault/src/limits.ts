@@ -8,6 +8,8 @@ const dayMs = 86_400_000
 export const batchChangesMax = 4096
 /** The encrypted part of a batch. */
 export const contentBytesMax: number = mib
+/** Without some small values, it can be longer than before. */
+export const trimmedBytesMax: number = contentBytesMax + kib
 export const keyBytesMax = 1024
 export const valueBytesMax: number = 512 * kib
 export const vaultNameLengthMax = 64
@@ -24,6 +26,12 @@ export const aheadMsMax = 60_000
 /** Places in all logs of a vault where batches are gone. */
 export const gapsMax = 65_536
 export const gapsBytesMax: number = 2 * mib
+/** Signed lists of what is gone that a copy keeps beside the newest, until an owner has joined them. */
+export const olderListsMax = 16
+/** Permits that lead from the founder to the owner that signs such a list. */
+export const grantsMax = 256
+/** Values for which a copy remembers which updates they end. */
+export const snapshotsMax = 256
 /** Logs that one message can name. */
 export const headsMax = 65_536
 /** Logs and branches that one writer can begin. An honest one begins a log after a restore. */
@@ -108,6 +116,9 @@ export const repeatsKeptMs: number = 7 * dayMs
 
 /** How long `sync` tries to open a session with a member, and waits for its first answer. */
 export const connectMs = 5000
+
+/** How long an owner asks the other members for an agent's work before it ends the agent's rights. */
+export const askingMsMax = 60_000
 
 /** Until `sync` calls the members again, after so many rounds. */
 export function syncPauseMs(rounds: number): number {

@@ -30,6 +30,10 @@ export class MemoryVaultStore implements VaultStore {
   readonly #notes: Record<NoteSeries, StoredNote[]> = { effects: [], eras: [] }
   readonly #keyPages = new Map<number, Uint8Array>()
 
+  /** Logs whose positions include those of removed batches. */
+  readonly #sparse = new Set<LogNumber>()
+  #hadUpdates = false
+
   get size(): number {
     return this.#batches.length
   }
@@ -71,8 +75,8 @@ export class MemoryVaultStore implements VaultStore {
   }
 
   append(batch: StoredBatch): void {
-    this.#batches.push(batch)
-    const places = this.#places.get(batch.log) ?? []
+    this.#batches[batch.place - 1] = batch
+    const places = this.#positionsOf(batch.log)
     this.#places.set(batch.log, places)
     if ((this.batch(places.at(-1) ?? 0)?.seq ?? 0) > batch.seq) this.#unordered.add(batch.log)
     places.push(batch.place)
@@ -87,11 +91,7 @@ export class MemoryVaultStore implements VaultStore {
   removeBatch(place: number): void {
     const batch = this.#batches[place - 1]
     if (batch === undefined) return
-    const places = this.#places.get(batch.log) ?? []
-    this.#places.set(
-      batch.log,
-      places.filter((one) => one !== place),
-    )
+    this.#sparse.add(batch.log)
     this.#batches[place - 1] = undefined
     this.#index(batch, [])
     const step = { place, step: 0 }
@@ -113,7 +113,7 @@ export class MemoryVaultStore implements VaultStore {
   }
 
   placesAfter(log: LogNumber, seq: number, limit: number): readonly number[] {
-    const places = this.#places.get(log) ?? []
+    const places = this.#positionsOf(log)
     const isLater = (place: number) => (this.batch(place)?.seq ?? 0) > seq
     if (this.#unordered.has(log)) return places.filter(isLater).slice(0, limit)
     const from = places.findLastIndex((place) => !isLater(place)) + 1
@@ -164,6 +164,10 @@ export class MemoryVaultStore implements VaultStore {
     return [...cells.values()].filter(({ slot }) => hasUpdates || slot >= 0)
   }
 
+  hasUpdates(): boolean {
+    return this.#hadUpdates
+  }
+
   cell({ name, slot }: Pick<Cell, 'name' | 'slot'>): Cell | undefined {
     return this.#cells.get(hexEncode(name))?.get(slot)
   }
@@ -180,10 +184,13 @@ export class MemoryVaultStore implements VaultStore {
     const cells = this.#cells.get(name) ?? new Map<number, Cell>()
     this.#cells.set(name, cells)
     cells.set(cell.slot, cell)
+    this.#hadUpdates ||= cell.slot < 0
   }
 
   removeCell({ name, slot }: Pick<Cell, 'name' | 'slot'>): void {
-    this.#cells.get(hexEncode(name))?.delete(slot)
+    const cells = this.#cells.get(hexEncode(name))
+    cells?.delete(slot)
+    if (cells?.size === 0) this.#cells.delete(hexEncode(name))
   }
 
   *allCells(): Iterable<Cell> {
@@ -210,10 +217,19 @@ export class MemoryVaultStore implements VaultStore {
   /** Puts `now` into the index in place of a batch. */
   #index({ log, seq, place }: StoredBatch, now: readonly StoredBatch[]): void {
     const others = this.find(log, seq).filter((batch) => batch.place !== place)
-    this.#found.set(`${log}/${seq}`, [...others, ...now])
+    if (others.length + now.length === 0) this.#found.delete(`${log}/${seq}`)
+    else this.#found.set(`${log}/${seq}`, [...others, ...now])
+  }
+
+  #positionsOf(log: LogNumber): number[] {
+    const known = this.#places.get(log) ?? []
+    if (!this.#sparse.delete(log)) return known
+    const left = known.filter((position) => this.batch(position) !== undefined)
+    this.#places.set(log, left)
+    return left
   }
 
   #batchesOf(log: LogNumber): readonly StoredBatch[] {
-    return (this.#places.get(log) ?? []).map((place) => this.#batches[place - 1] as StoredBatch)
+    return this.#positionsOf(log).map((place) => this.#batches[place - 1] as StoredBatch)
   }
 }

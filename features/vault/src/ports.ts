@@ -45,6 +45,8 @@ export interface Cell {
   readonly at: number
 }
 
+export type ChangePosition = Omit<Cell, 'name' | 'slot' | 'stamp'>
+
 /** The end of a log. A log with two ends was forked by its writer. */
 export interface LogEnd {
   readonly log: LogNumber
@@ -123,6 +125,8 @@ export interface VaultStore {
 
   /** With `hasUpdates: false`, only those of the value and of sums. */
   cells(name: Uint8Array, options?: { readonly hasUpdates: boolean }): readonly Cell[]
+  /** False if no entry has a cell of an update, which saves a look at each entry that changes. */
+  hasUpdates?(): boolean
   cell(of: Pick<Cell, 'name' | 'slot'>): Cell | undefined
   /** Keeps the cell unless there is one with the same or a greater stamp. Returns the one that stays. */
   keepCell(cell: Cell): Cell
@@ -152,9 +156,15 @@ export interface SyncGoal {
   readonly copies?: number | 'all' | undefined
   /** A member that is not called. */
   readonly except?: AgentId | undefined
+  /** After this time, members that have not been reached count as unreachable. */
+  readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
 }
 
 export interface VaultMembers {
   sync(goal: SyncGoal): Promise<VaultSynced>
+  /** The members that have a copy, and are not known to read the second format. */
+  outdated(): readonly AgentId[]
+  /** Whether one of these has called this copy. */
+  hasMetOutdated(): boolean
 }

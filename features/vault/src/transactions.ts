@@ -12,6 +12,8 @@ import { beginDraft, requireFitting, type VaultTransaction } from './transaction
 export interface TransactionsParts {
   readonly writer: Pick<Writer, 'write' | 'pending'>
   changesOf(key: string): readonly EntryChange[]
+  /** The position of the last batch in the copy. */
+  lastPosition?(): number
   /** Both throw if this agent cannot make the change. */
   requireKeys(): void
   requireRight(key: string): void
@@ -21,7 +23,8 @@ type Changing = (transaction: VaultTransaction) => unknown
 
 /** The time in which the function of a transaction runs. */
 interface Turn {
-  readonly reads: Set<string>
+  /** With the last batch at the first read of each key. */
+  readonly reads: Map<string, number>
   isOpen: boolean
 }
 
@@ -51,11 +54,12 @@ export class Transactions {
   }
 
   /** Writes the one change that `change` makes. */
-  single(change: Changing, terms: WriteTerms = {}): Promise<number> {
+  single(change: Changing, given: WriteTerms = {}): Promise<number> {
     const draft = this.#begin()
     change(draft.transaction)
     const changes = draft.end()
     const { key } = changes[0] as Change
+    const terms = { ...given, upTo: this.#knownPosition(this.isInside ? changes : []) }
     if (!this.#turn?.reads.has(key) || this.isInside) return this.#write(changes, terms)
     return new Promise((resolve) => {
       this.#queue.push({ key, start: () => resolve(this.#writeLate(changes, terms)) })
@@ -90,7 +94,7 @@ export class Transactions {
     terms: WriteTerms,
     outer = callers.getStore() ?? [],
   ): Promise<number> {
-    const turn: Turn = { reads: new Set(), isOpen: true }
+    const turn: Turn = { reads: new Map(), isOpen: true }
     this.#turn = turn
     const inside: Changing = (transaction) =>
       callers.run([...outer.filter(({ isOpen }) => isOpen), turn], change, transaction)
@@ -102,7 +106,7 @@ export class Transactions {
   }
 
   /** `ended` is called when the writer has the changes. Without a promise, that is within this call. */
-  async #collect(change: Changing, terms: WriteTerms, ended: () => void): Promise<number> {
+  async #collect(change: Changing, given: WriteTerms, ended: () => void): Promise<number> {
     let written: Promise<number>
     try {
       const draft = this.#begin()
@@ -114,6 +118,7 @@ export class Transactions {
         draft.end()
       }
       const changes = draft.end()
+      const terms = { ...given, upTo: this.#knownPosition(changes) }
       written = isThenable(result) ? this.#writeLate(changes, terms) : this.#write(changes, terms)
     } finally {
       ended()
@@ -145,9 +150,18 @@ export class Transactions {
     return beginDraft({ read: (key) => this.#readInTurn(key), requireRight })
   }
 
+  /** The last batch that the program can have known when it made these changes. */
+  #knownPosition(changes: readonly Change[]): number {
+    let position = this.#parts.lastPosition?.() ?? 0
+    const reads = this.#turn?.reads
+    if (reads?.size)
+      for (const { key } of changes) position = Math.min(position, reads.get(key) ?? position)
+    return position
+  }
+
   #readInTurn(key: string): readonly EntryChange[] {
     const { changesOf, writer } = this.#parts
-    this.#turn?.reads.add(key)
+    if (this.#turn?.reads.has(key) === false) this.#turn.reads.set(key, this.#knownPosition([]))
     return entryAfter(changesOf(key), writer.pending(key))
   }
 

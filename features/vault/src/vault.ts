@@ -3,12 +3,12 @@
 
 import { type Clock, hexEncode, type Random } from '@myelin/base'
 import { is } from '@myelin/base/options'
-import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Batch, SeenBatch } from './batches/batch.ts'
-import { splitContent } from './batches/content.ts'
-import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
+import { sealedHashOf, splitContent } from './batches/content.ts'
+import { type DataKeys, keyMark } from './batches/data-keys.ts'
 import { describeChange, type VaultChange } from './changes.ts'
+import { Cleaning, type VaultCleaned } from './cleaning.ts'
 import {
   type EntryChange,
   type ListedUpdates,
@@ -18,22 +18,23 @@ import {
 } from './entry-value.ts'
 import { checkOptions, unreadable, VaultError } from './errors.ts'
 import { KeyIndex } from './keys/key-index.ts'
-import { cutsMax } from './limits.ts'
 import { changesRules, keysRules, syncRules, writeRules } from './options.ts'
 import type { StoredBatch, VaultMembers, VaultSigner, VaultStore, VaultSynced } from './ports.ts'
 import { BatchTree } from './receipts/batch-tree.ts'
 import { encodeProof, type VaultProof } from './receipts/proof.ts'
 import { signReceipt } from './receipts/receipt.ts'
 import { checkReplica, type ReplicaCheck } from './replica/check.ts'
-import { deleteUnneeded, findGaps, findUnneeded } from './replica/clean.ts'
+import type { Copy } from './replica/clean-plan.ts'
+import { type ConflictReason, countDropped, findConflicts } from './replica/conflicts.ts'
 import type { Piece, PlacedChange } from './replica/entries.ts'
 import { Lacks, lackMend, lackTexts, type VaultLack } from './replica/lacks.ts'
 import { Replica, type Taken } from './replica/replica.ts'
 import { Writer, type WriteTerms } from './replica/writer.ts'
 import { type ConsentRecord, consentRecords } from './rights/consents.ts'
 import { Permissions } from './rights/permissions.ts'
-import { encodePermits, requireGrant, type VaultRight, type VaultRule } from './rights/permits.ts'
-import { HybridClock, stampAt } from './stamp.ts'
+import type { VaultRight, VaultRule } from './rights/permits.ts'
+import { Sharing } from './sharing.ts'
+import { HybridClock } from './stamp.ts'
 import { isEntryKey, type VaultTransaction } from './transaction.ts'
 import { Transactions } from './transactions.ts'
 import { decodeVersion, encodeVersion } from './version.ts'
@@ -43,6 +44,8 @@ import type { WatchedVaultChange } from './watch/change-pages.ts'
 export interface VaultParts {
   readonly id: Uint8Array
   readonly founder: AgentId
+  /** The owner that has shared the vault with this agent, if that is not the founder. */
+  readonly inviter?: AgentId | undefined
   readonly store: VaultStore
   readonly keys: DataKeys
   readonly signer: VaultSigner
@@ -73,11 +76,10 @@ export interface VaultSyncOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-export interface VaultCleaned {
-  /** Batches whose values were deleted. */
-  readonly batches: number
-  /** Batches that were deleted as a whole. */
-  readonly removed: number
+/** A change that does not show, although no writer has replaced it knowingly. */
+export interface VaultConflict extends VaultChange {
+  /** `concurrent`: a change has won whose writer had not seen it. `revoked`: its writer's right had ended. */
+  readonly reason: ConflictReason
 }
 
 /** The properties of a vault that change, at one moment. */
@@ -103,11 +105,12 @@ export class Vault implements AsyncDisposable {
   readonly #transactions: Transactions
   readonly #watchers = new Set<(news: VaultNews) => void>()
   readonly #guards = new Set<() => void>()
-  #calls: VaultMembers | undefined
+  #members: VaultMembers | undefined
   readonly #index: KeyIndex
   readonly #tree: BatchTree
-  /** The number of the last data key that was made here. It is used when its permit is written. */
-  #epochMade = 0
+  readonly #copy: Copy
+  readonly #cleaning: Cleaning
+  readonly #sharing: Sharing
 
   constructor(parts: VaultParts) {
     this.#parts = parts
@@ -119,11 +122,36 @@ export class Vault implements AsyncDisposable {
     this.#index = new KeyIndex({ ...parts, replica: this.replica })
     this.#tree = new BatchTree(parts.store)
     this.lacks = new Lacks({ ...parts, replica: this.replica, permissions: this.#permissions })
-    this.#writer = new Writer({ ...shared, replica: this.replica, written: this.took })
+    this.#writer = new Writer({
+      ...shared,
+      replica: this.replica,
+      written: this.took,
+      hasOutdatedMember: () =>
+        !this.replica.needsSecondFormat && this.#members?.hasMetOutdated() === true,
+    })
+    this.#copy = { replica: this.replica, store: parts.store, permissions: this.#permissions }
+    this.#cleaning = new Cleaning({
+      ...parts,
+      ...this.#copy,
+      tree: this.#tree,
+      index: this.#index,
+      outdated: () => this.#members?.outdated() ?? [],
+    })
+    this.#sharing = new Sharing({
+      ...parts,
+      ...this.#copy,
+      writer: this.#writer,
+      members: () => this.#members,
+    })
+    this.watch(({ taken }) => {
+      // Further permits of the same parcel may settle it.
+      if (taken.permits.length > 0 && this.hasCoOwners) queueMicrotask(() => this.#reviewAsOwner())
+    })
     this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
     this.#transactions = new Transactions({
       writer: this.#writer,
       changesOf: (key) => this.#changesOf(key),
+      lastPosition: () => parts.store.size,
       requireKeys: () => this.#requireKeys(),
       requireRight: (key) => this.#requireRight(key),
     })
@@ -231,14 +259,15 @@ export class Vault implements AsyncDisposable {
     checkOptions('vault.sync', options, syncRules)
     const { version, copies, signal } = options
     const heads = version === undefined ? [] : decodeVersion(this.#parts.id, version)
-    if (this.#calls === undefined) throw new VaultError('VAULT_INPUT', 'this vault has no exchange')
+    if (this.#members === undefined)
+      throw new VaultError('VAULT_INPUT', 'this vault has no exchange')
     await this.#writer.flushed()
-    return await this.#calls.sync({ heads, copies, signal })
+    return await this.#members.sync({ heads, copies, signal })
   }
 
   /** Called by the exchange of this copy. */
-  syncBy(calls: VaultMembers): void {
-    this.#calls = calls
+  syncBy(members: VaultMembers): void {
+    this.#members = members
   }
 
   /** Begins the log of a new vault. */
@@ -326,8 +355,7 @@ export class Vault implements AsyncDisposable {
     // The receipt says that this copy has the batches.
     await store.settled()
     const receipt = await signReceipt(claims, inclusion, (bytes) => signer.sign(bytes))
-    const { index, sealed } = splitContent(content)
-    const sealedHash = sha256(sealed)
+    const [{ index }, sealedHash] = [splitContent(content), sealedHashOf(content)]
     return encodeProof({ head, signature, index, sealedHash, at, change, salt, receipt })
   }
 
@@ -344,27 +372,46 @@ export class Vault implements AsyncDisposable {
   }
 
   /**
-   * Deletes values in this copy that were replaced more than `olderThanMs` ago. `history` does not show
-   * them any more. If the founder does this, batches of which nothing is left are deleted as a whole,
-   * and other copies can do the same.
+   * Erases the values in this copy that were replaced or deleted more than `olderThanMs` ago. `history`
+   * does not show them any more. An owner also signs that they are gone, with their batches and deletions.
+   * Then no member passes them on, and each erases them when it cleans.
    */
   async clean(olderThanMs: number): Promise<VaultCleaned> {
-    const { store, signer, founder, clock, keys } = this.#parts
-    if (typeof olderThanMs !== 'number' || Number.isNaN(olderThanMs))
-      throw new VaultError('VAULT_INPUT', 'pass the age of the values to delete, in milliseconds')
-    const copy = { replica: this.replica, store }
-    const before = stampAt(Math.max(0, clock.wallMs() - olderThanMs))
-    const places = await findUnneeded(copy, before)
-    if (signer.agent === founder) {
-      const gaps = await findGaps(copy, places, before)
-      if (gaps.length > 0) await this.replica.gaps.sign(gaps, clock.wallMs(), signer)
-    }
-    // Without the keys, it is not certain which changes their writers were permitted to make.
-    const mayRemove = !keys.isEmpty || !this.#permissions.dependOnKeys
-    this.#index.save()
-    const cleaned = await deleteUnneeded({ ...copy, tree: this.#tree }, places, { mayRemove })
-    await store.shrink?.()
-    return cleaned
+    return await this.#cleaning.clean(olderThanMs)
+  }
+
+  /**
+   * The changes below a prefix that have lost against a concurrent one, or that a change of rights has
+   * dropped; the oldest first. The first kind is listed until a writer that has it sets or deletes the entry.
+   */
+  conflicts(prefix = ''): readonly VaultConflict[] {
+    this.#requireKeys()
+    if (typeof prefix !== 'string') throw new VaultError('VAULT_INPUT', 'a prefix is a string')
+    return findConflicts(this.#copy)
+      .filter(({ change }) => change.key.startsWith(prefix))
+      .map(({ change, reason }) =>
+        Object.assign(describeChange(change, this.#parts.store), { reason }),
+      )
+  }
+
+  /** How many changes of each agent `conflicts` lists as revoked. */
+  dropped(): ReadonlyMap<AgentId, number> {
+    return countDropped(this.#copy)
+  }
+
+  /** The agents that can change the members. At first, that is the founder. */
+  owners(): readonly AgentId[] {
+    return this.#permissions.owners()
+  }
+
+  /** Whether an agent other than the founder is an owner, or was one. */
+  get hasCoOwners(): boolean {
+    return this.#permissions.hasCoOwners
+  }
+
+  /** The agent from which a joined copy gets its first content. */
+  get inviter(): AgentId {
+    return this.#parts.inviter ?? this.founder
   }
 
   /** What other agents may do. The founder may do everything. */
@@ -375,15 +422,20 @@ export class Vault implements AsyncDisposable {
   /** What the founder has ever permitted, and what has become of it. */
   consents(): readonly ConsentRecord[] {
     const { id: vault, founder } = this
-    return consentRecords(this.replica.permits(), {
-      vault,
-      founder,
-      nowMs: this.#parts.clock.wallMs(),
-    })
+    const valid = new Set(this.#permissions.valid().map(({ name }) => name))
+    return consentRecords(
+      this.replica.permits().filter(({ name }) => valid.has(name)),
+      {
+        vault,
+        founder,
+        nowMs: this.#parts.clock.wallMs(),
+      },
+    )
   }
 
   /** Whether an agent has rights, or has some that expired: it could still backdate a change. */
   hasPermit(agent: AgentId): boolean {
+    if (agent === this.founder && this.hasCoOwners && this.#permissions.isOwner(agent)) return true
     return (this.#permissions.of(agent).at(-1)?.rules.length ?? 0) > 0
   }
 
@@ -394,34 +446,31 @@ export class Vault implements AsyncDisposable {
   /** Whether an agent without a copy may get an entry for a purpose. */
   mayAsk(agent: AgentId, question: { readonly key: string; readonly purpose: string | undefined }) {
     return (
-      agent === this.founder ||
+      this.#permissions.isOwner(agent) ||
       this.#permissions.mayAsk(agent, question, this.#parts.clock.wallMs())
     )
   }
 
   /**
-   * Says what an agent may do from now on; nothing, without rules. Only the founder can do this. What
-   * the agent has written before, and this agent knows, stays. All that it writes later without
-   * permission is refused by everyone who has heard of this.
+   * Says what an agent may do from now on; nothing, without rules. Only an owner can do this. Before it
+   * narrows or ends a right to write, it gets the agent's work from the reachable members, and that stays.
+   * All else that the agent writes without permission is dropped by everyone who has heard of this.
    */
   async permit(agent: AgentId, rules: readonly VaultRule[]): Promise<void> {
-    const { signer, founder, keys, random, keepKeys, store } = this.#parts
-    if (signer.agent !== founder)
-      throw new VaultError('VAULT_FORBIDDEN', 'only the founder of a vault can share it')
-    requireGrant(agent, rules)
-    const stopsReading = this.may(agent, 'read') && !rules.some(({ may }) => may.includes('read'))
-    const fresh = stopsReading ? random.fill(new Uint8Array(dataKeyBytes)) : undefined
-    const epoch = Math.max(keys.epoch, this.#epochMade) + 1
-    if (fresh !== undefined) this.#epochMade = epoch
-    const named = fresh === undefined ? keys.entries().slice(0, 1) : [[epoch, fresh] as const]
-    const cuts = this.replica.logs.endsOfWriter(agent).slice(0, cutsMax)
-    const version = this.#permissions.version + 1
-    const marks = named.map((one) => keyMark(...one))
-    await this.#writer.write(encodePermits([{ version, agent, rules, cuts, keys: marks }]))
-    if (fresh === undefined) return
-    keys.add(epoch, fresh)
-    keepKeys(keys)
-    await store.settled()
+    await this.#sharing.permit(agent, rules)
+  }
+
+  /** Makes a reachable reader an owner in place of this agent, which can go on reading and writing. */
+  async handOver(agent: AgentId): Promise<void> {
+    await this.#sharing.handOver(agent)
+  }
+
+  /**
+   * Lets the changes of an agent count that a change of rights has dropped, as far as this copy and the
+   * reachable members have them. Only an owner can do this. Resolves with their number.
+   */
+  async recover(agent: AgentId): Promise<number> {
+    return await this.#sharing.recover(agent)
   }
 
   /** Whether a permit of the founder names this data key. */
@@ -448,11 +497,7 @@ export class Vault implements AsyncDisposable {
   /** Call this from time to time: the clock may have been wrong, and be right again. */
   checkClock(): void {
     this.#writer.checkClock()
-    const { signer, founder, clock } = this.#parts
-    const { gaps } = this.replica
-    // If this fails, the next cleaning does it.
-    if (signer.agent === founder && gaps.isSplit)
-      void gaps.sign(gaps.all(), clock.wallMs(), signer).catch(() => {})
+    this.#reviewAsOwner()
   }
 
   /** Call this after data keys were added: what could not be read before is read again. */
@@ -507,6 +552,13 @@ export class Vault implements AsyncDisposable {
     await this.settled()
   }
 
+  /** What fails here is done at the next look at the clock. */
+  #reviewAsOwner(): void {
+    if (this.#parts.store.isClosed === true) return
+    this.#sharing.rekey()
+    this.#cleaning.renewList().catch(() => {})
+  }
+
   /** Callers such as `keys.map(vault.delete)` pass further arguments that are no options. */
   #termsOf(call: string, options: VaultWriteOptions | undefined): WriteTerms {
     if (typeof options === 'object' && options !== null) checkOptions(call, options, writeRules)
@@ -539,7 +591,7 @@ export class Vault implements AsyncDisposable {
     if (this.may(this.#parts.signer.agent, 'write', key)) return
     const message = this.isAwaitingContent
       ? `cannot change "${key}": this copy of the vault ${lackTexts.content}, with the permissions; ${lackMend}`
-      : `this agent may not change "${key}"; the founder of the vault can permit it`
+      : `this agent may not change "${key}"; ${this.hasCoOwners ? 'an owner' : 'the founder'} of the vault can permit it`
     throw new VaultError('VAULT_FORBIDDEN', message)
   }
 }

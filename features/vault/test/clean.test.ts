@@ -4,8 +4,6 @@ import { equalBytes } from '@myelin/base'
 import { AgentKeys } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
 import { MemoryVaultStore, type Vault, verifyProof } from '@myelin/vault'
-import { gapsMax } from '../src/limits.ts'
-import { largestGaps } from '../src/replica/gaps.ts'
 import { backupOf, Copies, meet, pull, pullBatches } from './copies.ts'
 
 /** A copy of the founder with the same few entries changed again and again, and one of a member. */
@@ -165,22 +163,6 @@ test('what is gone stays gone, also when less is old enough the next time', asyn
   assert.equal(bob.replica.gaps.of(log)?.before, known?.before)
 })
 
-test('a full list keeps what is gone already, and takes the largest gaps', () => {
-  const after = new Uint8Array(16)
-  const log = { writer: new Uint8Array(32), instance: new Uint8Array(8), before: 1 }
-  // Every second batch, and at the end three neighbours.
-  const short = Array.from({ length: gapsMax }, (_, i) => ({
-    first: 2 * i + 1,
-    last: 2 * i + 1,
-    after,
-  }))
-  const long = { first: 2 * gapsMax + 1, last: 2 * gapsMax + 3, after }
-  const known = short.slice(-10)
-  const [full] = largestGaps([{ ...log, gaps: [...short, long] }], () => known)
-  assert.equal(full?.gaps.length, gapsMax)
-  for (const gap of [...known, long]) assert.ok(full.gaps.includes(gap))
-})
-
 test('only the founder can say what is gone', async () => {
   const { copies, alice, bob, keys } = await busy(300)
   await alice.clean(1000)
@@ -191,11 +173,11 @@ test('only the founder can say what is gone', async () => {
   }
   const [log] = alice.replica.logs.all()
   assert.ok(log)
-  await bob.replica.gaps.sign(
+  const list = await bob.replica.gaps.sign(
     [{ ...log, before: 2 ** 40, gaps: [{ first: 2, last: 9, after: new Uint8Array(16) }] }],
-    copies.clock.nowMs,
-    signer,
+    { nowMs: copies.clock.nowMs, signer },
   )
+  assert.equal(bob.replica.takeGaps(list), false)
   assert.equal(bob.replica.gaps.number, 0)
   const changed = (alice.replica.gaps.bytes as Uint8Array).slice()
   changed[70] = (changed[70] as number) ^ 1

@@ -129,7 +129,7 @@ test('a copy without replaced values still merges, and a new one gets the curren
   const { copies, alice, bob } = await pair()
   for (let i = 0; i < 5; i += 1) await alice.set('a', i)
   await alice.set('b', 'stays')
-  assert.deepEqual(await alice.clean(0), { batches: 0, removed: 0 }, 'nothing is old enough')
+  assert.deepEqual(await alice.clean(1), { batches: 0, removed: 0 }, 'nothing is old enough')
   copies.clock.nowMs += 60_000
   assert.deepEqual(await alice.clean(30_000), { batches: 4, removed: 0 })
   assert.deepEqual(

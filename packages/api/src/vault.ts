@@ -36,6 +36,7 @@ export {
   Vault,
   type VaultChange,
   type VaultChangesOptions,
+  type VaultConflict,
   VaultError,
   type VaultErrorCode,
   type VaultInvitation,

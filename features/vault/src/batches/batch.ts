@@ -7,10 +7,19 @@
 //   count × [writer(32) · instance(8) · seq(u53) · id(16)]
 // batch = head(bytes16) · signature(64) · content(bytes32)
 
-import { ByteReader, ByteWriter, equalBytes, err, ok, type Result, utf8Encode } from '@myelin/base'
+import {
+  ByteReader,
+  ByteWriter,
+  equalBytes,
+  err,
+  hexEncode,
+  ok,
+  type Result,
+  utf8Encode,
+} from '@myelin/base'
 import { ed25519SignatureBytes, sha256 } from '@myelin/crypto'
-import { contentBytesMax, seenMax } from '../limits.ts'
-import { hashContent } from './content.ts'
+import { contentBytesMax, seenMax, trimmedBytesMax } from '../limits.ts'
+import { hashContent, lacksValues } from './content.ts'
 
 export const vaultIdBytes = 16
 export const instanceBytes = 8
@@ -63,6 +72,37 @@ export interface Batch {
 }
 
 export type BatchFault = 'batch_malformed' | 'batch_version' | 'batch_content'
+
+/**
+ * The last bytes of a salt show that the writer reads format 2, and which updates of documents its values
+ * and deletions end: those that the head names as `seen`, or all with an earlier stamp.
+ */
+export type Ending = 'seen' | 'earlier'
+
+const endingMarks = { seen: utf8Encode('MV2s'), earlier: utf8Encode('MV2e') } as const
+const endingBytes = 4
+
+/** Overwrites the end of a salt. */
+export function withEnding(salt: Uint8Array, ending: Ending): Uint8Array {
+  salt.set(endingMarks[ending], saltBytes - endingBytes)
+  return salt
+}
+
+/** Undefined for a batch of a version before 0.4.0, which ends all earlier updates. */
+export function endingOf({ salt }: Pick<BatchHead, 'salt'>): Ending | undefined {
+  const mark = salt.subarray(-endingBytes)
+  if (equalBytes(mark, endingMarks.seen)) return 'seen'
+  return equalBytes(mark, endingMarks.earlier) ? 'earlier' : undefined
+}
+
+/** Names a log. */
+export function keyOf({ writer, instance }: Omit<BatchPlace, 'seq'>): string {
+  return hexEncode(writer) + hexEncode(instance)
+}
+
+export function isOfLog(one: Omit<BatchPlace, 'seq'>, other: Omit<BatchPlace, 'seq'>): boolean {
+  return equalBytes(one.instance, other.instance) && equalBytes(one.writer, other.writer)
+}
 
 /** What a writer signs. */
 export function signedBytes(id: Uint8Array): Uint8Array {
@@ -135,8 +175,9 @@ export function writeBatch(writer: ByteWriter, batch: Omit<Batch, 'id' | 'head'>
 export function readBatch(reader: ByteReader): Result<Batch, BatchFault> {
   const headBytes = reader.bytes16()
   const signature = reader.take(ed25519SignatureBytes)
-  const content = reader.bytes32(contentBytesMax)
-  if (!reader.isValid) return err('batch_malformed')
+  const content = reader.bytes32(trimmedBytesMax)
+  const isTooLong = content.length > contentBytesMax && !lacksValues(content)
+  if (!reader.isValid || isTooLong) return err('batch_malformed')
   return batchOf({ headBytes, signature, content })
 }
 

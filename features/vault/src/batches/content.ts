@@ -7,6 +7,9 @@
 // withdrawal = 3(1) · instance(8) · count(u32) · count × [seq(u53) · id(16)]: batches of an own log
 //
 // cleaned = 4(1) · SHA-256 of the encrypted part(32) · the rest of the changes
+// trimmed = 5(1) · as cleaned · a bit for each change that is left · their parts of the ciphertext
+//
+// What is left of a trimmed batch has no tag. Its commitments, which the writer has signed, protect it.
 //
 // A commitment is SHA-256(salt(16) · key and value), shortened. With its salt, one change can be shown
 // to a stranger without the others, and without the encrypted part.
@@ -14,7 +17,6 @@
 import {
   ByteReader,
   ByteWriter,
-  concatBytes,
   equalBytes,
   err,
   ok,
@@ -24,13 +26,14 @@ import {
 } from '@myelin/base'
 import { aes256Gcm, sha256 } from '@myelin/crypto'
 import { batchChangesMax, contentBytesMax, keyBytesMax, withdrawnMax } from '../limits.ts'
+import { bitsOf, hasBit } from './bits.ts'
 
 export const nameIdBytes = 16
 export const changeSaltBytes = 16
 const commitmentBytes = 16
 const withdrawnIdBytes = 16
 const markBytes = 1 + nameIdBytes + 4 + commitmentBytes
-const contentKinds = { changes: 1, permits: 2, withdrawal: 3, cleaned: 4 } as const
+const contentKinds = { changes: 1, permits: 2, withdrawal: 3, cleaned: 4, trimmed: 5 } as const
 /** The key of a batch is used twice: for its content, and to generate the salts. */
 const nonce = new Uint8Array(12)
 const saltNonce = new Uint8Array(12).fill(0xff)
@@ -64,6 +67,8 @@ export interface ChangeMark {
 export interface MarkedContent {
   readonly marks: readonly ChangeMark[]
   readonly sealed: Uint8Array
+  /** A bit for each change whose key and value are in `sealed`. Undefined if the content is whole. */
+  readonly left?: Uint8Array
 }
 
 export interface WithdrawnBatch {
@@ -128,19 +133,75 @@ export function isPermits(content: Uint8Array): boolean {
 
 /** The hash in the head of a batch. It can be computed without the encrypted part, from its hash. */
 export function hashContent(content: Uint8Array): Uint8Array {
-  const { index, sealed } = splitContent(content)
-  return hashIndex(index, isCleaned(content) ? content.subarray(1, 33) : sha256(sealed))
+  return hashIndex(splitContent(content).index, sealedHashOf(content))
 }
 
 export function isCleaned(content: Uint8Array): boolean {
   return content[0] === contentKinds.cleaned
 }
 
-/** Returns undefined if there is nothing to delete. */
-export function withoutValues(content: Uint8Array): Uint8Array | undefined {
-  if (content[0] !== contentKinds.changes) return undefined
-  const { index, sealed } = splitContent(content)
-  return concatBytes(Uint8Array.of(contentKinds.cleaned), sha256(sealed), index)
+export function isTrimmed(content: Uint8Array): boolean {
+  return content[0] === contentKinds.trimmed
+}
+
+export function lacksValues(content: Uint8Array): boolean {
+  return isCleaned(content) || isTrimmed(content)
+}
+
+export function hasValue({ left }: MarkedContent, at: number): boolean {
+  return left === undefined || hasBit(left, at)
+}
+
+/** The number of the change that holds the tallies of the others (tallies.ts), or -1. */
+export function talliesAt(marks: readonly ChangeMark[]): number {
+  const [sum, last] = [marks.at(-2), marks.at(-1)]
+  const isThere = sum?.kind === 'add' && last?.kind === 'add' && equalBytes(sum.name, last.name)
+  return isThere ? marks.length - 1 : -1
+}
+
+/** Deletes the keys and values of some changes, or of all. Undefined if there is nothing to delete. */
+export function withoutValues(
+  content: Uint8Array,
+  isErased: (at: number) => boolean = () => true,
+): Uint8Array | undefined {
+  const marked = readMarks(content)
+  if (!marked.ok || isCleaned(content)) return undefined
+  const { marks } = marked.value
+  const tallies = talliesAt(marks)
+  const stays = (at: number): boolean =>
+    hasValue(marked.value, at) &&
+    (at === tallies
+      ? marks.some(({ kind }, i) => kind === 'add' && i < at && stays(i))
+      : !isErased(at))
+  const left = bitsOf(marks.length, stays)
+  const isAny = left.some((byte) => byte !== 0)
+  if (isAny && marks.every((_, at) => hasBit(left, at) === hasValue(marked.value, at)))
+    return undefined
+  const writer = new ByteWriter().u8(isAny ? contentKinds.trimmed : contentKinds.cleaned)
+  writer.put(sealedHashOf(content)).put(splitContent(content).index)
+  if (!isAny) return writer.finish()
+  const ciphertext = ciphertextOf(marked.value)
+  writer.put(left)
+  for (const [at, { from, to }] of marks.entries())
+    if (hasBit(left, at)) writer.put(ciphertext.subarray(from, to))
+  return writer.finish()
+}
+
+export function sealedHashOf(content: Uint8Array): Uint8Array {
+  return lacksValues(content) ? content.subarray(1, 33) : sha256(splitContent(content).sealed)
+}
+
+/** The ciphertext with each part in its place, and zeros for those that are gone. */
+function ciphertextOf({ marks, sealed, left }: MarkedContent): Uint8Array {
+  if (left === undefined) return sealed
+  const ciphertext = new Uint8Array(lengthOf(marks))
+  let taken = 0
+  for (const [at, { from, to }] of marks.entries()) {
+    if (!hasBit(left, at)) continue
+    ciphertext.set(sealed.subarray(taken, taken + to - from), from)
+    taken += to - from
+  }
+  return ciphertext
 }
 
 export function hashIndex(index: Uint8Array, sealedHash: Uint8Array): Uint8Array {
@@ -153,18 +214,28 @@ export function splitContent(content: Uint8Array): {
   readonly sealed: Uint8Array
 } {
   if (isCleaned(content)) return { index: content.subarray(33), sealed: noData }
-  const reader = new ByteReader(content)
+  const rest = isTrimmed(content) ? content.subarray(33) : content
+  const reader = new ByteReader(rest)
   const isSealed = reader.u8() === contentKinds.changes
-  const end = isSealed ? 3 + reader.u16() * markBytes : content.length
-  return { index: content.subarray(0, end), sealed: content.subarray(end) }
+  const end = isSealed ? 3 + reader.u16() * markBytes : rest.length
+  return { index: rest.subarray(0, end), sealed: rest.subarray(end) }
 }
 
 export function readMarks(content: Uint8Array): Result<MarkedContent, ContentFault> {
   const { index, sealed } = splitContent(content)
   const marks = readIndex(index)
-  const isWhole = marks !== undefined && sealed.length === lengthOf(marks) + aes256Gcm.tagBytes
-  const isSound = marks !== undefined && (isWhole || isCleaned(content))
-  return isSound ? ok({ marks, sealed }) : err('content_malformed')
+  if (marks === undefined) return err('content_malformed')
+  if (isCleaned(content)) return ok({ marks, sealed, left: noData })
+  if (!isTrimmed(content)) {
+    const isWhole = sealed.length === lengthOf(marks) + aes256Gcm.tagBytes
+    return isWhole ? ok({ marks, sealed }) : err('content_malformed')
+  }
+  const left = sealed.subarray(0, Math.ceil(marks.length / 8))
+  const bytes = marks.reduce((sum, { from, to }, at) => sum + (hasBit(left, at) ? to - from : 0), 0)
+  const isSound = lengthOf(marks) <= contentBytesMax && sealed.length === left.length + bytes
+  return isSound
+    ? ok({ marks, sealed: sealed.subarray(left.length), left })
+    : err('content_malformed')
 }
 
 /** Returns undefined if it is malformed. */
@@ -216,11 +287,20 @@ class IndexedMark implements ChangeMark {
 }
 
 /** Returns the keys and values of all changes together. `changeAt` takes one of them out. */
-export function openContent(
-  { sealed }: MarkedContent,
-  batchKey: Uint8Array,
-): Uint8Array | undefined {
-  return aes256Gcm.open(batchKey, nonce, sealed, noData)
+export function openContent(marked: MarkedContent, batchKey: Uint8Array): Uint8Array | undefined {
+  const { marks, sealed, left } = marked
+  if (left === undefined) return aes256Gcm.open(batchKey, nonce, sealed, noData)
+  if (sealed.length === 0) return undefined
+  // GCM is a counter mode, so encrypting a ciphertext decrypts it. The tag is dropped unseen.
+  const plain = aes256Gcm
+    .seal(batchKey, nonce, ciphertextOf(marked), noData)
+    .slice(0, lengthOf(marks))
+  // These ranges hold the keystream, which would open a copy of the deleted parts.
+  for (const [at, { from, to }] of marks.entries()) if (!hasBit(left, at)) plain.fill(0, from, to)
+  const salts = changeSalts(batchKey, marks.length)
+  const isGenuine = ({ from, to, commitment }: ChangeMark, at: number) =>
+    !hasBit(left, at) || equalBytes(commit(saltAt(salts, at), plain.subarray(from, to)), commitment)
+  return marks.every(isGenuine) ? plain : undefined
 }
 
 /** Returns undefined if the writer has committed to something else. */

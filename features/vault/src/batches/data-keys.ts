@@ -1,7 +1,7 @@
 // The data keys of a vault: those who may read it have them. A new one replaces the last when someone
 // may no longer read. Names of entries are hidden with the first key, so that they stay the same.
 
-import { ByteWriter, utf8Encode } from '@myelin/base'
+import { ByteWriter, equalBytes, utf8Encode } from '@myelin/base'
 import { hmac, sha256 } from '@myelin/crypto'
 import { dataKeysMax, nameIdsMax } from '../limits.ts'
 import { nameIdBytes } from './content.ts'
@@ -18,6 +18,10 @@ export function keyMark(epoch: number, key: Uint8Array): Uint8Array {
 
 export class DataKeys {
   readonly #keys = new Map<number, Uint8Array>()
+  /** Owners that did not know of each other's revocations have made several keys with one number. */
+  readonly #further = new Map<number, readonly Uint8Array[]>()
+  /** The numbers for which a permit names another key than those that are here. */
+  #incomplete: readonly number[] = []
   /** Two generations. To drop the oldest of so many from one map takes longer than the hash. */
   #names = new Map<string, Uint8Array>()
   #earlierNames = new Map<string, Uint8Array>()
@@ -26,7 +30,7 @@ export class DataKeys {
 
   /** The keys by their numbers, from 1 on. */
   constructor(keys: Iterable<readonly [epoch: number, key: Uint8Array]> = []) {
-    for (const [epoch, key] of keys) this.add(epoch, key)
+    for (const [epoch, key] of keys) this.addNamed(epoch, key)
   }
 
   /** Whether this agent can read the vault. */
@@ -39,7 +43,28 @@ export class DataKeys {
     return this.#epoch
   }
 
-  /** Returns false if it is known, or its number is out of range. Two different keys never have the same number. */
+  /** The number up to which no key is known to be missing. */
+  get completeEpoch(): number {
+    return Math.min(this.#epoch, ...this.#incomplete.map((epoch) => epoch - 1))
+  }
+
+  /** Compares the keys with the marks of those that the owners have made. */
+  expect(made: readonly { readonly epoch: number; readonly mark: Uint8Array }[]): void {
+    const isHere = (epoch: number, mark: Uint8Array) =>
+      this.#at(epoch).some((key) => equalBytes(keyMark(epoch, key), mark))
+    const missing = made.filter(({ epoch, mark }) => this.#keys.has(epoch) && !isHere(epoch, mark))
+    this.#incomplete = missing.map(({ epoch }) => epoch)
+  }
+
+  /** Like `add`, for a key that counts beside another one with its number. */
+  addNamed(epoch: number, key: Uint8Array): boolean {
+    if (epoch === 1 || !this.#keys.has(epoch)) return this.add(epoch, key)
+    if (this.#at(epoch).some((known) => equalBytes(known, key))) return false
+    this.#further.set(epoch, [...(this.#further.get(epoch) ?? []), key])
+    return true
+  }
+
+  /** Returns false if a key has this number, or the number is out of range. */
   add(epoch: number, key: Uint8Array): boolean {
     if (this.#keys.has(epoch) || epoch < 1 || epoch > dataKeysMax) return false
     this.#keys.set(epoch, key)
@@ -49,17 +74,30 @@ export class DataKeys {
 
   /** Whether this agent can read what is sealed with the key of this number. */
   opens(epoch: number): boolean {
-    return !this.isEmpty && this.#keys.has(epoch)
+    return !this.isEmpty && this.#keys.has(epoch) && !this.#incomplete.includes(epoch)
   }
 
   entries(): readonly (readonly [epoch: number, key: Uint8Array])[] {
-    return [...this.#keys]
+    const further = [...this.#further].flatMap(([epoch, keys]) =>
+      keys.map((key) => [epoch, key] as const),
+    )
+    return [...this.#keys, ...further]
   }
 
   /** Returns undefined if the data key is missing. */
   batchKey(epoch: number, salt: Uint8Array): Uint8Array | undefined {
     const key = this.#keys.get(epoch)
     return key && hmac('sha256', key, batchContext, salt)
+  }
+
+  /** The keys with which a batch may be sealed. */
+  batchKeys(epoch: number, salt: Uint8Array): readonly Uint8Array[] {
+    return this.#at(epoch).map((key) => hmac('sha256', key, batchContext, salt))
+  }
+
+  #at(epoch: number): readonly Uint8Array[] {
+    const first = this.#keys.get(epoch)
+    return first === undefined ? [] : [first, ...(this.#further.get(epoch) ?? [])]
   }
 
   /** Returns what stands for the name of an entry where carriers can see it. */

@@ -7,11 +7,11 @@
 // of the last. Of two changes with one name and slot only the first is merged, so version 0.1 takes
 // such a batch and counts its totals.
 
-import { ByteReader, ByteWriter, equalBytes } from '@myelin/base'
+import { ByteReader, ByteWriter } from '@myelin/base'
 import { VaultError } from '../errors.ts'
 import { batchChangesMax } from '../limits.ts'
 import { shortIdBytes } from './batch.ts'
-import { type Change, type ChangeMark, sealChanges } from './content.ts'
+import { type Change, type ChangeMark, sealChanges, talliesAt } from './content.ts'
 import { encodeSum } from './value-codec.ts'
 
 const tallyBytes = 24 + shortIdBytes
@@ -66,9 +66,8 @@ export function splitTallies(
   marks: readonly ChangeMark[],
   plain: Uint8Array | undefined,
 ): { readonly marks: readonly ChangeMark[]; readonly tallyAt?: (at: number) => Tally | undefined } {
-  const [sum, last] = [marks.at(-2), marks.at(-1)]
-  if (sum?.kind !== 'add' || last?.kind !== 'add' || !equalBytes(sum.name, last.name))
-    return { marks }
+  const last = marks[talliesAt(marks)]
+  if (last === undefined) return { marks }
   const changes = marks.slice(0, -1)
   const tallyAt = (at: number) => {
     const from = last.to - (changes.length - at) * tallyBytes

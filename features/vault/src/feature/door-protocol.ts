@@ -292,7 +292,14 @@ export const vaultDoorMethods = {
     describes: 'Deletes the values that were replaced more than `olderThanMs` ago.',
     caller: 'owner',
     params: { ...named, olderThanMs: count },
-    result: record({ batches: count, removed: count }),
+    result: record({
+      batches: count,
+      removed: count,
+      outdated: about(
+        'Members with a version before 0.4.0, for which something has stayed.',
+        optional(listOf(agentId)),
+      ),
+    }),
   },
   'vault-forget': {
     describes: "Deletes the agent's copy of a vault. Others keep theirs.",

@@ -18,6 +18,8 @@ export const waitingMailsMax = 4096
 export const waitingBytesMax: number = 24 * mib
 /** How long an agent that closes waits for a path to take the next of its last mails. */
 export const handoverMs = 3000
+/** How long dropped changes are collected for one line of the log. */
+export const droppedLogMs = 500
 /** How long `join` waits for the next content that comes by mail. */
 export const contentWaitMs = 10_000
 

@@ -11,3 +11,6 @@ export const offersPrefix = `${offersFolder}/`
 export const keyName = 'vault.key'
 /** The ending of the file beside a restored copy that has not caught up yet. */
 export const restoredEnding = 'restored'
+
+export const soleOwnerText =
+  'if its only owner loses its home and has no backup, the members of the vault can never be changed again'

@@ -21,6 +21,9 @@ export interface VaultRecords {
   write(changes: ReadonlyMap<string, Uint8Array | undefined>): Promise<void>
 }
 
+/** It exists if the rows of removed batches were deleted. */
+const sparseRecord = 'sparse'
+
 export const rowsOf = (id: string): string => `vaults/${id}/`
 
 export class RecordedVaultStore extends MemoryVaultStore {
@@ -50,7 +53,9 @@ export class RecordedVaultStore extends MemoryVaultStore {
     for (const log of all<StoredLog>('log').sort((a, b) => a.number - b.number)) store.addLog(log)
     for (const row of all<[number, LogEnd[]]>('ends')) store.keepEnds(...row)
     for (const batch of all<StoredBatch>('batch').sort((a, b) => a.place - b.place)) {
-      if (batch.place !== store.size + 1) throw new Error('a batch is missing')
+      // Without the record, a removed batch has left a row of no log.
+      const isKept = batch.place === store.size + 1 || store.record(sparseRecord) !== undefined
+      if (!isKept) throw new Error('a batch is missing')
       store.append(batch)
       if (batch.log === 0) store.removeBatch(batch.place)
     }
@@ -122,13 +127,15 @@ export class RecordedVaultStore extends MemoryVaultStore {
     this.#keepBatch(batch)
   }
 
-  override removeBatch(place: number): void {
-    if (this.batch(place) === undefined) return
-    super.removeBatch(place)
-    // The place stays taken, by a batch of no log.
+  override removeBatch(position: number): void {
+    if (this.batch(position) === undefined) return
+    super.removeBatch(position)
+    if (this.record(sparseRecord) === undefined) this.keepRecord(sparseRecord, emptyBytes)
+    // The last position stays taken, by a batch of no log.
     const none = { id: emptyBytes, head: emptyBytes, signature: emptyBytes, content: emptyBytes }
-    this.#keepBatch({ place, log: 0, seq: place, ...none })
-    this.#keep(`note/${place}/0/effects`)
+    if (position < this.size) this.#keep(`batch/${position}`)
+    else this.#keepBatch({ place: position, log: 0, seq: position, ...none })
+    this.#keep(`note/${position}/0/effects`)
   }
 
   override keepNote(series: NoteSeries, { place, step }: JournalStep, value: Uint8Array): void {

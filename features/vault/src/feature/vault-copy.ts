@@ -10,7 +10,7 @@ import type { VaultStore } from '../ports.ts'
 import { Exchange } from '../sync/exchange.ts'
 import { encodeInvitation } from '../sync/invitation.ts'
 import type { Vault, VaultNews } from '../vault.ts'
-import { contentWaitMs } from './limits.ts'
+import { contentWaitMs, droppedLogMs } from './limits.ts'
 import { invitationType } from './names.ts'
 import { SharedVault } from './shared-vault.ts'
 import type { VaultFile, VaultFiles } from './vault-file.ts'
@@ -47,12 +47,15 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
   readonly #network: AgentNetwork
   /** Calls that wait for the first content. */
   readonly #waiting = new Set<() => void>()
+  /** What the log has said of dropped changes. */
+  #dropped: ReadonlyMap<AgentId, number> = new Map()
+  #isReporting = false
   #hasHeard = false
   #isClosed = false
 
   constructor(parts: VaultCopyParts, file: VaultFile, store: VaultStore, restoreMark?: string) {
     const { agent, home, files, clock, random, logger } = parts
-    const { id, founder, keys } = file
+    const { id, founder, inviter, keys } = file
     const signer = {
       agent: agent.id,
       publicKey: home.keys.publicKey,
@@ -65,14 +68,14 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const shared = { store, keys, clock, random, keepKeys }
     const watcherFailed = (error: unknown) =>
       logger.log('error', 'vault-watcher-failed', { vault: vault.id, ...exceptionFields(error) })
-    const vault: Vault = new SharedVault({ ...shared, id, founder, signer, watcherFailed })
+    const vault: Vault = new SharedVault({ ...shared, id, founder, inviter, signer, watcherFailed })
     const network = new AgentNetwork(agent, parts.peers, () => this.exchange.mailLeft())
     this.#network = network
     const own = { ...shared, self: agent.id, logger }
     const members = () => this.exchange.members()
     const progress = new VaultProgress({
       ...own,
-      founder,
+      owners: () => vault.owners(),
       restoreMark,
       members,
       resumed: () => {
@@ -90,7 +93,8 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     this.founder = founder
     this.vault = vault
     this.store = store
-    if (founder === agent.id) vault.watch((news) => this.#inviteAll(news))
+    vault.watch((news) => this.#inviteAll(news))
+    vault.watch((news) => this.#reportDropped(news))
   }
 
   /** Makes this copy and that of a peer equal, if the peer may have one. */
@@ -112,14 +116,15 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
 
   /** Resolves when a joined copy has its content, or none comes for now, or on `signal`. */
   async fill(signal?: AbortSignal): Promise<void> {
-    const { vault, founder } = this
+    const { vault } = this
+    const { inviter } = vault
     let isCompared = false
-    void this.meet(founder).then(() => {
+    void this.meet(inviter).then(() => {
       isCompared = true
       for (const wake of this.#waiting) wake()
     })
     // In a session, the comparison brings all that there is.
-    const isConnected = () => this.#network.isConnected(founder)
+    const isConnected = () => this.#network.isConnected(inviter)
     const isOver = () => (isConnected() ? isCompared : !vault.isAwaitingContent)
     while (!isOver() && !this.#isClosed && signal?.aborted !== true) {
       const { promise, resolve } = Promise.withResolvers<boolean>()
@@ -149,9 +154,26 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     await SharedVault.close(this.vault)
   }
 
-  #inviteAll({ taken: { permits } }: VaultNews): void {
+  #reportDropped({ taken }: VaultNews): void {
+    if (this.#isReporting || (!taken.isUnpermitted && taken.permits.length === 0)) return
+    this.#isReporting = true
+    const { clock, logger } = this.#parts
+    clock.setTimer(droppedLogMs, () => {
+      this.#isReporting = false
+      if (this.#isClosed) return
+      const [before, now] = [this.#dropped, this.vault.dropped()]
+      this.#dropped = now
+      for (const [writer, count] of now)
+        if (count > (before.get(writer) ?? 0))
+          logger.log('warn', 'vault-changes-dropped', { vault: this.id, writer, count })
+    })
+  }
+
+  #inviteAll({ batch, taken: { permits } }: VaultNews): void {
+    const self = this.#parts.agent.id
+    if (permits.length === 0 || this.vault.replica.logs.agentOf(batch.head.writer) !== self) return
     for (const { agent: member, rules } of permits) {
-      if (rules.length === 0) continue
+      if (rules.length === 0 || member === self) continue
       if (this.exchange.members().length === 1) this.sharedMs = this.#parts.clock.wallMs()
       this.#invite(member).catch((error) => {
         const fields = { member, reason: describeError(error) }
@@ -169,7 +191,8 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const { id: vault, name } = this.#file
     const mayRead = this.vault.may(member, 'read') && !this.progress.withholdsFrom(member)
     const keys = mayRead ? this.#file.keys.entries() : []
-    const invitation = encodeInvitation({ vault, name, keys })
+    const founder = this.founder === this.#parts.agent.id ? undefined : this.founder
+    const invitation = encodeInvitation({ vault, name, keys, founder })
     await this.#network.mail(member, invitationType, invitation, 'normal')
   }
 }

@@ -19,6 +19,8 @@ import { vaultFormat } from './vault-format.ts'
 
 const markRecord = 'place'
 const freeShareMax = 0.1
+/** A file up to this size is written anew after each erasure. In a larger one, SQLite overwrites what is deleted. */
+const smallPagesMax = 8192
 
 const seriesNumbers: Record<NoteSeries, number> = { effects: 0, eras: 1 }
 
@@ -37,6 +39,9 @@ export class VaultDatabase implements VaultStore {
   /** By far the most frequent statement. */
   #keepCell: StatementSync | undefined
   #size: number
+  /** Undefined until it is asked for. It stays true when the last update goes. */
+  #hasUpdates: boolean | undefined
+  #hasErased = false
   #closing: Promise<void> | undefined
 
   private constructor(path: string, database: Database) {
@@ -66,7 +71,7 @@ export class VaultDatabase implements VaultStore {
         pageBytes: 8192,
         // GroupCommit syncs the log instead.
         pragmas: `PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 8000;
-          PRAGMA cache_size = -65536`,
+          PRAGMA cache_size = -65536; PRAGMA secure_delete = ON`,
       })
       return new VaultDatabase(path, database)
     } catch (cause) {
@@ -95,7 +100,10 @@ export class VaultDatabase implements VaultStore {
     const pages = (name: string) => Number(this.#database.rows(`PRAGMA ${name}`)[0]?.[0])
     try {
       // This writes the whole file anew, and pages that are free are used again anyway.
-      if (pages('freelist_count') >= freeShareMax * pages('page_count')) sqlite.exec('VACUUM')
+      const isErasing = this.#hasErased && pages('page_count') <= smallPagesMax
+      if (isErasing || pages('freelist_count') >= freeShareMax * pages('page_count'))
+        sqlite.exec('VACUUM')
+      this.#hasErased = false
       this.#database.checkpoint()
     } catch (cause) {
       throw vaultError('old values are deleted, but the file of the vault cannot shrink', cause)
@@ -155,6 +163,7 @@ export class VaultDatabase implements VaultStore {
 
   replaceBatch({ place, log, seq, id, head, signature, content }: StoredBatch): void {
     const values = [place, log, seq, id, head, signature, content]
+    this.#hasErased = true
     // The pages that become free are used again.
     this.#database.run(
       `INSERT OR REPLACE INTO batch (${batchColumns}) VALUES (?, ?, ?, ?, ?, ?, ?)`,
@@ -163,6 +172,7 @@ export class VaultDatabase implements VaultStore {
   }
 
   removeBatch(place: number): void {
+    this.#hasErased = true
     this.#database.run('DELETE FROM batch WHERE place = ?', [place])
     this.#database.run('DELETE FROM note WHERE series = 0 AND place = ? AND step = 0', [place])
   }
@@ -232,6 +242,12 @@ export class VaultDatabase implements VaultStore {
     return this.#database.rows(sql, [name]).map(cellOf)
   }
 
+  hasUpdates(): boolean {
+    const sql = 'SELECT 1 FROM cell INDEXED BY cell_updates WHERE slot < 0 LIMIT 1'
+    this.#hasUpdates ??= this.#database.rows(sql).length > 0
+    return this.#hasUpdates
+  }
+
   cell({ name, slot }: Pick<Cell, 'name' | 'slot'>): Cell | undefined {
     const [row] = this.#database.rows(`${cellsOfName} AND slot = ?`, [name, slot])
     return row && cellOf(row)
@@ -239,12 +255,14 @@ export class VaultDatabase implements VaultStore {
 
   keepCell(cell: Cell): Cell {
     const { name, slot, stamp, place, at } = cell
+    if (slot < 0) this.#hasUpdates = true
     this.#keepCell ??= this.#database.statement(keepCell)
     if (Number(this.#keepCell.run(name, slot, stamp, place, at).changes) > 0) return cell
     return this.cell(cell) as Cell
   }
 
   replaceCell({ name, slot, stamp, place, at }: Cell): void {
+    if (slot < 0) this.#hasUpdates = true
     this.#database.run('INSERT OR REPLACE INTO cell VALUES (?, ?, ?, ?, ?)', [
       name,
       slot,

@@ -25,13 +25,22 @@ export interface VaultFile {
   readonly id: Uint8Array
   readonly name: string
   readonly founder: AgentId
+  /** The owner that has shared it with this agent, if that is not the founder. */
+  readonly inviter?: AgentId | undefined
   readonly state: VaultState
   readonly keys: DataKeys
 }
 
 type KeyOwner = Pick<VaultFile, 'id' | 'name' | 'founder'>
 
-const names = { id: 'id', name: 'name', founder: 'founder', state: 'state', keys: 'keys' } as const
+const names = {
+  id: 'id',
+  name: 'name',
+  founder: 'founder',
+  state: 'state',
+  keys: 'keys',
+  inviter: 'inviter',
+} as const
 
 export class VaultFiles {
   readonly #homeKey: Uint8Array
@@ -52,14 +61,16 @@ export class VaultFiles {
     const state = text(names.state)
     if (state !== 'open' && state !== 'invited')
       throw new NodeError('NODE_VAULT', 'its file was changed', { kind: 'usage' })
-    return { id, ...described, state, keys: this.openKeys(keys, { id, ...described }) }
+    const inviter = (text(names.inviter) || undefined) as AgentId | undefined
+    return { id, ...described, inviter, state, keys: this.openKeys(keys, { id, ...described }) }
   }
 
-  write(store: VaultStore, { id, name, founder, state, keys }: VaultFile): void {
+  write(store: VaultStore, { id, name, founder, inviter, state, keys }: VaultFile): void {
     store.write(() => {
       store.keepRecord(names.id, id)
       store.keepRecord(names.name, utf8Encode(name))
       store.keepRecord(names.founder, utf8Encode(founder))
+      if (inviter !== undefined) store.keepRecord(names.inviter, utf8Encode(inviter))
       store.keepRecord(names.state, utf8Encode(state))
       store.keepRecord(names.keys, this.sealKeys(keys, { id, name, founder }))
     })
@@ -89,7 +100,7 @@ export class VaultFiles {
     }
     const keys = new DataKeys()
     for (const reader = new ByteReader(plain); reader.remaining > 0; )
-      keys.add(reader.u32(), reader.take(dataKeyBytes).slice())
+      keys.addNamed(reader.u32(), reader.take(dataKeyBytes).slice())
     return keys
   }
 }

@@ -30,8 +30,11 @@ const secondTables = `
   CREATE TABLE key_page (number INTEGER PRIMARY KEY, sealed BLOB NOT NULL) STRICT;
 `
 
+/** A file of this version can also hold trimmed batches, checkpoints and owners, which earlier ones misread. */
+const thirdTables = 'CREATE INDEX IF NOT EXISTS cell_updates ON cell (name) WHERE slot < 0;'
+
 export const vaultFormat: DatabaseFormat = {
-  version: 2,
-  schema: firstTables + secondTables,
-  migrations: { 1: secondTables },
+  version: 3,
+  schema: firstTables + secondTables + thirdTables,
+  migrations: { 1: secondTables + thirdTables, 2: thirdTables },
 }

@@ -3,6 +3,7 @@
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import { lackTexts } from '../replica/lacks.ts'
+import { ownerLine } from './owner-line.ts'
 import type { VaultCopy } from './vault-copy.ts'
 import type { VaultFailure } from './vault-names.ts'
 
@@ -24,7 +25,7 @@ export function failureLine({ id, name, reason }: VaultFailure): HealthLine {
 
 export async function copyLines(copy: VaultCopy, nowMs: number): Promise<readonly HealthLine[]> {
   const { id, name, damaged, exchange } = copy
-  const lines = [...syncLines(copy, nowMs), ...restoreLines(copy)]
+  const lines = [...syncLines(copy, nowMs), ...restoreLines(copy), ...memberLines(copy)]
   const check = `myelin vault check ${id}`
   if (damaged > 0) {
     const says = `the vault ${name} has ${damaged} damaged batches`
@@ -88,6 +89,28 @@ function syncLines(copy: VaultCopy, nowMs: number): HealthLine[] {
     sinceMs < staleMs || exchange.isInStepByMail ? 'ok' : after(startMs, 'warning'),
     `was last compared ${ago} ago`,
   )
+}
+
+function memberLines({ id, name, vault, exchange }: VaultCopy): HealthLine[] {
+  if (vault.isAwaitingContent) return []
+  const lines = ownerLine({ id, name, owners: vault.owners() })
+  for (const [agent, count] of vault.dropped())
+    lines.push({
+      check: 'dropped',
+      state: 'warning',
+      says: `${count} changes of ${agent} in the vault ${name} do not count, because its right had ended`,
+      mend: `see them with "myelin vault conflicts ${id}"; an owner can keep them with "myelin vault recover ${id} ${agent}", and cleaning erases them`,
+      figures: { dropped_changes: count },
+    })
+  const outdated = exchange.outdated()
+  if (outdated.length === 0) return lines
+  const isCutOff = vault.replica.needsSecondFormat
+  const effect = isCutOff
+    ? 'they get no changes'
+    : 'cleaning keeps deletions, and a snapshot ends updates that its writer has not seen'
+  const says = `the vault ${name} has members with a version before 0.4.0, so ${effect}`
+  const state = isCutOff ? 'warning' : 'ok'
+  return [...lines, { check: 'format', state, says, mend: `upgrade ${outdated.join(', ')}` }]
 }
 
 function reachMend(member: string): string {

@@ -1,9 +1,10 @@
 // What peers send to the vaults of an agent: parcels of changes, questions for one entry, and invitations.
 
 import type { Logger } from '@myelin/base'
-import type { Received } from '@myelin/fabric'
+import { type Received, Refusal } from '@myelin/fabric'
 import type { FeatureHost } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { VaultError } from '../errors.ts'
 import { decodeInvitation } from '../sync/invitation.ts'
 import { decodeQuestion, encodeAnswer } from '../sync/question.ts'
 import { invitationType, parcelType, questionType } from './names.ts'
@@ -39,7 +40,7 @@ export class VaultMessages {
     const shelf = await this.#parts.loadIfAny()
     const copy = shelf?.addressedBy(bytes)
     if (kind !== 'request') return void (await copy?.hear(from, bytes))
-    const answer = (await copy?.exchange.receive(from, bytes)) ?? new Uint8Array(0)
+    const answer = (await copy?.exchange.receive(from, bytes).catch(refuse)) ?? new Uint8Array(0)
     // The answer tells the sender that this copy has the batches.
     await copy?.store.settled()
     return answer
@@ -70,4 +71,11 @@ export class VaultMessages {
     if (fault !== undefined) this.#parts.logger.log('warn', 'vault-offer-refused', { from, fault })
     else this.#parts.offered()
   }
+}
+
+/** The sender reads the reason of a refusal, in every version. */
+function refuse(error: unknown): never {
+  throw error instanceof VaultError && error.code === 'VAULT_FORBIDDEN'
+    ? new Refusal(error.message)
+    : error
 }

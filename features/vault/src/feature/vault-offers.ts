@@ -23,7 +23,10 @@ import type { VaultFiles } from './vault-file.ts'
 import type { NamedVault } from './vault-names.ts'
 import type { VaultPeers } from './vault-peers.ts'
 
+/** Its `founder` is the peer that has sent it. */
 export interface Offer extends NamedVault {
+  /** The founder by the word of that peer, if this is another owner. */
+  readonly foundedBy?: AgentId | undefined
   readonly keys: DataKeys
 }
 
@@ -39,7 +42,8 @@ export interface VaultOffersParts {
   readonly logger: Logger
 }
 
-const formatVersion = 1
+/** The second is only for offers with `foundedBy`. */
+const formatVersions = [1, 2]
 
 /** Call the methods that return a promise one after the other. */
 export class VaultOffers {
@@ -102,13 +106,17 @@ export class VaultOffers {
   }
 
   /** Adds or replaces an offer. */
-  async keep({ id, name, founder, keys: all }: Offer): Promise<void> {
+  async keep({ id, name, founder, foundedBy, keys: all }: Offer): Promise<void> {
     const { store, files, peers } = this.#parts
     const oldestFirst = all.entries().toSorted(([a], [b]) => a - b)
     const keys = new DataKeys(oldestFirst.slice(0, offerKeysMax))
-    const offer = { id, name, founder, keys, wasListed: peers.isListed(founder) }
+    const offer = { id, name, founder, foundedBy, keys, wasListed: peers.isListed(founder) }
     const sealed = files.sealKeys(keys, { id: hexDecode(id) as Uint8Array, name, founder })
-    const text = JSON.stringify({ version: formatVersion, ...offer, keys: base64urlEncode(sealed) })
+    const text = JSON.stringify({
+      version: foundedBy ? 2 : 1,
+      ...offer,
+      keys: base64urlEncode(sealed),
+    })
     await store.put(keyOf(offer), utf8Encode(`${text}\n`))
     this.#offers.set(keyOf(offer), offer)
   }
@@ -119,12 +127,21 @@ export class VaultOffers {
   }
 
   #decode(bytes: Uint8Array = emptyBytes): KeptOffer {
-    const { version, id, name, founder, keys, wasListed } = JSON.parse(utf8Decode(bytes) ?? '')
-    if (version !== formatVersion) throw new Error('its format is not known')
-    if (!isVaultName(name) || !parseAgentId(founder).ok) throw new Error('it is malformed')
+    const { version, id, name, founder, foundedBy, keys, wasListed } = JSON.parse(
+      utf8Decode(bytes) ?? '',
+    )
+    if (!formatVersions.includes(version)) throw new Error('its format is not known')
+    if (!isVaultName(name) || ![founder, foundedBy ?? founder].every((one) => parseAgentId(one).ok))
+      throw new Error('it is malformed')
     const vault = { id: hexDecode(id) ?? emptyBytes, name, founder: founder as AgentId }
     const opened = this.#parts.files.openKeys(base64urlDecode(keys) ?? emptyBytes, vault)
-    return { ...vault, id: hexEncode(vault.id), keys: opened, wasListed: wasListed === true }
+    return {
+      ...vault,
+      id: hexEncode(vault.id),
+      foundedBy,
+      keys: opened,
+      wasListed: wasListed === true,
+    }
   }
 }
 

@@ -8,7 +8,7 @@ import type { VaultStore } from '../ports.ts'
 
 export interface VaultProgressParts {
   readonly self: AgentId
-  readonly founder: AgentId
+  owners(): readonly AgentId[]
   readonly store: VaultStore
   readonly clock: Clock
   readonly logger: Logger
@@ -45,22 +45,22 @@ export class VaultProgress {
     return this.#restoreMark !== undefined
   }
 
-  /** The founder cannot have been revoked. */
+  /** Owners know of the revocations. */
   withholdsFrom(agent: AgentId): boolean {
-    return this.isHeld && agent !== this.#parts.founder
+    return this.isHeld && !this.#parts.owners().includes(agent)
   }
 
   /** Whom a restored copy still has to meet. Empty if only its owner can end the wait. */
   awaited(): readonly AgentId[] {
-    const { self, founder, members } = this.#parts
-    if (self !== founder) return [founder]
+    const { self, owners, members } = this.#parts
+    if (!owners().includes(self)) return owners()
     // A member's word on its own revocation is worth nothing.
     return members().length < 2 ? [] : members().filter((member) => !this.#met.has(member))
   }
 
   /** Call this when the copy has all that a member has, or had when it wrote a mail. */
   caughtUp(member: AgentId, writtenMs?: number): void {
-    const { self, founder, store, clock, logger, members } = this.#parts
+    const { self, owners, store, clock, logger, members } = this.#parts
     const nowMs = Math.floor(clock.wallMs())
     this.comparedMs = nowMs
     if (Math.abs(nowMs - this.#storedMs) >= storeMs) {
@@ -73,7 +73,7 @@ export class VaultProgress {
     if (writtenMs !== undefined && writtenMs < restoredMs) return
     this.#met.add(member)
     const hasMetAll = this.#met.size > 1 && members().every((one) => this.#met.has(one))
-    if (self === founder ? hasMetAll : member === founder)
+    if (owners().includes(self) ? hasMetAll : owners().includes(member))
       this.resume().catch((error) =>
         logger.log('warn', 'vault-not-resumed', { reason: describeError(error) }),
       )

@@ -1,4 +1,4 @@
-// What the removal of a peer does to vaults. Only a founder revokes. Another copy cannot drop the
+// What the removal of a peer does to vaults. Only an owner revokes. Another copy cannot drop the
 // peer's entries by itself: members build on them, so the copies would never be equal again.
 
 import { describeError } from '@myelin/base'
@@ -17,17 +17,19 @@ export async function removeFromVaults(
   }: { readonly peer: AgentId; readonly self: AgentId; readonly mayEnd: boolean },
 ): Promise<RemainingParts> {
   const [ended, remaining]: [RemainingPart[], RemainingPart[]] = [[], []]
-  for (const { id, name, founder, vault, progress } of [...(shelf?.copies.values() ?? [])]) {
+  for (const { id, name, vault, progress } of [...(shelf?.copies.values() ?? [])]) {
     const part = { kind: 'vault', id, name }
     const command = `myelin vault revoke ${id} ${peer}`
-    if (founder === peer)
+    const owners = vault.owners()
+    const owner = owners.includes(self) ? self : owners.find((one) => one !== peer)
+    if (owner === undefined)
       remaining.push({
         ...part,
         command: `myelin vault forget ${id}`,
-        note: `it is the founder; ${passedOn}`,
+        note: `it is ${vault.hasCoOwners ? 'the only owner' : 'the founder'}; ${passedOn}`,
       })
     else if (!vault.hasPermit(peer)) continue
-    else if (founder !== self) remaining.push({ ...part, command, at: founder, note: passedOn })
+    else if (owner !== self) remaining.push({ ...part, command, at: owner, note: passedOn })
     else if (!mayEnd) remaining.push({ ...part, command })
     // The new key could get the number of one that was made after the backup.
     else if (progress.isHeld && progress.awaited().some((member) => member !== peer))

@@ -9,6 +9,8 @@ import { DataKeys, dataKeyBytes } from '../batches/data-keys.ts'
 import { encodePermits } from '../rights/permits.ts'
 import { isVaultName, type VaultInvitation } from '../sync/invitation.ts'
 import { vaultOfParcel } from '../sync/parcel.ts'
+import type { Vault } from '../vault.ts'
+import { soleOwnerText } from './names.ts'
 import type { VaultCopy, VaultCopyParts } from './vault-copy.ts'
 import type { VaultFile } from './vault-file.ts'
 import {
@@ -160,19 +162,23 @@ export class VaultShelf {
   }
 
   /** Takes an invitation of a peer. Resolves with why it was refused, or when it is on the disk. */
-  invited(founder: AgentId, { vault, name, keys }: VaultInvitation): Promise<string | undefined> {
+  invited(
+    founder: AgentId,
+    { vault, name, keys, founder: foundedBy }: VaultInvitation,
+  ): Promise<string | undefined> {
     return this.#exclusively(async () => {
       const id = hexEncode(vault)
       const copy = this.copies.get(id)
       if (copy !== undefined) {
-        if (copy.founder !== founder) return 'invitation_not_of_founder'
-        copy.exchange.takeKeys(keys)
+        if (copy.founder !== (foundedBy ?? founder)) return 'invitation_not_of_founder'
+        // With several owners, a key counts by the permit that names it, and comes with that.
+        if (founder === copy.founder && !copy.vault.hasCoOwners) copy.exchange.takeKeys(keys)
         await copy.store.settled()
         return undefined
       }
       if (!this.#parts.peers.mayOffer(founder)) return 'invitation_of_stranger'
       const copied = keys.map(([epoch, key]) => [epoch, Uint8Array.from(key)] as const)
-      const offer = { id, name, founder, keys: new DataKeys(copied) }
+      const offer = { id, name, founder, foundedBy, keys: new DataKeys(copied) }
       if (!(await this.#offers.makeRoom(offer))) return 'too_many_offers'
       await this.#offers.keep(offer)
       this.#parts.logger.log('info', 'vault-offered', { from: founder, name, vault: id })
@@ -270,16 +276,18 @@ export class VaultShelf {
     const copy = await this.#folder.add({ id, name, founder: agent.id, state: 'open', keys }, true)
     // The log of a vault begins with an entry that says nothing, because receipts need two.
     await copy.vault.found(encodePermits([]))
+    logger.log('info', 'vault-created', { vault: copy.id, name, note: soleOwnerText })
     for (const { id: vault, founder: from } of this.#offered(name))
       logger.log('warn', 'vault-offer-not-joined', { vault, name, from })
     return copy
   }
 
   async #accept(offer: Offer): Promise<VaultCopy> {
-    const { id, name, founder, keys } = offer
+    const { id, name, founder, foundedBy, keys } = offer
+    const origin = foundedBy === undefined ? { founder } : { founder: foundedBy, inviter: founder }
     const failure = this.#folder.failures.get(id)
     if (failure !== undefined) throw unavailableVault(id, failure)
-    const file = { id: hexDecode(id) as Uint8Array, name, founder, state: 'open', keys } as const
+    const file = { id: hexDecode(id) as Uint8Array, name, ...origin, state: 'open', keys } as const
     const copy = await this.#folder.add(file, this.#isFree(name))
     await this.#drop(this.#offered(id))
     return copy
@@ -295,14 +303,21 @@ export class VaultShelf {
 }
 
 /** Unless the founder is named, an id is never taken for a name: a peer may use one as a name. */
-function matching<One extends NamedVault>(
+function matching<One extends NamedVault & { readonly vault?: Vault }>(
   vaults: Iterable<One>,
   written: string,
   from?: AgentId,
 ): readonly One[] {
   const mayBeName = from !== undefined || !isVaultId(written)
   return [...vaults].filter(
-    ({ id, name, founder }) =>
-      (from ?? founder) === founder && (id === written || (mayBeName && name === written)),
+    ({ id, name, founder, vault }) =>
+      (from === undefined || isFrom(from, founder, vault)) &&
+      (id === written || (mayBeName && name === written)),
   )
+}
+
+/** Another owner can name any founder, so that counts only when the copy has the founder's permit for it. */
+function isFrom(agent: AgentId, founder: AgentId, vault: Vault | undefined): boolean {
+  if (vault === undefined || agent === vault.inviter) return agent === (vault?.inviter ?? founder)
+  return !vault.isAwaitingContent && (agent === founder || vault.may(agent, 'own'))
 }

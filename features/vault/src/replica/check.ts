@@ -4,10 +4,11 @@
 import { equalBytes } from '@myelin/base'
 import { verifyEd25519Apart } from '@myelin/crypto'
 import { batchOf, signedBytes } from '../batches/batch.ts'
-import { isCleaned, readMarks } from '../batches/content.ts'
+import { isCleaned, isTrimmed, readMarks } from '../batches/content.ts'
 import type { Cell, DamagedBatch, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import type { BatchTree } from '../receipts/batch-tree.ts'
-import { cellsByName, currentCells, isCurrent, slotOf } from './entries.ts'
+import { cellsByName, currentCells, isEndedBy } from './current-cells.ts'
+import { isCurrent, slotOf } from './entries.ts'
 import type { Replica } from './replica.ts'
 
 export interface ReplicaCheck {
@@ -64,7 +65,9 @@ export async function checkReplica(
       if (!damaged.some((one) => one.log === log.number && one.seq === seq))
         damaged.push({ log: log.number, seq, place: holes.shift() })
   const isComplete = damaged.length > 0 || cells === countCurrent(store)
-  return { batches: size, damaged, areEntriesWhole: areEntriesWhole && isComplete }
+  // Until a checkpoint takes effect, the entries still have what it erases.
+  const isWhole = replica.checkpoints.isPending || (areEntriesWhole && isComplete)
+  return { batches: size, damaged, areEntriesWhole: isWhole }
 }
 
 async function isGenuine(replica: Replica, stored: StoredBatch): Promise<boolean> {
@@ -86,6 +89,10 @@ function countCells(
   if (!marked.ok) return 0
   const { log, place } = batch
   if (isCleaned(batch.content)) return isCurrent(store, batch) ? 'valueless' : 0
+  const isUnreadable = (cell: Cell) =>
+    replica.isReadable && replica.entries.changeOf(cell) === undefined
+  if (isTrimmed(batch.content) && replica.entries.currentIn(batch.place).some(isUnreadable))
+    return 'valueless'
   let count = 0
   for (const [at, mark] of marked.value.marks.entries()) {
     if (!replica.isMerged(batch, at)) continue
@@ -93,7 +100,8 @@ function countCells(
     const cells = store.cells(mark.name)
     const stamp = replica.stampOf(batch)
     // A newer value has ended it.
-    if (slot !== 0 && cells.some((one) => one.slot === 0 && one.stamp >= stamp)) continue
+    const own = { name: mark.name, slot, stamp, place: batch.place, at }
+    if (cells.some((one) => one.slot === 0 && isEndedBy(store, own, one))) continue
     const cell = cells.find((one) => one.slot === slot)
     if (cell === undefined || isOlder(cell, stamp)) return undefined
     if (cell.place === place && cell.at === at) count += 1
@@ -103,7 +111,7 @@ function countCells(
 
 function countCurrent(store: VaultStore): number {
   let count = 0
-  for (const cells of cellsByName(store)) count += currentCells(cells).length
+  for (const cells of cellsByName(store)) count += currentCells(store, cells).length
   return count
 }
 

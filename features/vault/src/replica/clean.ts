@@ -1,112 +1,131 @@
-// Makes a copy smaller. Of each entry, it keeps what it consists of, and what it consisted of at a given
-// time: values go when newer ones have replaced them before that time. Whole batches go as soon as the
-// founder has signed that nothing of them is left.
+// Makes a copy smaller. Each copy deletes the values that nothing needs any more (clean-plan.ts). Whole
+// batches and deletions go when an owner has signed that they are gone.
 
-import { type Batch, decodeHead } from '../batches/batch.ts'
-import { readMarks, withoutValues } from '../batches/content.ts'
-import type { Cell, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
+import type { BatchHead } from '../batches/batch.ts'
+import { bitsOf, hasBit } from '../batches/bits.ts'
+import { isTrimmed, readMarks, withoutValues } from '../batches/content.ts'
+import type { LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import type { BatchTree } from '../receipts/batch-tree.ts'
-import { currentCells, isCurrent, slotOf } from './entries.ts'
-import { type Gap, joinGaps, type LogGaps, largestGaps } from './gaps.ts'
+import { type CleanPlan, type Copy, changesOf } from './clean-plan.ts'
+import { isCurrent, slotOf } from './entries.ts'
+import { type Erasure, erasureName, type Gap, joinLogGaps, type LogGaps } from './gap-list.ts'
 import { shortened } from './logs.ts'
-import { PastEntries } from './past-entries.ts'
 import type { Replica } from './replica.ts'
+import { forEachBatch, storedBatches, storedPositions } from './stored-batches.ts'
 
-/** Other work can go on after the batches of one tile of the tree, which has so many. */
-const stepBatches = 256
-
-interface Copy {
-  readonly replica: Replica
-  readonly store: VaultStore
-}
-
-interface Cleaned {
+export interface Cleaned {
   /** Batches whose values were deleted. */
   readonly batches: number
   /** Batches that were deleted as a whole. */
   readonly removed: number
+  /** Batches with values that could have gone in the second format. */
+  readonly left: number
 }
 
-/** Returns the places of batches of which no entry has needed anything since a time, in order. */
-export async function findUnneeded(copy: Copy, beforeStamp: number): Promise<readonly number[]> {
-  const { store, replica } = copy
-  const unneeded: number[] = []
-  const past = new PastEntries((place) => void unneeded.push(place))
-  const places = Array.from({ length: store.size }, (_, i) => i + 1)
-  await forEachBatch(store, places, (batch, { stamp }) => {
-    const marked = readMarks(batch.content)
-    if (stamp >= beforeStamp || !marked.ok) return
-    const { log, place } = batch
-    const recent: Cell[] = []
-    for (const [at, mark] of marked.value.marks.entries()) {
-      const { name } = mark
-      const cells = store.cells(name)
-      if (currentCells(cells).some((cell) => cell.place === place)) return
-      // What has replaced it is too new, but something else may have replaced it before.
-      if (cells.some((cell) => cell.stamp >= beforeStamp) && replica.isMerged(batch, at))
-        recent.push({ name, slot: slotOf(mark, log, place, at), stamp, place, at })
-    }
-    past.add(place, recent)
-  })
-  return unneeded.sort((a, b) => a - b)
+export interface FoundGaps {
+  /** All that is gone already, and what the plan adds. */
+  readonly logs: readonly LogGaps[]
+  readonly needsCheckpoint: boolean
 }
 
-/** Makes the list for the founder to sign: all batches that are gone already, and these. */
-export async function findGaps(
+interface Listing {
+  readonly beforeStamp: number
+  /** Whether the list may be a checkpoint. */
+  readonly mayErase: boolean
+  /** Leaves out the batches behind this position. */
+  readonly lastPosition: number
+}
+
+/** Makes the list for an owner to sign. Undefined if it would say nothing new. */
+export function findGaps(
   { replica, store }: Copy,
-  places: readonly number[],
-  beforeStamp: number,
-): Promise<readonly LogGaps[]> {
-  const found = new Map<LogNumber, Gap[]>()
-  await forEachBatch(store, places, (batch, { prev }) => {
-    const { log, seq } = batch
-    // Of a forked log, nothing more is deleted: its numbers name several batches.
-    if (replica.logs.endsOf(log).length !== 1 || isEnd(replica, batch)) return
-    const gaps = found.get(log) ?? []
-    found.set(log, gaps)
-    gaps.push({ first: seq, last: seq, after: shortened(prev) })
+  plan: CleanPlan,
+  { beforeStamp, mayErase, lastPosition }: Listing,
+): FoundGaps | undefined {
+  const found = new Map<LogNumber, { gaps: Gap[]; erased: Map<string, Erasure> }>()
+  let needsCheckpoint = false
+  const positions = [...plan.keys()].filter((position) => position <= lastPosition)
+  for (const [batch, head] of storedBatches(store, positions)) {
+    const { log, seq, place: position, id, content } = batch
+    const { count, changes, hasDeletion } = plan.get(position) ?? {}
+    if (count === undefined || changes === undefined || (hasDeletion && !mayErase)) continue
+    const isKnown = replica.gaps.erasedIn(head, id) ?? (() => false)
+    const all = Array.from({ length: count }, (_, at) => at)
+    // Of a forked log, no batch is deleted: its numbers name several.
+    const mayGo = replica.logs.endsOf(log).length === 1 && !isEnd(replica, batch)
+    const isGone = mayGo && all.every((at) => hasBit(changes, at))
+    if (!isGone && !(mayErase && all.some((at) => hasBit(changes, at) && !isKnown(at)))) continue
+    const fresh = found.get(log) ?? { gaps: [] as Gap[], erased: new Map<string, Erasure>() }
+    found.set(log, fresh)
+    needsCheckpoint ||= !isGone || hasDeletion === true
+    if (isGone) fresh.gaps.push({ first: seq, last: seq, after: shortened(head.prev).slice() })
+    else
+      fresh.erased.set(erasureName(batch), {
+        seq,
+        id: shortened(id).slice(),
+        bits: withTallies(content, count, changes),
+      })
+  }
+  if (found.size === 0) return undefined
+  const fresh = [...found].map(([number, log]) => {
+    const named = replica.logs.byNumber(number)
+    return joinLogGaps(replica.gaps.of(named), { ...named, ...log, before: beforeStamp })
   })
-  const logs = replica.logs.all().flatMap((log) => {
-    const known = replica.gaps.of(log)
-    const fresh = found.get(log.number)
-    if (fresh === undefined) return known ?? []
-    const gaps = joinGaps([...(known?.gaps ?? []), ...fresh])
-    // What is gone stays gone, also if this time is earlier than the last one.
-    const before = Math.max(known?.before ?? 0, beforeStamp)
-    return { writer: log.writer, instance: log.instance, before, gaps }
-  })
-  return largestGaps(logs, (log) => replica.gaps.of(log)?.gaps ?? [])
+  const isOther = (log: LogGaps) => !found.has(replica.logs.find(log)?.number ?? 0)
+  return { logs: [...replica.gaps.all().filter(isOther), ...fresh], needsCheckpoint }
 }
 
-/** Deletes batches at these places that are gone by the list of the founder, and values of the others. */
+/** The tallies have the name of the last sum, and must not take its place. */
+function withTallies(content: Uint8Array, count: number, changes: Uint8Array): Uint8Array {
+  const marked = readMarks(content)
+  const total = marked.ok ? marked.value.marks.length : count
+  return bitsOf(total, (at) => hasBit(changes, Math.min(at, count - 1)))
+}
+
+/** Deletes what is gone by the lists of the owners, and the values that the plan names. */
 export async function deleteUnneeded(
   { replica, store, tree }: Copy & { readonly tree: BatchTree },
-  places: readonly number[],
-  { mayRemove }: { readonly mayRemove: boolean },
+  plan: CleanPlan,
+  { mayRemove, mayTrim }: { readonly mayRemove: boolean; readonly mayTrim: boolean },
 ): Promise<Cleaned> {
   const { removable } = tree
-  let [batches, removed] = [0, 0]
+  const { gaps, checkpoints, corrections } = replica
+  const cleaned = { batches: 0, removed: 0, left: 0 }
   let gone: StoredBatch[] = []
   const removeGone = () => {
     tree.remove(gone)
     for (const batch of gone) removeBatch(store, batch)
-    removed += gone.length
+    cleaned.removed += gone.length
     gone = []
   }
-  const clean = (batch: StoredBatch, head: Batch['head']) => {
-    // It may have been taken up again in between.
-    if (isCurrent(store, batch)) return
-    const isGone = mayRemove && replica.gaps.isGone(head) && !isEnd(replica, batch)
-    const content = withoutValues(batch.content)
-    if (isGone && batch.place <= removable) gone.push(batch)
-    else if (content !== undefined) {
+  const clean = (batch: StoredBatch, head: BatchHead) => {
+    const isListed = !checkpoints.isPending
+    const isGone = isListed && gaps.isGone(head) && !isCurrent(store, batch)
+    if (isGone && mayRemove && batch.place <= removable && !isEnd(replica, batch))
+      return void gone.push(batch)
+    // A change may have been taken up again since the plan was made.
+    const values = replica.corrections === corrections ? plan.get(batch.place)?.values : undefined
+    const isErased = isListed ? gaps.erasedIn(head, batch.id) : undefined
+    if (!isGone && values === undefined && isErased === undefined) return
+    const current = new Set(
+      isGone ? [] : replica.entries.currentIn(batch.place).map(({ at }) => at),
+    )
+    const goes = (at: number) =>
+      isGone ||
+      (!current.has(at) &&
+        (isErased?.(at) === true || (values !== undefined && hasBit(values, at))))
+    const content = withoutValues(batch.content, goes)
+    if (content === undefined) return
+    if (isTrimmed(content) && !mayTrim) cleaned.left += 1
+    else {
+      if (isTrimmed(content)) replica.noteTrimmed()
       store.replaceBatch({ ...batch, content })
-      batches += 1
+      cleaned.batches += 1
     }
   }
-  await forEachBatch(store, places, clean, removeGone)
+  await forEachBatch(store, storedPositions(store), clean, removeGone)
   replica.entries.forget()
-  return { batches, removed }
+  return cleaned
 }
 
 function isEnd({ logs }: Replica, { log, seq }: StoredBatch): boolean {
@@ -114,34 +133,11 @@ function isEnd({ logs }: Replica, { log, seq }: StoredBatch): boolean {
 }
 
 /** Removes what is left of it in the entries, too, which newer values have ended. */
-function removeBatch(store: VaultStore, { place, content }: StoredBatch): void {
-  const marked = readMarks(content)
-  for (const { name } of marked.ok ? marked.value.marks : [])
-    for (const cell of store.cells(name)) if (cell.place === place) store.removeCell(cell)
-  store.removeBatch(place)
-}
-
-/** Calls `each` within changes of the store, one for each tile, and `endStep` at the end of them. */
-async function forEachBatch(
-  store: VaultStore,
-  places: readonly number[],
-  each: (batch: StoredBatch, head: Batch['head']) => void,
-  endStep?: () => void,
-): Promise<void> {
-  for (let from = 0; from < places.length; ) {
-    const tileOf = (place = 0) => Math.ceil(place / stepBatches)
-    let to = from + 1
-    while (to < places.length && tileOf(places[to]) === tileOf(places[from])) to += 1
-    const step = places.slice(from, to)
-    from = to
-    store.write(() => {
-      for (const place of step) {
-        const batch = store.batch(place)
-        const head = batch && decodeHead(batch.head)
-        if (batch !== undefined && head?.ok) each(batch, head.value)
-      }
-      endStep?.()
-    })
-    await store.settled()
+function removeBatch(store: VaultStore, batch: StoredBatch): void {
+  const { log, place: position } = batch
+  for (const [at, mark] of changesOf(batch).entries()) {
+    const cell = store.cell({ name: mark.name, slot: slotOf(mark, log, position, at) })
+    if (cell?.place === position) store.removeCell(cell)
   }
+  store.removeBatch(position)
 }

@@ -1,11 +1,11 @@
 // Compares the logs of this copy with the heads of another: what either lacks, and where they fork.
 
 import { equalBytes } from '@myelin/base'
-import { decodeHead, type SeenBatch } from '../batches/batch.ts'
+import { decodeHead, keyOf, type SeenBatch } from '../batches/batch.ts'
 import type { LogEnd, StoredBatch, StoredLog, VaultStore } from '../ports.ts'
 import { type HybridClock, isAheadOf } from '../stamp.ts'
 import type { Gaps } from './gaps.ts'
-import { keyOf, type Logs, type StampTest } from './logs.ts'
+import type { Logs, StampTest } from './logs.ts'
 
 export interface LackedOptions {
   readonly limit: number
@@ -68,8 +68,9 @@ export class Comparison {
       const head = decodeHead(batch.head)
       // Nobody takes what is gone, or dated in the future.
       if (!head.ok || isAhead(head.value.stamp) || gaps.isGone(head.value)) continue
-      batches.push(batch)
-      bytes += batch.head.length + batch.content.length
+      const content = gaps.trim(head.value, batch)
+      batches.push(content === batch.content ? batch : { ...batch, content })
+      bytes += batch.head.length + content.length
     }
     return batches
   }

@@ -5,8 +5,9 @@ import { hexEncode } from '@myelin/base'
 import { readMarks } from '../batches/content.ts'
 import { batchChangesMax, correctedEntriesMax } from '../limits.ts'
 import type { Cell, VaultStore } from '../ports.ts'
+import { currentCells } from './current-cells.ts'
 import { alone, byAge, isUpdate, placeOf, restated } from './effects.ts'
-import { currentCells, type Entries } from './entries.ts'
+import type { Entries } from './entries.ts'
 import type { Effect, Journal } from './journal.ts'
 
 export interface CorrectionParts {
@@ -40,7 +41,7 @@ export class Correction {
     else
       this.#touched.set(id, {
         name: name.slice(),
-        before: currentCells(this.#parts.store.cells(name)),
+        before: currentCells(this.#parts.store, this.#parts.store.cells(name)),
       })
   }
 
@@ -78,7 +79,9 @@ export class Correction {
   #differences({ name, before }: Touched): readonly Effect[] {
     const { store, entries } = this.#parts
     const idOf = (cell: Cell) => placeOf(cell).join()
-    const now = currentCells(store.cells(name))
+    const now = currentCells(store, store.cells(name))
+    // A checkpoint has erased the deletion of an entry that stays deleted.
+    if (now.length === 0 && before.every((cell) => entries.kindOf(cell) === 'delete')) return []
     const known = before.filter(({ place }) => !this.#revealed.has(place))
     const [knownIds, nowIds] = [new Set(known.map(idOf)), new Set(now.map(idOf))]
     const isReadable = (cell: Cell) => entries.changeOf(cell) !== undefined

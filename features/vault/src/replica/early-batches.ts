@@ -83,7 +83,12 @@ export function changesAgain(
 function worksOf(replica: Replica, store: VaultStore, batch: StoredBatch): readonly Work[] {
   const { place, content } = batch
   if (isPermits(content) || isWithdrawal(content)) return [content]
-  const changes = replica.entries.changesIn(place, place).map((change): Change => {
+  const head = decodeHead(batch.head)
+  // What an owner has erased must not come back.
+  if (head.ok && replica.gaps.isGone(head.value)) return []
+  const isErased = head.ok ? replica.gaps.erasedIn(head.value, batch.id) : undefined
+  const left = replica.entries.changesIn(place, place, (_, at) => isErased?.(at) !== true)
+  const changes = left.map((change): Change => {
     const { kind, key, value, cell } = change
     if (kind !== 'add') return { kind, key, value }
     // A log contains sums, of which the last one was written again already.

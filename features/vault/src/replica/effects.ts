@@ -2,7 +2,7 @@
 
 import type { ChangeMark } from '../batches/content.ts'
 import type { Cell, VaultStore } from '../ports.ts'
-import { currentCells } from './entries.ts'
+import { currentCells, keepsUpdates } from './current-cells.ts'
 import type { ChangePlace, Effect } from './journal.ts'
 
 export interface MergedBatch {
@@ -20,7 +20,7 @@ export function effectsOf(store: VaultStore, batch: MergedBatch): readonly Effec
   const { marks, kept, isNewest } = batch
   const isWhole = kept.length === marks.length
   // The usual batches need no look at the entries.
-  const isOfOneSort = kept.every(({ slot }) => slot === 0) || kept.every(isUpdate)
+  const isOfOneSort = kept.every((cell) => endsAll(store, cell)) || kept.every(isUpdate)
   if (isNewest && isWhole && isOfOneSort) return undefined
   const effects = kept.flatMap((cell) => effectsOfCell(store, cell, batch))
   const isPlain = ({ of, parts }: Effect, i: number) =>
@@ -33,15 +33,20 @@ function effectsOfCell(
   cell: Cell,
   { isNewest, isUnread }: MergedBatch,
 ): readonly Effect[] {
-  if (cell.slot === 0 && isNewest) return [alone(cell)]
+  if (isNewest && endsAll(store, cell)) return [alone(cell)]
   // A document can have very many updates, and only a late value needs to know them.
   const known = store.cells(cell.name, { hasUpdates: cell.slot === 0 })
-  const current = currentCells(isUpdate(cell) ? [...known, cell] : known)
+  const current = currentCells(store, isUpdate(cell) ? [...known, cell] : known)
   if (!current.some((one) => isSame(one, cell))) return []
   if (isUpdate(cell) || current.length === 1) return [alone(cell)]
   // Updates of the same batch have effects of their own.
   const isShown = (one: Cell) => (one.place === cell.place ? !isUpdate(one) : !isUnread(one.place))
   return restated(cell, current.filter(isShown))
+}
+
+/** For a change that is newer than all others. */
+function endsAll(store: VaultStore, cell: Cell): boolean {
+  return cell.slot === 0 && !keepsUpdates(store, cell)
 }
 
 /** Says all of an entry: its value, which ends a document for a reader, and then its updates. */

@@ -5,6 +5,7 @@ import { compareBytes, equalBytes } from '@myelin/base'
 import { type Batch, decodeHead } from '../batches/batch.ts'
 import {
   type Change,
+  type ChangeKind,
   type ChangeMark,
   keyIn,
   type MarkedContent,
@@ -14,9 +15,12 @@ import {
 } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import { batchChangesMax } from '../limits.ts'
-import type { Cell, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
+import type { Cell, ChangePosition, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
+import type { Verdict } from '../rights/permissions.ts'
 import { type CounterLogs, Counters } from './counters.ts'
+import { currentCells, isEndedBy } from './current-cells.ts'
 import { OpenBatches } from './open-batches.ts'
+import { storedPositions } from './stored-batches.ts'
 
 /** The key and the value of a change, and the salt of their commitment. */
 export interface Piece {
@@ -34,6 +38,8 @@ type KeyTest = (key: string) => boolean
 export interface MergeOptions {
   /** For a writer that may change only some keys. */
   readonly mayChange?: KeyTest | undefined
+  /** Tells the changes that a checkpoint has erased. */
+  readonly isErased?: ((at: number) => boolean) | undefined
   /** Called before an entry may change. It makes the merge slower. */
   readonly changing?: ((name: Uint8Array) => void) | undefined
 }
@@ -65,12 +71,13 @@ export class Entries {
   merge(
     batch: Pick<Batch, 'head'> & Pick<StoredBatch, 'log' | 'place'>,
     { marks }: MarkedContent,
-    { mayChange, changing }: MergeOptions = {},
+    { mayChange, isErased, changing }: MergeOptions = {},
   ): readonly Cell[] {
     const { log, place } = batch
     const { stamp } = batch.head
     const kept: Cell[] = []
     for (const [at, mark] of marks.entries()) {
+      if (isErased?.(at) === true) continue
       if (mayChange !== undefined && !this.isPermitted({ place, at }, mayChange)) continue
       const cell = { name: mark.name, slot: slotOf(mark, log, place, at), stamp, place, at }
       if (changing !== undefined && !this.#mayWin(cell)) continue
@@ -89,10 +96,17 @@ export class Entries {
     return change === undefined ? this.#keys.isEmpty : mayChange(change.key)
   }
 
+  /** Whether a change counts by the verdict on its batch. */
+  isMerged(change: ChangePosition, verdict: Verdict): boolean {
+    if (verdict.kind !== 'accepted' || verdict.isErased?.(change.at) === true) return false
+    return verdict.isWhole || this.isPermitted(change, verdict.mayChange)
+  }
+
   /** Whether a batch that can be read has changes that are not permitted. */
   oversteps(place: number, mayChange: KeyTest): boolean {
-    const { marks, plain } = this.#open.at(place)
-    return plain !== undefined && marks.some((_, at) => !this.isPermitted({ place, at }, mayChange))
+    const { marks, plain, has } = this.#open.at(place)
+    const oversteps = (at: number) => has(at) && !this.isPermitted({ place, at }, mayChange)
+    return plain !== undefined && marks.some((_, at) => oversteps(at))
   }
 
   /** The changes that make up an entry at present, the value first. */
@@ -109,7 +123,7 @@ export class Entries {
       const own = this.#store.cell({ name, slot })
       if (own?.place !== place || own.at !== at) return []
       const value = slot === 0 ? undefined : this.#store.cell({ name, slot: 0 })
-      return value === undefined || currentCells([value, own]).includes(own) ? [own] : []
+      return value === undefined || !isEndedBy(this.#store, own, value) ? [own] : []
     })
   }
 
@@ -127,7 +141,7 @@ export class Entries {
     isWanted: (mark: ChangeMark, at: number) => boolean = () => true,
   ): readonly PlacedChange[] {
     const found: (PlacedChange | undefined)[] = []
-    for (let place = from; place <= to; place += 1) {
+    for (const place of positionsIn(this.#store, from, to)) {
       const batch = this.#store.batch(place)
       if (batch === undefined) continue
       const { log, head, content } = batch
@@ -172,9 +186,13 @@ export class Entries {
    * marks, which takes most of the time, so this is only for batches that this agent has written.
    */
   ownKeysIn(place: number): readonly (readonly [key: string, isThere: boolean])[] | undefined {
-    const { marks, plain } = this.#open.at(place)
-    if (plain === undefined) return undefined
+    const { marks, plain, has } = this.#open.at(place)
+    if (plain === undefined || !marks.every((_, at) => has(at))) return undefined
     return marks.map(({ kind, from, to }) => [keyIn(plain.subarray(from, to)), kind !== 'delete'])
+  }
+
+  kindOf(cell: Cell): ChangeKind | undefined {
+    return this.#open.at(cell.place).marks[cell.at]?.kind
   }
 
   logOf(place: number): LogNumber {
@@ -187,7 +205,7 @@ export class Entries {
   }
 
   #changes(cells: readonly Cell[]): readonly PlacedChange[] {
-    const current = currentCells(cells)
+    const current = currentCells(this.#store, cells)
     const changes = current.map((cell) => this.changeOf(cell))
     return this.counters.afterReset(changes.filter((change) => change !== undefined))
   }
@@ -206,9 +224,9 @@ export class Entries {
 
   /** What opens the commitment to one change, for a proof. */
   pieceOf({ place, at }: Pick<Cell, 'place' | 'at'>): Piece | undefined {
-    const { marks, plain, salts } = this.#open.at(place)
+    const { marks, plain, salts, has } = this.#open.at(place)
     const mark = marks[at]
-    if (mark === undefined || plain === undefined) return undefined
+    if (mark === undefined || plain === undefined || !has(at)) return undefined
     return { bytes: plain.subarray(mark.from, mark.to), salt: saltAt(salts, at) }
   }
 
@@ -228,32 +246,18 @@ export class Entries {
   }
 }
 
-/** The cells of an entry that make it up. A new value, or the deletion, ends sums and updates from before. */
-export function currentCells(cells: readonly Cell[]): readonly Cell[] {
-  const value = cells.find(({ slot }) => slot === 0)
-  return value === undefined
-    ? cells
-    : cells.filter(({ slot, stamp }) => slot === 0 || stamp > value.stamp)
-}
-
 /** Whether some entry consists of a change of this batch at present. */
 export function isCurrent(store: VaultStore, { place, content }: StoredBatch): boolean {
   const marked = readMarks(content)
   const { marks } = marked.ok ? marked.value : { marks: [] }
   return marks.some(({ name }) =>
-    currentCells(store.cells(name)).some((cell) => cell.place === place),
+    currentCells(store, store.cells(name)).some((cell) => cell.place === place),
   )
 }
 
-export function* cellsByName(store: VaultStore): Generator<readonly Cell[]> {
-  let cells: Cell[] = []
-  for (const cell of store.allCells()) {
-    const isNext = cells[0] !== undefined && compareBytes(cells[0].name, cell.name) !== 0
-    if (isNext) yield cells
-    if (isNext) cells = []
-    cells.push(cell)
-  }
-  if (cells.length > 0) yield cells
+function positionsIn(store: VaultStore, from: number, to: number): readonly number[] {
+  if (from <= 1 && to >= store.size) return storedPositions(store)
+  return Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => from + i)
 }
 
 /** Sums have a slot for each log, and updates one for themselves. */

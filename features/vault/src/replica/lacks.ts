@@ -5,12 +5,12 @@
 import { ByteReader, ByteWriter, type Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { decodeHead, readSeen, type SeenBatch, writeSeen } from '../batches/batch.ts'
-import { isCleaned } from '../batches/content.ts'
+import { isCleaned, isTrimmed } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import { VaultError } from '../errors.ts'
 import type { VaultSigner, VaultStore } from '../ports.ts'
 import type { Permissions } from '../rights/permissions.ts'
-import { currentCells } from './entries.ts'
+import { currentCells } from './current-cells.ts'
 import type { Replica } from './replica.ts'
 
 /**
@@ -25,6 +25,7 @@ export interface LacksParts {
   readonly keys: DataKeys
   readonly permissions: Permissions
   readonly signer: Pick<VaultSigner, 'agent'>
+  readonly inviter?: AgentId | undefined
   readonly clock: Pick<Clock, 'wallMs'>
 }
 
@@ -118,7 +119,7 @@ export class Lacks {
     const { isAwaitingContent } = this
     if (!isAwaitingContent && !replica.neededKey.isMissing && !replica.mayBeValueless)
       return undefined
-    const cells = currentCells(store.cells(keys.nameOf(key)))
+    const cells = currentCells(store, store.cells(keys.nameOf(key)))
     if (cells.length === 0) return isAwaitingContent ? 'content' : undefined
     for (const cell of cells) {
       const batch = store.batch(cell.place)
@@ -126,7 +127,8 @@ export class Lacks {
       if (isCleaned(batch.content)) return isAwaitingContent ? 'content' : 'values'
       const head = decodeHead(batch.head)
       const epoch = head.ok ? head.value.epoch : 0
-      if (epoch > keys.epoch && epoch <= permissions.keyCount) return 'key'
+      if (epoch > keys.completeEpoch && epoch <= permissions.keyCount) return 'key'
+      if (isTrimmed(batch.content)) return isAwaitingContent ? 'content' : 'values'
     }
     return undefined
   }
@@ -143,8 +145,8 @@ export class Lacks {
   }
 
   get #isEmpty(): boolean {
-    const { store, signer, permissions } = this.#parts
-    return store.size === 0 && signer.agent !== permissions.founder
+    const { store, signer, permissions, inviter } = this.#parts
+    return store.size === 0 && (signer.agent !== permissions.founder || inviter !== undefined)
   }
 
   get #lacksKey(): boolean {

@@ -7,6 +7,7 @@ import {
   type BatchPlace,
   batchIdBytes,
   decodeHead,
+  keyOf,
   type SeenBatch,
   shortIdBytes,
 } from '../batches/batch.ts'
@@ -343,9 +344,4 @@ export const noBatch: Uint8Array = new Uint8Array(batchIdBytes)
 
 export function shortened(id: Uint8Array): Uint8Array {
   return id.subarray(0, shortIdBytes)
-}
-
-/** Names a log. */
-export function keyOf({ writer, instance }: Omit<BatchPlace, 'seq'>): string {
-  return hexEncode(writer) + hexEncode(instance)
 }

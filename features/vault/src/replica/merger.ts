@@ -9,6 +9,7 @@ import type { Verdict } from '../rights/permissions.ts'
 import { Correction, type CorrectionParts } from './correction.ts'
 import { effectsOf } from './effects.ts'
 import { slotOf } from './entries.ts'
+import { storedBatches } from './stored-batches.ts'
 
 export interface MergerParts extends CorrectionParts {
   readonly keys: DataKeys
@@ -128,7 +129,7 @@ export class Merger {
     for (const [at, mark] of marksOf(batch)?.marks.entries() ?? []) {
       const cell = store.cell({ name: mark.name, slot: slotOf(mark, log, place, at) })
       if (cell?.place !== place || cell.at !== at) continue
-      if (verdict.kind === 'accepted' && entries.isPermitted(cell, verdict.mayChange)) continue
+      if (entries.isMerged(cell, verdict)) continue
       correction.touch(mark.name)
       store.removeCell(cell)
       hasRemoved = true
@@ -145,11 +146,7 @@ export class Merger {
 
   *#batches(): Generator<readonly [Placed, Verdict]> {
     const { store, verdictOf } = this.#parts
-    for (let place = 1; place <= store.size; place += 1) {
-      const batch = store.batch(place)
-      const head = batch && decodeHead(batch.head)
-      if (batch !== undefined && head?.ok) yield [{ ...batch, head: head.value }, verdictOf(batch)]
-    }
+    for (const [batch, head] of storedBatches(store)) yield [{ ...batch, head }, verdictOf(batch)]
   }
 
   #merge(
@@ -161,7 +158,11 @@ export class Merger {
     if (!isWhole(verdict)) this.#noteLimited(batch.log)
     if (verdict.kind !== 'accepted') return []
     const mayChange = verdict.isWhole ? undefined : verdict.mayChange
-    return this.#parts.entries.merge(batch, marked, { mayChange, changing })
+    return this.#parts.entries.merge(batch, marked, {
+      mayChange,
+      isErased: verdict.isErased,
+      changing,
+    })
   }
 
   #waitingFrom(): number | undefined {
@@ -181,7 +182,7 @@ function epochsOf(keys: DataKeys): ReadonlySet<number> {
 }
 
 function isWhole(verdict: Verdict): boolean {
-  return verdict.kind === 'accepted' && verdict.isWhole
+  return verdict.kind === 'accepted' && verdict.isWhole && verdict.isErased === undefined
 }
 
 function marksOf({ content }: Placed): MarkedContent | undefined {

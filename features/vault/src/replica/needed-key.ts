@@ -25,19 +25,19 @@ export class NeededKey {
   }
 
   get isMissing(): boolean {
-    return this.#epoch > this.#parts.keys.epoch
+    return this.#epoch > this.#parts.keys.completeEpoch
   }
 
   /** Whether a key has yet to arrive. A writer can also name one that the founder has not made. */
   isAwaited(epoch: number): boolean {
     const { keys, permissions } = this.#parts
-    return keys.isEmpty || (epoch > keys.epoch && epoch <= permissions.keyCount)
+    return keys.isEmpty || (epoch > keys.completeEpoch && epoch <= permissions.keyCount)
   }
 
   /** Call this within the change of the store that takes a batch. */
   note(epoch: number): void {
     const { store, keys, permissions } = this.#parts
-    if (epoch <= Math.max(this.#epoch, keys.epoch)) return
+    if (epoch <= Math.max(this.#epoch, keys.completeEpoch)) return
     // A writer can put any number there, but only the founder makes keys.
     if (epoch > permissions.keyCount) return
     this.#epoch = epoch

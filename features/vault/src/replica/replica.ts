@@ -11,24 +11,40 @@ import {
   decodeHead,
   type SeenBatch,
 } from '../batches/batch.ts'
-import { decodeWithdrawal, isCleaned, isWithdrawal, readMarks } from '../batches/content.ts'
+import {
+  decodeWithdrawal,
+  isCleaned,
+  isTrimmed,
+  isWithdrawal,
+  lacksValues,
+} from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
-import { mergesAtOnceMax } from '../limits.ts'
-import type { Cell, DamagedBatch, LogEnd, LogNumber, StoredBatch, VaultStore } from '../ports.ts'
+import { mergesAtOnceMax, permitsMax } from '../limits.ts'
+import type {
+  Cell,
+  DamagedBatch,
+  LogEnd,
+  LogNumber,
+  StoredBatch,
+  StoredLog,
+  VaultStore,
+} from '../ports.ts'
 import type { DatedPermit } from '../rights/consents.ts'
 import { cutsAfter, type Permissions, type Verdict } from '../rights/permissions.ts'
-import { decodePermits, type Permit } from '../rights/permits.ts'
+import { decodePermits, type Permit, type SignedPermit, signedPermit } from '../rights/permits.ts'
 import type { HybridClock } from '../stamp.ts'
 import { readContent } from './batch-content.ts'
 import { Branches } from './branches.ts'
+import { Checkpoints } from './checkpoints.ts'
 import { Comparison, type LackedOptions } from './comparison.ts'
 import type { Correction } from './correction.ts'
-import { currentCells, Entries, type PlacedChange } from './entries.ts'
+import { Entries, type PlacedChange } from './entries.ts'
 import { Gaps } from './gaps.ts'
 import { Journal } from './journal.ts'
 import { Logs, noBatch, predecessorOf, shortened } from './logs.ts'
 import { Merger } from './merger.ts'
 import { NeededKey } from './needed-key.ts'
+import { storedBatches } from './stored-batches.ts'
 import { Valueless } from './valueless.ts'
 
 /** Why a batch was not taken. The first four are no faults of the writer. */
@@ -64,18 +80,22 @@ export interface Taken {
   readonly isUnpermitted: boolean
 }
 
+const trimmedRecord = 'trimmed'
+
 export class Replica {
   readonly #parts: ReplicaParts
   readonly logs: Logs
   readonly entries: Entries
   readonly gaps: Gaps
+  readonly checkpoints: Checkpoints
   readonly neededKey: NeededKey
   readonly journal: Journal
   readonly #branches: Branches
   readonly #merger: Merger
   readonly #valueless: Valueless
-  /** Logs that went on after a gap, with batches here that may be in that gap. */
-  readonly #unsettled = new Set<LogNumber>()
+  #isTrimmed: boolean
+  /** How often the batches that count have changed since the opening. */
+  corrections = 0
   readonly #comparison: Comparison
   /** Whether a damaged batch was replaced since the entries were last computed. */
   #isDamaged = false
@@ -84,7 +104,8 @@ export class Replica {
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts
-    this.gaps = new Gaps({ ...parts, founder: parts.permissions.founder })
+    this.gaps = new Gaps(parts)
+    this.#isTrimmed = parts.store.record(trimmedRecord) !== undefined
     this.logs = new Logs(parts.store, this.gaps, (stamp) => parts.clock.isAhead(stamp))
     this.#branches = new Branches({ store: parts.store, logs: this.logs, gaps: this.gaps })
     this.entries = new Entries(parts.store, parts.keys, {
@@ -100,8 +121,19 @@ export class Replica {
       verdictOf: (batch) => this.#verdictOf(batch),
     })
     this.neededKey = new NeededKey(parts)
-    this.#valueless = new Valueless(parts.store, this.entries.counters)
+    this.#valueless = new Valueless({
+      ...parts,
+      counters: this.entries.counters,
+      verdictOf: (batch) => this.#verdictOf(batch),
+    })
     this.#comparison = new Comparison({ ...parts, logs: this.logs, gaps: this.gaps })
+    this.checkpoints = new Checkpoints({
+      store: parts.store,
+      logs: this.logs,
+      gaps: this.gaps,
+      lacks: (head) => this.lacks(head),
+      mergeAgain: () => this.#mergeSoon(),
+    })
     this.#restore()
   }
 
@@ -109,7 +141,15 @@ export class Replica {
    * The signature has to be verified before. Call this within a change of the store. Only if the batches
    * come from `lackedBy`, and those that follow a refused one are left out, what is missing may be gone.
    */
-  take(batch: Batch, { isInOrder = false } = {}): Result<Taken, TakeFault> {
+  take(given: Batch, { isInOrder = false } = {}): Result<Taken, TakeFault> {
+    const trimmed = this.gaps.trim(given.head, given)
+    const batch = trimmed === given.content ? given : { ...given, content: trimmed }
+    const taken = this.#take(batch, isInOrder)
+    if (taken.ok && this.#merges === undefined) this.checkpoints.review()
+    return taken
+  }
+
+  #take(batch: Batch, isInOrder: boolean): Result<Taken, TakeFault> {
     const { permissions, clock } = this.#parts
     const writer = this.logs.agentOf(batch.head.writer)
     const fault = this.#objection(batch, isInOrder)
@@ -119,18 +159,23 @@ export class Replica {
     const verdict = this.#judge(batch)
     if (verdict.kind === 'unknown') return err('batch_missing')
     // What a former member has written stays, because the founder can admit it later.
-    if (verdict.kind === 'refused' && permissions.of(writer).length === 0)
-      return err('batch_forbidden')
-    const isFounder = writer === permissions.founder
-    if (content.value.kind === 'permits' && !isFounder) return err('batch_forbidden')
+    if (verdict.kind === 'refused' && !permissions.hasNamed(writer)) return err('batch_forbidden')
+    if (content.value.kind === 'permits') {
+      if (!permissions.mayHaveOwned(writer)) return err('batch_forbidden')
+      // A former owner could use up the numbers.
+      const isFar = ({ version }: Permit) => version > batch.head.permits + permitsMax
+      if (content.value.permits.some(isFar)) return err('permit_malformed')
+    }
     clock.observe(batch.head.stamp)
     const isPassed = (end: LogEnd) => this.gaps.isAfter(batch.head, end)
     const { isFork, ...appended } = this.logs.append(batch, isPassed)
     const { place, log } = appended
     const before = predecessorOf(batch.head)
-    if (before !== undefined && this.logs.known(before) === undefined) this.#unsettled.add(log)
+    if (before !== undefined && this.logs.known(before) === undefined) this.checkpoints.passed(log)
     const marked = content.value.kind === 'changes' ? content.value.marked : undefined
-    const counting: Verdict = this.logs.isWithdrawn(log, batch.id) ? { kind: 'refused' } : verdict
+    const counting: Verdict = this.logs.isWithdrawn(log, batch.id)
+      ? { kind: 'refused' }
+      : this.#withErasures(verdict, batch)
     const cells = this.#merger.take({ ...batch, log, place, marked }, counting)
     if (verdict.kind === 'accepted' && this.#showsBranch(batch.head, log)) {
       this.#branches.forget()
@@ -138,11 +183,11 @@ export class Replica {
     }
     if (content.value.kind === 'permits') {
       const { permits } = content.value
-      this.#permit(permits)
+      this.#permit(permits.map((permit) => signedPermit(permit, writer)))
       return ok({ place, cells: [], permits, isFork, isUnpermitted: false })
     }
     if (content.value.kind === 'withdrawal' && verdict.kind === 'accepted') this.#mergeSoon()
-    if (isCleaned(batch.content)) this.#valueless.add(place)
+    this.#noteContent(place, batch.content)
     if (verdict.kind === 'accepted') this.neededKey.note(batch.head.epoch)
     const isUnpermitted =
       verdict.kind === 'refused' ||
@@ -162,13 +207,26 @@ export class Replica {
       const isDue = this.#merges > mergesAtOnceMax
       this.#merges = undefined
       if (isDue) this.#parts.store.write(() => this.#mergeAgain())
+      this.checkpoints.review()
     }
   }
 
   /** Whether a present or former member has written a batch without the right to write. */
   isOverstepping(head: BatchHead, id: Uint8Array): boolean {
-    const permits = this.#parts.permissions.of(this.logs.agentOf(head.writer))
-    return permits.length > 0 && this.#judge({ head, id }).kind === 'refused'
+    const isNamed = this.#parts.permissions.hasNamed(this.logs.agentOf(head.writer))
+    return isNamed && this.#judge({ head, id }).kind === 'refused'
+  }
+
+  #noteContent(place: number, content: Uint8Array): void {
+    if (lacksValues(content)) this.#valueless.add(place)
+    if (isTrimmed(content)) this.noteTrimmed()
+  }
+
+  #withErasures(verdict: Verdict, { head, id }: Pick<Batch, 'head' | 'id'>): Verdict {
+    const isErased = verdict.kind === 'accepted' ? this.gaps.erasedIn(head, id) : undefined
+    return isErased === undefined || verdict.kind !== 'accepted'
+      ? verdict
+      : { ...verdict, isErased }
   }
 
   #judge({ head, id }: Pick<Batch, 'head' | 'id'>): Verdict {
@@ -204,37 +262,29 @@ export class Replica {
     return this.#comparison.lacks(place)
   }
 
-  /** Takes the list of what is gone from another copy. Returns false if the founder has not signed it. */
+  /** Takes the list of what is gone from another copy. Returns false if no owner has signed it. */
   takeGaps(bytes: Uint8Array): boolean {
-    if (!this.gaps.take(bytes)) return false
-    const { store } = this.#parts
-    store.write(() => {
-      for (const log of this.logs.all())
-        if (this.logs.forgetEnds(log.number, (end) => this.gaps.isGone({ ...log, ...end })))
-          this.#unsettled.add(log.number)
-    })
-    return true
+    return this.checkpoints.take(bytes)
   }
 
-  /**
-   * Call this after an exchange with the heads of the other copy. If this one has all of it, what it
-   * still shows of batches that are gone was never known to the founder, and no copy takes it any more.
-   */
+  /** Call this after an exchange, with the heads of the other copy. */
   settle(heads: readonly SeenBatch[]): void {
-    if (this.#unsettled.size === 0 || heads.some((head) => this.lacks(head))) return
-    const { store } = this.#parts
-    const isShown = (place: number) => {
-      const { head: headBytes, content } = store.batch(place) as StoredBatch
-      const [head, marked] = [decodeHead(headBytes), readMarks(content)]
-      if (!head.ok || !marked.ok || !this.gaps.isGone(head.value)) return false
-      const cells = marked.value.marks.flatMap(({ name }) => currentCells(store.cells(name)))
-      return cells.some((cell) => cell.place === place)
-    }
-    const isAffected = [...this.#unsettled].some((log) =>
-      store.placesAfter(log, 0, store.size).some(isShown),
-    )
-    this.#unsettled.clear()
-    if (isAffected) store.write(() => this.#mergeAgain())
+    this.checkpoints.settle(heads)
+  }
+
+  /** Whether versions before 0.4.0 would misread this copy. */
+  get needsSecondFormat(): boolean {
+    return this.#isTrimmed || this.gaps.hasCheckpoint || this.#parts.permissions.needsSecondFormat
+  }
+
+  /** Call this within the change of the store that keeps a trimmed batch. */
+  noteTrimmed(): void {
+    if (!this.#isTrimmed) this.#parts.store.keepRecord(trimmedRecord, Uint8Array.of(1))
+    this.#isTrimmed = true
+  }
+
+  get isReadable(): boolean {
+    return !this.#parts.keys.isEmpty
   }
 
   /** Whether a batch is gone, and this copy has the one before the gap. */
@@ -248,19 +298,39 @@ export class Replica {
   /** Whether the writer of a change had permission for it, and it is neither withdrawn nor gone. */
   counts({ key, cell }: PlacedChange): boolean {
     const verdict = this.#verdictOf(this.#parts.store.batch(cell.place) as StoredBatch)
-    return verdict.kind === 'accepted' && verdict.mayChange(key)
+    return (
+      verdict.kind === 'accepted' && verdict.mayChange(key) && verdict.isErased?.(cell.at) !== true
+    )
   }
 
   /** Whether a change of a batch is merged into the entries. */
   isMerged(batch: StoredBatch, at: number): boolean {
-    const verdict = this.#verdictOf(batch)
-    if (verdict.kind !== 'accepted' || verdict.isWhole) return verdict.kind === 'accepted'
-    return this.entries.isPermitted({ place: batch.place, at }, verdict.mayChange)
+    return this.entries.isMerged({ place: batch.place, at }, this.#verdictOf(batch))
+  }
+
+  /** Tells the changes of a batch that do not count for want of a permission. Undefined if there can be none. */
+  droppedIn(batch: StoredBatch, head: BatchHead): ((at: number) => boolean) | undefined {
+    const { place, log, id } = batch
+    const verdict = this.#judge({ head, id })
+    if (verdict.kind === 'accepted' && verdict.isWhole) return undefined
+    if (this.logs.isWithdrawn(log, id) || this.gaps.isGone(head)) return undefined
+    const isErased = this.gaps.erasedIn(head, id)
+    return (at) => isErased?.(at) !== true && !this.entries.isMerged({ place, at }, verdict)
+  }
+
+  /** Whether another copy of a batch has the values that are missing at this place. */
+  isCompletedBy(place: number, { content }: Batch): boolean {
+    const stored = this.#parts.store.batch(place)
+    return (
+      stored !== undefined &&
+      !isCleaned(content) &&
+      this.#valueless.isEnough({ ...stored, content })
+    )
   }
 
   /** Batches whose values are needed and were left out. Ask when this copy has all that another one has. */
   valueless(): readonly Required<DamagedBatch>[] {
-    const needed = this.#valueless.needed((batch) => this.#verdictOf(batch).kind === 'accepted')
+    const needed = this.#valueless.needed()
     return needed.map(({ log, seq, place, id }) => ({ log, seq, place, valuesOf: id }))
   }
 
@@ -274,7 +344,8 @@ export class Replica {
     const head = decodeHead(bytes)
     if (!head.ok || this.logs.isWithdrawn(log, id) || this.gaps.isGone(head.value))
       return { kind: 'refused' }
-    return this.#judge({ head: head.value, id })
+    const batch = { head: head.value, id }
+    return this.#withErasures(this.#judge(batch), batch)
   }
 
   stampOf({ head }: StoredBatch): number {
@@ -285,12 +356,13 @@ export class Replica {
   /** Puts a batch from another copy into the place of a damaged one. */
   repair({ log, seq, place, valuesOf }: DamagedBatch, batch: Batch): void {
     const { store, keys } = this.#parts
-    const { id, headBytes: head, signature, content } = batch
+    const { id, headBytes: head, signature } = batch
+    const content = this.gaps.trim(batch.head, batch)
     const stored = { log, seq, id, head, signature, content }
     // What was cut off at the end is appended.
     if (place === undefined) store.append({ ...stored, place: store.size + 1 })
     else store.replaceBatch({ ...stored, place })
-    if (isCleaned(content)) this.#valueless.add(place ?? store.size)
+    this.#noteContent(place ?? store.size, content)
     if (place === undefined) this.journal.noteBatch(store.size, [])
     this.entries.forget()
     if (place === undefined || valuesOf === undefined) this.#isDamaged = true
@@ -324,6 +396,7 @@ export class Replica {
   /** Call this after data keys were added. Some permissions depend on the names of entries. */
   keysArrived(): void {
     const { store, permissions } = this.#parts
+    this.#expectKeys()
     this.entries.forget()
     const reveal = (correction: Correction) => {
       this.#merger.revealOpened(correction)
@@ -357,11 +430,19 @@ export class Replica {
     return clock.isAhead(head.stamp) ? 'batch_early' : undefined
   }
 
-  #permit(permits: readonly Permit[]): void {
+  #permit(permits: readonly SignedPermit[]): void {
     const { permissions } = this.#parts
-    const isAffected = permits.some(({ agent, cuts }) => this.#hasAfter(agent, cuts))
+    const isAffected = permits.some(
+      ({ agent, cuts, recovers }) => recovers || this.#hasAfter(agent, cuts),
+    )
+    const before = new Set(permissions.hasCoOwners ? permissions.valid() : [])
     for (const permit of permits) permissions.add(permit)
-    if (isAffected) this.#mergeSoon()
+    this.#expectKeys()
+    // The removal of an owner can void other permits, and make void ones count again.
+    const after = before.size === 0 ? [] : permissions.valid()
+    const earlier = after.filter((permit) => !permits.includes(permit))
+    const hasChanged = earlier.length !== before.size || earlier.some((one) => !before.has(one))
+    if (isAffected || hasChanged) this.#mergeSoon()
   }
 
   #mergeSoon(): void {
@@ -381,6 +462,7 @@ export class Replica {
 
   /** Which batches count has changed, so all entries are computed anew. */
   #mergeAgain(): void {
+    this.corrections += 1
     this.#withdrawAgain()
     this.#merger.correct((correction) => this.#merger.mergeAgain(correction))
   }
@@ -389,37 +471,51 @@ export class Replica {
   #withdrawAgain(): void {
     const { store } = this.#parts
     this.logs.clearWithdrawn()
-    for (let place = 1; place <= store.size; place += 1) {
-      const batch = store.batch(place)
-      if (batch === undefined || !isWithdrawal(batch.content)) continue
-      const [head, withdrawal] = [decodeHead(batch.head), decodeWithdrawal(batch.content)]
-      if (!head.ok || !withdrawal.ok || this.isOverstepping(head.value, batch.id)) continue
+    for (const [batch, head] of storedBatches(store)) {
+      const withdrawal = isWithdrawal(batch.content) ? decodeWithdrawal(batch.content) : undefined
+      if (!withdrawal?.ok || this.isOverstepping(head, batch.id)) continue
       const { instance, batches } = withdrawal.value
       const ids = batches.map(({ id }) => id)
-      this.logs.withdraw({ writer: head.value.writer, instance }, ids)
+      this.logs.withdraw({ writer: head.writer, instance }, ids)
     }
     this.logs.keepWithdrawn()
   }
 
-  /** All permits, which are in the logs of the founder. */
-  permits(): readonly DatedPermit[] {
-    const { store, permissions } = this.#parts
-    const logs = this.logs
-      .all()
-      .filter(({ writer }) => this.logs.agentOf(writer) === permissions.founder)
-    return logs
-      .flatMap(({ number }) => store.permitPlaces(number))
-      .flatMap((place) => {
-        const batch = store.batch(place) as StoredBatch
-        const [permits, stamp] = [decodePermits(batch.content), this.stampOf(batch)]
-        return permits.ok ? permits.value.map((permit) => ({ ...permit, stamp })) : []
-      })
+  /** The batches with permits, in the order of their arrival. */
+  permitBatches(): readonly StoredBatch[] {
+    const { store } = this.#parts
+    const places = this.logs.all().flatMap(({ number }) => store.permitPlaces(number))
+    return places.sort((a, b) => a - b).map((place) => store.batch(place) as StoredBatch)
+  }
+
+  /** All permits, also void ones. */
+  permits(): readonly (DatedPermit & SignedPermit)[] {
+    return this.permitBatches().flatMap((batch) => this.permitsIn(batch))
+  }
+
+  permitsIn(batch: StoredBatch): readonly (DatedPermit & SignedPermit)[] {
+    const [permits, stamp] = [decodePermits(batch.content), this.stampOf(batch)]
+    const log = this.logs.byNumber(batch.log) as StoredLog | undefined
+    if (!permits.ok || log === undefined) return []
+    const by = this.logs.agentOf(log.writer)
+    return permits.value.map((permit) => ({ ...signedPermit(permit, by), stamp }))
   }
 
   #restore(): void {
     const { permissions, clock } = this.#parts
     for (const { number } of this.logs.all())
       for (const { stamp } of this.logs.endsOf(number)) clock.observe(stamp)
-    for (const permit of this.permits()) permissions.add(permit)
+    for (const permit of this.permits())
+      if (permissions.mayHaveOwned(permit.by)) permissions.add(permit)
+    this.#expectKeys()
+  }
+
+  #expectKeys(): void {
+    const { keys, permissions } = this.#parts
+    if (!permissions.hasCoOwners) return
+    const made = permissions.all().flatMap(({ epoch, keys: [mark] = [] }) => {
+      return epoch === undefined || mark === undefined ? [] : [{ epoch, mark }]
+    })
+    keys.expect(made)
   }
 }

@@ -2,25 +2,33 @@
 // signature holds either way, so a member can leave out values that are needed; others have them then.
 
 import { ByteReader, ByteWriter } from '@myelin/base'
-import { decodeHead } from '../batches/batch.ts'
-import { readMarks } from '../batches/content.ts'
+import { lacksValues } from '../batches/content.ts'
+import type { DataKeys } from '../batches/data-keys.ts'
 import type { Cell, StoredBatch, VaultStore } from '../ports.ts'
+import type { Verdict } from '../rights/permissions.ts'
 import type { Counters } from './counters.ts'
+import { headAt, isEndedBy } from './current-cells.ts'
 import { slotOf } from './entries.ts'
+import { openBatch } from './open-batches.ts'
+
+export interface ValuelessParts {
+  readonly store: VaultStore
+  readonly keys: DataKeys
+  readonly counters: Pick<Counters, 'lacks'>
+  verdictOf(batch: StoredBatch): Verdict
+}
 
 const recordName = 'valueless'
 
 export class Valueless {
-  readonly #store: VaultStore
-  readonly #counters: Pick<Counters, 'lacks'>
+  readonly #parts: ValuelessParts
   readonly #places = new Set<number>()
   /** What the record in the store says. */
   #kept = ''
 
-  constructor(store: VaultStore, counters: Pick<Counters, 'lacks'>) {
-    this.#store = store
-    this.#counters = counters
-    const reader = new ByteReader(store.record(recordName) ?? new Uint8Array(0))
+  constructor(parts: ValuelessParts) {
+    this.#parts = parts
+    const reader = new ByteReader(parts.store.record(recordName) ?? new Uint8Array(0))
     while (reader.isValid && !reader.isComplete) this.#places.add(reader.u53())
     this.#kept = [...this.#places].join()
   }
@@ -34,27 +42,40 @@ export class Valueless {
   }
 
   /** Those whose values are needed. The others are forgotten, so ask when nothing more is to come. */
-  needed(counts: (batch: StoredBatch) => boolean): readonly StoredBatch[] {
-    const store = this.#store
-    const batches = [...this.#places].flatMap((place) => store.batch(place) ?? [])
-    const needed = batches.filter((batch) => this.#isNeeded(batch) && counts(batch))
+  needed(): readonly StoredBatch[] {
+    const batches = [...this.#places].flatMap((place) => this.#parts.store.batch(place) ?? [])
+    const needed = batches.filter((batch) => !this.isEnough(batch))
     this.#places.clear()
     for (const { place } of needed) this.#places.add(place)
     this.#keep()
     return needed
   }
 
-  #isNeeded({ content, head, log, place }: StoredBatch): boolean {
-    const [marked, decoded] = [readMarks(content), decodeHead(head)]
-    if (!marked.ok || !decoded.ok || marked.value.sealed.length > 0) return false
-    const { stamp } = decoded.value
-    return marked.value.marks.some((mark, at) => {
-      const slot = slotOf(mark, log, place, at)
+  /** Whether a batch has all values that are needed, if it has this content. */
+  isEnough(batch: StoredBatch): boolean {
+    const { store, keys, counters, verdictOf } = this.#parts
+    const { content, log } = batch
+    const verdict = lacksValues(content) ? verdictOf(batch) : undefined
+    if (verdict?.kind !== 'accepted') return true
+    const { marks, stamp, has, plain } = openBatch(batch, keys)
+    // A member has changed what is left of it.
+    const isForged = plain === undefined && keys.opens(headAt(store, batch.place)?.epoch ?? 0)
+    return marks.every((mark, at) => {
+      if ((has(at) && !isForged) || verdict.isErased?.(at) === true) return true
+      const own = {
+        name: mark.name,
+        slot: slotOf(mark, log, batch.place, at),
+        stamp,
+        place: batch.place,
+        at,
+      }
       const replaces = (cell: Cell) =>
-        (cell.slot === 0 || cell.slot === slot) && cell.place !== place && cell.stamp >= stamp
-      if (!this.#store.cells(mark.name).some(replaces)) return true
+        cell.place !== batch.place &&
+        (cell.slot === own.slot
+          ? cell.stamp >= stamp
+          : cell.slot === 0 && isEndedBy(store, own, cell))
       // After a reset, a sum is counted from the batches that it has replaced.
-      return mark.kind === 'add' && this.#counters.lacks({ name: mark.name, slot, stamp })
+      return store.cells(mark.name).some(replaces) && !(mark.kind === 'add' && counters.lacks(own))
     })
   }
 
@@ -64,6 +85,7 @@ export class Valueless {
     this.#kept = all
     const writer = new ByteWriter(8 * this.#places.size + 1)
     for (const place of this.#places) writer.u53(place)
-    this.#store.write(() => this.#store.keepRecord(recordName, writer.finish()))
+    const { store } = this.#parts
+    store.write(() => store.keepRecord(recordName, writer.finish()))
   }
 }

@@ -11,6 +11,7 @@ import {
   type SeenBatch,
   saltBytes,
   signedBytes,
+  withEnding,
 } from '../batches/batch.ts'
 import { type Change, encodeWithdrawal, hashContent, type Withdrawal } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
@@ -18,13 +19,13 @@ import { type FoldedChanges, Folding, sharingCount, type Work } from '../batches
 import { sealTallied } from '../batches/tallies.ts'
 import { encodeSum } from '../batches/value-codec.ts'
 import { VaultError } from '../errors.ts'
-import { seenMax } from '../limits.ts'
 import type { LogEnd, LogNumber, VaultSigner, VaultStore } from '../ports.ts'
 import type { Permissions } from '../rights/permissions.ts'
 import type { HybridClock } from '../stamp.ts'
 import { changesAgain, keepUnwritten, unwritten, withdrawals } from './early-batches.ts'
 import { type LogEnds, noBatch } from './logs.ts'
 import type { Replica, Taken } from './replica.ts'
+import { type Seeing, seenBy, updatesUnder } from './seen.ts'
 
 export interface WriterParts {
   readonly vault: Uint8Array
@@ -35,6 +36,8 @@ export interface WriterParts {
   readonly permissions: Permissions
   readonly signer: VaultSigner
   readonly random: Random
+  /** Whether a member would let a value end all earlier updates, so that all copies have to. */
+  hasOutdatedMember(): boolean
   /** Called for each batch, maybe before it is on the disk. */
   written(batch: Batch, taken: Taken): void
 }
@@ -42,10 +45,15 @@ export interface WriterParts {
 export interface WriteTerms {
   /** Throws if the changes must not be stored any more. */
   readonly check?: (() => void) | undefined
+  /** The last batch that the program can have known. Its values do not end later updates. */
+  readonly upTo?: number | undefined
 }
 
 interface Waiting extends WriteTerms {
   readonly work: Work
+  /** Gives the content in place of `work`, or none. */
+  readonly prepare?: () => Promise<Uint8Array | undefined>
+  readonly stored?: () => void
   readonly promise: Promise<number>
   readonly resolve: (place: number) => void
   readonly reject: (error: unknown) => void
@@ -79,8 +87,20 @@ export class Writer {
 
   /** Resolves with the place of the batch when it is on the disk. */
   write(work: Work, terms?: WriteTerms): Promise<number> {
+    return this.#add({ ...terms, work })
+  }
+
+  /**
+   * Writes what `prepare` gives when its turn has come, and later changes after that. `stored` is called
+   * in the turn in which the copy takes the batch.
+   */
+  writeLater(prepare: () => Promise<Uint8Array | undefined>, stored: () => void): Promise<number> {
+    return this.#add({ work: new Uint8Array(0), prepare, stored })
+  }
+
+  #add(waiting: Omit<Waiting, 'promise' | 'resolve' | 'reject'>): Promise<number> {
     const { promise, resolve, reject } = Promise.withResolvers<number>()
-    this.#waiting.push({ ...terms, work, promise, resolve, reject })
+    this.#waiting.push({ ...waiting, promise, resolve, reject })
     this.#start()
     return promise
   }
@@ -161,16 +181,24 @@ export class Writer {
     // If this fails, so does the next change, whose writer learns why.
     if (this.#waiting.length === 0) await this.#correctClock().catch(() => {})
     while (this.#waiting.length > 0) {
-      this.#group = this.#waiting.splice(0, sharingCount(this.#waiting))
+      this.#group = this.#waiting.splice(0, this.#sharingCount())
       let group = this.#group
       try {
+        const { prepare, stored, resolve: skip } = group[0] as Waiting
+        const prepared = prepare && (await prepare())
+        if (prepare !== undefined && prepared === undefined) {
+          this.#group = []
+          skip(0)
+          continue
+        }
         await this.#correctClock()
         const folding = this.#folding()
         group = group.filter((waiting) => admit(waiting, folding))
         this.#group = group
-        const first = group[0]?.work
+        const first = prepared ?? group[0]?.work
         if (first === undefined) continue
-        const batch = await this.#sign(first instanceof Uint8Array ? first : folding.end())
+        const upTo = group.reduce((least, one) => Math.min(least, one.upTo ?? least), Infinity)
+        const batch = await this.#sign(first instanceof Uint8Array ? first : folding.end(), upTo)
         this.#group = []
         // A lock may have been lost while the batch was signed.
         const left = group.filter((waiting) => admit(waiting))
@@ -179,6 +207,7 @@ export class Writer {
           continue
         }
         const place = this.#store(batch)
+        stored?.()
         const { store } = this.#parts
         store.settled().then(
           () => {
@@ -193,6 +222,18 @@ export class Writer {
         for (const { reject } of group) reject(error)
       }
     }
+  }
+
+  /** A head names one state, so changes whose program has missed an update get a batch of their own. */
+  #sharingCount(): number {
+    const { store } = this.#parts
+    const hasMissed = ({ work, upTo = store.size }: Waiting) =>
+      upTo < store.size &&
+      !(work instanceof Uint8Array) &&
+      updatesUnder(this.#parts, work).some((cell) => cell.place > upTo)
+    const count = sharingCount(this.#waiting)
+    const first = count === 1 ? -1 : this.#waiting.slice(0, count).findIndex(hasMissed)
+    return first < 0 ? count : first || 1
   }
 
   #folding(): Folding {
@@ -271,8 +312,9 @@ export class Writer {
     return this.#store(await this.#sign(work), meanwhile)
   }
 
-  async #sign(work: Uint8Array | FoldedChanges): Promise<Batch> {
-    const { head, content } = work instanceof Uint8Array ? this.#plain(work) : this.#sealed(work)
+  async #sign(work: Uint8Array | FoldedChanges, upTo = Infinity): Promise<Batch> {
+    const { head, content } =
+      work instanceof Uint8Array ? this.#plain(work) : this.#sealed(work, upTo)
     const headBytes = encodeHead(head)
     const id = sha256(headBytes)
     const signature = await this.#parts.signer.sign(signedBytes(id))
@@ -296,16 +338,21 @@ export class Writer {
   }
 
   #plain(content: Uint8Array): { readonly head: BatchHead; readonly content: Uint8Array } {
-    return { head: this.#head(content, { epoch: 0, salt: new Uint8Array(saltBytes) }), content }
+    const salt = withEnding(new Uint8Array(saltBytes), 'seen')
+    return { head: this.#head(content, { epoch: 0, salt }, { changes: [], upTo: 0 }), content }
   }
 
-  #sealed({ changes, amounts }: FoldedChanges): {
+  #sealed(
+    { changes, amounts }: FoldedChanges,
+    upTo: number,
+  ): {
     readonly head: BatchHead
     readonly content: Uint8Array
   } {
     const { keys, random, replica, permissions, signer } = this.#parts
     const { epoch } = keys
-    const salt = random.fill(new Uint8Array(saltBytes))
+    const ending = this.#parts.hasOutdatedMember() ? 'earlier' : 'seen'
+    const salt = withEnding(random.fill(new Uint8Array(saltBytes)), ending)
     const batchKey = keys.batchKey(epoch, salt)
     if (batchKey === undefined)
       throw new VaultError('VAULT_UNKNOWN', 'the keys of the vault have not arrived yet')
@@ -319,19 +366,23 @@ export class Writer {
     const content = sealTallied(changes, sums, { nameOf, batchKey, isLimited })
     if (content === undefined)
       throw new VaultError('VAULT_INPUT', 'the changes are too large for one transaction')
-    return { head: this.#head(content, { epoch, salt }), content }
+    return { head: this.#head(content, { epoch, salt }, { changes, upTo }), content }
   }
 
-  #head(content: Uint8Array, sealing: Pick<BatchHead, 'epoch' | 'salt'>): BatchHead {
+  #head(
+    content: Uint8Array,
+    sealing: Pick<BatchHead, 'epoch' | 'salt'>,
+    made: Pick<Seeing, 'changes' | 'upTo'>,
+  ): BatchHead {
     const { vault, replica, clock, permissions, signer } = this.#parts
     const { publicKey: writer } = signer
     const instance = this.#instance
     const log = replica.logs.find({ writer, instance })
     const [last] = this.#ends()
-    const { seen, ends } = replica.logs.newSince(this.#seen, log?.number, {
-      limit: seenMax,
-      isAhead: (stamp) => clock.isAhead(stamp),
-    })
+    const { seen, ends } = seenBy(
+      { ...this.#parts, logs: replica.logs },
+      { ...made, named: this.#seen, own: log?.number },
+    )
     this.#signedSeen = ends
     // Some were dated in the future when this clock was corrected, and are not any more.
     clock.observe(replica.logs.newestStamp((stamp) => clock.isAhead(stamp)))

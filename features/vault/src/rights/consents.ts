@@ -10,7 +10,7 @@ export interface ConsentRecord {
   readonly schema_version: 'myelin-consent/1'
   /** The vault, the number of the permit, and that of the rule in it. */
   readonly record_id: string
-  /** The founder, who has given the consent. */
+  /** The owner that has given the consent. */
   readonly pii_principal_id: AgentId
   readonly recipient: AgentId
   readonly purpose: string | null
@@ -33,6 +33,7 @@ export interface ConsentEvent {
 
 export interface DatedPermit extends Permit {
   readonly stamp: number
+  readonly by?: AgentId
 }
 
 interface Subject {
@@ -53,14 +54,14 @@ export function consentRecords(
   const once = new Map(latestFirst.map((permit) => [`${permit.version} ${permit.agent}`, permit]))
   const sorted = [...once.values()].sort((a, b) => a.version - b.version)
   return [...Map.groupBy(sorted, ({ agent }) => agent).values()].flatMap((ofAgent) =>
-    ofAgent.flatMap(({ version, agent, rules, stamp }, i) =>
+    ofAgent.flatMap(({ version, agent, rules, stamp, by = founder }, i) =>
       rules.map((rule, at): ConsentRecord => {
         const validity = rule.untilMs === undefined ? {} : { valid_until: timeOf(rule.untilMs) }
         const given = { state: 'given', time: timeOf(wallMsOf(stamp)), ...validity } as const
         return {
           schema_version: 'myelin-consent/1',
           record_id: `${vault}/${version}/${at + 1}`,
-          pii_principal_id: founder,
+          pii_principal_id: by,
           recipient: agent,
           purpose: rule.purpose ?? null,
           processing: rule.may,

@@ -1,4 +1,4 @@
-// Judges batches by the permits of the founder. The verdict depends on nothing but the batch and the
+// Judges batches by the permits of the owners. The verdict depends on nothing but the batch and the
 // permits, so all replicas that know the same permits agree, whatever arrived first.
 //
 // A batch names how many permits its writer knew. It counts if its writer had permission by then, and
@@ -9,21 +9,44 @@ import { equalBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { BatchHead } from '../batches/batch.ts'
 import { wallMsOf } from '../stamp.ts'
-import { type Cut, encodePermits, type Permit, type VaultRight, type VaultRule } from './permits.ts'
+import { validPermits } from './owners.ts'
+import {
+  type Cut,
+  gives,
+  isOwning,
+  type Permit,
+  type SignedPermit,
+  type VaultRight,
+  type VaultRule,
+} from './permits.ts'
 
 /** Which keys a batch may change. */
 export type Verdict =
-  | { readonly kind: 'accepted'; mayChange(key: string): boolean; readonly isWhole: boolean }
+  | {
+      readonly kind: 'accepted'
+      mayChange(key: string): boolean
+      /** Whether it may change all keys. */
+      readonly isWhole: boolean
+      /** Set by the replica, if a checkpoint has erased some of its changes. */
+      readonly isErased?: (at: number) => boolean
+    }
   /** The permits that it names are not here yet. */
   | { readonly kind: 'unknown' }
   | { readonly kind: 'refused' }
 
+const everything: VaultRule = { may: ['own'] }
 const refused: Verdict = { kind: 'refused' }
 const accepted: Verdict = { kind: 'accepted', mayChange: () => true, isWhole: true }
 
 export class Permissions {
   readonly #founder: AgentId
-  readonly #permits = new Map<AgentId, Permit[]>()
+  /** By their names, with those that are void. */
+  readonly #signed = new Map<string, SignedPermit>()
+  /** Those that count, by agent. Undefined after a permit was added to a vault with several owners. */
+  #valid: Map<AgentId, SignedPermit[]> | undefined = new Map()
+  readonly #named = new Set<AgentId>()
+  readonly #everOwners = new Set<AgentId>()
+  #hasRecovery = false
   #version = 0
 
   constructor(founder: AgentId) {
@@ -39,41 +62,89 @@ export class Permissions {
     return this.#version
   }
 
+  /** Whether a permit has ever made an agent an owner. */
+  get hasCoOwners(): boolean {
+    return this.#everOwners.size > 0
+  }
+
+  /** Whether versions before 0.4.0 would misread the permits. */
+  get needsSecondFormat(): boolean {
+    return this.hasCoOwners || this.#hasRecovery
+  }
+
   /** Whether some agent may, or could once, change only entries with a prefix. */
   get dependOnKeys(): boolean {
-    return [...this.#permits.values()].some((permits) =>
-      permits.some(({ rules }) => rules.some((rule) => !isForAll(rule))),
+    return this.all().some(({ rules }) => rules.some((rule) => !isForAll(rule)))
+  }
+
+  get #permits(): Map<AgentId, SignedPermit[]> {
+    this.#valid ??= Map.groupBy(
+      validPermits(this.all().toSorted(inOrder), this.#founder),
+      ({ agent }) => agent,
     )
+    return this.#valid
   }
 
-  add(permit: Permit): void {
-    const known = this.#permits.get(permit.agent) ?? []
-    this.#permits.set(permit.agent, known)
+  add(permit: SignedPermit): void {
     // They are read again after a repair.
-    if (known.some((one) => isSame(one, permit))) return
-    known.push(permit)
-    // If a restored backup of the founder has given a number twice, the stricter permit is the last.
-    known.sort((a, b) => a.version - b.version || b.rules.length - a.rules.length)
+    if (this.#signed.has(permit.name)) return
+    this.#signed.set(permit.name, permit)
+    this.#named.add(permit.agent)
+    if (isOwning(permit)) this.#everOwners.add(permit.agent)
+    this.#hasRecovery ||= permit.recovers === true
     this.#version = Math.max(this.#version, permit.version)
+    if (this.hasCoOwners) this.#valid = undefined
+    else this.#permits.set(permit.agent, [...this.of(permit.agent), permit].sort(inOrder))
   }
 
-  /** All permits that were ever given to an agent, the oldest first. */
-  of(agent: AgentId): readonly Permit[] {
+  /** With those that are void. */
+  all(): readonly SignedPermit[] {
+    return [...this.#signed.values()]
+  }
+
+  /** All permits that were ever given to an agent and count, the oldest first. */
+  of(agent: AgentId): readonly SignedPermit[] {
     return this.#permits.get(agent) ?? []
+  }
+
+  /** The permits that count. */
+  valid(): readonly SignedPermit[] {
+    return [...this.#permits.values()].flat()
+  }
+
+  /** Whether a permit names the agent, even a void one. Other members may have built on its batches. */
+  hasNamed(agent: AgentId): boolean {
+    return this.#named.has(agent)
+  }
+
+  /** Whether the agent can have signed permits in good faith. */
+  mayHaveOwned(agent: AgentId): boolean {
+    return agent === this.#founder || this.#everOwners.has(agent)
+  }
+
+  isOwner(agent: AgentId): boolean {
+    if (!this.hasCoOwners) return agent === this.#founder
+    return this.#isFounderAsEver(agent) || isOwning({ rules: this.#lastRules(agent) })
+  }
+
+  wasRemoved(agent: AgentId, version: number): boolean {
+    return !this.isOwner(agent) && (this.of(agent).at(-1)?.version ?? 0) >= version
+  }
+
+  owners(): readonly AgentId[] {
+    return [...new Set([this.#founder, ...this.#everOwners])].filter((one) => this.isOwner(one))
   }
 
   /** How many data keys the permits name. */
   get keyCount(): number {
-    const permits = [...this.#permits.values()].flat()
-    return new Set(permits.flatMap(({ keys = [] }) => keys.map((mark) => hexEncode(mark)))).size
+    return new Set(this.all().flatMap(({ keys = [] }) => keys.map((mark) => hexEncode(mark)))).size
   }
 
   namesKey(mark: Uint8Array): boolean {
-    const permits = [...this.#permits.values()].flat()
-    return permits.some(({ keys = [] }) => keys.some((one) => equalBytes(one, mark)))
+    return this.all().some(({ keys = [] }) => keys.some((one) => equalBytes(one, mark)))
   }
 
-  /** Everyone who may do something now, except the founder. */
+  /** Everyone who may do something now. The founder is left out unless a permit names it. */
   members(nowMs: number): ReadonlyMap<AgentId, readonly VaultRule[]> {
     const members = new Map<AgentId, readonly VaultRule[]>()
     for (const agent of this.#permits.keys()) {
@@ -85,7 +156,7 @@ export class Permissions {
 
   /** Whether an agent may do it now, at least with some entries. */
   may(agent: AgentId, right: VaultRight, nowMs: number, key?: string): boolean {
-    if (agent === this.#founder) return true
+    if (this.isOwner(agent)) return true
     const rules = this.#rulesOf(agent, nowMs)
     const granting = rules.filter(({ may }) => may.includes(right))
     if (key === undefined) return granting.length > 0
@@ -100,7 +171,7 @@ export class Permissions {
   ): boolean {
     const rules = this.#rulesOf(agent, nowMs)
     const permits = (rule: VaultRule) =>
-      (rule.may.includes('ask') || rule.may.includes('read')) &&
+      (gives(rule, 'ask') || gives(rule, 'read')) &&
       covers(rule, key) &&
       (rule.purpose === undefined || rule.purpose === purpose)
     return rules.some(permits) && !isBlocked(rules, key)
@@ -108,17 +179,22 @@ export class Permissions {
 
   /** `leadsTo` tells whether the batch is on the branch of a cut that has its number or a later one. */
   judge(writer: AgentId, head: BatchHead, leadsTo: (cut: Cut) => boolean = () => true): Verdict {
-    if (writer === this.#founder) return accepted
+    if (this.#isFounderAsEver(writer)) return accepted
     if (head.permits > this.#version) return { kind: 'unknown' }
-    const permits = this.of(writer)
+    const isCovered = (permit: Permit) => cutsAfter(permit, head).some(leadsTo)
+    const isRecovered = this.of(writer).some((permit) => permit.recovers && isCovered(permit))
+    const permits = (isRecovered ? this.#allOf(writer) : this.of(writer)).filter((permit) =>
+      this.#hasEffect(permit),
+    )
     const known = permits.findLast(({ version }) => version <= head.permits)
     const later = permits.filter(
-      (permit) => permit.version > head.permits && !cutsAfter(permit, head).some(leadsTo),
+      (permit) => permit.version > head.permits && !isRecovered && !isCovered(permit),
     )
-    const current = [known?.rules ?? [], ...later.map(({ rules }) => rules)].map((rules) =>
+    const first = writer === this.#founder ? [everything] : []
+    const current = [known?.rules ?? first, ...later.map(({ rules }) => rules)].map((rules) =>
       rules.filter((rule) => isCurrent(rule, wallMsOf(head.stamp))),
     )
-    const judges = current.map((rules) => rules.filter(({ may }) => may.includes('write')))
+    const judges = current.map((rules) => rules.filter((rule) => gives(rule, 'write')))
     if (judges.some((rules) => rules.length === 0)) return refused
     const blocking = current.flat().filter(({ except = [] }) => except.length > 0)
     if (blocking.length === 0 && judges.every((rules) => rules.some(isForAll))) return accepted
@@ -128,7 +204,26 @@ export class Permissions {
   }
 
   #rulesOf(agent: AgentId, nowMs: number): readonly VaultRule[] {
-    return (this.of(agent).at(-1)?.rules ?? []).filter((rule) => isCurrent(rule, nowMs))
+    return this.#lastRules(agent).filter((rule) => isCurrent(rule, nowMs))
+  }
+
+  #lastRules(agent: AgentId): readonly VaultRule[] {
+    return this.of(agent).at(-1)?.rules ?? []
+  }
+
+  #allOf(agent: AgentId): readonly SignedPermit[] {
+    return this.all()
+      .filter((permit) => permit.agent === agent)
+      .sort(inOrder)
+  }
+
+  #hasEffect({ agent, after }: Permit): boolean {
+    return agent !== this.#founder || (after !== undefined && this.hasCoOwners)
+  }
+
+  /** Whether this is the founder, and no permit has changed its rights. */
+  #isFounderAsEver(agent: AgentId): boolean {
+    return agent === this.#founder && !this.of(agent).some((permit) => this.#hasEffect(permit))
   }
 }
 
@@ -149,10 +244,15 @@ function isCurrent({ untilMs }: VaultRule, nowMs: number): boolean {
 }
 
 /** A log that the cut does not name was unknown when the permit was signed. */
-export function cutsAfter({ cuts }: Permit, { instance, seq }: BatchHead): readonly Cut[] {
+export function cutsAfter(
+  { cuts }: Permit,
+  { instance, seq }: Pick<BatchHead, 'instance' | 'seq'>,
+): readonly Cut[] {
   return cuts.filter((cut) => equalBytes(cut.instance, instance) && seq <= cut.seq)
 }
 
-function isSame(a: Permit, b: Permit): boolean {
-  return a.version === b.version && equalBytes(encodePermits([a]), encodePermits([b]))
+/** If two owners, or a restored backup, have given a number twice, the stricter permit is the last. */
+function inOrder(a: SignedPermit, b: SignedPermit): number {
+  const byRights = Number(isOwning(b)) - Number(isOwning(a)) || b.rules.length - a.rules.length
+  return a.version - b.version || byRights || (a.name < b.name ? -1 : 1)
 }

@@ -1,8 +1,9 @@
-// What agents may do in a vault. Its founder signs permits in its own log. A permit replaces the one
+// What agents may do in a vault. Its owners sign permits in their own logs. A permit replaces the one
 // before for the same agent, and says up to which batches the old one counts.
 
-import { err, ok, type Result } from '@myelin/base'
+import { err, hexEncode, ok, type Result, utf8Encode } from '@myelin/base'
 import { count } from '@myelin/base/check'
+import { sha256 } from '@myelin/crypto'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { type BatchPlace, instanceBytes, shortIdBytes } from '../batches/batch.ts'
@@ -15,8 +16,9 @@ import { keyBytesMax, permitsMax, permitVersionMax, rulesMax } from '../limits.t
  * - `write`: changes entries below the prefix.
  * - `carry`: keeps and forwards the vault without reading it.
  * - `ask`: gets single entries below the prefix from an agent that can read them.
+ * - `own`: may do all that the founder can.
  */
-export const vaultRights = ['read', 'write', 'carry', 'ask'] as const
+export const vaultRights = ['read', 'write', 'carry', 'ask', 'own'] as const
 export type VaultRight = (typeof vaultRights)[number]
 
 export interface VaultRule {
@@ -45,12 +47,60 @@ export interface Permit {
   /** Empty if the agent may do nothing any more. */
   readonly rules: readonly VaultRule[]
   readonly cuts: readonly Cut[]
-  /** The marks of data keys that the founder has made. */
+  /** The marks of data keys that an owner has made. */
   readonly keys?: readonly Uint8Array[]
+  /**
+   * The versions of the agent's revocations that the author knew. Versions before 0.4.0 write none of the
+   * fields from here on. Without this one, a permit for the founder has no effect.
+   */
+  readonly after?: readonly number[] | undefined
+  /** If the agent was an owner: the names of its permits that stay. */
+  readonly keeps?: readonly Uint8Array[] | undefined
+  /** Whether the agent could read until now, and cannot any more. */
+  readonly endsReading?: boolean | undefined
+  /** If it names a new key: its number, and how many permits with `endsReading` its maker knew. */
+  readonly epoch?: number | undefined
+  readonly excludes?: number | undefined
+  /** Whether the batches up to the cuts count although earlier permits have ended that. */
+  readonly recovers?: boolean | undefined
+}
+
+export interface SignedPermit extends Permit {
+  readonly by: AgentId
+  /** A hash, which is the same if it was withdrawn and written again. */
+  readonly name: string
+}
+
+const laterFields = {
+  after: (value: unknown) => Array.isArray(value) && value.every((one) => count.accepts(one)),
+  keeps: (value: unknown) =>
+    Array.isArray(value) && value.every((one) => one instanceof Uint8Array),
+  endsReading: (value: unknown) => value === true,
+  epoch: (value: unknown) => count.accepts(value),
+  excludes: (value: unknown) => count.accepts(value),
+  recovers: (value: unknown) => value === true,
+} as const
+
+export function signedPermit(permit: Permit, by: AgentId): SignedPermit {
+  const name = hexEncode(sha256(utf8Encode(by), encodePermits([permit])).subarray(0, shortIdBytes))
+  return { ...permit, by, name }
+}
+
+export function isOwning({ rules }: Pick<Permit, 'rules'>): boolean {
+  return rules.some(({ may }) => may.includes('own'))
+}
+
+export function gives({ may }: VaultRule, right: VaultRight): boolean {
+  return may.includes(right) || may.includes('own')
+}
+
+function laterFieldsOf(permit: object): Partial<Permit> {
+  const fields = Object.entries(laterFields).map(([name]) => [name, Reflect.get(permit, name)])
+  return Object.fromEntries(fields.filter(([, value]) => value !== undefined && value !== false))
 }
 
 export function encodePermits(permits: readonly Permit[]): Uint8Array {
-  const plain = permits.map(({ version, agent, rules, cuts, keys = [] }) => ({
+  const plain = permits.map(({ version, agent, rules, cuts, keys = [], ...later }) => ({
     version,
     agent,
     rules: rules.map((rule) =>
@@ -58,6 +108,7 @@ export function encodePermits(permits: readonly Permit[]): Uint8Array {
     ),
     cuts: cuts.map(({ instance, seq, id }) => [instance, seq, id.subarray(0, shortIdBytes)]),
     keys,
+    ...laterFieldsOf(later),
   }))
   return permitsContent(encodeMsgpack(plain))
 }
@@ -80,7 +131,10 @@ function readPermit(value: unknown): Permit | undefined {
   if (!Array.isArray(keys) || !keys.every((mark) => mark instanceof Uint8Array)) return undefined
   const read = cuts.map(readCut)
   if (read.includes(undefined)) return undefined
-  return { version, agent: agent as AgentId, rules, cuts: read as Cut[], keys }
+  const later = laterFieldsOf(value)
+  const isSound = ([name, field]: [string, unknown]) => laterFields[name as 'after'](field)
+  if (!Object.entries(later).every(isSound)) return undefined
+  return { version, agent: agent as AgentId, rules, cuts: read as Cut[], keys, ...later }
 }
 
 function isRule(value: unknown): value is VaultRule {
@@ -115,6 +169,10 @@ export function requireGrant(agent: AgentId, rules: readonly VaultRule[]): void 
     const fault = unknown === undefined ? 'is not valid' : `has no field "${unknown}"`
     throw new VaultError('VAULT_INPUT', `a rule ${fault}; ${ruleForm}`)
   }
+  const isLimited = ({ prefix, except, untilMs }: VaultRule) =>
+    Boolean(prefix || except?.length) || untilMs !== undefined
+  if (isOwning({ rules }) && rules.some(isLimited))
+    throw new VaultError('VAULT_INPUT', 'an owner cannot be limited to some keys, or to some time')
 }
 
 /** Throws `VAULT_INPUT` for anything else, such as the name of an agent. */

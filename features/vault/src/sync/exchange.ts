@@ -3,9 +3,11 @@
 
 import { describeError, KeyedMutex, type Random, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { isCleaned } from '../batches/content.ts'
+import { lacksValues } from '../batches/content.ts'
+import { VaultError } from '../errors.ts'
 import { comparisonRoundsMax } from '../limits.ts'
 import type { DamagedBatch } from '../ports.ts'
+import { Formats } from './formats.ts'
 import { Intake, type IntakeParts, type ParcelOutcome } from './intake.ts'
 import { isPiece } from './letter.ts'
 import { sendingWhenSettled, type VaultNetwork } from './network.ts'
@@ -33,6 +35,7 @@ export interface ExchangeParts extends IntakeParts, PackingParts {
 /** How a parcel has come: `mail` is a bare one, as version 0.1 posts them. */
 type Way = 'session' | 'mail' | 'letter'
 
+const announcedRecord = 'format-announced'
 /** Copies are compared this often after a change, and less and less often without one. */
 const compareMs = 10_000
 const compareMsMax = 20 * 60_000
@@ -47,6 +50,7 @@ export class Exchange implements AsyncDisposable {
   /** Members whose failure is in the log, and that have not been compared since. */
   readonly #failing = new Set<AgentId>()
   readonly #packing: Packing
+  readonly #formats: Formats
   readonly #intake: Intake
   readonly #repairs: Repairs
   readonly #news: News
@@ -61,7 +65,9 @@ export class Exchange implements AsyncDisposable {
   constructor(given: ExchangeParts) {
     const attempt = (work: () => void) => this.#attempt(work)
     const network = sendingWhenSettled(given.network, () => given.vault.settled(), attempt)
-    const packing = new Packing(given)
+    const formats = new Formats(given.store, given.vault.replica)
+    const packing = new Packing(given, formats)
+    this.#formats = formats
     const parts = { ...given, network, packing, attempt }
     this.#parts = parts
     this.#packing = packing
@@ -87,8 +93,15 @@ export class Exchange implements AsyncDisposable {
       compare: (member) => this.compare(member),
       askByMail: () => this.askByMail(),
     })
-    parts.vault.syncBy(this.#calls)
-    this.#watch = parts.vault.watch(({ taken }) => {
+    parts.vault.syncBy({
+      sync: (goal) => this.#calls.sync(goal),
+      outdated: () => this.outdated(),
+      hasMetOutdated: () => this.members().some((member) => formats.of(member) === 1),
+    })
+    // Members that write only by mail would not learn of an upgrade.
+    if (this.members().some((member) => formats.of(member) === 1)) this.#announce()
+    this.#watch = parts.vault.watch(({ batch, taken }) => {
+      formats.noteBatch(batch)
       this.#pauseMs = compareMs
       this.#news.spread(taken)
       this.#post.lookSoon()
@@ -100,6 +113,10 @@ export class Exchange implements AsyncDisposable {
   async receive(from: AgentId, bytes: Uint8Array): Promise<Uint8Array> {
     const parcel = await this.#hearParcel(from, bytes, 'session')
     if (parcel === undefined) return new Uint8Array(0)
+    if (this.#packing.mayHave(from) && this.#packing.isTooNewFor(from)) {
+      const message = `the vault ${this.#parts.vault.id} has a newer format; upgrade this agent to Myelin 0.4.0 or later`
+      throw new VaultError('VAULT_FORBIDDEN', message)
+    }
     const { forkDepth, wallMs } = parcel
     const isUploading = parcel.step === 'compare' && this.#leavesToUpload(from, parcel)
     const theirs = isUploading || parcel.step === 'upload' ? undefined : parcel
@@ -183,6 +200,18 @@ export class Exchange implements AsyncDisposable {
   /** Members other than this agent that may have a copy. */
   members(): readonly AgentId[] {
     return this.#packing.members()
+  }
+
+  /** The members that have a copy, and are not known to read the second format. */
+  outdated(): readonly AgentId[] {
+    return this.members().filter((member) => this.#formats.isOutdated(member))
+  }
+
+  #announce(): void {
+    const { store } = this.#parts
+    if (store.record(announcedRecord) !== undefined) return
+    store.write(() => store.keepRecord(announcedRecord, Uint8Array.of(2)))
+    this.askByMail()
   }
 
   /** Gives readers the data keys. Call this when there is a new one. */
@@ -289,7 +318,7 @@ export class Exchange implements AsyncDisposable {
     if (parcel === undefined) return undefined
     const { isBehind } = await this.#take(from, parcel, way)
     const { vault, keys, self } = this.#parts
-    if (parcel.epoch > keys.epoch && vault.may(self, 'read')) this.#compareAfresh(from)
+    if (parcel.epoch > keys.completeEpoch && vault.may(self, 'read')) this.#compareAfresh(from)
     else if (isBehind) void this.compare(from)
     return parcel
   }
@@ -318,6 +347,8 @@ export class Exchange implements AsyncDisposable {
     if (way === 'session') this.#news.note(from, parcel)
     try {
       const outcome = await this.#intake.take(from, parcel)
+      if (this.#packing.mayHave(from))
+        this.#formats.note(from, parcel, { isMail: way !== 'session' })
       if (known.length > 0) await this.#repairs.takeValues(from, known)
       if (this.#packing.mayHave(from) && (way === 'letter' || namesEnds(parcel)))
         this.#noteEnds(from, parcel, way)
@@ -343,7 +374,7 @@ export class Exchange implements AsyncDisposable {
   #isLacking({ batches }: Parcel): boolean {
     const { vault } = this.#parts
     const mayLack =
-      vault.replica.neededKey.isMissing || batches.some(({ content }) => isCleaned(content))
+      vault.replica.neededKey.isMissing || batches.some(({ content }) => lacksValues(content))
     const lack = mayLack ? vault.lack : undefined
     return lack === 'key' || lack === 'values'
   }

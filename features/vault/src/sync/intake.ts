@@ -4,7 +4,7 @@ import { type Clock, equalBytes, hexEncode, type Logger, type Result } from '@my
 import { verifyEd25519Apart } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { type Batch, type SeenBatch, signedBytes } from '../batches/batch.ts'
-import { isCleaned, isPermits } from '../batches/content.ts'
+import { isPermits, lacksValues } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import { endsOfWriterMax } from '../limits.ts'
 import type { VaultStore } from '../ports.ts'
@@ -143,7 +143,7 @@ export class Intake {
   /** Whether values are needed shows only when this copy has all that the sender has. */
   #noteValueless(from: AgentId, heads: readonly SeenBatch[], news: readonly Batch[]): void {
     const { replica } = this.#parts.vault
-    const cleaned = news.filter(({ content }) => isCleaned(content))
+    const cleaned = news.filter(({ content }) => lacksValues(content))
     if (cleaned.length === 0 || heads.some((head) => replica.lacks(head))) return
     const needed = new Set(replica.valueless().map(({ valuesOf }) => hexEncode(valuesOf)))
     for (const { id } of cleaned)
@@ -169,25 +169,39 @@ export class Intake {
   }
 
   #takeKeysOf(from: AgentId, received: Parcel['keys']): void {
-    this.takeKeys(from === this.#parts.vault.founder ? received : this.#namedKeys(received))
+    const { vault, keys } = this.#parts
+    if (from === vault.founder && !vault.hasCoOwners) {
+      this.takeKeys(received)
+      return
+    }
+    // Several owners can have made keys with one number.
+    const further = vault.hasCoOwners ? received.filter(([epoch]) => epoch <= keys.epoch) : []
+    const named = [
+      ...further.filter((key) => vault.isNamedKey(...key)),
+      ...this.#namedKeys(received),
+    ]
+    this.#keep(named.filter(([epoch, key]) => keys.addNamed(epoch, key.slice())))
   }
 
   /** Of other members, only keys that a permit names count, and none after one that is left out. */
   #namedKeys(received: Parcel['keys']): Parcel['keys'] {
     const { keys, vault } = this.#parts
-    const byEpoch = new Map(received)
+    const byEpoch = Map.groupBy(received, ([epoch]) => epoch)
     const named: DataKey[] = []
     for (let epoch = keys.epoch + 1; ; epoch += 1) {
-      const key = byEpoch.get(epoch)
-      if (key === undefined || !vault.isNamedKey(epoch, key)) return named
-      named.push([epoch, key])
+      const found = byEpoch.get(epoch)?.filter((key) => vault.isNamedKey(...key)) ?? []
+      if (found.length === 0) return named
+      named.push(...found)
     }
   }
 
   /** Takes data keys without a doubt. */
   takeKeys(received: Parcel['keys']): void {
+    this.#keep(received.filter(([epoch, key]) => this.#parts.keys.add(epoch, key.slice())))
+  }
+
+  #keep(fresh: Parcel['keys']): void {
     const { keys, keepKeys, vault } = this.#parts
-    const fresh = received.filter(([epoch, key]) => keys.add(epoch, key.slice()))
     if (fresh.length === 0) return
     keepKeys(keys)
     vault.keysArrived()

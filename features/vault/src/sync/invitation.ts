@@ -1,6 +1,7 @@
 // The invitation to a vault: what an agent needs for a copy of its own. It travels as encrypted mail.
 
 import { err, ok, type Result } from '@myelin/base'
+import { type AgentId, parseAgentId } from '@myelin/identity'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { vaultIdBytes } from '../batches/batch.ts'
 import { dataKeyBytes } from '../batches/data-keys.ts'
@@ -10,12 +11,17 @@ import type { DataKey } from './parcel.ts'
 export interface VaultInvitation {
   readonly vault: Uint8Array
   readonly name: string
+  /** Only if another owner invites. */
+  readonly founder?: AgentId | undefined
   /** Empty for an agent that only carries the vault. */
   readonly keys: readonly DataKey[]
 }
 
-export function encodeInvitation({ vault, name, keys }: VaultInvitation): Uint8Array {
-  return encodeMsgpack({ vault, name, keys })
+/** Versions before 0.4.0 would take each sender for the founder, so they must find the invitation of another malformed. */
+export function encodeInvitation({ vault, name, keys, founder }: VaultInvitation): Uint8Array {
+  return encodeMsgpack(
+    founder === undefined ? { vault, name, keys } : { id: vault, name, keys, founder },
+  )
 }
 
 export function decodeInvitation(
@@ -24,15 +30,24 @@ export function decodeInvitation(
   const decoded = decodeMsgpack(bytes)
   if (!decoded.ok || typeof decoded.value !== 'object' || decoded.value === null)
     return err('invitation_malformed')
-  const { vault, name, keys } = decoded.value as Record<string, unknown>
+  const {
+    id,
+    name,
+    keys,
+    founder,
+    vault = founder && id,
+  } = decoded.value as Record<string, unknown>
   const isSound =
+    (founder === undefined || (typeof founder === 'string' && parseAgentId(founder).ok)) &&
     vault instanceof Uint8Array &&
     vault.length === vaultIdBytes &&
     isVaultName(name) &&
     Array.isArray(keys) &&
     keys.length <= dataKeysMax &&
     keys.every(isKey)
-  return isSound ? ok({ vault, name, keys }) : err('invitation_malformed')
+  return isSound
+    ? ok({ vault, name, keys, ...(founder && { founder: founder as AgentId }) })
+    : err('invitation_malformed')
 }
 
 /** Names are words of a command. Some letters are invisible, and would make two names look the same. */

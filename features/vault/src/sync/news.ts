@@ -63,7 +63,7 @@ export class News {
     const { vault, network, packing } = this.#parts
     for (const member of this.#listeners()) {
       const keys = packing.keysFor(member, 0)
-      if (keys.length === 0 || member === vault.founder) continue
+      if (keys.length === 0 || (member === vault.founder && !vault.hasCoOwners)) continue
       network.tell(member, packing.encode({ heads: vault.replica.logs.heads(), keys }))
     }
   }
@@ -83,7 +83,7 @@ export class News {
     const parcel = packing.encode({ epoch: 0, batches: [permit] })
     if (network.isConnected(agent)) network.tell(agent, parcel)
     // The founder can name any agents, and others would have to keep mail for all of them.
-    else if (self === vault.founder || hasMet(agent)) network.post(agent, parcel).catch(() => {})
+    else if (vault.may(self, 'own') || hasMet(agent)) network.post(agent, parcel).catch(() => {})
     this.#known.delete(agent)
   }
 

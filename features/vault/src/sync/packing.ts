@@ -8,6 +8,7 @@ import { parcelBytesMax } from '../limits.ts'
 import type { StoredBatch } from '../ports.ts'
 import type { LackedOptions } from '../replica/comparison.ts'
 import type { Vault } from '../vault.ts'
+import type { Formats } from './formats.ts'
 import { encodeParcel, type Parcel } from './parcel.ts'
 
 export interface PackingParts {
@@ -43,24 +44,33 @@ export const batchesMax = 10_000
 export class Packing {
   readonly #parts: PackingParts
 
-  constructor(parts: PackingParts) {
+  readonly #formats: Formats
+
+  constructor(parts: PackingParts, formats: Formats) {
     this.#parts = parts
+    this.#formats = formats
   }
 
   /** Members other than this agent that may have a copy. */
   members(): readonly AgentId[] {
     const { vault, self } = this.#parts
-    const all = [vault.founder, ...vault.members().keys()]
-    return all.filter((agent) => agent !== self && this.mayHave(agent))
+    const all = new Set([vault.founder, vault.inviter, ...vault.members().keys()])
+    return [...all].filter((agent) => agent !== self && this.mayHave(agent))
   }
 
   mayHave(agent: AgentId): boolean {
     const { vault } = this.#parts
-    return vault.may(agent, 'read') || vault.may(agent, 'carry')
+    if (vault.may(agent, 'read') || vault.may(agent, 'carry')) return true
+    return agent === vault.inviter && vault.isAwaitingContent
   }
 
   withholdsFrom(member: AgentId): boolean {
-    return this.#parts.progress?.withholdsFrom(member) === true
+    return this.#parts.progress?.withholdsFrom(member) === true || this.isTooNewFor(member)
+  }
+
+  /** Also true until the member has said what it reads. */
+  isTooNewFor(member: AgentId): boolean {
+    return this.#parts.vault.replica.needsSecondFormat && this.#formats.of(member) < 2
   }
 
   /** What is not given stays empty. */
@@ -69,7 +79,14 @@ export class Packing {
     const wallMs = Math.max(0, Math.floor(clock.wallMs()))
     const gaps = { gapsNumber: 0, gaps: undefined, isInOrder: false }
     const nothing = { forkDepth: 0, ...gaps, heads: [], keys: [], batches: [] }
-    return encodeParcel({ vault: vaultId, wallMs, epoch: keys.epoch, ...nothing, ...parcel })
+    return encodeParcel({
+      vault: vaultId,
+      wallMs,
+      epoch: keys.completeEpoch,
+      format: 2,
+      ...nothing,
+      ...parcel,
+    })
   }
 
   /**
@@ -107,7 +124,9 @@ export class Packing {
     const { vault, keys, self } = this.#parts
     if (after >= keys.epoch || !vault.may(peer, 'read') || this.withholdsFrom(peer)) return []
     const later = keys.entries().filter(([epoch]) => epoch > after)
-    return self === vault.founder ? later : later.filter((key) => vault.isNamedKey(...key))
+    return self === vault.founder && !vault.hasCoOwners
+      ? later
+      : later.filter((key) => vault.isNamedKey(...key))
   }
 
   /** The first batches that a copy lacks, about as many as fill a parcel. */

@@ -7,7 +7,8 @@
 //
 // The fork depth is a multiple of four, and its two low bits hold the `Step`. Versions before 0.3 take
 // them for part of the depth, which does no harm, and repeat them in their answers. If `in order` is 2,
-// the heads of `follows` come after it.
+// the heads of `follows` come after it. A key with the number 0 is none: its first byte is the `format`, and
+// versions before 0.4 ignore it.
 
 import { ByteReader, ByteWriter, err, ok, type Result } from '@myelin/base'
 import {
@@ -37,6 +38,8 @@ export type Step = (typeof steps)[number]
 
 export interface Parcel {
   readonly step?: Step
+  /** The newest format of vaults that the sender reads, if that is not the first. */
+  readonly format?: number
   readonly vault: Uint8Array
   /** The time of the sender, who takes nothing that is dated later. */
   readonly wallMs: number
@@ -71,8 +74,13 @@ export function encodeParcel(
     writer.u32(heads.length)
     for (const head of heads) writeSeen(writer, head)
   }
-  writer.u16(parcel.keys.length)
+  writer.u16(parcel.keys.length + (parcel.format ? 1 : 0))
   for (const [epoch, key] of parcel.keys) writer.u32(epoch).put(key)
+  if (parcel.format)
+    writer
+      .u32(0)
+      .u8(parcel.format)
+      .put(new Uint8Array(dataKeyBytes - 1))
   const batches = fitting(parcel.batches)
   writer.u32(batches.length)
   for (const { head, signature, content } of batches)
@@ -103,12 +111,14 @@ export function decodeParcel(bytes: Uint8Array): Result<Parcel, ParcelFault> {
   }
   if (follows === undefined || heads === undefined || keys === undefined || !reader.isComplete)
     return err('parcel_malformed')
+  const format = keys.find(([epoch]) => epoch === 0)?.[1][0]
   const parcel = { vault, wallMs, epoch, forkDepth, gapsNumber, gaps, isInOrder: order === 1 }
   return ok({
     ...parcel,
     heads,
-    keys,
+    keys: keys.filter(([epoch]) => epoch > 0),
     batches,
+    ...(format && { format }),
     ...(step && { step }),
     ...(order === 2 && { follows }),
   })

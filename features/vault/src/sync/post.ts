@@ -273,16 +273,16 @@ export class Post implements Disposable {
     const isNeedy = need !== '' || askedFor === 'again'
     if (!packing.mayHave(self) && !vault.isAwaitingContent) return never
     // The founder can name any agents, and others would have to keep mail for all of them.
-    const isFounder = member === vault.founder
-    if (!known.isMet && !isFounder && network.trusts?.(member) !== true) return never
-    const hasPath = () => network.hasMailPath?.(member) === true || (isFounder && need !== '')
+    const isOwner = member === vault.inviter || vault.may(member, 'own')
+    if (!known.isMet && !isOwner && network.trusts?.(member) !== true) return never
+    const hasPath = () => network.hasMailPath?.(member) === true || (isOwner && need !== '')
     if (known.echoCount < known.sentCount) {
       if (!known.isMet && !isNeedy && known.reminders >= limits.greetingsMax) return never
       const leftMs = this.#leftOf(known.postedMs, limits.remindPauseMs(known.reminders))
       return leftMs > 0 || hasPath() ? leftMs : never
     }
     // Members greet the founder, and each other unless it passes their changes on at once.
-    const greets = self !== vault.founder && !network.isConnected(vault.founder)
+    const greets = !vault.may(self, 'own') && !vault.owners().some(network.isConnected)
     return ((isNeedy && need !== askedFor) || (greets && !known.isMet)) && hasPath() ? 0 : never
   }
 

@@ -154,9 +154,10 @@ export class Posting {
     const { vault, store } = this.#parts
     const log = vault.replica.logs.find(head)
     const found = log === undefined ? [] : store.find(log.number, head.seq)
-    return found.find(
+    const batch = found.find(
       ({ id, content }) => head.id.every((byte, at) => id[at] === byte) && !isCleaned(content),
     )
+    return batch && { ...batch, content: vault.replica.gaps.trim(head, batch) }
   }
 }
 

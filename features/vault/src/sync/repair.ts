@@ -3,7 +3,6 @@
 import { equalBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Batch, SeenBatch } from '../batches/batch.ts'
-import { isCleaned } from '../batches/content.ts'
 import type { DamagedBatch, VaultStore } from '../ports.ts'
 import type { Vault } from '../vault.ts'
 
@@ -40,7 +39,8 @@ export async function repairFrom(
 
 function mends(batch: Batch, damaged: DamagedBatch, { replica }: Vault): boolean {
   const { valuesOf } = damaged
-  if (valuesOf !== undefined) return equalBytes(batch.id, valuesOf) && !isCleaned(batch.content)
+  if (valuesOf !== undefined)
+    return equalBytes(batch.id, valuesOf) && replica.isCompletedBy(damaged.place ?? 0, batch)
   return replica.isAt(batch.head, damaged)
 }
 

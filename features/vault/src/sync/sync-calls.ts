@@ -3,11 +3,10 @@
 
 import { type Clock, equalBytes, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { SeenBatch } from '../batches/batch.ts'
+import { keyOf, type SeenBatch } from '../batches/batch.ts'
 import { VaultError } from '../errors.ts'
 import { connectMs, syncPauseMs } from '../limits.ts'
 import type { SyncGoal, VaultSynced } from '../ports.ts'
-import { keyOf } from '../replica/logs.ts'
 import type { Vault } from '../vault.ts'
 import type { VaultNetwork } from './network.ts'
 import type { Parcel } from './parcel.ts'
@@ -34,7 +33,13 @@ export class SyncCalls {
     this.#parts = parts
   }
 
-  async sync({ heads = [], copies = 0, except, signal: given }: SyncGoal): Promise<VaultSynced> {
+  async sync({
+    heads = [],
+    copies = 0,
+    except,
+    timeoutMs,
+    signal: given,
+  }: SyncGoal): Promise<VaultSynced> {
     const { vault, clock, endsOf, askByMail } = this.#parts
     const signal = AbortSignal.any([this.#closing.signal, ...(given ? [given] : [])])
     signal.throwIfAborted()
@@ -44,7 +49,7 @@ export class SyncCalls {
       throw new VaultError('VAULT_INPUT', message, { kind: 'usage' })
     }
     const ours = vault.replica.logs.heads()
-    const reached = new Set<AgentId>()
+    const [reached, startMs] = [new Set<AgentId>(), clock.monotonicMs()]
     const isDone = () => {
       const having = members().filter((one) => reached.has(one) || includes(endsOf(one), ours))
       const wanted = copies === 'all' ? members().length : copies
@@ -57,7 +62,12 @@ export class SyncCalls {
       const called = members().filter(
         (member) => !reached.has(member) || !vault.lacks.hasAll(heads),
       )
-      await withDeadline(Promise.all(called.map(call)), { clock, signal, what: 'the sync' })
+      const ended = Promise.all(called.map(call)).then(
+        () => {},
+        () => {},
+      )
+      await this.#until(() => false, { signal, ended, timeoutMs })
+      if (timeoutMs !== undefined && clock.monotonicMs() - startMs >= timeoutMs) break
       // What has just arrived may name further members.
       if (members().some((member) => !reached.has(member) && !called.includes(member))) continue
       if (isDone()) break
@@ -82,6 +92,7 @@ export class SyncCalls {
     const { vault, network, clock, askEnds, endsOf, compare } = this.#parts
     try {
       if (!network.isConnected(member)) await this.#connect(member, signal)
+      if (!network.isConnected(member)) return false
       const timeoutMs = connectMs + (network.outageMs ?? 0)
       const deadline = { clock, signal, timeoutMs, progress: () => vault.size, what: 'the member' }
       const theirs = await withDeadline(askEnds(member), deadline)
@@ -108,7 +119,7 @@ export class SyncCalls {
   /** Resolves with whether the condition holds: as soon as it does, or after the time, or with `ended`. */
   async #until(
     holds: () => boolean,
-    limits: { signal: AbortSignal; timeoutMs?: number; ended?: Promise<void> },
+    limits: { signal: AbortSignal; timeoutMs?: number | undefined; ended?: Promise<void> },
   ): Promise<boolean> {
     const { signal, timeoutMs, ended } = limits
     const { clock } = this.#parts

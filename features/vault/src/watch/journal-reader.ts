@@ -1,11 +1,12 @@
 // Turns steps of the journal into the changes that took effect.
 
 import { decodeHead } from '../batches/batch.ts'
-import { type ChangeKind, isCleaned } from '../batches/content.ts'
+import { type ChangeKind, isCleaned, lacksValues } from '../batches/content.ts'
 import { isThere } from '../entry-value.ts'
 import type { JournalStep, VaultStore } from '../ports.ts'
+import { currentCells } from '../replica/current-cells.ts'
 import { alone, isUpdate, placeOf } from '../replica/effects.ts'
-import { currentCells, type PlacedChange } from '../replica/entries.ts'
+import type { PlacedChange } from '../replica/entries.ts'
 import type { ChangePlace, Effect } from '../replica/journal.ts'
 import type { Replica } from '../replica/replica.ts'
 
@@ -50,7 +51,7 @@ export class JournalReader {
   /** Whether a change has its sealed value, and yet cannot be opened. */
   isUnreadable([place, at]: ChangePlace): boolean {
     const batch = this.#store.batch(place)
-    if (batch === undefined || isCleaned(batch.content)) return false
+    if (batch === undefined || lacksValues(batch.content)) return false
     return this.#replica.entries.changeAt(place, at) === undefined
   }
 
@@ -61,7 +62,7 @@ export class JournalReader {
       if (!replica.counts(change)) return []
       const { cell } = change
       const known = this.#store.cells(cell.name, { hasUpdates: false })
-      const current = currentCells(isUpdate(cell) ? [...known, cell] : known)
+      const current = currentCells(this.#store, isUpdate(cell) ? [...known, cell] : known)
       const parts = current.filter((one) => !isUpdate(one) && one.place <= place)
       if (current.every((one) => one.place < place)) return []
       const isPart = !isUpdate(cell) && parts.some((one) => one.place === place)
@@ -100,6 +101,8 @@ export class JournalReader {
   #wasCleaned([place]: ChangePlace): boolean {
     const batch = this.#store.batch(place)
     if (batch === undefined) return true
-    return isCleaned(batch.content) && this.#replica.journal.noteAt({ place, step: 0 }) !== 'unread'
+    return (
+      lacksValues(batch.content) && this.#replica.journal.noteAt({ place, step: 0 }) !== 'unread'
+    )
   }
 }

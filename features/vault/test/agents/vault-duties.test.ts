@@ -114,12 +114,12 @@ test('a copy that gets no content says so', slow, async () => {
 
 test('a copy that is not compared becomes a trouble with time', async () => {
   const stateAt = async (nowMs: number, comparedMs?: number, isAwaitingContent = false) => {
-    const exchange = { members: () => ['bob'], suspects: () => [] }
+    const exchange = { members: () => ['bob'], suspects: () => [], outdated: () => [] }
     const store = { settled: async () => {} }
     const copy = {
       sharedMs: 0,
       progress: { comparedMs },
-      vault: { isAwaitingContent },
+      vault: { isAwaitingContent, owners: () => [], dropped: () => new Map() },
       exchange,
       store,
     }

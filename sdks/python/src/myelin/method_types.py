@@ -658,7 +658,7 @@ JobStepAnswer = TypedDict(
 VaultRule = TypedDict(
     "VaultRule",
     {
-        "may": list[Literal["read", "write", "carry", "ask"]],
+        "may": list[Literal["read", "write", "carry", "ask", "own"]],
         "prefix": "NotRequired[str]",
         "except": "NotRequired[list[str]]",
         "purpose": "NotRequired[str]",
@@ -809,6 +809,8 @@ class VaultCheckResult(TypedDict):
 class VaultCleanResult(TypedDict):
     batches: int
     removed: int
+    # Members with a version before 0.4.0, for which something has stayed.
+    outdated: NotRequired[list[str]]
 
 
 class VaultResumeResult(TypedDict):

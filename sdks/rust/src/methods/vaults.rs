@@ -1030,6 +1030,8 @@ impl Decode for VaultCheckResult {
 pub struct VaultCleanResult {
     pub batches: u64,
     pub removed: u64,
+    /// Members with a version before 0.4.0, for which something has stayed.
+    pub outdated: Option<Vec<String>>,
 }
 
 impl Decode for VaultCleanResult {
@@ -1038,6 +1040,7 @@ impl Decode for VaultCleanResult {
         Self {
             batches: fields.get("batches"),
             removed: fields.get("removed"),
+            outdated: fields.get("outdated"),
         }
     }
 }

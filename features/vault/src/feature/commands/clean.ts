@@ -10,8 +10,8 @@ export const vaultClean = defineCommand({
   name: 'vault clean',
   summary: 'Delete old values that newer ones have replaced.',
   details: [
-    '"myelin vault history" does not show them any more. Other copies keep their values. What the',
-    'founder of the vault has deleted as a whole, they can delete, too.',
+    '"myelin vault history" does not show them any more. If an owner cleans, deleted entries leave no trace,',
+    'no member passes the old values on, and each erases them when it cleans.',
   ],
   options: {
     'older-than': {
@@ -29,6 +29,9 @@ export const vaultClean = defineCommand({
     const cleaned = await control.call('vault-clean', { ...operands, olderThanMs }, signal)
     output.result(cleaned, () => [
       `deleted the old values of ${cleaned.batches} batches, and ${cleaned.removed} batches as a whole`,
+      ...(cleaned.outdated ?? []).map(
+        (agent) => `some values and deletions stay until ${agent} has version 0.4.0, or is revoked`,
+      ),
     ])
     return 0
   },

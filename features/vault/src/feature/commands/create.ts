@@ -1,6 +1,7 @@
 // myelin vault create: creates a vault.
 
 import { agentOptions, defineCommand, printable } from '@myelin/command'
+import { soleOwnerText } from '../names.ts'
 import type { VaultMethods } from '../protocol.ts'
 
 export const vaultCreate = defineCommand({
@@ -15,6 +16,7 @@ export const vaultCreate = defineCommand({
     const name = printable(created.name)
     output.result(created, () => [
       `created ${name}; share it with: myelin vault share ${name} AGENT`,
+      `${soleOwnerText}; add an owner with: myelin vault share ${name} AGENT --may own`,
     ])
     return 0
   },

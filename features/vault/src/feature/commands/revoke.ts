@@ -7,7 +7,7 @@ export const vaultRevoke = defineCommand({
   name: 'vault revoke',
   summary: 'End what another agent may do in a vault.',
   details: [
-    'Its changes that this agent knows stay. Later ones count nowhere, and later data is encrypted with a new key. What the agent has read before, it still has.',
+    'Its changes stay if this agent or a reachable member has them. Others count nowhere, unless you run "myelin vault recover", and later data is encrypted with a new key. What the agent has read before, it still has.',
   ],
   options: { ...agentOptions },
   operands: {

@@ -4,20 +4,20 @@ import { agentOptions, defineCommand, durationOption, usageError } from '@myelin
 import type { VaultMethods } from '../protocol.ts'
 
 const forMsMax = 10 * 365 * 86_400_000
-const rights = ['read', 'write', 'carry', 'ask']
+const rights = ['read', 'write', 'carry', 'ask', 'own']
 
 export const vaultShare = defineCommand({
   name: 'vault share',
   summary: 'Let another agent read and change a vault.',
   details: [
-    'Replaces what the agent was allowed to do before. An agent with "carry" keeps and forwards the vault without being able to read it. One with "ask" gets single entries, and no copy.',
+    'Replaces what the agent was allowed to do before. An agent with "carry" keeps and forwards the vault without being able to read it. One with "ask" gets single entries, and no copy. One with "own" can do all that the founder can.',
   ],
   options: {
     may: {
       kind: 'text',
       value: 'RIGHT',
       repeats: true,
-      describes: 'read, write, carry or ask. Write needs read, and both are the default.',
+      describes: 'read, write, carry, ask or own. Write needs read, and both are the default.',
     },
     prefix: {
       kind: 'text',

@@ -1,0 +1,213 @@
+// What the owners of a vault do: they give and end rights, pass on the ownership, and make data keys.
+
+import { type Clock, hexDecode, type Random } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
+import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
+import { VaultError } from './errors.ts'
+import { askingMsMax, cutsMax } from './limits.ts'
+import type { VaultMembers, VaultSigner } from './ports.ts'
+import type { Copy } from './replica/clean-plan.ts'
+import { countDropped } from './replica/conflicts.ts'
+import type { Writer } from './replica/writer.ts'
+import {
+  encodePermits,
+  gives,
+  isOwning,
+  type Permit,
+  requireAgentId,
+  requireGrant,
+  signedPermit,
+  type VaultRule,
+} from './rights/permits.ts'
+
+export interface SharingParts extends Copy {
+  readonly keys: DataKeys
+  readonly signer: VaultSigner
+  readonly clock: Pick<Clock, 'wallMs'>
+  readonly random: Random
+  readonly writer: Writer
+  /** Undefined for a copy without an exchange. */
+  members(): VaultMembers | undefined
+  keepKeys(keys: DataKeys): void
+}
+
+interface Grant extends Pick<Permit, 'agent' | 'rules' | 'recovers'> {
+  /** Makes a key even if no reader is leaving. */
+  readonly isRekeying?: boolean
+}
+
+const owning: readonly VaultRule[] = [{ may: ['own'] }]
+
+export class Sharing {
+  readonly #parts: SharingParts
+  #isRekeying = false
+
+  constructor(parts: SharingParts) {
+    this.#parts = parts
+  }
+
+  async permit(agent: AgentId, given: readonly VaultRule[]): Promise<void> {
+    this.#requireOwner()
+    requireGrant(agent, given)
+    const rules = structuredClone(given)
+    await this.#write(async () => {
+      if (isOwning({ rules })) this.#requireSecondFormat('have a further owner')
+      // The permit keeps what this copy has of the agent's work, so that should be all.
+      if (this.#endsWork(agent, rules))
+        await this.#parts
+          .members()
+          ?.sync({ except: agent, timeoutMs: askingMsMax })
+          .catch(() => {})
+      return [{ agent, rules }]
+    })
+  }
+
+  async handOver(agent: AgentId): Promise<void> {
+    const { signer, permissions, clock, members } = this.#parts
+    this.#requireOwner()
+    requireAgentId(agent)
+    if (agent === signer.agent) throw new VaultError('VAULT_INPUT', 'name another agent')
+    await this.#write(async () => {
+      const reached = (await members()?.sync({ timeoutMs: askingMsMax }))?.reached ?? [agent]
+      this.#requireSecondFormat('be handed over')
+      if (!permissions.may(agent, 'read', clock.wallMs()) || !reached.includes(agent)) {
+        const message = `${agent} cannot take over the vault now: it has to be a reader that has joined, and it has to be reachable`
+        throw new VaultError('VAULT_FORBIDDEN', message, { kind: 'recoverable' })
+      }
+      return [
+        { agent, rules: owning },
+        { agent: signer.agent, rules: [{ may: ['read', 'write'] }] },
+      ]
+    })
+    await members()?.sync({ timeoutMs: askingMsMax })
+  }
+
+  /** Resolves with the number of changes that count again. */
+  async recover(agent: AgentId): Promise<number> {
+    const { permissions, members } = this.#parts
+    this.#requireOwner()
+    requireAgentId(agent)
+    const dropped = () => countDropped(this.#parts).get(agent) ?? 0
+    let before = 0
+    await this.#write(async () => {
+      await members()?.sync({ except: agent, timeoutMs: askingMsMax })
+      before = dropped()
+      if (before === 0) return []
+      this.#requireSecondFormat('recover changes')
+      return [{ agent, rules: permissions.of(agent).at(-1)?.rules ?? [], recovers: true }]
+    })
+    return before - dropped()
+  }
+
+  /** Makes a key if an agent that may no longer read can know the newest one. Call this after new permits. */
+  rekey(): void {
+    const { permissions, signer } = this.#parts
+    if (this.#isRekeying || !permissions.isOwner(signer.agent) || !this.#needsKey) return
+    this.#isRekeying = true
+    const grant = { agent: signer.agent, rules: owning, isRekeying: true }
+    // If this fails, the next look at the clock does it.
+    this.#write(async () => (this.#needsKey ? [grant] : []))
+      .catch(() => {})
+      .finally(() => {
+        this.#isRekeying = false
+      })
+  }
+
+  get #needsKey(): boolean {
+    const { permissions, keys } = this.#parts
+    if (!permissions.hasCoOwners || keys.isEmpty) return false
+    const [all, valid] = [permissions.all(), new Set(permissions.valid())]
+    const excluded = all.filter(({ endsReading }) => endsReading).length
+    const epoch = Math.max(0, ...all.map((permit) => permit.epoch ?? 0))
+    const newest = all.filter((permit) => permit.epoch === epoch)
+    if (newest.length === 0) return excluded > 0
+    return newest.some((permit) => !valid.has(permit) || (permit.excludes ?? 0) < excluded)
+  }
+
+  /** Later changes of this agent wait for it, so that none is sealed with a key that it replaces. */
+  async #write(prepare: () => Promise<readonly Grant[]>): Promise<void> {
+    const { writer, keys, keepKeys, store } = this.#parts
+    const made: (readonly [number, Uint8Array])[] = []
+    const content = async () => {
+      const grants = await prepare()
+      if (grants.length === 0) return undefined
+      // What has arrived meanwhile may have ended it.
+      this.#requireOwner()
+      const permits: Permit[] = []
+      for (const grant of grants) permits.push(this.#permitOf(grant, permits, made))
+      return encodePermits(permits)
+    }
+    const stored = () => {
+      for (const [epoch, key] of made) keys.addNamed(epoch, key)
+      if (made.length > 0) keepKeys(keys)
+    }
+    await writer.writeLater(content, stored)
+    await store.settled()
+  }
+
+  /** `earlier` are the permits before it in the same batch. A new key is added to `made`. */
+  #permitOf(
+    { agent, rules, recovers, isRekeying }: Grant,
+    earlier: readonly Permit[],
+    made: (readonly [number, Uint8Array])[],
+  ): Permit {
+    const { replica, permissions, keys, signer, clock, random } = this.#parts
+    const version = permissions.version + 1 + earlier.length
+    const cuts = replica.logs.endsOfWriter(agent).slice(0, cutsMax)
+    const first = keys.entries().slice(0, 1)
+    const permit = { version, agent, rules, cuts, keys: first.map((one) => keyMark(...one)) }
+    const isRemoval = permissions.isOwner(agent) && !isOwning({ rules })
+    if (isRemoval && permissions.owners().length === 1 && !earlier.some(isOwning)) {
+      // Earlier versions have taken a permit for the founder, and ignored it.
+      if (!permissions.hasCoOwners) return permit
+      throw new VaultError(
+        'VAULT_FORBIDDEN',
+        'the last owner of a vault cannot give it up; hand it over',
+      )
+    }
+    const ends = permissions
+      .all()
+      .filter((one) => one.agent === agent && (one.rules.length === 0 || one.keeps))
+    const own = [...permissions.valid(), ...earlier.map((one) => signedPermit(one, signer.agent))]
+    const names = own
+      .filter(({ by }) => by === agent)
+      .map(({ name }) => hexDecode(name) as Uint8Array)
+    const endsReading =
+      permissions.may(agent, 'read', clock.wallMs()) && !rules.some((rule) => gives(rule, 'read'))
+    const later = { after: ends.map((one) => one.version), keeps: isRemoval ? names : undefined }
+    const whole = { ...permit, ...later, endsReading, recovers }
+    // An owner that leaves would know its own key, so one that stays makes it.
+    if (!isRekeying && (!endsReading || agent === signer.agent)) return whole
+    const epoch = Math.max(keys.epoch, ...permissions.all().map((one) => one.epoch ?? 0)) + 1
+    const key = random.fill(new Uint8Array(dataKeyBytes))
+    made.push([epoch, key])
+    const excludes = permissions.all().filter((one) => one.endsReading).length + Number(endsReading)
+    return { ...whole, keys: [keyMark(epoch, key)], epoch, excludes }
+  }
+
+  /** Whether changes of the agent that this copy lacks would count no more. */
+  #endsWork(agent: AgentId, rules: readonly VaultRule[]): boolean {
+    const { permissions } = this.#parts
+    if (permissions.isOwner(agent)) return !isOwning({ rules })
+    const before = permissions.of(agent).at(-1)?.rules ?? []
+    const isLimited = ({ prefix, except, untilMs }: VaultRule) =>
+      prefix || except?.length || untilMs
+    const mayWriteAll = rules.some((rule) => gives(rule, 'write')) && !rules.some(isLimited)
+    return before.some((rule) => gives(rule, 'write')) && !mayWriteAll
+  }
+
+  #requireOwner(): void {
+    const { permissions, signer } = this.#parts
+    if (permissions.isOwner(signer.agent)) return
+    const owner = permissions.hasCoOwners ? 'an owner' : 'the founder'
+    throw new VaultError('VAULT_FORBIDDEN', `only ${owner} of a vault can share it`)
+  }
+
+  #requireSecondFormat(what: string): void {
+    const { replica, members } = this.#parts
+    const outdated = replica.needsSecondFormat ? [] : (members()?.outdated() ?? [])
+    if (outdated.length === 0) return
+    const message = `the vault cannot ${what} while members have a version before 0.4.0; upgrade or revoke ${outdated.join(', ')}`
+    throw new VaultError('VAULT_FORBIDDEN', message, { kind: 'recoverable' })
+  }
+}
