@@ -26,7 +26,7 @@ export async function bundleCommand(
   programs: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const isOutside = (name: string) =>
-    /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|node-seal|o1js|opentelemetry|redis|webgpu/.test(
+    /^node:|cedar|chainsafe|hyparquet|libp2p|mqtt|nats|node-seal|o1js|opentelemetry|redis|webgpu|^yjs$/.test(
       name,
     )
   await bundle({ main, ...programs, ...modulesByName, ...threads }, { folder, isOutside })

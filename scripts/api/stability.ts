@@ -117,6 +117,9 @@ const marks: Readonly<Record<string, EntryMark>> = {
     'transports, and the interface for your own ([introduction](../../packages/transport/README.md))',
   ),
   'myelin/vault': experimental('[vaults](../guides/crdt-vaults.md), the CRDT store'),
+  'myelin/vault/documents': experimental(
+    '[lists and texts that merge](../guides/vault-documents.md)',
+  ),
   'myelin/consensus': internal('the protocol cores of Raft, PBFT and the DAG'),
   'myelin/crypto': experimental(
     'ciphers, Noise and post-quantum keys ([introduction](../../packages/crypto/README.md))',

@@ -7,6 +7,7 @@ export type PartName =
   | 'attestation'
   | 'cedar'
   | 'credentials'
+  | 'documents'
   | 'gpu'
   | 'inference'
   | 'libp2p'
@@ -25,6 +26,7 @@ export const optionalParts: Readonly<Record<PartName, Readonly<Record<string, st
   attestation: { '@phala/dcap-qvl': '^0.7.4' },
   cedar: { '@cedar-policy/cedar-wasm': '^4.13.0' },
   credentials: { '@digitalbazaar/bbs-signatures': '^3.0.0' },
+  documents: { yjs: '^13.6.33' },
   gpu: { webgpu: '^0.6.2' },
   inference: { 'node-seal': '^7.0.0' },
   libp2p: {
