@@ -95,6 +95,7 @@ export const wheels: readonly Wheel[] = [
   { package: 'safetensors', for: 'files of arrays' },
   { package: 'onnxruntime', for: 'models as ONNX' },
   { package: 'flwr', for: 'clients of Flower' },
+  { package: 'pycrdt', for: 'documents in vaults' },
   { package: 'dp-accounting', for: 'privacy budgets' },
   { package: 'tenseal', for: 'encrypted inference' },
   { package: 'zstandard', for: 'what TenSEAL saves' },

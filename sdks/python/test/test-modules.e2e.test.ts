@@ -13,6 +13,7 @@ test('each module of Python tests is named as an input of the file that runs it'
     ['queues', 'package-jobs'],
     ['models', 'package-learning'],
     ['state', 'package-state'],
+    ['documents', 'package-documents'],
     ['others', 'package'],
   ] as const) {
     const source = readFileSync(join(import.meta.dirname, `${file}.e2e.test.ts`), 'utf8')

@@ -42,10 +42,13 @@ async function python(words: readonly string[]): Promise<string> {
 }
 
 /** Every module has exactly one topic. */
-export function modulesOf(topic: 'queues' | 'models' | 'state' | 'others'): readonly string[] {
+export function modulesOf(
+  topic: 'queues' | 'models' | 'state' | 'documents' | 'others',
+): readonly string[] {
   const topicOf = (name: string): typeof topic => {
     if (name.startsWith('test_job')) return 'queues'
     if (name === 'test_state.py') return 'state'
+    if (name === 'test_documents.py') return 'documents'
     return /^test_(?:flower|learn|split|stages|steering|swarm|train)/.test(name)
       ? 'models'
       : 'others'
