@@ -6,6 +6,7 @@
 //
 // The table below has the others.
 
+import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -47,6 +48,10 @@ const needs: Readonly<Record<string, Need>> = {
       terminal.run(['myelin', 'up', '--listen', '/ip4/127.0.0.1/tcp/0'], ({ stdout, stderr }) =>
         (stdout + stderr).includes('agent-started'),
       ),
+  },
+  'pycrdt for Python': {
+    skip: () => spawnSync('python3', ['-c', 'import pycrdt']).status !== 0 && 'Python lacks pycrdt',
+    provide: async () => {},
   },
   'a key in jobs.key': {
     skip: () => false,
