@@ -114,8 +114,15 @@ class Documents(unittest.IsolatedAsyncioTestCase):
 
     async def test_wait_ignores_own_edits(self):
         plan = await self.open()
-        await write(plan, "mine")
-        self.assertFalse(await plan.wait(0.2))
+        store = self.vault.set
+
+        async def confirm_late(key, value):
+            await store(key, value)
+            await asyncio.sleep(0.3)
+
+        with mock.patch.object(self.vault, "set", confirm_late):
+            await write(plan, "mine")
+        self.assertFalse(await plan.wait(0))
 
     async def test_a_snapshot_drops_deleted_text_and_keeps_waiting_updates(self):
         plan = await self.open()
