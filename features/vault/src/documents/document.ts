@@ -74,6 +74,10 @@ class OpenDocument implements VaultDocument {
   readonly #stored: StoredUpdates
   readonly #ending = new AbortController()
   readonly #unsaved: Uint8Array[] = []
+  /** Yjs removes redundant formatting by itself, also at a reader. That waits for a real edit. */
+  readonly #cleanups: Uint8Array[] = []
+  #isApplying = false
+  #isCleanup = false
   /** The ends of two queues. Writes do not wait for snapshots, which wait for transactions. */
   #writing: Promise<unknown> = Promise.resolve()
   #snapshotting: Promise<unknown> = Promise.resolve()
@@ -105,6 +109,10 @@ class OpenDocument implements VaultDocument {
       throw error
     }
     this.#planSnapshot(0)
+    // By the event `update`, Yjs has forgotten what was deleted.
+    this.doc.on('afterTransaction', (transaction) => {
+      this.#isCleanup = this.#isApplying && deletesOnlyFormatting(this.#parts.Y, transaction)
+    })
     this.doc.on('update', this.#edited)
     return this
   }
@@ -147,7 +155,9 @@ class OpenDocument implements VaultDocument {
 
   readonly #edited = (update: Uint8Array, origin: unknown): void => {
     if (origin === this) return
-    this.#unsaved.push(update)
+    this.#cleanups.push(update)
+    if (this.#isCleanup) return
+    for (const edit of this.#cleanups.splice(0)) this.#unsaved.push(edit)
     if (this.#isWriteQueued) return
     this.#isWriteQueued = true
     this.#queueWrite().catch((error) => {
@@ -240,11 +250,14 @@ class OpenDocument implements VaultDocument {
         this.#report(new VaultError('VAULT_UNREADABLE', message))
       }
     }
+    this.#isApplying = true
     try {
       Y.transact(this.doc, applyAll, this, false)
     } catch (error) {
       // An observer of the program has thrown it.
       this.#report(error)
+    } finally {
+      this.#isApplying = false
     }
   }
 
@@ -253,4 +266,15 @@ class OpenDocument implements VaultDocument {
     const message = `the document "${this.#parts.name}" is closed; open it again`
     throw new VaultError('VAULT_STORE', message, { kind: 'usage' })
   }
+}
+
+function deletesOnlyFormatting(Y: typeof Yjs, transaction: Yjs.Transaction): boolean {
+  const { local, beforeState, afterState, deleteSet } = transaction
+  if (!local || [...afterState].some(([client, clock]) => clock !== beforeState.get(client)))
+    return false
+  let isFormatting = true
+  Y.iterateDeletedStructs(transaction, deleteSet, (struct) => {
+    isFormatting &&= struct instanceof Y.Item && struct.content instanceof Y.ContentFormat
+  })
+  return isFormatting
 }

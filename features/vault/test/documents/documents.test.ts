@@ -247,3 +247,22 @@ test('a transaction of the vault can await a save', async () => {
   await done
   assert.equal(await storedText(alice), 'inside')
 })
+
+test('a reader writes nothing when Yjs removes the formatting that two members have doubled', async () => {
+  const { alice, bob, carol, sync } = await editors({ may: ['read'] })
+  await using first = await openDocument(alice, 'plan')
+  await write(first, 'bold text')
+  sync()
+  await using second = await openDocument(bob, 'plan')
+  await using read = await openDocument(carol, 'plan')
+  assert.equal(textOf(read), 'bold text')
+  for (const document of [first, second]) {
+    document.doc.getText('text').format(0, 4, { bold: true })
+    await document.save()
+  }
+  sync()
+  await read.refresh()
+  const delta = [{ insert: 'bold', attributes: { bold: true } }, { insert: ' text' }]
+  assert.deepEqual(read.doc.getText('text').toDelta(), delta)
+  await read.save()
+})
