@@ -10,6 +10,7 @@
  * await using plan = await openDocument(await agent.vault.open('project'), 'plan')
  * plan.doc.getArray('steps').push(['write the summary'])
  * await plan.save()
+ * console.log(plan.doc.getArray('steps').get(0)) // prints: write the summary
  * ```
  *
  * @module
