@@ -46,6 +46,8 @@ export const permitVersionMax = 0xffff_ffff
 export const comparisonRoundsMax = 256
 /** How often the batches of one message can make a copy compute all entries anew before its end. */
 export const mergesAtOnceMax = 4
+/** In a parcel of an owner with so many batches, only the last signature of each run is verified. */
+export const chainedBatchesMin = 32
 /** Batches that travel in one message. */
 export const parcelBytesMax: number = 4 * mib
 /** More bytes of batches than this travel in an upload, which sends none of them twice. */
@@ -79,6 +81,8 @@ export const pageBytesMax: number = mib
 export const pageStepsMax = 256
 /** The index of keys is saved after about so many changes. A restart reads the rest from the log. */
 export const unindexedChangesMax = 8192
+/** Or after so many batches of others, if they have changed fewer entries than that. */
+export const unindexedBatchesMax = 32_768
 /** Decrypted pages of that index that stay in memory. */
 export const keyNodesMax = 64
 export const keyTreeShape: {

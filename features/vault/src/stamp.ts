@@ -38,6 +38,11 @@ export class HybridClock {
     return this.isAhead(this.#last)
   }
 
+  /** Whether this clock has neither given nor observed a greater stamp. */
+  isLatest(stamp: number): boolean {
+    return stamp >= this.#last
+  }
+
   /** Continues from a stamp, after those from the future were withdrawn. */
   reset(last: number): void {
     this.#last = last

@@ -527,7 +527,7 @@ export class Vault implements AsyncDisposable {
         failed(error)
       }
     try {
-      this.#index.took(taken.cells.length)
+      this.#index.took(batch, taken)
       this.#tree.keepUp()
     } catch (error) {
       // The batch is taken all the same, and both catch up when they are needed.

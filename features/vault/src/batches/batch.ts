@@ -30,6 +30,8 @@ export const shortIdBytes = 16
 
 const version = 1
 const publicKeyBytes = 32
+const stampOffset = 1 + vaultIdBytes + publicKeyBytes + instanceBytes + 8 + batchIdBytes
+export const headBytesMin: number = stampOffset + 8 + 4 + 4 + saltBytes + batchIdBytes + 2
 const signatureContext = utf8Encode('myelin vault batch v1\0')
 
 /** The place of a batch in the log of its writer. */
@@ -134,15 +136,21 @@ export function readSeen(reader: ByteReader): SeenBatch {
   }
 }
 
-/** Copies in memory read the same bytes again and again. */
-const decodedHeads = new WeakMap<Uint8Array, Result<BatchHead, BatchFault>>()
+/** The same bytes are read several times in a row. A weak map of all would cost more than it saves. */
+let lastDecoded:
+  | { readonly bytes: Uint8Array; readonly head: Result<BatchHead, BatchFault> }
+  | undefined
 
 export function decodeHead(bytes: Uint8Array): Result<BatchHead, BatchFault> {
-  const known = decodedHeads.get(bytes)
-  if (known !== undefined) return known
-  const decoded = readHead(bytes)
-  decodedHeads.set(bytes, decoded)
-  return decoded
+  if (lastDecoded?.bytes !== bytes) lastDecoded = { bytes, head: readHead(bytes) }
+  return lastDecoded.head
+}
+
+/** Reads only the stamp of a head that is known to be sound. */
+export function stampIn(head: Uint8Array): number {
+  let stamp = 0
+  for (let at = stampOffset; at < stampOffset + 8; at += 1) stamp = stamp * 256 + (head[at] ?? 0)
+  return stamp
 }
 
 function readHead(bytes: Uint8Array): Result<BatchHead, BatchFault> {
@@ -159,12 +167,14 @@ function readHead(bytes: Uint8Array): Result<BatchHead, BatchFault> {
     epoch: reader.u32(),
     salt: reader.take(saltBytes),
     contentHash: reader.take(batchIdBytes),
+    seen: [] as SeenBatch[],
   }
   const count = reader.u16()
   if (!reader.isValid || count > seenMax) return err('batch_malformed')
-  const seen = Array.from({ length: count }, () => readSeen(reader))
+  const { seen } = head
+  while (seen.length < count) seen.push(readSeen(reader))
   const isSound = reader.isComplete && head.seq > 0 && seen.every(({ seq }) => seq > 0)
-  return isSound ? ok({ ...head, seen }) : err('batch_malformed')
+  return isSound ? ok(head) : err('batch_malformed')
 }
 
 export function writeBatch(writer: ByteWriter, batch: Omit<Batch, 'id' | 'head'>): void {
@@ -184,7 +194,9 @@ export function readBatch(reader: ByteReader): Result<Batch, BatchFault> {
 export function batchOf(parts: Omit<Batch, 'id' | 'head'>): Result<Batch, BatchFault> {
   const head = decodeHead(parts.headBytes)
   if (!head.ok) return head
-  const { content, headBytes } = parts
+  const { content, headBytes, signature } = parts
   const isWhole = equalBytes(hashContent(content), head.value.contentHash)
-  return isWhole ? ok({ ...parts, id: sha256(headBytes), head: head.value }) : err('batch_content')
+  return isWhole
+    ? ok({ headBytes, signature, content, id: sha256(headBytes), head: head.value })
+    : err('batch_content')
 }

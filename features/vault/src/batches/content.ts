@@ -133,7 +133,8 @@ export function isPermits(content: Uint8Array): boolean {
 
 /** The hash in the head of a batch. It can be computed without the encrypted part, from its hash. */
 export function hashContent(content: Uint8Array): Uint8Array {
-  return hashIndex(splitContent(content).index, sealedHashOf(content))
+  const { index, sealed } = splitContent(content)
+  return hashIndex(index, lacksValues(content) ? sealedHashOf(content) : sha256(sealed))
 }
 
 export function isCleaned(content: Uint8Array): boolean {
@@ -215,9 +216,7 @@ export function splitContent(content: Uint8Array): {
 } {
   if (isCleaned(content)) return { index: content.subarray(33), sealed: noData }
   const rest = isTrimmed(content) ? content.subarray(33) : content
-  const reader = new ByteReader(rest)
-  const isSealed = reader.u8() === contentKinds.changes
-  const end = isSealed ? 3 + reader.u16() * markBytes : rest.length
+  const end = rest[0] === contentKinds.changes ? 3 + countIn(rest) * markBytes : rest.length
   return { index: rest.subarray(0, end), sealed: rest.subarray(end) }
 }
 
@@ -238,12 +237,15 @@ export function readMarks(content: Uint8Array): Result<MarkedContent, ContentFau
     : err('content_malformed')
 }
 
+/** The kind of one change of a content that is known to be sound. */
+export function kindAt(content: Uint8Array, at: number): ChangeKind | undefined {
+  return changeKinds[content[(lacksValues(content) ? 36 : 3) + at * markBytes] ?? -1]
+}
+
 /** Returns undefined if it is malformed. */
 export function readIndex(index: Uint8Array): readonly ChangeMark[] | undefined {
-  const reader = new ByteReader(index)
-  const kind = reader.u8()
-  const count = reader.u16()
-  if (kind !== contentKinds.changes || count > batchChangesMax) return undefined
+  const count = countIn(index)
+  if (index[0] !== contentKinds.changes || count > batchChangesMax) return undefined
   if (index.length !== 3 + count * markBytes) return undefined
   const view = new DataView(index.buffer, index.byteOffset, index.length)
   const marks: ChangeMark[] = []
@@ -332,6 +334,10 @@ export function saltAt(salts: Uint8Array, at: number): Uint8Array {
 
 export function permitsContent(encoded: Uint8Array): Uint8Array {
   return new ByteWriter(1 + encoded.length).u8(contentKinds.permits).put(encoded).finish()
+}
+
+function countIn(index: Uint8Array): number {
+  return index.length < 3 ? 0 : ((index[1] as number) << 8) + (index[2] as number)
 }
 
 function commit(salt: Uint8Array, piece: Uint8Array): Uint8Array {

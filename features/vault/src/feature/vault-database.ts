@@ -25,6 +25,7 @@ const smallPagesMax = 8192
 const seriesNumbers: Record<NoteSeries, number> = { effects: 0, eras: 1 }
 
 const batchColumns = 'place, log, seq, id, head, signature, content'
+const selectBatches = `SELECT ${batchColumns} FROM batch`
 const cellColumns = 'name, slot, stamp, place, at'
 const cellsOfName = `SELECT ${cellColumns} FROM cell WHERE name = ?`
 
@@ -42,6 +43,10 @@ export class VaultDatabase implements VaultStore {
   /** Undefined until it is asked for. It stays true when the last update goes. */
   #hasUpdates: boolean | undefined
   #hasErased = false
+  /** Written when the transaction ends, because each batch moves them. */
+  readonly #ends = new Map<number, readonly LogEnd[]>()
+  /** It is read again right after it was appended. */
+  #last: StoredBatch | undefined
   #closing: Promise<void> | undefined
 
   private constructor(path: string, database: Database) {
@@ -55,7 +60,7 @@ export class VaultDatabase implements VaultStore {
     this.#commits = new GroupCommit({
       database: database.sqlite,
       path,
-      flush: () => {},
+      flush: () => this.#writeEnds(),
       committed: () => () => {},
       failed: (cause) => vaultError(`the vault ${path} cannot be written`, cause),
     })
@@ -145,25 +150,37 @@ export class VaultDatabase implements VaultStore {
   }
 
   ends(): readonly LogEnd[] {
+    this.#commits.flush(() => this.#writeEnds())
     const rows = this.#database.rows('SELECT log, seq, id, stamp FROM log_end')
     return rows.map(([log, seq, id, stamp]) => ({ log, seq, id, stamp }) as LogEnd)
   }
 
   keepEnds(log: number, ends: readonly LogEnd[]): void {
-    this.#database.run('DELETE FROM log_end WHERE log = ?', [log])
-    for (const { seq, id, stamp } of ends)
-      this.#database.run('INSERT INTO log_end VALUES (?, ?, ?, ?)', [log, seq, id, stamp])
+    this.#commits.write(() => this.#ends.set(log, ends))
   }
 
-  append({ place, log, seq, id, head, signature, content }: StoredBatch): void {
-    const values = [place, log, seq, id, head, signature, content]
+  #writeEnds(): void {
+    for (const [log, ends] of this.#ends) {
+      this.#database.run('DELETE FROM log_end WHERE log = ?', [log])
+      for (const { seq, id, stamp } of ends)
+        this.#database.run('INSERT INTO log_end VALUES (?, ?, ?, ?)', [log, seq, id, stamp])
+    }
+    this.#ends.clear()
+    this.#last = undefined
+  }
+
+  append(batch: StoredBatch): void {
+    const { log, seq, id, head, signature, content } = batch
+    this.#last = batch
+    const values = [batch.place, log, seq, id, head, signature, content]
     this.#database.run(`INSERT INTO batch (${batchColumns}) VALUES (?, ?, ?, ?, ?, ?, ?)`, values)
-    this.#size = place
+    this.#size = batch.place
   }
 
   replaceBatch({ place, log, seq, id, head, signature, content }: StoredBatch): void {
     const values = [place, log, seq, id, head, signature, content]
     this.#hasErased = true
+    this.#last = undefined
     // The pages that become free are used again.
     this.#database.run(
       `INSERT OR REPLACE INTO batch (${batchColumns}) VALUES (?, ?, ?, ?, ?, ?, ?)`,
@@ -173,12 +190,14 @@ export class VaultDatabase implements VaultStore {
 
   removeBatch(place: number): void {
     this.#hasErased = true
+    this.#last = undefined
     this.#database.run('DELETE FROM batch WHERE place = ?', [place])
     this.#database.run('DELETE FROM note WHERE series = 0 AND place = ? AND step = 0', [place])
   }
 
   batch(place: number): StoredBatch | undefined {
-    const [row] = this.#database.rows(`SELECT ${batchColumns} FROM batch WHERE place = ?`, [place])
+    if (this.#last?.place === place) return this.#last
+    const [row] = this.#database.rows(`${selectBatches} WHERE place = ?`, [place])
     return row && batchOf(row)
   }
 

@@ -2,12 +2,14 @@
 // follows the journal, and is saved once in some thousand changes: after a crash, it reads the rest from
 // there. It holds nothing that the batches do not have, so it is built anew if it is missing or damaged.
 
+import type { Batch } from '../batches/batch.ts'
 import { VaultError } from '../errors.ts'
-import { unindexedChangesMax } from '../limits.ts'
+import { unindexedBatchesMax, unindexedChangesMax } from '../limits.ts'
 import type { JournalStep, VaultSigner } from '../ports.ts'
 import { compareSteps } from '../replica/journal.ts'
-import type { Replica } from '../replica/replica.ts'
+import type { Replica, Taken } from '../replica/replica.ts'
 import { JournalReader } from '../watch/journal-reader.ts'
+import { ChangedNames } from './changed-names.ts'
 import { HiddenEntries } from './hidden-entries.ts'
 import { type KeyPagesParts, openPage, sealPage } from './key-pages.ts'
 import { runOf } from './key-run.ts'
@@ -47,6 +49,7 @@ export class KeyIndex {
   readonly #parts: KeyIndexParts
   readonly #reader: JournalReader
   #open: OpenIndex | undefined
+  #changed: ChangedNames | undefined
   /** The weight of the batches that this opening has taken since it saved the index. */
   #unsaved = 0
 
@@ -73,9 +76,22 @@ export class KeyIndex {
   }
 
   /** Call this for each batch, outside of changes of the store. */
-  took(changes: number): void {
-    this.#unsaved += batchWeight + changes
-    if (this.#unsaved >= unindexedChangesMax) this.save()
+  took(batch: Batch, taken: Taken): void {
+    const { replica, signer } = this.#parts
+    const isOwn = replica.logs.agentOf(batch.head.writer) === signer.agent
+    if (isOwn) this.#changed = undefined
+    else if (this.#changed !== undefined || this.#isFollowing(taken.place - 1)) {
+      this.#changed ??= new ChangedNames(this.#parts, taken.place)
+      this.#changed.add(batch, taken)
+    }
+    this.#unsaved += batchWeight + taken.cells.length
+    const { isWhole, size = 0, batches = 0 } = this.#changed ?? {}
+    const mayWait = isWhole === true && size < unindexedChangesMax && batches < unindexedBatchesMax
+    if (this.#unsaved >= unindexedChangesMax && !mayWait) this.save()
+  }
+
+  #isFollowing(position: number): boolean {
+    return this.#unsaved === 0 || this.#open?.step.place === position
   }
 
   /** An index that is far behind gains on the journal, without holding up one write for long. */
@@ -97,12 +113,22 @@ export class KeyIndex {
   }
 
   #follow(workMax: number): OpenIndex {
-    this.#open ??= this.#load() ?? this.#begin()
+    const changed = this.#changed
+    this.#changed = undefined
+    this.#open ??=
+      this.#load() ?? this.#begin(changed?.first === 1 ? { place: 0, step: 0 } : undefined)
     const wasBuilding = this.#open.unread > 0
     for (let work = 0; work < workMax; ) {
       const index: OpenIndex = this.#open
       const next = index.unread > 0 ? index.step : this.#parts.replica.journal.after(index.step)
       if (next === undefined) break
+      const isAtRun = index.unread === 0 && next.step === 0 && next.place === changed?.first
+      const keys = isAtRun ? changed.keys() : undefined
+      if (keys !== undefined) {
+        for (const [key, isThere] of keys) index.recent.set(key, isThere)
+        index.step = this.#parts.replica.journal.end
+        break
+      }
       const count = index.unread > 0 ? this.#build(index) : this.#take(index, next)
       if (count === undefined) this.#open = this.#begin()
       else if (index.recent.size >= 2 * unindexedChangesMax) this.#save(index)
@@ -190,8 +216,7 @@ export class KeyIndex {
     return { ...this.#opened(saved), isNew: false }
   }
 
-  #begin(): OpenIndex {
-    const step = this.#parts.replica.journal.end
+  #begin(step = this.#parts.replica.journal.end): OpenIndex {
     return this.#opened({ root: 0, lastPage: 0, step, unread: step.place, hidden: [] })
   }
 

@@ -1,7 +1,7 @@
 // Compares the logs of this copy with the heads of another: what either lacks, and where they fork.
 
 import { equalBytes } from '@myelin/base'
-import { decodeHead, keyOf, type SeenBatch } from '../batches/batch.ts'
+import { headBytesMin, keyOf, type SeenBatch, stampIn } from '../batches/batch.ts'
 import type { LogEnd, StoredBatch, StoredLog, VaultStore } from '../ports.ts'
 import { type HybridClock, isAheadOf } from '../stamp.ts'
 import type { Gaps } from './gaps.ts'
@@ -47,6 +47,9 @@ export class Comparison {
     const { store, logs, gaps } = this.#parts
     const isAhead = this.#isAheadAt(wallMs)
     const headsOf = this.#byLog(heads)
+    // No more than these can fit, unless some are left out.
+    const fitting = Math.ceil(bytesMax / headBytesMin) + 2 + (except?.size ?? 0)
+    const isPlain = afterPlace === 0 && gaps.number === 0
     const places = logs.all().flatMap((log) => {
       const ends = logs.shownEndsOf(log.number, isAhead)
       const theirs = headsOf(log)
@@ -56,7 +59,11 @@ export class Comparison {
       const after = isFork ? Math.max(0, from - forkDepth) : from
       // A branch may begin anywhere in a gap.
       const gap = isFork ? gaps.at({ ...log, seq: after }) : undefined
-      return store.placesAfter(log.number, gap === undefined ? after : gap.first - 1, limit)
+      return store.placesAfter(
+        log.number,
+        gap === undefined ? after : gap.first - 1,
+        isPlain && !isFork ? Math.min(limit, fitting) : limit,
+      )
     })
     places.sort((a, b) => a - b)
     const batches: StoredBatch[] = []
@@ -65,10 +72,11 @@ export class Comparison {
       if (bytes > bytesMax) break
       if (place <= afterPlace || except?.has(place)) continue
       const batch = store.batch(place) as StoredBatch
-      const head = decodeHead(batch.head)
+      const { writer, instance } = logs.byNumber(batch.log)
+      const head = { writer, instance, seq: batch.seq, stamp: stampIn(batch.head) }
       // Nobody takes what is gone, or dated in the future.
-      if (!head.ok || isAhead(head.value.stamp) || gaps.isGone(head.value)) continue
-      const content = gaps.trim(head.value, batch)
+      if (isAhead(head.stamp) || gaps.isGone(head)) continue
+      const content = gaps.trim(head, batch)
       batches.push(content === batch.content ? batch : { ...batch, content })
       bytes += batch.head.length + content.length
     }

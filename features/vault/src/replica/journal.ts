@@ -34,6 +34,8 @@ export class Journal {
   readonly #random: Random
   readonly #listeners = new Set<() => void>()
   #hasEra = false
+  /** How many were noted since the opening. */
+  corrections = 0
 
   constructor({ store, random }: { readonly store: VaultStore; readonly random: Random }) {
     this.#store = store
@@ -95,6 +97,7 @@ export class Journal {
     const { place, step } = this.end
     const next = { place, step: step + 1 }
     if (!this.#hasEra) this.#beginEra(next)
+    this.corrections += 1
     this.#store.keepNote('effects', next, encodeNote(note))
     this.wake()
   }

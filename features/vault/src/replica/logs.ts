@@ -7,6 +7,7 @@ import {
   type BatchPlace,
   batchIdBytes,
   decodeHead,
+  isOfLog,
   keyOf,
   type SeenBatch,
   shortIdBytes,
@@ -52,6 +53,10 @@ export class Logs {
   /** Logs whose withdrawn batches are not in the store yet. */
   readonly #unkept = new Set<LogNumber>()
 
+  /** Each batch asks several times, and most batches follow one of the same log. */
+  #lastLog: StoredLog | undefined
+  #lastAgent: { readonly writer: Uint8Array; readonly id: AgentId } | undefined
+
   /** `isAhead` tells stamps in the future. */
   constructor(store: VaultStore, gaps: Gaps, isAhead: StampTest) {
     this.#store = store
@@ -81,11 +86,17 @@ export class Logs {
 
   /** Ids are remembered, because they take long to compute. */
   agentOf(writer: Uint8Array): AgentId {
-    return this.#agents.take(hexEncode(writer), () => agentIdOf(writer))
+    if (this.#lastAgent !== undefined && equalBytes(this.#lastAgent.writer, writer))
+      return this.#lastAgent.id
+    const id = this.#agents.take(hexEncode(writer), () => agentIdOf(writer))
+    this.#lastAgent = { writer: writer.slice(), id }
+    return id
   }
 
-  find(place: Omit<BatchPlace, 'seq'>): StoredLog | undefined {
-    return this.#logs.get(keyOf(place))
+  find(log: Omit<BatchPlace, 'seq'>): StoredLog | undefined {
+    if (this.#lastLog === undefined || !isOfLog(this.#lastLog, log))
+      this.#lastLog = this.#logs.get(keyOf(log))
+    return this.#lastLog
   }
 
   /** Several ends are a fork. */
@@ -137,9 +148,11 @@ export class Logs {
   known(place: SeenBatch): KnownBatch | undefined {
     const log = this.find(place)
     if (log === undefined) return undefined
+    const ends = this.endsOf(log.number)
+    if (ends.length > 0 && ends.every(({ seq }) => seq < place.seq)) return undefined
     const isSame = ({ id }: { readonly id: Uint8Array }) =>
-      equalBytes(id.subarray(0, place.id.length), place.id)
-    const end = this.endsOf(log.number).find((one) => one.seq === place.seq && isSame(one))
+      equalBytes(id.length === place.id.length ? id : id.subarray(0, place.id.length), place.id)
+    const end = ends.find((one) => one.seq === place.seq && isSame(one))
     if (end !== undefined) return end
     const found = this.#store.find(log.number, place.seq).find(isSame)
     const head = found && decodeHead(found.head)

@@ -167,11 +167,12 @@ export class Replica {
       if (content.value.permits.some(isFar)) return err('permit_malformed')
     }
     clock.observe(batch.head.stamp)
+    const before = this.gaps.number > 0 ? predecessorOf(batch.head) : undefined
+    const isAfterGap = before !== undefined && this.logs.known(before) === undefined
     const isPassed = (end: LogEnd) => this.gaps.isAfter(batch.head, end)
     const { isFork, ...appended } = this.logs.append(batch, isPassed)
     const { place, log } = appended
-    const before = predecessorOf(batch.head)
-    if (before !== undefined && this.logs.known(before) === undefined) this.checkpoints.passed(log)
+    if (isAfterGap) this.checkpoints.passed(log)
     const marked = content.value.kind === 'changes' ? content.value.marked : undefined
     const counting: Verdict = this.logs.isWithdrawn(log, batch.id)
       ? { kind: 'refused' }

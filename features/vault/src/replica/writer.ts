@@ -126,6 +126,7 @@ export class Writer {
    */
   reviewSums({ head }: Batch, { cells }: Taken): void {
     const { replica, permissions, signer, clock } = this.#parts
+    if (clock.isLatest(head.stamp)) return
     const later = this.#ends().find(({ stamp }) => stamp > head.stamp)
     if (later === undefined) return
     for (const key of replica.entries.counters.outdatedBy(cells, later.log))

@@ -3,10 +3,10 @@
 import { type Clock, equalBytes, hexEncode, type Logger, type Result } from '@myelin/base'
 import { verifyEd25519Apart } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
-import { type Batch, type SeenBatch, signedBytes } from '../batches/batch.ts'
+import { type Batch, isOfLog, keyOf, type SeenBatch, signedBytes } from '../batches/batch.ts'
 import { isPermits, lacksValues } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
-import { endsOfWriterMax } from '../limits.ts'
+import { chainedBatchesMin, endsOfWriterMax } from '../limits.ts'
 import type { VaultStore } from '../ports.ts'
 import type { TakeFault, Taken } from '../replica/replica.ts'
 import { isAheadOf } from '../stamp.ts'
@@ -92,7 +92,9 @@ export class Intake {
     if (batches.some(({ head }) => isAheadOf(head.stamp, clock.wallMs())))
       this.suspects.note(from, 'batch_early')
     const news = batches.filter((batch) => !vault.replica.isFutile(batch))
-    const areGenuine = await this.areGenuine(news)
+    const areGenuine = await (vault.may(from, 'own')
+      ? this.#areChained(news)
+      : this.areGenuine(news))
     if (earlier !== undefined) await earlier
     const isInOrder = follows?.every((head) => !vault.replica.lacks(head)) ?? parcel.isInOrder
     // The permit that names a key may have come in another parcel meanwhile.
@@ -101,7 +103,7 @@ export class Intake {
     let [taken, isBehind] = [0, false]
     const missing = new Set<string>()
     const takeAt = (batch: Batch, i: number) => {
-      const isAfterMissing = missing.has(hexEncode(batch.head.prev))
+      const isAfterMissing = missing.size > 0 && missing.has(hexEncode(batch.head.prev))
       if (areGenuine[i] && this.#isUnwelcome(from, batch))
         return void missing.add(hexEncode(batch.id))
       const taking = () => (isAfterMissing ? 'batch_missing' : this.#takeOne(batch, isInOrder))
@@ -213,6 +215,27 @@ export class Intake {
     if (!this.suspects.isIgnored(from))
       logger.log('warn', event, { from, vault: vault.id, ...more, fault })
     this.suspects.blame(from, fault)
+  }
+
+  /**
+   * A signature covers the id of the batch before, and so all earlier ones. Their own signatures are only
+   * needed to pass them on or to prove them, and an owner, which could erase them anyway, has checked those.
+   */
+  async #areChained(batches: readonly Batch[]): Promise<readonly boolean[]> {
+    if (batches.length < chainedBatchesMin) return await this.areGenuine(batches)
+    /** The last batch so far of each log. */
+    const ends = new Map<string, Batch>()
+    const followed = new Set<Batch>()
+    let [log, last]: [string, Batch | undefined] = ['', undefined]
+    for (const batch of batches) {
+      if (last === undefined || !isOfLog(last.head, batch.head)) log = keyOf(batch.head)
+      const before = ends.get(log)
+      if (before !== undefined && equalBytes(before.id, batch.head.prev)) followed.add(before)
+      ends.set(log, batch)
+      last = batch
+    }
+    const areGenuine = await this.areGenuine(batches.filter((batch) => !followed.has(batch)))
+    return areGenuine.includes(false) ? await this.areGenuine(batches) : batches.map(() => true)
   }
 
   areGenuine(batches: readonly Batch[]): Promise<readonly boolean[]> {
