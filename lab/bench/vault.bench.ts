@@ -4,6 +4,7 @@
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import { type Contest, defineBench, type Goal, median, percentile } from './harness.ts'
+import { historyContests } from './vault/histories.ts'
 import { type Library, libraries } from './vault/libraries.ts'
 import { meet, receiveEach } from './vault/meeting.ts'
 import { bytesOf, Copies, type Copy, fill, keyOf, pull, type Writes } from './vault/own.ts'
@@ -13,7 +14,7 @@ const writersCount = 50
 export const bench = defineBench({
   name: 'vault',
   summary: 'Changes of a vault in a second, beside Automerge, Yjs and Loro.',
-  layer: 'vaults on disk, without agents',
+  layer: 'vaults on disk; only the rows of newcomers have agents',
   open: async ({ isQuick = false, only = '', note }) => {
     const size = isQuick ? 20_000 : 1_000_000
     const copies = new Copies()
@@ -27,6 +28,7 @@ export const bench = defineBench({
       yield writeContest('values written, one at a time', single, { copies, others, goals: [] })
       for (const entries of [size / 10, size])
         if (titleOf(entries).includes(only)) yield await largeVault(copies, entries)
+      yield* historyContests({ others, isQuick, only })
     }
     return { contests: contests(), [Symbol.asyncDispose]: async () => {} }
   },

@@ -10,6 +10,15 @@ test('the bench "vault" sends more to settle conflicts than to find them', async
   assert.ok(bytesOf('sent to settle') > bytesOf('of that, to find them'))
 })
 
+test('in the bench "vault", a newcomer fetches no more after ten times the tasks', async () => {
+  const { rows } = await vault.run({ isQuick: true, only: 'tasks and a clean' })
+  const fetched = rows.filter(({ metric, goal }) => metric.startsWith('fetched') && goal)
+  assert.deepEqual(
+    fetched.map(({ met }) => met),
+    [true, true],
+  )
+})
+
 test('the bench "vault-size" sets each figure beside that of a small vault', async () => {
   const { rows } = await vaultSize.run({ isQuick: true, size: 2000 })
   assert.ok(rows.some(({ metric }) => metric === 'catching up on 100 changes, 2,000 keys'))
