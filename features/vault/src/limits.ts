@@ -122,7 +122,7 @@ export const repeatsKeptMs: number = 7 * dayMs
 export const connectMs = 5000
 
 /** How long an owner asks the other members for an agent's work before it ends the agent's rights. */
-export const askingMsMax = 60_000
+export const askingMsMax = 30_000
 
 /** Until `sync` calls the members again, after so many rounds. */
 export function syncPauseMs(rounds: number): number {

@@ -163,6 +163,8 @@ export interface SyncGoal {
 
 export interface VaultMembers {
   sync(goal: SyncGoal): Promise<VaultSynced>
+  /** Called after this copy may have signed a list of what is gone. */
+  listChanged(): void
   /** The members that have a copy, and are not known to read the second format. */
   outdated(): readonly AgentId[]
   /** Whether one of these has called this copy. */

@@ -377,7 +377,7 @@ export class Vault implements AsyncDisposable {
    * Then no member passes them on, and each erases them when it cleans.
    */
   async clean(olderThanMs: number): Promise<VaultCleaned> {
-    return await this.#cleaning.clean(olderThanMs)
+    return await this.#cleaning.clean(olderThanMs).finally(() => this.#members?.listChanged())
   }
 
   /**
@@ -556,7 +556,10 @@ export class Vault implements AsyncDisposable {
   #reviewAsOwner(): void {
     if (this.#parts.store.isClosed === true) return
     this.#sharing.rekey()
-    this.#cleaning.renewList().catch(() => {})
+    this.#cleaning.renewList().then(
+      () => this.#members?.listChanged(),
+      () => {},
+    )
   }
 
   /** Callers such as `keys.map(vault.delete)` pass further arguments that are no options. */

@@ -59,6 +59,8 @@ export class Exchange implements AsyncDisposable {
   /** Mails are handled side by side, but each builds on the one before it. */
   readonly #readMutex = new KeyedMutex<AgentId>({ startsSynchronously: true })
   #timer: Timer | undefined
+  /** The newest list of what is gone that the members were offered. */
+  #listNumber: number
   #pauseMs = compareMs
   #isClosed = false
 
@@ -95,6 +97,7 @@ export class Exchange implements AsyncDisposable {
     })
     parts.vault.syncBy({
       sync: (goal) => this.#calls.sync(goal),
+      listChanged: () => this.#spreadList(),
       outdated: () => this.outdated(),
       hasMetOutdated: () => this.members().some((member) => formats.of(member) === 1),
     })
@@ -106,6 +109,7 @@ export class Exchange implements AsyncDisposable {
       this.#news.spread(taken)
       this.#post.lookSoon()
     })
+    this.#listNumber = given.vault.replica.gaps.number
     this.#compareLater()
   }
 
@@ -207,6 +211,15 @@ export class Exchange implements AsyncDisposable {
     return this.members().filter((member) => this.#formats.isOutdated(member))
   }
 
+  /** Until a member has the list, it passes on what is erased. */
+  #spreadList(except?: AgentId): void {
+    const { number } = this.#parts.vault.replica.gaps
+    if (number === this.#listNumber || this.#isClosed) return
+    this.#listNumber = number
+    for (const member of this.#connected()) if (member !== except) this.#compareAfresh(member)
+    this.#post.lookSoon()
+  }
+
   #announce(): void {
     const { store } = this.#parts
     if (store.record(announcedRecord) !== undefined) return
@@ -261,7 +274,7 @@ export class Exchange implements AsyncDisposable {
         continue
       const lacked = packing.withholdsFrom(peer) ? [] : packing.lackedBy(theirs, forkDepth)
       const isForked = vault.replica.isForked(theirs.heads, theirs.wallMs)
-      if (!hasKeys && packing.keysFor(peer, theirs.epoch).length > 0) continue
+      if (!hasKeys && packing.hasExtrasFor(peer, theirs)) continue
       if (taken === 0 && lacked.length === 0 && !isForked)
         return await this.#repairs.askForValues(peer)
       // Full parcels have the same length, so only their places show progress.
@@ -355,6 +368,7 @@ export class Exchange implements AsyncDisposable {
       // The sender may only carry the vault, or have cleaned its copy.
       if (outcome.taken > 0 && !outcome.isBehind && this.#isLacking(parcel))
         for (const member of this.#connected()) this.#compareAfresh(member)
+      this.#spreadList(from)
       this.#calls.changed()
       return outcome
     } finally {

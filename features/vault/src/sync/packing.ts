@@ -119,6 +119,13 @@ export class Packing {
     })
   }
 
+  /** Whether a peer lacks keys, or the newest list of what is gone. */
+  hasExtrasFor(peer: AgentId, { epoch, gapsNumber }: PeerCopy): boolean {
+    const mayGive = this.mayHave(peer) && !this.withholdsFrom(peer)
+    const lacksList = mayGive && gapsNumber < this.#parts.vault.replica.gaps.number
+    return lacksList || this.keysFor(peer, epoch).length > 0
+  }
+
   /** A key may be here before the revocation that it follows, which is the permit that names it. */
   keysFor(peer: AgentId, after: number): Parcel['keys'] {
     const { vault, keys, self } = this.#parts

@@ -99,6 +99,10 @@ export class SyncCalls {
       if (theirs === undefined) return false
       const isEqual = () => vault.lacks.hasAll(theirs.heads) && includes(endsOf(member), ours)
       // A comparison that is in progress may have had its last answer.
+      if (theirs.gapsNumber !== vault.replica.gaps.number) {
+        const ended = compare(member).then(() => compare(member))
+        await this.#until(() => false, { signal, ended })
+      }
       for (let left = 2; left > 0 && !isEqual(); left -= 1)
         await this.#until(isEqual, { signal, ended: compare(member) })
       return isEqual()
