@@ -2,7 +2,7 @@
 // thousands have come and gone.
 
 import { execFile } from 'node:child_process'
-import { copyFileSync, cpSync, symlinkSync } from 'node:fs'
+import { copyFileSync, cpSync, readdirSync, statSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { installRelease } from '../../releases/installations.ts'
@@ -47,7 +47,7 @@ async function* cleanedContests(
     const sample = async () => {
       const [bytes = Number.NaN] = await tree('join', copyOf(home))
       const [cleaningMs = Number.NaN] = await tree('clean', copyOf(home))
-      return [bytes, cleaningMs]
+      return [bytes, cleaningMs, bytesOnDisk(home)]
     }
     const title = cleanedTitle(count)
     const peer = `${tasks.toLocaleString('en-US')} tasks`
@@ -61,11 +61,12 @@ async function* cleanedContests(
       metrics: [
         { metric: `fetched by a newcomer ${title}`, unit: 'bytes', goals },
         { metric: `cleaning again ${title}`, unit: 'ms' },
+        { metric: `on disk ${title}`, unit: 'bytes' },
       ],
       contenders: [
         { name: 'myelin', sample },
         ...(smaller ? [{ name: peer, sample: smaller }] : []),
-        ...saved.map(([name, { length }]) => ({ name, sample: async () => [length, Number.NaN] })),
+        ...saved.map(([name, { length }]) => ({ name, sample: async () => [length] })),
       ],
     }
     smaller = sample
@@ -103,6 +104,11 @@ async function filledHome(program: Program, tasks: number): Promise<string> {
   const home = join(temporaryFolder(), 'home')
   await program('fill', home, String(tasks))
   return home
+}
+
+function bytesOnDisk(home: string): number {
+  const folder = join(home, 'vaults')
+  return readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0)
 }
 
 function copyOf(home: string): string {
