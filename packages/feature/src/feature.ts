@@ -226,6 +226,8 @@ export interface Feature<
   examine?(
     host: ShapePart<Shape, 'commandHost', CommandHost>,
     environment: Readonly<Record<string, string | undefined>>,
+    /** The home, if its agent is not running, and so gives no health report. */
+    stoppedHome?: string,
   ): Promise<readonly (HealthLine & { readonly about: string })[]>
   readonly commandGroups?: Readonly<Record<string, string>>
   /** Names that shells complete, by the word after `myelin completion` that prints them. */

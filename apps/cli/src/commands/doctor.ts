@@ -81,8 +81,9 @@ export const doctor = define({
         (name) => isInstalled(name) || (name === quicPackage && quic.state === 'ok'),
       ),
     ]
+    const stoppedHome = home?.status === undefined ? settings?.home : undefined
     for (const feature of builtInFeatures)
-      findings.push(...((await feature.examine?.(host, environment)) ?? []))
+      findings.push(...((await feature.examine?.(host, environment, stoppedHome)) ?? []))
     const isWell = findings.every(({ state }) => state !== 'fault')
     output.result({ ok: isWell, findings }, () => [
       ...findingLines(findings, output),

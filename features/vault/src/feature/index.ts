@@ -58,6 +58,8 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
     { path: keyName, opensFeature: false, writers: 'several', save: 'copy', restore: 'goes on' },
   ],
   restore,
+  examine: async (_host, _environment, home) =>
+    home === undefined ? [] : (await import('./stopped-vaults.ts')).examineVaults(home),
   attach: (_host, slot) => ({ members: { vault: forwardTo(slot, methods) } }),
   open: async (host) => (await import('./home-vaults.ts')).openHomeVaults(host),
   control: async () => (await import('./control.ts')).vaultControl,

@@ -13,4 +13,4 @@ export const keyName = 'vault.key'
 export const restoredEnding = 'restored'
 
 export const soleOwnerText =
-  'if its only owner loses its home and has no backup, the members of the vault can never be changed again'
+  'if the only owner loses its home and has no backup, the members can never be changed again'

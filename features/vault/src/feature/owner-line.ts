@@ -13,6 +13,6 @@ export interface OwnedVault {
 export function ownerLine({ id, name, owners }: OwnedVault): HealthLine[] {
   if (owners.length !== 1) return []
   const command = `myelin vault share ${id} AGENT --may own`
-  const says = `the vault ${name} has one owner; ${soleOwnerText}. At ${owners[0]}, add one with: ${command}`
+  const says = `the vault ${name} has one owner, ${owners[0]}; ${soleOwnerText}; it can add another with: ${command}`
   return [{ check: 'owners', state: 'ok', says }]
 }

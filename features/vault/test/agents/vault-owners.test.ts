@@ -6,6 +6,7 @@ import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { encodeInvitation } from '@myelin/vault'
 import { splitContent } from '../../src/batches/content.ts'
+import { examineVaults } from '../../src/feature/stopped-vaults.ts'
 import { VaultHomes } from './vault-homes.ts'
 
 const write = [{ may: ['read', 'write'] }] as const
@@ -18,12 +19,15 @@ test('a second owner goes on after a restart when the founder is lost, and admit
   await homes.alice.vault.join('plan', { from: founder.id })
   const checks = async () => (await homes.alice.health()).lines.map(({ check }) => check)
   assert.ok((await checks()).includes('owners'))
+  const isExamined = async () => (await examineVaults(homes.home)).length > 0
+  await homes.start(async () => assert.equal(await isExamined(), true))
   await first.permit(homes.alice.id, [{ may: ['own'] }])
   await first.sync({ copies: 'all' })
   assert.ok(!(await checks()).includes('owners'))
   await founder.close({ drainMs: 0 })
 
-  const ours = await (await homes.start()).vault.get('plan')
+  await homes.start(async () => assert.equal(await isExamined(), false))
+  const ours = await homes.alice.vault.get('plan')
   await ours.permit(founder.id, [])
   await ours.set('gone', 1)
   await ours.delete('gone')
