@@ -180,3 +180,25 @@ for (const { name, skip, start } of restarts)
     }
     assert.deepEqual(seen, ['values/a', 'values/b'])
   })
+
+for (const [name, options, start] of [
+  ['etcd', etcd, () => etcdServer()],
+  ['NATS', nats, () => natsServer()],
+] as const)
+  test(`${name} makes no guarded write after its guard has changed`, options, async () => {
+    await using server = await start()
+    await using values = await openKeyValues({ url: server.url, clock })
+    await using other = await openKeyValues({ url: server.url, clock })
+    const value = utf8Encode('a')
+    const write = { key: 'values/a', value, expected: undefined }
+    for (let round = 0; round < 50; round += 1) {
+      const guard = { key: 'locks/a', revision: (await other.put('locks/a', value)) ?? 0 }
+      assert.ok(await values.writeGuarded?.({ ...write, guard }))
+      const [written = 0, changed = 0] = await Promise.all([
+        values.writeGuarded?.({ ...write, guard }),
+        other.get('locks/a').then(() => other.put('locks/a', value)),
+      ])
+      assert.ok(written < changed)
+      assert.equal(await values.writeGuarded?.({ ...write, guard }), undefined)
+    }
+  })

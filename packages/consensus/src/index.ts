@@ -163,6 +163,7 @@ export { memoryStorage } from './replica/memory-storage.ts'
 export type {
   CommandOrigin,
   CommandSender,
+  Lookahead,
   MemberLinks,
   ReplicaStorage,
   ReplicaTransport,
@@ -176,6 +177,7 @@ export type { ReplicaOptions, ReplicaParts, ReplicaStatus } from './replica/repl
 export {
   decodeResult,
   encodeCommand,
+  type RequiredLock,
   type StoreCommand,
   type StoreRequest,
   type StoreResult,
@@ -183,7 +185,13 @@ export {
 export { CoordinationStore, type StoreEvent } from './store/coordination-store.ts'
 export { castVote, countOut, countVotes, type StoredDecision } from './store/decision.ts'
 export { type GrantChange, type GrantList, isGrantName } from './store/grant-lists.ts'
-export { type KeyChange, type KeyValue, type KeyValues, memoryValues } from './store/key-values.ts'
+export {
+  type GuardedWrite,
+  type KeyChange,
+  type KeyValue,
+  type KeyValues,
+  memoryValues,
+} from './store/key-values.ts'
 export { recoveredReplica, replayedStore } from './store/recovered-store.ts'
 export { SharedStore, type SharedStoreParts } from './store/shared-store.ts'
 export { StoreMember, type StoreMemberParts } from './store/store-member.ts'

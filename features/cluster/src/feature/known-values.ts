@@ -3,7 +3,13 @@
 // before the first call after any trouble, and after each answer that an empty store could give.
 
 import { type Logger, utf8Decode } from '@myelin/base'
-import { ConsensusError, type KeyChange, type KeyValue, type KeyValues } from '@myelin/consensus'
+import {
+  ConsensusError,
+  type GuardedWrite,
+  type KeyChange,
+  type KeyValue,
+  type KeyValues,
+} from '@myelin/consensus'
 import type { HealthLine } from '@myelin/feature'
 
 /** Holds a random name of the data, by which an agent knows it at another address. */
@@ -64,6 +70,10 @@ export class KnownValues implements KeyValues {
 
   delete(key: string, expected?: number): Promise<number | undefined> {
     return this.#write(() => this.#values.delete(key, expected))
+  }
+
+  writeGuarded(write: GuardedWrite): Promise<number | undefined> {
+    return this.#write(async () => await this.#values.writeGuarded?.(write))
   }
 
   async list(prefix: string, options?: { readonly withValues?: boolean }) {

@@ -1,11 +1,11 @@
 // Keys and values in etcd, from version 3.4. Its reads are linearizable at every server.
 
 import type { Clock } from '@myelin/base'
-import type { KeyChange, KeyValue, KeyValues } from '@myelin/consensus'
+import type { GuardedWrite, KeyChange, KeyValue, KeyValues } from '@myelin/consensus'
 import { barriers, EtcdCluster } from './etcd-cluster.ts'
 import { Compacted } from './etcd-faults.ts'
 import { watchEtcd } from './etcd-watch.ts'
-import { writeEtcd } from './etcd-write.ts'
+import { type EtcdWrite, writeEtcd } from './etcd-write.ts'
 import { pageBytes, patienceMs } from './limits.ts'
 import type { StoreAddress } from './store-address.ts'
 import { checkKey, isRevision, unanswered } from './trouble.ts'
@@ -36,11 +36,15 @@ export class EtcdValues implements KeyValues {
   }
 
   async put(key: string, value: Uint8Array, expected?: number): Promise<number | undefined> {
-    return await this.#write(key, Buffer.from(value), expected)
+    return await this.#write({ key, value: Buffer.from(value), expected })
   }
 
   async delete(key: string, expected?: number): Promise<number | undefined> {
-    return await this.#write(key, undefined, expected)
+    return await this.#write({ key, value: undefined, expected })
+  }
+
+  async writeGuarded(write: GuardedWrite): Promise<number | undefined> {
+    return await this.#write({ ...write, value: write.value && Buffer.from(write.value) })
   }
 
   async list(prefix: string, { withValues = false } = {}) {
@@ -64,10 +68,10 @@ export class EtcdValues implements KeyValues {
     this.#etcd[Symbol.dispose]()
   }
 
-  async #write(key: string, value: Buffer | undefined, expected: number | undefined) {
-    checkKey(key)
-    if (expected !== undefined && !isRevision(expected)) return undefined
-    return await writeEtcd(this.#etcd, { key, value, expected })
+  async #write(write: EtcdWrite): Promise<number | undefined> {
+    checkKey(write.key)
+    if (write.expected !== undefined && !isRevision(write.expected)) return undefined
+    return await writeEtcd(this.#etcd, write)
   }
 
   /** All pages are read at the revision of the first. */

@@ -7,6 +7,7 @@
 
 import { randomInt } from 'node:crypto'
 import { sleep } from '@myelin/base'
+import type { GuardedWrite } from '@myelin/consensus'
 import { barriers, type EtcdCluster } from './etcd-cluster.ts'
 import type { EtcdAnswer, EtcdServer } from './etcd-server.ts'
 import { watchEtcd } from './etcd-watch.ts'
@@ -19,6 +20,7 @@ export interface EtcdWrite {
   /** Without one, the key is deleted. */
   readonly value: Buffer | undefined
   readonly expected: number | undefined
+  readonly guard?: GuardedWrite['guard'] | undefined
 }
 
 /** One sending of a write. */
@@ -120,6 +122,7 @@ async function send(
     compare: [
       has(etcd.encode(barrier), 'LESS', since + 1),
       ...(write.expected === undefined ? [] : [has(key, 'EQUAL', write.expected)]),
+      ...(write.guard ? [has(etcd.encode(write.guard.key), 'EQUAL', write.guard.revision)] : []),
     ],
     success: [
       write.value === undefined

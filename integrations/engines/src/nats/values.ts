@@ -1,14 +1,14 @@
 // Keys and values in a key-value bucket of NATS JetStream, from version 2.9.
 
 import type { Clock } from '@myelin/base'
-import type { KeyChange, KeyValue, KeyValues } from '@myelin/consensus'
+import type { GuardedWrite, KeyChange, KeyValue, KeyValues } from '@myelin/consensus'
 import { loadClient } from '../errors.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { checkKey, isRevision } from '../key-values/trouble.ts'
 import { NatsBucket } from './bucket.ts'
 import { listNats } from './list.ts'
 import { watchNats } from './watch.ts'
-import { writeNats } from './write.ts'
+import { type NatsWrite, writeNats } from './write.ts'
 
 /** Throws `ENGINE_PACKAGE` if the client is missing. It connects with the first question. */
 export async function natsValues(address: StoreAddress, clock: Clock): Promise<KeyValues> {
@@ -46,6 +46,11 @@ class NatsValues implements KeyValues {
     return await this.#write(key, undefined, expected)
   }
 
+  async writeGuarded({ key, value, expected, guard }: GuardedWrite): Promise<number | undefined> {
+    const other = { subject: this.#bucket.keys.encode(guard.key), revision: guard.revision }
+    return await this.#write(key, value && new Uint8Array(value), expected, other)
+  }
+
   async list(prefix: string, { withValues = false } = {}) {
     checkKey(prefix)
     return await listNats(this.#bucket, prefix, withValues)
@@ -59,9 +64,14 @@ class NatsValues implements KeyValues {
     await this.#bucket[Symbol.asyncDispose]()
   }
 
-  async #write(key: string, value: Uint8Array | undefined, expected: number | undefined) {
+  async #write(
+    key: string,
+    value: Uint8Array | undefined,
+    expected: number | undefined,
+    guard?: NatsWrite['guard'],
+  ) {
     const subject = this.#bucket.keys.encode(key)
     if (expected !== undefined && !isRevision(expected)) return undefined
-    return await writeNats(this.#bucket, { subject, value, expected })
+    return await writeNats(this.#bucket, { subject, value, expected, guard })
   }
 }

@@ -3,8 +3,11 @@
 // NATS recognises a plain write by its id. A write with a condition can succeed only once, since
 // even a deleted key keeps a revision that rises. If the condition fails, the history of the key
 // tells whether that was the work of an earlier copy of the same write.
+//
+// NATS compares one subject only. So a write that also depends on another key reads both, and
+// requires that nothing at all has been written to the bucket since.
 
-import { randomUUID } from 'node:crypto'
+import { randomInt, randomUUID } from 'node:crypto'
 import { sleep } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import { pauseMs, uploadMsOf } from '../key-values/limits.ts'
@@ -21,6 +24,8 @@ export interface NatsWrite {
   /** Without one, the key is deleted. */
   readonly value: Uint8Array | undefined
   readonly expected: number | undefined
+  /** Another subject, and the revision that its last message must have. */
+  readonly guard?: { readonly subject: string; readonly revision: number } | undefined
 }
 
 /** Returns the revision, or undefined if the key has another one than `expected`. */
@@ -56,13 +61,12 @@ class Writing {
 
   async run(): Promise<number | undefined> {
     const bucket = this.#bucket
-    const { subject, expected } = this.#write
-    const { clock, place, closed } = bucket.failover
+    const { subject, expected, guard } = this.#write
+    const { clock, closed } = bucket.failover
     const endMs = this.#endMs
+    if (guard !== undefined) return await this.#runGuarded(guard)
     if (expected === undefined) return await this.#publish({ 'Nats-Msg-Id': this.#id })
-    // The server compares with the last message, and does not know that a deletion is no value.
-    const holds = (last: StoredMessage | undefined) =>
-      expected === (last === undefined || last.isDeleted ? 0 : last.revision)
+    const holds = (last: StoredMessage | undefined) => expected === revisionOf(last)
     // This read may be out of date. That does no harm if the condition seems to hold.
     let last = await bucket.ask(
       (server, signal) => bucket.message(server, { last_by_subj: subject }, { signal }),
@@ -70,8 +74,7 @@ class Writing {
     )
     if (!holds(last) && bucket.isReplicated) last = await bucket.last(subject, endMs)
     for (let count = 0; holds(last); count += 1) {
-      if (clock.monotonicMs() >= endMs)
-        throw unanswered(place, 'other writes of the same key were in the way all the time')
+      if (clock.monotonicMs() >= endMs) throw this.#crowded('of the same key')
       const base = last?.revision ?? 0
       const condition = { 'Nats-Expected-Last-Subject-Sequence': String(base) }
       const revision = await this.#publish({ ...condition, [ownIdHeader]: this.#id })
@@ -87,6 +90,36 @@ class Writing {
       }
     }
     return undefined
+  }
+
+  async #runGuarded(guard: NonNullable<NatsWrite['guard']>): Promise<number | undefined> {
+    const bucket = this.#bucket
+    const { subject, expected } = this.#write
+    const { clock, closed } = bucket.failover
+    const questions = [{ last_by_subj: guard.subject }, { last_by_subj: subject }]
+    for (let count = 0; clock.monotonicMs() < this.#endMs; count += 1) {
+      const { revision: head, barrier } = await bucket.present()
+      const [other, last] = await bucket.ask(
+        (server, signal) => bucket.messages(server, questions, { barrier, signal }),
+        { endMs: this.#endMs },
+      )
+      const holds = revisionOf(other) === guard.revision
+      if (!holds || (expected !== undefined && expected !== revisionOf(last))) return undefined
+      const condition = { 'Nats-Expected-Last-Sequence': String(head) }
+      const revision = await this.#publish({ ...condition, [ownIdHeader]: this.#id })
+      if (revision !== undefined) return revision
+      const earlier = this.isInDoubt ? await this.#findEarlier(last?.revision ?? 0) : undefined
+      if (earlier !== undefined) return earlier
+      this.#open = 0
+      // Writers that wait equally long would meet again.
+      await sleep(clock, randomInt(Math.min(2 ** count, pauseMs)), closed)
+    }
+    throw this.#crowded('to the bucket')
+  }
+
+  #crowded(which: string): Error {
+    const reason = `other writes ${which} were in the way all the time`
+    return unanswered(this.#bucket.failover.place, reason)
   }
 
   /** Undefined if the server has refused it for its condition. */
@@ -140,4 +173,9 @@ class Writing {
       { endMs: this.#endMs },
     )
   }
+}
+
+/** The server compares with the last message, and does not know that a deletion is no value. */
+function revisionOf(last: StoredMessage | undefined): number {
+  return last === undefined || last.isDeleted ? 0 : last.revision
 }

@@ -167,7 +167,8 @@ export class ReplicatedState {
 
   #originOf(author: NodeId): CommandOrigin {
     const { members, version } = this
-    return { author, members, liarsMax: faultyMax(members.length), version }
+    const lowestVersion = Math.min(...members.map((one) => versionOf(this.lastNumberOf(one))))
+    return { author, members, liarsMax: faultyMax(members.length), version, lowestVersion }
   }
 
   #applyOne(command: Uint8Array, origin: CommandOrigin): Uint8Array {

@@ -58,6 +58,8 @@ export interface CommandOrigin {
   readonly liarsMax: number
   /** The latest version of the state machine that all members have, except as many as may lie. */
   readonly version: number
+  /** The latest version that every member has shown. The default is 1. */
+  readonly lowestVersion?: number
 }
 
 /** What a member of a Raft cluster knows about a command before it is in the log. */
@@ -69,6 +71,13 @@ export interface CommandSender {
   readonly voters: readonly NodeId[]
   /** This member leads, so the command enters the log next. Others may lag behind. */
   readonly isForLog?: boolean
+}
+
+/** A scratch copy of a state machine, with which the leader of Raft looks to the end of its log. */
+export interface Lookahead {
+  apply(command: Uint8Array, index: number): void
+  /** Returns what enters the log in place of a command, behind all that was applied to this copy. */
+  resolve(command: Uint8Array): Uint8Array
 }
 
 /** What all replicas have a copy of. It must depend on nothing but the commands and their origins. */
@@ -89,6 +98,9 @@ export interface StateMachine {
    * Undefined keeps the command out. It may depend on this member, and must change nothing.
    */
   screen?(command: Uint8Array, sender: CommandSender): Uint8Array | undefined
+  /** Whether the leader of Raft has to resolve a command with `lookahead` before it enters the log. */
+  needsLookahead?(command: Uint8Array): boolean
+  lookahead?(): Lookahead
   /**
    * PBFT asks this before it helps to order a command, as long as its cluster has an earlier
    * version, whose rules may let through what this one refuses. It must not depend on the state.

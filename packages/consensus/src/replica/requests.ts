@@ -18,7 +18,7 @@ import type { Driver } from './driver.ts'
 import type { LinkDelays } from './link-delays.ts'
 import { ProposalQueue } from './proposal-queue.ts'
 import { proposalIdBytes, type RememberedResults } from './results.ts'
-import { screenContents } from './screening.ts'
+import { resolveContents, screenContents } from './screening.ts'
 import { SendWindow } from './send-window.ts'
 
 export interface RequestsParts {
@@ -102,7 +102,7 @@ export class Requests {
       for (const waiting of this.#underWay.values()) this.#ask(waiting, 0)
     }
     for (const waiting of this.#window.admitted()) this.#ask(waiting, 0)
-    for (const contents of this.#queue.take()) node.propose(contents)
+    for (const contents of this.#queue.take()) node.propose(resolveContents(contents, this.#parts))
   }
 
   /** A large proposal that a follower repeats, because its entry is still on the way there. */

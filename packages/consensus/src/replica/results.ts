@@ -3,7 +3,7 @@
 
 import { ByteReader, ByteWriter, concatBytes, emptyBytes, hexDecode, hexEncode } from '@myelin/base'
 import { bytesPerStep, resultBytesMax, resultsRemembered, snapshotBytesMax } from '../limits.ts'
-import type { CommandSender, StateMachine } from './ports.ts'
+import type { CommandSender, Lookahead, StateMachine } from './ports.ts'
 
 export const proposalIdBytes = 16
 
@@ -45,6 +45,28 @@ export class RememberedResults implements StateMachine {
     const screened = this.#machine.screen(command, sender)
     if (screened === command) return marked
     return screened && concatBytes(marked.subarray(0, proposalIdBytes), screened)
+  }
+
+  needsLookahead(marked: Uint8Array): boolean {
+    return this.#machine.needsLookahead?.(marked.subarray(proposalIdBytes)) === true
+  }
+
+  /** Like `apply`, it skips a proposal that comes a second time. */
+  lookahead(): Lookahead {
+    const ahead = this.#machine.lookahead?.()
+    const seen = new Set<string>()
+    return {
+      apply: (marked, index) => {
+        const id = hexEncode(marked.subarray(0, proposalIdBytes))
+        if (this.#results.has(id) || seen.has(id)) return
+        seen.add(id)
+        ahead?.apply(marked.subarray(proposalIdBytes), index)
+      },
+      resolve: (marked) => {
+        const command = marked.subarray(proposalIdBytes)
+        return concatBytes(marked.subarray(0, proposalIdBytes), ahead?.resolve(command) ?? command)
+      },
+    }
   }
 
   isSnapshot(snapshot: Uint8Array): boolean {

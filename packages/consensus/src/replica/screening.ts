@@ -8,7 +8,7 @@ import type { RaftNode } from '../raft/raft-node.ts'
 import type { RememberedResults } from './results.ts'
 
 export interface Screening {
-  readonly node: Pick<RaftNode, 'term' | 'members' | 'role'>
+  readonly node: Pick<RaftNode, 'term' | 'members' | 'role' | 'log'>
   readonly machine: RememberedResults
   readonly mayBecome?: ((members: Membership) => boolean) | undefined
 }
@@ -28,7 +28,8 @@ export function screenMessage(
   if (message.kind === 'snapshot')
     return snapshot !== undefined && machine.isSnapshot(snapshot) ? message : undefined
   if (message.kind !== 'propose') return message
-  const contents = screenContents(message.contents, message.from, screening)
+  const screened = screenContents(message.contents, message.from, screening)
+  const contents = resolveContents(screened, screening)
   return contents.length === 0 ? undefined : { ...message, contents }
 }
 
@@ -48,6 +49,29 @@ export function screenContents(
     const data = machine.screen(content.data, sender)
     // No member could read a longer entry, and the machine may have added to it.
     return data === undefined || data.length > entryBytesMax ? [] : [{ kind: 'data', data }]
+  })
+}
+
+/**
+ * Returns the contents as the leader appends them. Call it right before that, because the result
+ * depends on all entries of the log, also on those that are not applied yet.
+ */
+export function resolveContents(
+  contents: readonly EntryContent[],
+  { node: { role, log }, machine }: Screening,
+): readonly EntryContent[] {
+  const isOpen = (one: EntryContent) => one.kind === 'data' && machine.needsLookahead(one.data)
+  // The machine may still lack the snapshot with which the log begins.
+  if (role !== 'leader' || log.applied + 1 < log.firstIndex || !contents.some(isOpen))
+    return contents
+  const ahead = machine.lookahead()
+  for (const { index, content } of log.slice(log.applied + 1, log.last.index))
+    if (content.kind === 'data') ahead.apply(content.data, index)
+  return contents.map((content, i) => {
+    if (content.kind !== 'data') return content
+    const data = isOpen(content) ? ahead.resolve(content.data) : content.data
+    ahead.apply(data, log.last.index + 1 + i)
+    return { kind: 'data', data }
   })
 }
 

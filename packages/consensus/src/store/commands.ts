@@ -14,6 +14,19 @@ import { commandDepthMax } from '../limits.ts'
 import type { GrantChange } from './grant-lists.ts'
 import { losesMark, number, text, voter } from './store-fields.ts'
 
+/** A lock that must still have this fence. */
+export interface RequiredLock {
+  readonly key: string
+  readonly fence: number
+}
+
+interface Fencing {
+  /** Only in a request. fenced-writes.ts has the form that it takes in a log. */
+  readonly lock?: RequiredLock
+  /** What the check of that lock has found. */
+  readonly lockState?: StoreResult['lockState']
+}
+
 export type StoreCommand = {
   /**
    * The time of the store, in ms, as its sender reckons it. The store has no clock of its own, since
@@ -21,14 +34,14 @@ export type StoreCommand = {
    */
   readonly nowMs: number
 } & (
-  | {
+  | (Fencing & {
       readonly op: 'put'
       readonly key: string
       readonly value: Uint8Array
       /** Only if the value still has this revision; 0 stands for a key that does not exist. */
       readonly if?: number
-    }
-  | { readonly op: 'delete'; readonly key: string; readonly if?: number }
+    })
+  | (Fencing & { readonly op: 'delete'; readonly key: string; readonly if?: number })
   /** Takes a lock, or keeps it for longer. */
   | {
       readonly op: 'lock'
@@ -90,6 +103,8 @@ export interface StoreResult {
   readonly id?: string | undefined
   /** The store, or the share of the author, has no room for it. */
   readonly isFull?: true
+  /** For a write that requires a lock. If a refusal lacks it, the store could not check the lock. */
+  readonly lockState?: 'held' | 'lost' | undefined
 }
 
 const commandFields = new Map<unknown, Fields>(
@@ -131,9 +146,11 @@ export function decodeCommand(bytes: Uint8Array): StoreCommand | undefined {
   return (number.accepts(command.nowMs) ? command : { ...command, nowMs: 0 }) as StoreCommand
 }
 
-export function encodeResult({ isDone, revision, owner, id, isFull }: StoreResult): Uint8Array {
+export function encodeResult(result: StoreResult): Uint8Array {
+  const { isDone, revision, owner, id, isFull, lockState } = result
   const names = { ...(owner !== undefined && { owner }), ...(id !== undefined && { id }) }
-  return encodeMsgpack({ isDone, revision, ...names, ...(isFull && { isFull }) })
+  const findings = { ...(isFull && { isFull }), ...(lockState && { lockState }) }
+  return encodeMsgpack({ isDone, revision, ...names, ...findings })
 }
 
 export function decodeResult(bytes: Uint8Array): StoreResult {

@@ -1,18 +1,20 @@
 // What agents of a cluster agree on: values, locks and decisions. Every member has a copy, which
 // depends on nothing but the commands in the log and their origins.
 //
-// The rules have three versions. By the first, members are believed, and the time is the latest that
+// The rules have four versions. By the first, members are believed, and the time is the latest that
 // one of them has told; it is that of Raft. By the second, the author decides what a command may do
 // (authorship.ts), and a lock or vote ends when enough members have seen its time pass (terms.ts). A
 // PBFT cluster changes over for good at the first command after a quorum has shown that it knows the
 // second. So a log of the first version gives the state that it always gave. The third adds lists
-// of grants (grant-lists.ts), in the same way.
+// of grants (grant-lists.ts), in the same way. The fourth adds writes that require a lock
+// (fenced-writes.ts), when all members know it.
 
 import { decisionsKept, lostTermMs, termMsMax } from '../limits.ts'
 import type { CommandOrigin, StateMachine } from '../replica/ports.ts'
 import { authorsVersion, clashMark, isForged, isPermitted, memberOfOwner } from './authorship.ts'
 import { decodeCommand, encodeResult, type StoreCommand, type StoreResult } from './commands.ts'
 import { castVote, type StoredDecision } from './decision.ts'
+import { fencesVersion, resolveFenced } from './fenced-writes.ts'
 import type { GrantList } from './grant-lists.ts'
 import { isSoundTime } from './store-fields.ts'
 import { bytesOfTerm, bytesOfValue, dispensableOf, hasRoom } from './store-room.ts'
@@ -39,7 +41,7 @@ const refused: StoreResult = { isDone: false, revision: 0 }
 
 export class CoordinationStore implements StateMachine {
   /** The latest version of the rules. */
-  readonly version = 3
+  readonly version = 4
   readonly #watch: (event: StoreEvent) => void
   readonly #reader: ValueReader | undefined
   #state = emptyState()
@@ -127,8 +129,10 @@ export class CoordinationStore implements StateMachine {
   }
 
   apply(bytes: Uint8Array, index: number, origin?: CommandOrigin): Uint8Array {
-    const command = decodeCommand(bytes)
-    if (command === undefined) return encodeResult(refused)
+    const sent = decodeCommand(bytes)
+    if (sent === undefined) return encodeResult(refused)
+    const checksFences = (origin?.lowestVersion ?? 1) >= fencesVersion
+    const command = checksFences ? resolveFenced(sent, (key) => this.lock(key)?.fence) : sent
     if (origin !== undefined && origin.version >= authorsVersion && !this.checksAuthors)
       this.#changeOver()
     // Members of PBFT compare their states, so their time is reset when they change over.
@@ -141,7 +145,17 @@ export class CoordinationStore implements StateMachine {
         ? this.#believe(command, index)
         : this.#check(command, index, origin, terms)
     this.#tell()
-    return encodeResult(result)
+    // Members of PBFT compare their results, so only their own check may show in them.
+    const isResolved = 'lockState' in command && (origin === undefined || command !== sent)
+    return encodeResult(isResolved ? { ...result, lockState: command.lockState } : result)
+  }
+
+  /** A store of its own with the time and the locks of this one. */
+  copyOfLocks(): CoordinationStore {
+    const { nowMs, isTimeReset, locks } = this.#state
+    const copy = new CoordinationStore()
+    copy.#state = { ...copy.#state, nowMs, isTimeReset, locks: new Map(locks) }
+    return copy
   }
 
   /** Refuses what the first version would believe, and no honest member of that version sends. */

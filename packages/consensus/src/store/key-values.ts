@@ -12,6 +12,13 @@ export interface KeyChange extends Omit<KeyValue, 'value'> {
   readonly value: Uint8Array | undefined
 }
 
+/** A write that also depends on another key. Without a value, it deletes its key. */
+export interface GuardedWrite extends Omit<KeyChange, 'revision'> {
+  readonly expected: number | undefined
+  /** The other key, and the revision that it must have. */
+  readonly guard: Omit<KeyValue, 'value'>
+}
+
 /**
  * All methods but `changes` reject with `CONSENSUS_NO_QUORUM` if the store does not answer. A write
  * may have taken effect then, but not twice. They reject with `CONSENSUS_REFUSED` if it does not let
@@ -31,6 +38,8 @@ export interface KeyValues extends AsyncDisposable {
   put(key: string, value: Uint8Array, expected?: number): Promise<number | undefined>
   /** Deletes a key under the same conditions. */
   delete(key: string, expected?: number): Promise<number | undefined>
+  /** Checks both conditions and writes in one step. Returns undefined if one of them fails. */
+  writeGuarded?(write: GuardedWrite): Promise<number | undefined>
   /** Returns all keys with a prefix, in any order. Without `withValues`, the values are empty. */
   list(
     prefix: string,
@@ -72,6 +81,11 @@ class MemoryValues implements KeyValues {
 
   async delete(key: string, expected?: number): Promise<number | undefined> {
     return this.#change(key, undefined, expected)
+  }
+
+  async writeGuarded({ key, value, expected, guard }: GuardedWrite): Promise<number | undefined> {
+    if (this.#entries.get(guard.key)?.revision !== guard.revision) return undefined
+    return this.#change(key, value?.slice(), expected)
   }
 
   async list(prefix: string) {

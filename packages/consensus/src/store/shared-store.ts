@@ -8,7 +8,7 @@ import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
 import { decisionsKept } from '../limits.ts'
 import { noQuorum } from '../replica/decision.ts'
-import type { RequestOf, StoreRequest, StoreResult } from './commands.ts'
+import type { RequestOf, RequiredLock, StoreRequest, StoreResult } from './commands.ts'
 import type { StoreEvent } from './coordination-store.ts'
 import { castVote, type StoredDecision } from './decision.ts'
 import type { KeyValues } from './key-values.ts'
@@ -116,7 +116,9 @@ export class SharedStore implements AsyncDisposable {
     switch (request.op) {
       case 'put':
       case 'delete':
-        return await this.#change(request)
+        return await (request.lock
+          ? this.#changeUnder(request.lock, request)
+          : this.#change(request))
       case 'lock':
         return await this.#lock(request)
       case 'unlock':
@@ -152,6 +154,28 @@ export class SharedStore implements AsyncDisposable {
     this.#written = Math.max(this.#written, revision ?? 0)
     if (revision !== undefined) return { isDone: true, revision }
     return { isDone: false, revision: (await values.get(key))?.revision ?? 0 }
+  }
+
+  /** Each renewal gives the lock another revision, so the write may have to be made again. */
+  async #changeUnder(
+    { key: name, fence }: RequiredLock,
+    request: RequestOf<'put'> | RequestOf<'delete'>,
+  ): Promise<StoreResult> {
+    const { values } = this.#parts
+    const key = `values/${request.key}`
+    const value = request.op === 'put' ? new Uint8Array(request.value) : undefined
+    if (values.writeGuarded === undefined) return { isDone: false, revision: 0 }
+    return await this.#untilWritten<StoreResult>(async () => {
+      const guard = await values.get(`locks/${name}`)
+      if (guard === undefined || (readLock(guard.value)?.fence ?? guard.revision) !== fence)
+        return { isDone: false, revision: 0, lockState: 'lost' }
+      const written = await values.writeGuarded?.({ key, value, expected: request.if, guard })
+      this.#written = Math.max(this.#written, written ?? 0)
+      if (written !== undefined) return { isDone: true, revision: written, lockState: 'held' }
+      if (request.if === undefined) return undefined
+      const revision = (await values.get(key))?.revision ?? 0
+      return revision === request.if ? undefined : { isDone: false, revision, lockState: 'held' }
+    })
   }
 
   async #lock({ key, owner, ttlMs }: RequestOf<'lock'>): Promise<StoreResult> {

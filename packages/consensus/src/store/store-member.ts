@@ -15,6 +15,7 @@ import {
   type StoreRequest,
   type StoreResult,
 } from './commands.ts'
+import { fencedRequest } from './fenced-writes.ts'
 import { losesMark } from './store-fields.ts'
 import { noRoomFor, tooLong } from './store-refusals.ts'
 import type { TimedStore } from './timed-store.ts'
@@ -111,7 +112,8 @@ export class StoreMember implements Disposable {
   }
 
   async #send(request: StoreRequest, nowMs = this.#parts.machine.nowMs): Promise<StoreResult> {
-    const command = encodeCommand({ ...request, nowMs } as StoreCommand)
+    const sent = request.op === 'put' || request.op === 'delete' ? fencedRequest(request) : request
+    const command = encodeCommand({ ...sent, nowMs } as StoreCommand)
     const { replica, versions } = this.#parts
     const excessBytes = command.length - (replica.commandBytesMax ?? command.length)
     if (excessBytes > 0 && 'value' in request) throw tooLong(request.value, excessBytes)

@@ -4,10 +4,11 @@
 // all others. They add to the last time that the store was told how long ago that was.
 
 import { type Clock, emptyBytes } from '@myelin/base'
-import type { CommandOrigin, CommandSender, StateMachine } from '../replica/ports.ts'
+import type { CommandOrigin, CommandSender, Lookahead, StateMachine } from '../replica/ports.ts'
 import { isForged } from './authorship.ts'
 import { decodeCommand, encodeCommand, encodeResult } from './commands.ts'
 import type { CoordinationStore } from './coordination-store.ts'
+import { isFenced, resolveFenced } from './fenced-writes.ts'
 import { isSoundTime } from './store-fields.ts'
 import { hasRaftRoom } from './store-room.ts'
 
@@ -61,6 +62,22 @@ export class TimedStore implements StateMachine {
     const nowMs = Math.min(command.nowMs, this.nowMs)
     if (command.op === 'propose') return encodeCommand({ ...command, nowMs, voters: sender.voters })
     return nowMs === command.nowMs ? bytes : encodeCommand({ ...command, nowMs })
+  }
+
+  needsLookahead(command: Uint8Array): boolean {
+    return isFenced(command)
+  }
+
+  lookahead(): Lookahead {
+    const ahead = this.store.copyOfLocks()
+    return {
+      apply: (command, index) => void ahead.apply(command, index),
+      resolve: (bytes) => {
+        const command = decodeCommand(bytes)
+        if (command === undefined) return bytes
+        return encodeCommand(resolveFenced(command, (key) => ahead.lock(key)?.fence))
+      },
+    }
   }
 
   admits(command: Uint8Array, origin: CommandOrigin): boolean {
