@@ -33,6 +33,8 @@ type ClusterPutParams struct {
 	Value Bytes  `json:"value"`
 	// The revision that the key must still have. 0 means that it must not exist.
 	If *int64 `json:"if,omitempty"`
+	// The number of a lock of this program. If that is lost, the call fails and changes nothing.
+	Lock *int64 `json:"lock,omitempty"`
 }
 
 // Delete deletes a key. isDone is false if the condition if does not hold.
@@ -45,6 +47,8 @@ type ClusterDeleteParams struct {
 	Key string `json:"key"`
 	// The revision that the key must still have. 0 means that it must not exist.
 	If *int64 `json:"if,omitempty"`
+	// The number of a lock of this program. If that is lost, the call fails and changes nothing.
+	Lock *int64 `json:"lock,omitempty"`
 }
 
 // List lists the keys with a prefix.

@@ -7,6 +7,10 @@ export function refusal(what: string, hint: string): NodeError {
   return clusterFault(`the cluster refuses the ${what}; ${hint}`)
 }
 
+export function foreignLock(): NodeError {
+  return refusal('option "lock"', 'pass what cluster.lock of the same agent has returned')
+}
+
 export function clusterFault(message: string): NodeError {
   return new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
 }

@@ -3,6 +3,7 @@
 import type { StoredDecision } from '@myelin/consensus'
 import type { Tolerance } from '@myelin/engines/replicas'
 import type { AgentId } from '@myelin/identity'
+import type { ClusterLock } from './locks/cluster-lock.ts'
 
 export interface StartOptions {
   /** `crashes` is the default. `byzantine` and `lies` mean the same, and the status says `lies`. */
@@ -43,6 +44,13 @@ export interface Recovery {
   readonly hasToleratedLies: boolean
   /** The folder with the old log. */
   readonly keptAt?: string
+}
+
+export interface ClusterWriteOptions {
+  /** The revision that the key must still have. 0 stands for a key that does not exist. */
+  readonly if?: number | undefined
+  /** A lock of this agent. If the cluster finds it lost, nothing changes, and the call rejects with `NODE_CLUSTER`. */
+  readonly lock?: ClusterLock | undefined
 }
 
 export interface LockOptions {

@@ -83,6 +83,13 @@ export const passedQueuesMax = 64
 /** How long after its time a proposer waits for the cluster to end a vote, in ms. */
 export const voteEndMs = 8000
 
-/** How often, and after how many ms, a change of grants is sent again while the members show their versions. */
-export const grantRetriesMax = 12
-export const grantRetryMs = 250
+/** How often, and after how many ms, a command is sent again while the members show their versions. */
+export const versionRetriesMax = 12
+export const versionRetryMs = 250
+
+/** How often the holder of a lock looks at its clocks, in ms. Timers stand still during a suspend. */
+export const leaseLookMs = 250
+/** How long the cluster gets to confirm a lock that is over only by the wall clock, in ms. */
+export const leaseDoubtMs = 500
+/** A wall clock that gains more than this between two looks has jumped, in ms. Less is rounding. */
+export const clockJumpMsMin = 20

@@ -19,6 +19,7 @@
 
 export type { MethodTypes } from '@myelin/command'
 export { registerBytes } from './byte-types.ts'
+export { doorLocksOf, type HeldLock, lockOption } from './control/door-locks.ts'
 export { parameterFault, peerFault, quoted } from './control/faults.ts'
 export type {
   CallBasics,

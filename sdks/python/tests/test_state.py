@@ -4,9 +4,11 @@ import asyncio
 import math
 import sys
 import tempfile
+import time
 import unittest
 from contextlib import AsyncExitStack
 from pathlib import Path
+from unittest import mock
 
 import myelin
 from myelin import MyelinError
@@ -160,6 +162,42 @@ class Shared(unittest.IsolatedAsyncioTestCase):
             self.assertGreater(second.fence, first.fence)
         self.assertEqual((first.is_lost, await second.wait_lost()), (False, False))
 
+    async def test_writes_require_a_lock_that_is_held(self):
+        cluster = self.alice.cluster
+        async with cluster.lock("fenced") as lock:
+            self.assertTrue(await cluster.put("fenced", b"1", lock=lock))
+            with self.assertRaisesRegex(ValueError, "another agent"):
+                await self.bob.cluster.delete("fenced", lock=lock)
+        with self.assertRaisesRegex(MyelinError, "not held"):
+            await cluster.delete("fenced", lock=lock)
+        with self.assertRaises(myelin.LockLost):
+            async with cluster.lock("fenced") as lock:
+                # The agent ends the lock before the program hears of it.
+                unlocking = asyncio.ensure_future(self.alice.methods.cluster_unlock(lock=lock._number))
+                await asyncio.sleep(0)
+                with self.assertRaises(myelin.LockLost):
+                    await cluster.put("fenced", b"2", lock=lock)
+        await unlocking
+        self.assertEqual((await cluster.get("fenced")).value, b"1")
+
+    async def test_a_lock_notices_a_suspend_and_outlasts_a_step_of_the_clock(self):
+        now = time.time
+        with self.assertRaises(myelin.LockLost):
+            async with self.alice.cluster.lock("clock", ttl=600) as lock:
+                with mock.patch("time.time", lambda: now() + 600):
+                    self.assertFalse(await lock.wait_lost(1.5))
+                    lock.assert_held()
+                with mock.patch("time.time", lambda: now() + 1800):
+                    self.assertRaises(myelin.LockLost, lock.assert_held)
+
+    async def test_a_lock_that_no_agent_confirms_is_lost_within_a_second_of_waking(self):
+        now = time.time
+        with self.assertRaises(myelin.LockLost), mock.patch("myelin.locks.call", lambda *_: asyncio.Future()):
+            async with self.alice.cluster.lock("asleep", ttl=600) as lock:
+                self.assertFalse(await lock.wait_lost(0.6))
+                with mock.patch("time.time", lambda: now() + 600):
+                    self.assertTrue(await lock.wait_lost(1.2))
+
     async def test_a_program_that_is_killed_gives_up_its_lock_and_its_transaction(self):
         pipes = {"stdin": asyncio.subprocess.PIPE, "stdout": asyncio.subprocess.PIPE}
         words = [sys.executable, "-c", HOLDER, self.folder / "alice"]
@@ -212,6 +250,8 @@ class Shared(unittest.IsolatedAsyncioTestCase):
                 transaction.add("n")
             self.assertEqual([next(changes).value for _ in range(2)], [1, 2])
             self.assertFalse(lock.wait_lost(0))
+            lock.assert_held()
+            self.assertTrue(self.owner.cluster.put("blocking", b"", lock=lock))
 
 
 class Apart(unittest.IsolatedAsyncioTestCase):

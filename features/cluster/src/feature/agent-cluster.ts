@@ -23,6 +23,7 @@ import { checkOptions, clusterFault, refusal } from '../call-errors.ts'
 import { lineageOfName } from '../cluster-lineage.ts'
 import type {
   AgreedGrants,
+  ClusterWriteOptions,
   DecideOptions,
   Decision,
   Departure,
@@ -35,6 +36,7 @@ import type { ClusterStatus } from '../cluster-status.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import type { ClusterLock } from '../locks/cluster-lock.ts'
 import { isAboutQueue, LockQueue } from '../locks/lock-queue.ts'
+import { type LockedWrite, writeLocked } from '../locks/locked-write.ts'
 import { ownCopy } from '../own-copy.ts'
 import { type ChangesOptions, type ClusterChange, readChanges } from '../watch/change-feed.ts'
 import { AgreedDecisions } from './agreed-decisions.ts'
@@ -225,23 +227,22 @@ export class Cluster implements FeatureDuties {
 
   /**
    * Stores a value. With `if`, only if it still has that revision; 0 stands for a key that does not
-   * exist. The result says whether it was stored.
+   * exist. The result says whether it was stored. With `lock`, it rejects unless that is still held.
    */
-  async put(key: string, value: Uint8Array, options: { readonly if?: number | undefined } = {}) {
+  async put(key: string, value: Uint8Array, options: ClusterWriteOptions = {}) {
     const request = { op: 'put', value, ...checkedCondition('cluster.put', key, options) } as const
     const store = await this.#cluster
     // Raft has always taken values of other types too.
     const isLoose = store.copy !== undefined && store.level === 'raft' && value !== undefined
-    const result = isLoose || value instanceof Uint8Array ? await store.do(request) : undefined
+    const isValid = isLoose || value instanceof Uint8Array
+    const result = isValid ? await this.#write(store, request, options) : undefined
     if (result !== undefined && (result.isDone || request.if !== undefined)) return result
     throw refusal('value', 'pass a text as its key, and bytes')
   }
 
-  async delete(key: string, options: { readonly if?: number | undefined } = {}) {
-    return await this.#command({
-      op: 'delete',
-      ...checkedCondition('cluster.delete', key, options),
-    })
+  async delete(key: string, options: ClusterWriteOptions = {}) {
+    const request = { op: 'delete', ...checkedCondition('cluster.delete', key, options) } as const
+    return await this.#write(await this.#cluster, request, options)
   }
 
   /** Waits until this agent has the lock. Agents get it in turn, and callers of one agent in order. */
@@ -338,6 +339,12 @@ export class Cluster implements FeatureDuties {
 
   async #command(request: Parameters<ClusterStore['do']>[0]): Promise<StoreResult> {
     return await (await this.#cluster).do(request)
+  }
+
+  #write(store: ClusterStore, request: LockedWrite['request'], { lock }: ClusterWriteOptions) {
+    if (lock === undefined) return store.do(request)
+    const own = { clock: this.#parts.clock, closing: this.#closing.signal }
+    return writeLocked(store, { request, lock }, own)
   }
 
   #changed(event: StoreEvent, of: number | undefined): void {

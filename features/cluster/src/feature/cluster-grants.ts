@@ -7,7 +7,7 @@ import { type AgentId, parseAgentId } from '@myelin/identity'
 import { clusterFault, refusal } from '../call-errors.ts'
 import type { AgreedGrants } from '../cluster-options.ts'
 import type { ClusterStore } from '../cluster-store.ts'
-import { grantRetriesMax, grantRetryMs } from '../limits.ts'
+import { versionRetriesMax, versionRetryMs } from '../limits.ts'
 
 export async function readGrants(
   store: ClusterStore,
@@ -33,10 +33,10 @@ export async function changeGrants(
   const change = checkedChange(given)
   if (change.action === 'hand-over' && !(await store.voters()).includes(change.agent))
     throw clusterFault('only a member can change grants; hand them over to one')
-  for (let round = 0; round < grantRetriesMax; round += 1) {
+  for (let round = 0; round < versionRetriesMax; round += 1) {
     const { isDone, owner } = await store.do({ op: 'grants', name, ...change })
     // Until enough members have shown that they know grants, the command only tells the time.
-    if (owner === undefined) await sleep(clock, grantRetryMs)
+    if (owner === undefined) await sleep(clock, versionRetryMs)
     else if (isDone) return
     else if (owner === '') throw noList(name)
     else if (change.action !== 'create')

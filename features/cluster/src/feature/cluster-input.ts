@@ -4,12 +4,18 @@ import { count, expecting } from '@myelin/base/check'
 import { guarantee, is, type OptionRule } from '@myelin/base/options'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { checkOptions, refusal } from '../call-errors.ts'
+import type { ClusterWriteOptions } from '../cluster-options.ts'
 
 const condition: OptionRule = {
   ...expecting('a revision, or 0 for a key that must not exist', count),
   // A revision that was not found must not become no condition.
   refusesNull: true,
   guarantee: (name) => /^if|^rev|^expect|^when/i.test(name),
+}
+
+const requiredLock: OptionRule = {
+  ...guarantee(is.object, (name) => /^(lock|fenc)/i.test(name)),
+  refusesNull: true,
 }
 
 export const lockRules = { ttlMs: is.number, signal: is.signal }
@@ -28,9 +34,9 @@ export function checkedText(what: string, text: string): string {
 export function checkedCondition(
   call: string,
   key: string,
-  options: { readonly if?: number | undefined },
+  options: ClusterWriteOptions,
 ): { readonly key: string; readonly if?: number } {
-  checkOptions(call, options, { if: condition })
+  checkOptions(call, options, { if: condition, lock: requiredLock })
   checkedText('key', key)
   return options.if === undefined ? { key } : { key, if: options.if }
 }

@@ -2,9 +2,10 @@
 // only on the connection that has got them.
 
 import { EventEmitter, on } from 'node:events'
-import type { Clock } from '@myelin/base'
 import {
   type CallBasics,
+  doorLocksOf,
+  lockOption,
   type MethodCalls,
   parameterFault,
   perConnection,
@@ -12,15 +13,14 @@ import {
 } from '@myelin/feature'
 import { eventFlow } from '@myelin/feature/methods'
 import { clusterFault } from '../call-errors.ts'
-import type { Judge } from '../cluster-options.ts'
-import { type ClusterLock, remainingMs } from '../locks/cluster-lock.ts'
+import type { ClusterWriteOptions, Judge } from '../cluster-options.ts'
+import { type ClusterLock, partsOf } from '../locks/cluster-lock.ts'
 import type { Cluster } from './agent-cluster.ts'
 import type { ClusterDoorMethods, DoorProposal } from './door-protocol.ts'
 import type { ClusterListeners } from './listeners.ts'
 
 type Call = CallBasics & {
   readonly running: Cluster
-  readonly host: { readonly clock: Clock }
   readonly slot: { readonly attached: { readonly listeners: ClusterListeners } }
 }
 
@@ -41,12 +41,12 @@ export const doorCalls: MethodCalls<
   'door/cluster-member': (_params, { running }) => ({ isMember: running.isMember }),
   'door/cluster-get': async ({ key, ...options }, { running }) =>
     (await running.get(key, options)) ?? { revision: 0 },
-  'door/cluster-put': async ({ key, value, ...condition }, { running }) => {
-    const { isDone, revision } = await running.put(key, value, condition)
+  'door/cluster-put': async ({ key, value, ...conditions }, call) => {
+    const { isDone, revision } = await call.running.put(key, value, optionsOf(conditions, call))
     return { isDone, revision }
   },
-  'door/cluster-delete': async ({ key, ...condition }, { running }) => {
-    const { isDone, revision } = await running.delete(key, condition)
+  'door/cluster-delete': async ({ key, ...conditions }, call) => {
+    const { isDone, revision } = await call.running.delete(key, optionsOf(conditions, call))
     return { isDone, revision }
   },
   'door/cluster-list': async ({ prefix }, { running }) => ({ keys: await running.list(prefix) }),
@@ -65,9 +65,9 @@ export const doorCalls: MethodCalls<
     return { ...status, matches: Object.fromEntries(status.matches) }
   },
   'door/cluster-lock': holdLock,
-  'door/cluster-lease': ({ lock }, call) => {
+  'door/cluster-lease': async ({ lock }, call) => {
     const held = heldBy(call).locks.get(lock)
-    return { remainingMs: held === undefined ? 0 : remainingMs(held.lock, call.host.clock) }
+    return { remainingMs: (held && (await partsOf(held.lock)?.lease.remainingMs())) ?? 0 }
   },
   'door/cluster-unlock': async ({ lock }, call) => ({
     wasHeld: (await heldBy(call).locks.get(lock)?.release()) ?? false,
@@ -90,23 +90,32 @@ export const doorCalls: MethodCalls<
   },
 }
 
+function optionsOf(
+  { lock, ...condition }: Omit<ClusterDoorMethods['door/cluster-delete']['params'], 'key'>,
+  call: Call,
+): ClusterWriteOptions {
+  return { ...condition, ...lockOption(lock, call) } as ClusterWriteOptions
+}
+
 async function holdLock(
   { key, timeoutMs, ...options }: ClusterDoorMethods['door/cluster-lock']['params'],
   call: Call,
 ): Promise<ClusterDoorMethods['door/cluster-lock']['result']> {
-  const own = heldBy(call)
+  const [own, numbered] = [heldBy(call), doorLocksOf(call)]
   const number = ++own.count
   const end = Promise.withResolvers<void>()
   const take = async (signal: AbortSignal) => {
     const lock = await call.running.lock(key, { ...options, signal })
     const release = async () => {
       if (!own.locks.delete(number)) return false
+      numbered.delete(number)
       const wasHeld = !lock.signal.aborted
       end.resolve()
       await lock[Symbol.asyncDispose]()
       return wasHeld
     }
     own.locks.set(number, { lock, release })
+    numbered.set(number, lock)
     whenAborted(call.signal, release)
     whenAborted(lock.signal, end.resolve)
     return lock

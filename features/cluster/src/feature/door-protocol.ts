@@ -49,6 +49,10 @@ export const condition = about(
   'The revision that the key must still have. 0 means that it must not exist.',
   optional(count),
 )
+const requiredLock = about(
+  'The number of a lock of this program. If that is lost, the call fails and changes nothing.',
+  optional(count),
+)
 export const written = record({ isDone: flag, revision: count }, 'ClusterWrite')
 
 const decision: Schema<StoredDecision> = {
@@ -129,13 +133,13 @@ export const clusterDoorMethods = {
   'door/cluster-put': {
     describes: 'Stores a value. `isDone` is false if the condition `if` does not hold.',
     caller: 'whole',
-    params: { key, value, if: condition },
+    params: { key, value, if: condition, lock: requiredLock },
     result: written,
   },
   'door/cluster-delete': {
     describes: 'Deletes a key. `isDone` is false if the condition `if` does not hold.',
     caller: 'whole',
-    params: { key, if: condition },
+    params: { key, if: condition, lock: requiredLock },
     result: written,
   },
   'door/cluster-list': {

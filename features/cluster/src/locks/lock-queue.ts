@@ -21,6 +21,7 @@ import { refusal } from '../call-errors.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { lockAsksMax, passedQueuesMax, placeMsMax, placeMsMin, turnMs } from '../limits.ts'
 import { type ClusterLock, keepLock } from './cluster-lock.ts'
+import { Lease } from './lease.ts'
 
 export interface LockQueueParts {
   readonly id: string
@@ -152,11 +153,13 @@ export class LockQueue {
     const ask = () => this.#do({ op: 'lock', key, owner, ttlMs })
     const release = () => this.#do({ op: 'unlock', key, owner })
     let askedMs: number
+    let lease: Lease
     let answer: StoreResult
     let asks = 0
     // Its time counts from the question, so after a late answer little or nothing of it is left.
     do {
       askedMs = clock.monotonicMs()
+      lease = new Lease(key, clock)
       asks += 1
       answer = await ask().catch((error) => {
         // It may have been given, and would keep the others waiting.
@@ -174,7 +177,7 @@ export class LockQueue {
       if (kept.isDone && kept.revision !== fence) release().catch(() => {})
       return kept.isDone && kept.revision === fence
     }
-    return keepLock({ key, fence, ttlMs, askedMs, clock, closing, renew, release })
+    return keepLock({ key, fence, ttlMs, lease, closing, renew, release })
   }
 
   async #do(request: Parameters<ClusterStore['do']>[0]): Promise<StoreResult> {

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { etcdServer, natsServer, type Server } from '@myelin/fixtures/servers/servers'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
+import { partsOf } from '../../src/locks/cluster-lock.ts'
 import { take, told } from './store-scene.ts'
 
 const bytes = (value: string) => new TextEncoder().encode(value)
@@ -54,6 +55,7 @@ for (const { name, skip = false, open } of places) {
     await t.test('gives turns at a lock evenly', () => takesTurns(agents))
     await t.test('gives a lock to one agent at a time', () => locks(ann, ben))
     await t.test('protects with a lock what has no conditions', () => countsInTurn(agents))
+    await t.test('writes only while a lock is held', () => writesUnderLock(ann, ben))
     await t.test('decides by majority', () => decides(agents))
     await t.test('frees the lock of an agent that has disappeared', async () => {
       const { fence } = await cem.lock('gone', { ttlMs: 500 })
@@ -237,4 +239,18 @@ async function decides(agents: readonly NodeAgent[]): Promise<void> {
   assert.equal((await ben.propose('rate', bytes('0.9'))).outcome, 'rejected')
   // Nobody has a judge for this one.
   assert.equal((await ben.propose('lunch', bytes('soup'), { timeoutMs: 300 })).outcome, 'rejected')
+}
+
+async function writesUnderLock(ann: Cluster, ben: Cluster): Promise<void> {
+  await using lock = await ann.lock('fenced', { ttlMs: 3000 })
+  const keys = Array.from({ length: 20 }, (_, i) => `fenced/${i}`)
+  await Promise.all(keys.map((key) => ann.put(key, bytes('held'), { lock })))
+  assert.equal((await ann.put('fenced/0', bytes('new'), { lock, if: 0 })).isDone, false)
+  assert.equal((await ann.delete('fenced/1', { lock })).isDone, true)
+  // The cluster ends the lock, and its holder does not know.
+  await partsOf(lock)?.release()
+  await using _next = await ben.lock('fenced')
+  await assert.rejects(ann.put('fenced/0', bytes('lost'), { lock }), /"fenced" is lost/)
+  assert.equal(text((await ben.get('fenced/0'))?.value), 'held')
+  assert.equal((await ben.list('fenced/')).length, keys.length - 1)
 }

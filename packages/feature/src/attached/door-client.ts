@@ -5,7 +5,9 @@ import { MyelinError, sleep, stoppable } from '@myelin/base'
 import type { ItemOf, MethodTypes } from '@myelin/command'
 import type { Subscription } from '@myelin/fabric'
 import { pack, unpack } from '../calls/packed-form.ts'
+import type { HeldLock } from '../control/door-locks.ts'
 import type { DoorMethods, ProgramDoor } from '../program-door.ts'
+import { lockNumberOf } from './lock-numbers.ts'
 import { PendingRead, requireAwaited } from './pending-read.ts'
 
 export interface FeatureErrors {
@@ -47,6 +49,23 @@ export class DoorClient<Methods extends MethodTypes<Methods>> {
   ): Promise<Methods[Name]['result']> {
     const copy = this.#copy(params)
     return await this.send((methods) => methods.call(method, copy, signal), signal)
+  }
+
+  /** Like `call`, for a write that requires a lock. The agent gets its number as `lock`, if it knows it. */
+  async callLocked<Name extends keyof Methods & string>(
+    method: Name,
+    params: Methods[Name]['params'],
+    lock: HeldLock | undefined,
+  ): Promise<Methods[Name]['result']> {
+    const copy = this.#copy(params) as object
+    return await this.send((methods) => methods.call(method, { ...copy, ...this.lockParams(lock) }))
+  }
+
+  /** Checks a lock, and returns the parameter for it. Call this right before you send. */
+  lockParams(lock: HeldLock | undefined): { readonly lock?: number } {
+    lock?.assertHeld()
+    const number = lock && lockNumberOf(this.door, lock)
+    return number === undefined ? {} : { lock: number }
   }
 
   /** Yields the values of a method that streams, on one connection. */

@@ -13,6 +13,7 @@
  */
 
 export { DoorClient, doorTimeMs } from './door-client.ts'
+export { lockNumberOf, noteLockNumber } from './lock-numbers.ts'
 export { refuseMembers } from './missing-members.ts'
 export {
   type AnyReads,

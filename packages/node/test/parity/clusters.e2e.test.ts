@@ -1,3 +1,4 @@
+import { mock } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '@myelin/testkit'
 import { bothWays, codeOf, type Scene } from './both-ways.ts'
@@ -123,4 +124,48 @@ bothWays(
     ]
   },
   Array(8).fill('NODE_CLUSTER'),
+)
+
+bothWays(
+  'writes require a lock that this agent holds',
+  async (scene) => {
+    await found(scene)
+    const { cluster } = scene.agent
+    await using foreign = await scene.peer.cluster.lock('other')
+    const lock = await cluster.lock('door')
+    lock.assertHeld()
+    const held = [await cluster.put('a', bytes(1), { lock }), await cluster.delete('b', { lock })]
+    await lock[Symbol.asyncDispose]()
+    const refused = [
+      await codeOf(() => lock.assertHeld()),
+      await codeOf(() => cluster.put('a', bytes(2), { lock })),
+      await codeOf(() => cluster.delete('a', { lock })),
+      await codeOf(() => cluster.delete('a', { lock: foreign })),
+      await codeOf(() => cluster.delete('a', { fence: lock.fence } as never)),
+    ]
+    return [held.map(({ isDone }) => isDone), refused, (await cluster.get('a'))?.value]
+  },
+  [[true, true], Array(5).fill('NODE_CLUSTER'), bytes(1)],
+)
+
+bothWays(
+  'a lock outlasts a step of the clock, and is lost after a suspend without a quorum',
+  async (scene) => {
+    await found(scene)
+    const lock = await scene.agent.cluster.lock('door', { ttlMs: 600_000 })
+    const now = Date.now
+    let jumpedMs = 600_000
+    using undo = new DisposableStack()
+    undo.adopt(
+      mock.method(Date, 'now', () => now() + jumpedMs),
+      ({ mock }) => mock.restore(),
+    )
+    await sleep(1500)
+    const afterStep = await codeOf(() => lock.assertHeld())
+    await scene.peer.close()
+    jumpedMs *= 2
+    await sleep(1000)
+    return [afterStep, lock.signal.aborted]
+  },
+  ['ok', true],
 )

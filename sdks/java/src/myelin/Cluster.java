@@ -212,6 +212,12 @@ public final class Cluster {
             fields.put("if", if_);
             return this;
         }
+
+        /** The number of a lock of this program. If that is lost, the call fails and changes nothing. */
+        public ClusterPutParams lock(long lock) {
+            fields.put("lock", lock);
+            return this;
+        }
     }
 
     /** The parameters of {@link #delete}. */
@@ -226,6 +232,12 @@ public final class Cluster {
         /** The revision that the key must still have. 0 means that it must not exist. */
         public ClusterDeleteParams if_(long if_) {
             fields.put("if", if_);
+            return this;
+        }
+
+        /** The number of a lock of this program. If that is lost, the call fails and changes nothing. */
+        public ClusterDeleteParams lock(long lock) {
+            fields.put("lock", lock);
             return this;
         }
     }

@@ -85,6 +85,7 @@ class Lock(Twin[locks.Lock], of=locks.Lock):
     fence: int
     is_lost: bool
 
+    assert_held = blocking(locks.Lock.assert_held)
     wait_lost = blocking(locks.Lock.wait_lost)
 
 

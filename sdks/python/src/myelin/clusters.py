@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Literal
 
 from ._calls import Flow, given, milliseconds
 from .decisions import Decision, Judge, Judging, Level, decision_from
-from .locks import Lock
+from .locks import Lock, requiring
 from .methods import Methods
 
 if TYPE_CHECKING:
@@ -80,12 +80,19 @@ class Cluster:
         found = await self._methods.cluster_get(key=key, is_local=local)
         return Entry(found["value"], found["revision"]) if "value" in found else None
 
-    async def put(self, key: str, value: bytes, *, if_revision: int | None = None) -> Written:
-        """Stores bytes. With ``if_revision``, only if the key has that revision, or for 0 is missing."""
-        return _written(await self._methods.cluster_put(key=key, value=_bytes(value), if_=if_revision))
+    async def put(
+        self, key: str, value: bytes, *, if_revision: int | None = None, lock: Lock | None = None
+    ) -> Written:
+        """Stores bytes. With ``if_revision``, only if the key has that revision, or for 0 is missing.
+        If ``lock`` is lost, nothing changes, and ``LockLost`` is raised."""
+        with requiring(lock, self._agent.link) as held:
+            return _written(
+                await self._methods.cluster_put(key=key, value=_bytes(value), if_=if_revision, **held)
+            )
 
-    async def delete(self, key: str, *, if_revision: int | None = None) -> Written:
-        return _written(await self._methods.cluster_delete(key=key, if_=if_revision))
+    async def delete(self, key: str, *, if_revision: int | None = None, lock: Lock | None = None) -> Written:
+        with requiring(lock, self._agent.link) as held:
+            return _written(await self._methods.cluster_delete(key=key, if_=if_revision, **held))
 
     async def list(self, prefix: str = "") -> builtins.list[str]:
         return (await self._methods.cluster_list(prefix=prefix))["keys"]

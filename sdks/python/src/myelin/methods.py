@@ -521,16 +521,20 @@ class Methods(Caller):
         key: str,
         value: bytes,
         if_: int | None = None,
+        lock: int | None = None,
     ) -> t.ClusterWrite:
         """Stores a value. ``isDone`` is false if the condition ``if`` does not hold.
 
         :param if_: The revision that the key must still have. 0 means that it must not exist.
+        :param lock: The number of a lock of this program. If that is lost, the call fails and changes
+        nothing.
         """
         result: t.ClusterWrite = await self._call(
             "cluster-put",
             key=key,
             value=value,
             if_=if_,
+            lock=lock,
         )
         return result
 
@@ -539,15 +543,19 @@ class Methods(Caller):
         *,
         key: str,
         if_: int | None = None,
+        lock: int | None = None,
     ) -> t.ClusterWrite:
         """Deletes a key. ``isDone`` is false if the condition ``if`` does not hold.
 
         :param if_: The revision that the key must still have. 0 means that it must not exist.
+        :param lock: The number of a lock of this program. If that is lost, the call fails and changes
+        nothing.
         """
         result: t.ClusterWrite = await self._call(
             "cluster-delete",
             key=key,
             if_=if_,
+            lock=lock,
         )
         return result
 

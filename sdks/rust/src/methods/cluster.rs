@@ -199,6 +199,8 @@ pub struct ClusterPutParams {
     pub value: Vec<u8>,
     /// The revision that the key must still have. 0 means that it must not exist.
     pub r#if: Option<u64>,
+    /// The number of a lock of this program. If that is lost, the call fails and changes nothing.
+    pub lock: Option<u64>,
 }
 
 impl Encode for ClusterPutParams {
@@ -207,6 +209,7 @@ impl Encode for ClusterPutParams {
             .with("key", &self.key)
             .with("value", &self.value)
             .with("if", &self.r#if)
+            .with("lock", &self.lock)
             .end()
     }
 }
@@ -217,6 +220,8 @@ pub struct ClusterDeleteParams {
     pub key: String,
     /// The revision that the key must still have. 0 means that it must not exist.
     pub r#if: Option<u64>,
+    /// The number of a lock of this program. If that is lost, the call fails and changes nothing.
+    pub lock: Option<u64>,
 }
 
 impl Encode for ClusterDeleteParams {
@@ -224,6 +229,7 @@ impl Encode for ClusterDeleteParams {
         Object::default()
             .with("key", &self.key)
             .with("if", &self.r#if)
+            .with("lock", &self.lock)
             .end()
     }
 }

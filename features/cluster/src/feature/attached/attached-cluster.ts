@@ -2,8 +2,9 @@
 
 import { checkOptions as checkBaseOptions } from '@myelin/base/options'
 import type { ProgramDoor } from '@myelin/feature'
-import { DoorClient, doorTimeMs, refuseMembers } from '@myelin/feature/attached'
-import { checkOptions, clusterFault } from '../../call-errors.ts'
+import { DoorClient, doorTimeMs, lockNumberOf, refuseMembers } from '@myelin/feature/attached'
+import { checkOptions, clusterFault, foreignLock } from '../../call-errors.ts'
+import type { ClusterWriteOptions } from '../../cluster-options.ts'
 import type { ChangesOptions, ClusterChange } from '../../watch/change-feed.ts'
 import type { Cluster } from '../agent-cluster.ts'
 import {
@@ -58,6 +59,10 @@ export function attachedCluster(door: ProgramDoor<ClusterMethods>): DoorCluster 
         ? (await import('@myelin/consensus')).ConsensusError
         : undefined,
   })
+  const lockIn = ({ lock }: ClusterWriteOptions) => {
+    if (lock !== undefined && lockNumberOf(door, lock) === undefined) throw foreignLock()
+    return lock
+  }
   const cluster: DoorCluster = {
     get: async (key, { isLocal = false } = {}) => {
       const params = { key: checkedText('key', key), isLocal: Boolean(isLocal) }
@@ -66,10 +71,12 @@ export function attachedCluster(door: ProgramDoor<ClusterMethods>): DoorCluster 
     },
     put: async (key, value, options = {}) => {
       const condition = checkedCondition('cluster.put', key, options)
-      return await client.call('door/cluster-put', { ...condition, value })
+      return await client.callLocked('door/cluster-put', { ...condition, value }, lockIn(options))
     },
-    delete: async (key, options = {}) =>
-      await client.call('door/cluster-delete', checkedCondition('cluster.delete', key, options)),
+    delete: async (key, options = {}) => {
+      const condition = checkedCondition('cluster.delete', key, options)
+      return await client.callLocked('door/cluster-delete', condition, lockIn(options))
+    },
     list: async (prefix = '') =>
       (await client.call('door/cluster-list', { prefix: checkedText('prefix', prefix) })).keys,
     changes: (options) => {
