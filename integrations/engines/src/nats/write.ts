@@ -8,7 +8,7 @@
 // requires that nothing at all has been written to the bucket since.
 
 import { randomInt, randomUUID } from 'node:crypto'
-import { sleep } from '@myelin/base'
+import { KeyedMutex, sleep } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import { pauseMs, uploadMsOf } from '../key-values/limits.ts'
 import { inDoubt, Trouble, unanswered } from '../key-values/trouble.ts'
@@ -18,6 +18,9 @@ import { operationHeader } from './keys.ts'
 
 /** Servers keep the id of a write that they have refused, so one with a condition has its own. */
 const ownIdHeader = 'Myelin-Write'
+
+/** The guarded writes to one bucket would all be in each other's way. */
+const guardedMutex = new KeyedMutex<NatsBucket>()
 
 export interface NatsWrite {
   readonly subject: string
@@ -64,7 +67,7 @@ class Writing {
     const { subject, expected, guard } = this.#write
     const { clock, closed } = bucket.failover
     const endMs = this.#endMs
-    if (guard !== undefined) return await this.#runGuarded(guard)
+    if (guard !== undefined) return await guardedMutex.run(bucket, () => this.#runGuarded(guard))
     if (expected === undefined) return await this.#publish({ 'Nats-Msg-Id': this.#id })
     const holds = (last: StoredMessage | undefined) => expected === revisionOf(last)
     // This read may be out of date. That does no harm if the condition seems to hold.
