@@ -95,6 +95,9 @@ type ClusterLockParams struct {
 	Key       string `json:"key"`
 	TTLMs     int64  `json:"ttlMs,omitempty"`
 	TimeoutMs int64  `json:"timeoutMs,omitempty"`
+	// Whether vaults catch up with earlier holders first. By default they must, or writes to them
+	// fail. It is one of required, best-effort, none.
+	CatchUp string `json:"catchUp,omitempty"`
 }
 
 // Lease says how long a lock lasts if the agent stops renewing it. remainingMs is 0 for one that is

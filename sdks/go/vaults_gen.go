@@ -122,6 +122,8 @@ type VaultSetParams struct {
 	Within *int64 `json:"within,omitempty"`
 	Key    string `json:"key"`
 	Value  any    `json:"value"`
+	// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+	Lock *int64 `json:"lock,omitempty"`
 }
 
 // Delete deletes an entry.
@@ -136,6 +138,8 @@ type VaultDeleteParams struct {
 	// An open transaction that the call must not wait for.
 	Within *int64 `json:"within,omitempty"`
 	Key    string `json:"key"`
+	// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+	Lock *int64 `json:"lock,omitempty"`
 }
 
 // Add adds to a number. What several agents add at the same time is all counted.
@@ -151,6 +155,8 @@ type VaultAddParams struct {
 	Within *int64   `json:"within,omitempty"`
 	Key    string   `json:"key"`
 	Amount *float64 `json:"amount,omitempty"`
+	// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+	Lock *int64 `json:"lock,omitempty"`
 }
 
 // Append adds an update of a document that a library such as Yjs merges.
@@ -166,6 +172,8 @@ type VaultAppendParams struct {
 	Within *int64 `json:"within,omitempty"`
 	Key    string `json:"key"`
 	Update Bytes  `json:"update"`
+	// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+	Lock *int64 `json:"lock,omitempty"`
 }
 
 // Updates returns the updates of a document.
@@ -209,6 +217,8 @@ type VaultCommitParams struct {
 	Within      *int64       `json:"within,omitempty"`
 	Transaction *int64       `json:"transaction,omitempty"`
 	Changes     []VaultWrite `json:"changes,omitempty"`
+	// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+	Lock *int64 `json:"lock,omitempty"`
 }
 
 // Changes watches the changes from now on, or behind the cursor after.
@@ -236,6 +246,50 @@ type VaultHistoryParams struct {
 	// An open transaction that the call must not wait for.
 	Within *int64 `json:"within,omitempty"`
 	Key    string `json:"key"`
+}
+
+// Version returns a text that names all that the agent's copy has.
+func (s Vaults) Version(ctx context.Context, params VaultVersionParams) (VaultVersion, error) {
+	return call[VaultVersion](ctx, s.agent, "vault-version", params)
+}
+
+// VaultVersionParams are the parameters of [Vaults.Version].
+type VaultVersionParams struct {
+	// The name or id of the vault.
+	Vault string `json:"vault"`
+}
+
+// Has says whether the agent's copy has all that a version names.
+func (s Vaults) Has(ctx context.Context, params VaultHasParams) (VaultHasResult, error) {
+	return call[VaultHasResult](ctx, s.agent, "vault-has", params)
+}
+
+// VaultHasParams are the parameters of [Vaults.Has].
+type VaultHasParams struct {
+	// The name or id of the vault.
+	Vault string `json:"vault"`
+	// What vault-version has returned at any member.
+	Version string `json:"version"`
+}
+
+// Sync calls the other members. It answers when the agent's copy has what the reachable ones have,
+// and they have what it had.
+func (s Vaults) Sync(ctx context.Context, params VaultSyncParams) (VaultSynced, error) {
+	return call[VaultSynced](ctx, s.agent, "vault-sync", params)
+}
+
+// VaultSyncParams are the parameters of [Vaults.Sync].
+type VaultSyncParams struct {
+	// The name or id of the vault.
+	Vault string `json:"vault"`
+	// Waits until the copy has this version of another one.
+	Version *string `json:"version,omitempty"`
+	// Waits until so many other members have the changes.
+	Copies *int64 `json:"copies,omitempty"`
+	// Waits until all other members have the changes.
+	IsForAll bool `json:"isForAll,omitempty"`
+	// Without it, the call waits as long as it takes.
+	TimeoutMs int64 `json:"timeoutMs,omitempty"`
 }
 
 // Permit sets what an agent may do in a vault from now on. An empty list of rights revokes them.
@@ -462,6 +516,22 @@ type VaultChange struct {
 	Value json.RawMessage `json:"value,omitempty"`
 	// True if a faulty member has stored an invalid value.
 	IsUnreadable bool `json:"isUnreadable,omitempty"`
+}
+
+// VaultVersion is a result, or a part of one.
+type VaultVersion struct {
+	Version string `json:"version"`
+}
+
+// VaultHasResult is a result, or a part of one.
+type VaultHasResult struct {
+	Has bool `json:"has"`
+}
+
+// VaultSynced is a result, or a part of one.
+type VaultSynced struct {
+	Reached   []string `json:"reached"`
+	Unreached []string `json:"unreached"`
 }
 
 // VaultPermitResult is a result, or a part of one.

@@ -3,7 +3,6 @@
 import type { StoredDecision } from '@myelin/consensus'
 import type { Tolerance } from '@myelin/engines/replicas'
 import type { AgentId } from '@myelin/identity'
-import type { ClusterLock } from './locks/cluster-lock.ts'
 
 export interface StartOptions {
   /** `crashes` is the default. `byzantine` and `lies` mean the same, and the status says `lies`. */
@@ -46,14 +45,16 @@ export interface Recovery {
   readonly keptAt?: string
 }
 
-export interface ClusterWriteOptions {
-  /** The revision that the key must still have. 0 stands for a key that does not exist. */
-  readonly if?: number | undefined
-  /** A lock of this agent. If the cluster finds it lost, nothing changes, and the call rejects with `NODE_CLUSTER`. */
-  readonly lock?: ClusterLock | undefined
-}
+/**
+ * What a lock does about the changes that earlier holders have made in vaults. With `required`, it waits
+ * for them, and if they do not come, writes to that vault fail until the lock is released. With
+ * `best-effort`, it waits too, and the writes go ahead. With `none`, it neither waits nor hands anything on.
+ */
+export type CatchUp = 'required' | 'best-effort' | 'none'
 
 export interface LockOptions {
+  /** Whether this agent's vaults catch up with earlier holders first. The default is `required`. */
+  readonly catchUp?: CatchUp | undefined
   /** How long the lock stays taken if this agent disappears. The default is 10 s. */
   readonly ttlMs?: number | undefined
   /** Ends the wait. */

@@ -2,6 +2,7 @@
 
 export type { Tolerance } from '@myelin/engines/replicas'
 export type {
+  CatchUp,
   ConsensusLevel,
   DecideOptions,
   Decision,
@@ -12,5 +13,5 @@ export type {
   Recovery,
 } from './cluster-options.ts'
 export type { ClusterStatus } from './cluster-status.ts'
-export type { ClusterLock } from './locks/cluster-lock.ts'
+export type { ClusterLock, ClusterWriteOptions } from './locks/cluster-lock.ts'
 export type { ChangesOptions, ClusterChange } from './watch/change-feed.ts'

@@ -93,3 +93,11 @@ export const leaseLookMs = 250
 export const leaseDoubtMs = 500
 /** A wall clock that gains more than this between two looks has jumped, in ms. Less is rounding. */
 export const clockJumpMsMin = 20
+
+/** The locks that one row of a handover record names, and the rows of a record. Beyond them, rows are merged. */
+export const rowLocksMax = 64
+export const handoverRowsMax = 16
+/** The locks of a handover record whose holders have not released them. The oldest are forgotten. */
+export const openLocksMax = 256
+/** How often a handover record is written again because other agents have changed it meanwhile. */
+export const handoverWritesMax = 50

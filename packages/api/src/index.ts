@@ -5,8 +5,10 @@ export { MyelinError } from '@myelin/base'
 export { nearestName } from '@myelin/base/options'
 export type { AgentClaims, ClaimsStatus, Spending } from '@myelin/claims/feature'
 export type {
+  CatchUp,
   ClusterLock,
   ClusterStatus,
+  ClusterWriteOptions,
   ConsensusLevel,
   DecideOptions,
   Decision,

@@ -121,6 +121,7 @@ export {
   texts,
   type ValueOf,
 } from './settings/schema.ts'
+export type { StateCopiesCore, StateCopy } from './state-copies.ts'
 export {
   type FeatureStore,
   hiddenFolder,

@@ -180,6 +180,36 @@ class Shared(unittest.IsolatedAsyncioTestCase):
         await unlocking
         self.assertEqual((await cluster.get("fenced")).value, b"1")
 
+    async def test_a_vault_is_synced_and_written_under_a_lock(self):
+        ours = await self.alice.vault.open("locked")
+        await ours.permit("bob")
+        theirs = await self.bob.vault.join("locked", founder="alice")
+        async with self.alice.cluster.lock("locked", catch_up="best-effort") as lock:
+            await ours.set("a", 1, lock=lock)
+            async with ours.transaction(lock=lock) as changes:
+                changes.add("n", await changes.get("a"))
+        synced = await ours.sync(copies="all", timeout=PATIENCE)
+        self.assertEqual((synced.reached, synced.unreached), ((self.bob.id,), ()))
+        self.assertTrue(await theirs.has(await ours.version()))
+        for write in (
+            ours.delete("a", lock=lock),
+            ours.add("n", lock=lock),
+            ours.append("d", b"1", lock=lock),
+        ):
+            with self.assertRaisesRegex(MyelinError, "not held"):
+                await write
+        with self.assertRaises(myelin.LockLost):
+            async with self.alice.cluster.lock("locked") as lock:
+                # The agent ends the lock, and the program does not hear of it.
+                with mock.patch.object(lock, "assert_held"):
+                    await self.alice.methods.cluster_unlock(lock=lock._number)
+                    with self.assertRaises(myelin.LockLost):
+                        await ours.set("a", 2, lock=lock)
+                    async with ours.transaction(lock=lock) as changes:
+                        changes.add("n", await changes.get("a"))
+        await theirs.sync(version=await ours.version(), copies=1)
+        self.assertEqual([await theirs.get(key) for key in "an"], [1, 1])
+
     async def test_a_lock_notices_a_suspend_and_outlasts_a_step_of_the_clock(self):
         now = time.time
         with self.assertRaises(myelin.LockLost):
@@ -245,11 +275,12 @@ class Shared(unittest.IsolatedAsyncioTestCase):
     def test_all_of_it_works_without_asyncio(self):
         vault = self.owner.vault.open("blocking")
         with vault.changes() as changes, self.owner.cluster.lock("blocking") as lock:
-            with vault.transaction() as transaction:
+            with vault.transaction(lock=lock) as transaction:
                 vault.set("n", transaction.get("n", 0) + 1)
                 transaction.add("n")
             self.assertEqual([next(changes).value for _ in range(2)], [1, 2])
             self.assertFalse(lock.wait_lost(0))
+            self.assertEqual((vault.has(vault.version()), vault.sync().unreached), (True, ()))
             lock.assert_held()
             self.assertTrue(self.owner.cluster.put("blocking", b"", lock=lock))
 

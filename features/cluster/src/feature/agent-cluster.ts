@@ -17,13 +17,13 @@ import {
   type HealthLine,
   NodeError,
   type RemainingParts,
+  type StateCopiesCore,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { checkOptions, clusterFault, refusal } from '../call-errors.ts'
 import { lineageOfName } from '../cluster-lineage.ts'
 import type {
   AgreedGrants,
-  ClusterWriteOptions,
   DecideOptions,
   Decision,
   Departure,
@@ -34,7 +34,7 @@ import type {
 } from '../cluster-options.ts'
 import type { ClusterStatus } from '../cluster-status.ts'
 import type { ClusterStore } from '../cluster-store.ts'
-import type { ClusterLock } from '../locks/cluster-lock.ts'
+import type { ClusterLock, ClusterWriteOptions } from '../locks/cluster-lock.ts'
 import { isAboutQueue, LockQueue } from '../locks/lock-queue.ts'
 import { type LockedWrite, writeLocked } from '../locks/locked-write.ts'
 import { ownCopy } from '../own-copy.ts'
@@ -43,6 +43,7 @@ import { AgreedDecisions } from './agreed-decisions.ts'
 import {
   checkedAgents,
   checkedCondition,
+  checkedKey,
   checkedText,
   lockRules,
   proposeRules,
@@ -53,7 +54,7 @@ import { forgetMember } from './departures.ts'
 import { type DecisionMesh, GossipDecisions } from './gossip-decisions.ts'
 import type { ClusterListeners } from './listeners.ts'
 
-export interface ClusterNeeds {
+export interface ClusterNeeds extends StateCopiesCore {
   readonly mesh: DecisionMesh | undefined
 }
 
@@ -99,6 +100,11 @@ export class Cluster implements FeatureDuties {
       ...own,
       closing: this.#closing.signal,
       store: () => this.#cluster,
+      // A feature that cannot be opened changes nothing under a lock either.
+      copies: async () =>
+        (
+          await Promise.all([...parts.core.copySources].map((list) => list().catch(() => [])))
+        ).flat(),
     })
     this.#agreed = new AgreedDecisions(own)
     const opened = (id: string, decision: StoredDecision) => {
@@ -204,7 +210,7 @@ export class Cluster implements FeatureDuties {
    * copy of this agent answers, which may be out of date.
    */
   async get(key: string, { isLocal = false } = {}): Promise<StoredValue | undefined> {
-    const found = await (await this.#cluster).get(checkedText('key', key), isLocal)
+    const found = await (await this.#cluster).get(checkedKey(key), isLocal)
     return found && { value: ownCopy(found.value), revision: found.revision }
   }
 
@@ -245,13 +251,16 @@ export class Cluster implements FeatureDuties {
     return await this.#write(await this.#cluster, request, options)
   }
 
-  /** Waits until this agent has the lock. Agents get it in turn, and callers of one agent in order. */
+  /**
+   * Waits until this agent has the lock. Agents get it in turn, and callers of one agent in order.
+   * This agent's vaults then have what earlier holders have written to them; see `catchUp`.
+   */
   async lock(key: string, options: LockOptions = {}): Promise<ClusterLock> {
     checkOptions('cluster.lock', options, lockRules)
-    const { ttlMs = lockTtlMs, signal } = options
+    const { ttlMs = lockTtlMs, catchUp, signal } = options
     signal?.throwIfAborted()
-    const wish = { key: checkedText('key', key), ttlMs, signal: this.#until(signal) }
-    return await this.#locks.take(wish)
+    const wish = { key: checkedText('key', key), ttlMs, catchUp: catchUp ?? 'required' }
+    return await this.#locks.take({ ...wish, signal: this.#until(signal) })
   }
 
   /**

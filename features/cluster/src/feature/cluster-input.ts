@@ -4,7 +4,8 @@ import { count, expecting } from '@myelin/base/check'
 import { guarantee, is, type OptionRule } from '@myelin/base/options'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { checkOptions, refusal } from '../call-errors.ts'
-import type { ClusterWriteOptions } from '../cluster-options.ts'
+import { handoverPrefix, isHandoverKey } from '../handover-keys.ts'
+import type { ClusterWriteOptions } from '../locks/cluster-lock.ts'
 
 const condition: OptionRule = {
   ...expecting('a revision, or 0 for a key that must not exist', count),
@@ -18,7 +19,11 @@ const requiredLock: OptionRule = {
   refusesNull: true,
 }
 
-export const lockRules = { ttlMs: is.number, signal: is.signal }
+export const lockRules = {
+  catchUp: guarantee(is.oneOf('required', 'best-effort', 'none')),
+  ttlMs: is.number,
+  signal: is.signal,
+}
 export const changesRules = { prefix: is.text, after: is.text, signal: is.signal }
 export const proposeRules = {
   timeoutMs: is.number,
@@ -31,13 +36,19 @@ export function checkedText(what: string, text: string): string {
   throw refusal(what, 'pass a text without half characters')
 }
 
+export function checkedKey(key: string): string {
+  if (isHandoverKey(checkedText('key', key)))
+    throw refusal('key', `"${handoverPrefix}" is reserved`)
+  return key
+}
+
 export function checkedCondition(
   call: string,
   key: string,
   options: ClusterWriteOptions,
 ): { readonly key: string; readonly if?: number } {
   checkOptions(call, options, { if: condition, lock: requiredLock })
-  checkedText('key', key)
+  checkedKey(key)
   return options.if === undefined ? { key } : { key, if: options.if }
 }
 

@@ -189,7 +189,15 @@ export const clusterDoorMethods = {
     describes:
       'Waits for a lock, and gives its number and fencing token once. It fails when the lock is lost. Closing it releases the lock, and so does the end of the program.',
     caller: 'whole',
-    params: { key, ttlMs: time, timeoutMs: time },
+    params: {
+      key,
+      ttlMs: time,
+      timeoutMs: time,
+      catchUp: about(
+        'Whether vaults catch up with earlier holders first. By default they must, or writes to them fail.',
+        optional(oneOf('required', 'best-effort', 'none')),
+      ),
+    },
     yields: record({ lock: count, fence: count }, 'ClusterLock'),
   },
   'door/cluster-lease': {

@@ -9,6 +9,7 @@ import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { clusterFault } from '../call-errors.ts'
 import type { ClusterStore } from '../cluster-store.ts'
+import { isHandoverKey } from '../handover-keys.ts'
 import { silenceMs } from '../limits.ts'
 import { ExternalChanges } from '../watch/external-changes.ts'
 import { idKey, idOf, KnownValues } from './known-values.ts'
@@ -60,6 +61,7 @@ export async function openExternalStore(
     clock,
     logger,
     isWatched: parts.isWatched,
+    isHidden: isHandoverKey,
     changed: (event) => parts.changed(event),
   })
   if (isNew) {

@@ -26,6 +26,7 @@ import { clusterHealth, isLeaderBacked } from '../cluster-health.ts'
 import { ClusterIdentity } from '../cluster-identity.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { FrameLanes } from '../frame-lanes.ts'
+import { isHandoverKey } from '../handover-keys.ts'
 import { MemberTransfers, type MemberTransfersParts } from '../member-transfers.ts'
 import { RecentChanges } from '../watch/recent-changes.ts'
 import { ClusterNotes } from './cluster-notes.ts'
@@ -65,6 +66,7 @@ export async function openReplicatedStore(
     requireStanding: () => own.requireStanding(),
   })
   const store: CoordinationStore = new CoordinationStore((event) => {
+    if (event.kind === 'value' && isHandoverKey(event.key)) return
     if (event.kind !== 'decision') parts.changed(event)
     // A recovery executes the last batches in the closed store, and then drops open decisions.
     else if (!closing.signal.aborted) parts.changed(event, store.revisionOf(event.id))
@@ -212,7 +214,7 @@ export async function openReplicatedStore(
     },
     list: async (prefix) => {
       await read()
-      const keys = store.list(prefix)
+      const keys = store.list(prefix).filter((key) => !isHandoverKey(key))
       sortLater()
       return keys
     },

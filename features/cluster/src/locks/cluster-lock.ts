@@ -1,6 +1,7 @@
 // A lock of a cluster, as its owner sees it: it is renewed until it is released, and counts as lost
 // as soon as the cluster may have given it to another agent.
 
+import type { Handover } from './handover.ts'
 import type { Lease } from './lease.ts'
 
 /** A lock that this agent holds until it is disposed, or until the agent is cut off for `ttlMs`. */
@@ -19,11 +20,19 @@ export interface ClusterLock extends AsyncDisposable {
   assertHeld(): void
 }
 
+export interface ClusterWriteOptions {
+  /** The revision that the key must still have. 0 stands for a key that does not exist. */
+  readonly if?: number | undefined
+  /** A lock of this agent. If the cluster finds it lost, nothing changes, and the call rejects with `NODE_CLUSTER`. */
+  readonly lock?: ClusterLock | undefined
+}
+
 export interface LockParts {
   readonly key: string
   readonly fence: number
   readonly ttlMs: number
   readonly lease: Lease
+  readonly handover: Handover | undefined
   /** Aborts when the agent closes. Nothing renews the lock from then on. */
   readonly closing: AbortSignal
   /** Resolves to whether the lock still belongs to this agent. Rejects if the cluster cannot tell. */
@@ -39,21 +48,31 @@ export function partsOf(lock: ClusterLock): LockParts | undefined {
 }
 
 export function keepLock(parts: LockParts): ClusterLock {
-  const { fence, ttlMs, lease, closing } = parts
+  const { fence, ttlMs, lease, handover, closing } = parts
   const lose = () => lease.lose()
   const forget = () => closing.removeEventListener('abort', lose)
   closing.addEventListener('abort', lose)
-  lease.signal.addEventListener('abort', forget)
+  lease.signal.addEventListener('abort', () => {
+    forget()
+    handover?.[Symbol.dispose]()
+  })
   if (closing.aborted) lose()
   lease.keep(ttlMs, async () => ((await parts.renew()) ? ttlMs : 0), ttlMs / 30)
+  let released: Promise<void> | undefined
+  const release = async () => {
+    forget()
+    lease.release()
+    // Another agent may hold a lost lock by now, so its state is not this agent's to hand on.
+    const changed = lease.signal.aborted ? [] : ((await handover?.release()) ?? [])
+    await Promise.allSettled([parts.release(), ...changed.map((copy) => copy.spread())])
+  }
   const lock: ClusterLock = {
     fence,
     signal: lease.signal,
     assertHeld: () => lease.assertHeld(),
-    [Symbol.asyncDispose]: async () => {
-      forget()
-      lease.release()
-      await parts.release().catch(() => {})
+    [Symbol.asyncDispose]: () => {
+      released ??= release()
+      return released
     },
   }
   partsByLock.set(lock, parts)

@@ -18,22 +18,25 @@ import {
 import type { StoreEvent, StoreResult } from '@myelin/consensus'
 import { sha256 } from '@myelin/crypto'
 import { refusal } from '../call-errors.ts'
+import type { CatchUp } from '../cluster-options.ts'
 import type { ClusterStore } from '../cluster-store.ts'
 import { lockAsksMax, passedQueuesMax, placeMsMax, placeMsMin, turnMs } from '../limits.ts'
-import { type ClusterLock, keepLock } from './cluster-lock.ts'
+import { type ClusterLock, keepLock, partsOf } from './cluster-lock.ts'
+import { Handover, type HandoverParts } from './handover.ts'
+import { HandoverRecords } from './handover-records.ts'
 import { Lease } from './lease.ts'
 
-export interface LockQueueParts {
-  readonly id: string
+export interface LockQueueParts extends Omit<HandoverParts, 'records'> {
   readonly clock: Clock
   readonly random: Random
   readonly closing: AbortSignal
   store(): Promise<ClusterStore>
 }
 
-interface Wish {
+interface LockRequest {
   readonly key: string
   readonly ttlMs: number
+  readonly catchUp: CatchUp
   readonly signal: AbortSignal
 }
 
@@ -45,7 +48,7 @@ export function isAboutQueue(event: StoreEvent): boolean {
 }
 
 export class LockQueue {
-  readonly #parts: LockQueueParts
+  readonly #parts: LockQueueParts & HandoverParts
   /** The callers of this agent enter the queue of a lock one at a time. */
   readonly #keyMutex = new KeyedMutex<string>()
   /** Wakes the first caller, by the prefix of the places in its queue. */
@@ -54,14 +57,32 @@ export class LockQueue {
   readonly #passed = new RecentMap<string, ReadonlyMap<string, number>>(passedQueuesMax)
 
   constructor(parts: LockQueueParts) {
-    this.#parts = parts
+    this.#parts = { ...parts, records: new HandoverRecords(parts.store) }
   }
 
-  async take(wish: Wish): Promise<ClusterLock> {
-    const { key, signal } = wish
+  /** Resolves when this agent holds the lock, and has caught up with its earlier holders. */
+  async take(request: LockRequest): Promise<ClusterLock> {
+    for (;;) {
+      const lock = await this.#wait(request)
+      const wasLost = lock.signal.aborted
+      try {
+        await partsOf(lock)?.handover?.take(AbortSignal.any([request.signal, lock.signal]))
+        request.signal.throwIfAborted()
+      } catch (error) {
+        void lock[Symbol.asyncDispose]()
+        throw error
+      }
+      // A lock that came too late to be held at all is returned as lost, since the next one may be too.
+      if (wasLost || !lock.signal.aborted) return lock
+      await lock[Symbol.asyncDispose]()
+    }
+  }
+
+  async #wait(request: LockRequest): Promise<ClusterLock> {
+    const { key, signal } = request
     if (key.startsWith(placesPrefix)) throw refusal('lock', `"${placesPrefix}" is reserved`)
     const taken = Promise.withResolvers<ClusterLock>()
-    this.#keyMutex.run(key, () => this.#stand(wish, taken)).catch(taken.reject)
+    this.#keyMutex.run(key, () => this.#stand(request, taken)).catch(taken.reject)
     try {
       return await withDeadline(taken.promise, { ...this.#parts, signal, what: 'the lock' })
     } catch (error) {
@@ -86,11 +107,11 @@ export class LockQueue {
   }
 
   /** Settles `taken` first, and resolves when the place is given up. */
-  async #stand(wish: Wish, taken: PromiseWithResolvers<ClusterLock>): Promise<void> {
+  async #stand(request: LockRequest, taken: PromiseWithResolvers<ClusterLock>): Promise<void> {
     const { id, clock, random } = this.#parts
-    const { key, signal } = wish
+    const { key, signal } = request
     signal.throwIfAborted()
-    const ttlMs = (await (await this.#parts.store()).prepareLock?.(wish.ttlMs)) ?? wish.ttlMs
+    const ttlMs = (await (await this.#parts.store()).prepareLock?.(request.ttlMs)) ?? request.ttlMs
     if (!(Number.isFinite(ttlMs) && ttlMs >= 0)) throw refusal('lock', 'check its ttlMs')
     const queue = queueOf(key)
     const own = { key: `${queue}${id}`, owner: `${id} waits` }
@@ -110,7 +131,7 @@ export class LockQueue {
         const isFirst = this.#mayPass(queue, ahead, clock.monotonicMs() - heldMs)
         // When it is due, it asks anyway, because this agent may have missed the release.
         const isTurn = isFirst && (isDue || !isHeld)
-        const lock = isTurn ? await this.#ask(key, ttlMs) : undefined
+        const lock = isTurn ? await this.#ask({ ...request, ttlMs }) : undefined
         if (lock !== undefined) return taken.resolve(lock)
         if (isDue) {
           renewMs = clock.monotonicMs() + placeMs / 3
@@ -147,7 +168,7 @@ export class LockQueue {
   }
 
   /** Undefined if the lock has another owner. */
-  async #ask(key: string, ttlMs: number): Promise<ClusterLock | undefined> {
+  async #ask({ key, ttlMs, catchUp }: LockRequest): Promise<ClusterLock | undefined> {
     const { id, clock, random, closing } = this.#parts
     const owner = `${id} ${hexEncode(random.fill(new Uint8Array(8)))}`
     const ask = () => this.#do({ op: 'lock', key, owner, ttlMs })
@@ -177,7 +198,8 @@ export class LockQueue {
       if (kept.isDone && kept.revision !== fence) release().catch(() => {})
       return kept.isDone && kept.revision === fence
     }
-    return keepLock({ key, fence, ttlMs, lease, closing, renew, release })
+    const handover = catchUp === 'none' ? undefined : new Handover(this.#parts, key, catchUp)
+    return keepLock({ key, fence, ttlMs, lease, handover, closing, renew, release })
   }
 
   async #do(request: Parameters<ClusterStore['do']>[0]): Promise<StoreResult> {

@@ -8,6 +8,7 @@
 import { type Clock, hexEncode, type Random, sleep, utf8Encode, withDeadline } from '@myelin/base'
 import type { CoordinationStore, ValueChange, ValueReader } from '@myelin/consensus'
 import { sha256 } from '@myelin/crypto'
+import { isHandoverKey } from '../handover-keys.ts'
 import { changeBytes, changesKeptBytesMax, rollMs } from '../limits.ts'
 import type { ChangeFeed, FeedState, PlacedChange } from './change-feed.ts'
 
@@ -39,6 +40,7 @@ export class RecentChanges implements ChangeFeed, ValueReader {
   }
 
   changed(change: ValueChange): void {
+    if (isHandoverKey(change.key)) return
     this.#kept.set(this.#last + 1, change)
     this.#bytes += bytesOf(change)
     while (this.#bytes > changesKeptBytesMax) {
@@ -79,7 +81,8 @@ export class RecentChanges implements ChangeFeed, ValueReader {
 
   async state(prefix: string): Promise<FeedState> {
     const store = this.#parts.store()
-    const entries = store.list(prefix).map((key) => ({ key, ...store.get(key) }) as ValueChange)
+    const keys = store.list(prefix).filter((key) => !isHandoverKey(key))
+    const entries = keys.map((key) => ({ key, ...store.get(key) }) as ValueChange)
     return { entries, cursor: this.now() }
   }
 

@@ -6,6 +6,7 @@ import {
   type FeatureCall,
   type MethodCalls,
   NodeError,
+  parameterFault,
   peerFault,
   quoted,
   withOpen,
@@ -145,6 +146,22 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     const rule = { may: rights as VaultRight[], prefix, except, purpose, untilMs }
     await vault.permit(id, rules ?? (isRevocation ? [] : [rule]))
     return { agent: id, hadRights }
+  },
+  'vault-version': async ({ vault }, call) => ({
+    version: (await call.running.get(vault)).version(),
+  }),
+  'vault-has': async ({ vault, version }, call) => ({
+    has: (await call.running.get(vault)).has(version),
+  }),
+  'vault-sync': async ({ vault: name, version, copies, isForAll, ...time }, call) => {
+    const { timeoutMs, isLimited = timeoutMs !== undefined } = time
+    if (isForAll && copies !== undefined)
+      throw parameterFault('pass "copies" or "isForAll", not both')
+    const vault = await call.running.get(name)
+    const sync = (signal: AbortSignal) =>
+      vault.sync({ version, copies: isForAll ? 'all' : copies, signal })
+    const limit = { timeoutMs, what: `the sync of the vault ${quoted(name)}` }
+    return await (isLimited ? call.within(limit, sync) : sync(call.signal))
   },
   'vault-clean': async ({ vault, olderThanMs }, call) =>
     await (await call.running.get(vault)).clean(olderThanMs),

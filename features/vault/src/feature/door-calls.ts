@@ -2,6 +2,7 @@
 
 import {
   type CallBasics,
+  lockOption,
   type MethodCalls,
   NodeError,
   parameterFault,
@@ -11,9 +12,9 @@ import { bytesWithFloats, fromForeign, sourceOf, toForeign } from '../batches/fo
 import { UnreadableValue } from '../batches/value-codec.ts'
 import { readableValue } from '../entry-value.ts'
 import { unreadable } from '../errors.ts'
-import type { Vault } from '../vault.ts'
+import type { Vault, VaultWriteOptions } from '../vault.ts'
 import type { Vaults } from './agent-vaults.ts'
-import type { DoorEntry, DoorEvent, Placed, VaultDoorMethods } from './door-protocol.ts'
+import type { DoorEntry, DoorEvent, Locked, Placed, VaultDoorMethods } from './door-protocol.ts'
 import { beginTransaction, commit, readInTransaction, within } from './door-transactions.ts'
 import { encodeExact, exactEntry, fromExact } from './exact-values.ts'
 
@@ -46,13 +47,14 @@ export const doorCalls: MethodCalls<
     const value = asked.isExact
       ? fromExact(asked.value)
       : fromForeign(call.values.packed('value') as Uint8Array)
-    return write(asked, call, (vault) => vault.set(asked.key, value))
+    return write(asked, call, (vault, options) => vault.set(asked.key, value, options))
   },
-  'door/vault-delete': (asked, call) => write(asked, call, (vault) => vault.delete(asked.key)),
+  'door/vault-delete': (asked, call) =>
+    write(asked, call, (vault, options) => vault.delete(asked.key, options)),
   'door/vault-add': (asked, call) =>
-    write(asked, call, (vault) => vault.add(asked.key, asked.amount)),
+    write(asked, call, (vault, options) => vault.add(asked.key, asked.amount, options)),
   'door/vault-append': (asked, call) =>
-    write(asked, call, (vault) => vault.append(asked.key, asked.update)),
+    write(asked, call, (vault, options) => vault.append(asked.key, asked.update, options)),
   'door/vault-transaction': async (asked, call) =>
     await beginTransaction(await call.running.get(asked.vault), asked, call),
   'door/vault-commit': async (asked, call) => {
@@ -76,9 +78,13 @@ export const doorCalls: MethodCalls<
   },
 }
 
-async function write(asked: Placed, call: Call, change: (vault: Vault) => Promise<void>) {
+async function write(
+  asked: Placed & Locked,
+  call: Call,
+  change: (vault: Vault, options: VaultWriteOptions) => Promise<void>,
+) {
   const vault = await call.running.get(asked.vault)
-  await within(asked, call, () => change(vault))
+  await within(asked, call, () => change(vault, lockOption(asked.lock, call)))
   return {}
 }
 

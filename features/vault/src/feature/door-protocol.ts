@@ -53,6 +53,11 @@ const scoped = {
   within: about('An open transaction that the call must not wait for.', optional(count)),
 }
 const keyed = { ...scoped, key }
+const lock = about(
+  'The number of a lock of this program. If that is lost, the call fails and stores nothing.',
+  optional(count),
+)
+const version = about('What `vault-version` has returned at any member.', anyText)
 
 const change = where(
   record(
@@ -193,18 +198,22 @@ export const vaultDoorMethods = {
   'door/vault-set': {
     describes: 'Stores a value, and answers when it is on the disk of the agent.',
     caller: 'whole',
-    params: { ...keyed, value: given },
+    params: { ...keyed, value: given, lock },
   },
-  'door/vault-delete': { describes: 'Deletes an entry.', caller: 'whole', params: keyed },
+  'door/vault-delete': {
+    describes: 'Deletes an entry.',
+    caller: 'whole',
+    params: { ...keyed, lock },
+  },
   'door/vault-add': {
     describes: 'Adds to a number. What several agents add at the same time is all counted.',
     caller: 'whole',
-    params: { ...keyed, amount: optional(finite, 1) },
+    params: { ...keyed, amount: optional(finite, 1), lock },
   },
   'door/vault-append': {
     describes: 'Adds an update of a document that a library such as Yjs merges.',
     caller: 'whole',
-    params: { ...keyed, update: anyBytes },
+    params: { ...keyed, update: anyBytes, lock },
   },
   'door/vault-updates': {
     describes: 'Returns the updates of a document.',
@@ -222,7 +231,7 @@ export const vaultDoorMethods = {
   'door/vault-commit': {
     describes: 'Stores the `changes` together, after those of the `transaction` if there is one.',
     caller: 'whole',
-    params: staged,
+    params: { ...staged, lock },
     result: record({ batch: internal(optional(count)) }),
   },
   'door/vault-changes': {
@@ -236,6 +245,32 @@ export const vaultDoorMethods = {
     caller: 'whole',
     params: keyed,
     yields: event,
+  },
+  'vault-version': {
+    describes: "Returns a text that names all that the agent's copy has.",
+    caller: 'whole',
+    params: named,
+    result: record({ version: anyText }, 'VaultVersion'),
+  },
+  'vault-has': {
+    describes: "Says whether the agent's copy has all that a version names.",
+    caller: 'whole',
+    params: { ...named, version },
+    result: record({ has: flag }),
+  },
+  'vault-sync': {
+    describes:
+      "Calls the other members. It answers when the agent's copy has what the reachable ones have, and they have what it had.",
+    caller: 'whole',
+    params: {
+      ...named,
+      version: about('Waits until the copy has this version of another one.', optional(anyText)),
+      copies: about('Waits until so many other members have the changes.', optional(count)),
+      isForAll: about('Waits until all other members have the changes.', option),
+      timeoutMs: about('Without it, the call waits as long as it takes.', timeLimit),
+      isLimited: internal(option),
+    },
+    result: record({ reached: listOf(agentId), unreached: listOf(agentId) }, 'VaultSynced'),
   },
   'vault-permit': {
     describes:
@@ -322,3 +357,4 @@ export type DoorEntry = RecordOf<typeof entry>
 export type DoorEvent = Checked<typeof event>
 export type Placed = RecordOf<typeof scoped>
 export type Staged = RecordOf<typeof staged>
+export type Locked = RecordOf<{ readonly lock: typeof lock }>

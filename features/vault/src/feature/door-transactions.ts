@@ -2,13 +2,19 @@
 // process does while it awaits something, and stores nothing unless it is committed.
 
 import { emptyBytes } from '@myelin/base'
-import { type CallBasics, parameterFault, perConnection } from '@myelin/feature'
+import {
+  type CallBasics,
+  type HeldLock,
+  lockOption,
+  parameterFault,
+  perConnection,
+} from '@myelin/feature'
 import { AsyncLocalStorage } from '#platform'
 import type { Change } from '../batches/content.ts'
 import { bytesWithFloats, fromForeign } from '../batches/foreign-values.ts'
 import type { VaultTransaction } from '../transaction.ts'
 import type { Vault } from '../vault.ts'
-import type { Placed, Staged } from './door-protocol.ts'
+import type { Locked, Placed, Staged } from './door-protocol.ts'
 import { fromExact } from './exact-values.ts'
 
 interface OpenTransaction {
@@ -18,7 +24,8 @@ interface OpenTransaction {
   readonly inside: ReturnType<typeof AsyncLocalStorage.snapshot>
   /** The last change of each entry, if it has set or deleted it or added to it. */
   readonly changed: Map<string, Change>
-  readonly end: PromiseWithResolvers<void>
+  /** Resolves with the lock that the commit requires. */
+  readonly end: PromiseWithResolvers<HeldLock | undefined>
   stored(): Promise<number>
 }
 
@@ -31,18 +38,30 @@ export async function beginTransaction(
 ): Promise<AsyncIterable<{ readonly transaction: number }>> {
   const own = transactionsOf(call)
   const number = ++own.count
-  const [turn, end] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const [turn, end] = [Promise.withResolvers<void>(), Promise.withResolvers<HeldLock | undefined>()]
   const ended = end.promise.catch(() => {}).then(() => void own.open.delete(number))
   call.signal.throwIfAborted()
   call.signal.addEventListener('abort', () => end.reject(call.signal.reason))
+  let required: HeldLock | undefined
+  const lock = { assertHeld: () => required?.assertHeld() }
   const stored: Promise<number> = within(placed, call, () =>
-    vault.transaction((draft) => {
-      call.signal.throwIfAborted()
-      const inside = AsyncLocalStorage.snapshot()
-      own.open.set(number, { vault, draft, inside, changed: new Map(), end, stored: () => stored })
-      turn.resolve()
-      return end.promise
-    }),
+    vault.transaction(
+      async (draft) => {
+        call.signal.throwIfAborted()
+        const inside = AsyncLocalStorage.snapshot()
+        own.open.set(number, {
+          vault,
+          draft,
+          inside,
+          changed: new Map(),
+          end,
+          stored: () => stored,
+        })
+        turn.resolve()
+        required = await end.promise
+      },
+      { lock },
+    ),
   )
   await Promise.race([turn.promise, stored, end.promise])
   return (async function* () {
@@ -60,14 +79,19 @@ export function readInTransaction(vault: Vault, asked: Staged & { key: string },
   return { value, bytes: bytesWithFloats(own ? [own] : inside(() => vault.entry(key))) }
 }
 
-export async function commit(vault: Vault, asked: Staged, call: CallBasics): Promise<number> {
+export async function commit(
+  vault: Vault,
+  asked: Staged & Locked,
+  call: CallBasics,
+): Promise<number> {
   if (asked.transaction === undefined) {
     const write = (draft: VaultTransaction) => apply(draft, asked, call)
-    return await within(asked, call, () => vault.transaction(write))
+    return await within(asked, call, () => vault.transaction(write, lockOption(asked.lock, call)))
   }
   const { end, stored } = staged(vault, asked, call)
   transactionsOf(call).open.delete(asked.transaction)
-  end.resolve()
+  // The transaction ends in any case, also if its lock is gone.
+  end.resolve({ assertHeld: () => lockOption(asked.lock, call).lock?.assertHeld() })
   return await stored()
 }
 

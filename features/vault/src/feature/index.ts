@@ -1,6 +1,6 @@
 // Vaults as a feature of an agent.
 
-import { type Feature, forwardTo, type Restoring } from '@myelin/feature'
+import { type Feature, forwardTo, type Restoring, type StateCopiesCore } from '@myelin/feature'
 import type { AnyReads, AsyncReads } from '@myelin/feature/attached'
 import type { Vaults } from './agent-vaults.ts'
 import type { DoorVaults } from './attached/door-vault.ts'
@@ -47,6 +47,7 @@ interface Shape {
   readonly atDoor: { readonly vault: DoorVaults<AsyncReads> }
   readonly common: { readonly vault: DoorVaults<AnyReads> }
   readonly methods: VaultMethods
+  readonly core: StateCopiesCore
 }
 
 export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
@@ -60,7 +61,13 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
   restore,
   examine: async (_host, _environment, home) =>
     home === undefined ? [] : (await import('./stopped-vaults.ts')).examineVaults(home),
-  attach: (_host, slot) => ({ members: { vault: forwardTo(slot, methods) } }),
+  attach: (host, slot) => {
+    host.core.copySources.add(async () => {
+      const running = await slot.openIfUsed()
+      return running ? (await import('./locked-copies.ts')).lockedCopies(running, host) : []
+    })
+    return { members: { vault: forwardTo(slot, methods) } }
+  },
   open: async (host) => (await import('./home-vaults.ts')).openHomeVaults(host),
   control: async () => (await import('./control.ts')).vaultControl,
   atDoor: async (door) => ({
@@ -88,6 +95,7 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
     'vault revoke': async () => (await import('./commands/revoke.ts')).vaultRevoke,
     'vault prove': async () => (await import('./commands/prove.ts')).vaultProve,
     'vault verify': async () => (await import('./commands/verify.ts')).vaultVerify,
+    'vault sync': async () => (await import('./commands/sync.ts')).vaultSync,
     'vault check': async () => (await import('./commands/check.ts')).vaultCheck,
     'vault clean': async () => (await import('./commands/clean.ts')).vaultClean,
     'vault resume': async () => (await import('./commands/resume.ts')).vaultResume,

@@ -2,6 +2,7 @@
 // software can read it:
 //
 //   values/KEY       the bytes of the value
+//   hidden/KEY       the same, for a value that is not listed or watched
 //   locks/KEY        owner, ttlMs, and fence once it has been renewed
 //   decisions/ID     by, topic, value (base64), voters, votes, ttlMs, outcome
 //   members/AGENT    isVoter

@@ -33,6 +33,8 @@ export interface SharedStoreParts {
   changed(event: StoreEvent): void
   /** While this is false, `changed` misses the values that change in an outage, and none are listed. */
   isWatched?(): boolean
+  /** Whether a value is kept apart, so that no list and no watcher shows it. */
+  isHidden?(key: string): boolean
 }
 
 /** The owner of a lock and the proposer of a decision get this much more time than they asked for. */
@@ -81,7 +83,7 @@ export class SharedStore implements AsyncDisposable {
   }
 
   async get(key: string): Promise<StoredValue | undefined> {
-    const found = await this.#parts.values.get(`values/${key}`)
+    const found = await this.#parts.values.get(this.#pathOf(key))
     return found && { value: found.value, revision: found.revision }
   }
 
@@ -144,9 +146,13 @@ export class SharedStore implements AsyncDisposable {
     await this.#parts.values[Symbol.asyncDispose]()
   }
 
+  #pathOf(key: string): string {
+    return `${this.#parts.isHidden?.(key) ? 'hidden' : 'values'}/${key}`
+  }
+
   async #change(request: RequestOf<'put'> | RequestOf<'delete'>): Promise<StoreResult> {
     const { values } = this.#parts
-    const key = `values/${request.key}`
+    const key = this.#pathOf(request.key)
     const revision =
       request.op === 'put'
         ? await values.put(key, request.value, request.if)
@@ -162,7 +168,7 @@ export class SharedStore implements AsyncDisposable {
     request: RequestOf<'put'> | RequestOf<'delete'>,
   ): Promise<StoreResult> {
     const { values } = this.#parts
-    const key = `values/${request.key}`
+    const key = this.#pathOf(request.key)
     const value = request.op === 'put' ? new Uint8Array(request.value) : undefined
     if (values.writeGuarded === undefined) return { isDone: false, revision: 0 }
     return await this.#untilWritten<StoreResult>(async () => {

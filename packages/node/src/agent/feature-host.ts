@@ -3,7 +3,7 @@
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import type { KnownPeer, MailStore } from '@myelin/fabric'
-import type { AnyFeature, Isolation } from '@myelin/feature'
+import type { AnyFeature, Isolation, StateCopy } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MailKeys } from '@myelin/identity'
 import type { SessionEnvironment } from '@myelin/session'
@@ -122,6 +122,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
         guard: access.guard,
         judge: access.judge.despiteLapse(),
       }),
+    copySources: new Set<() => Promise<readonly StateCopy[]>>(),
     mailKeys: state.mailKeys,
     isolation: state.isolation,
     createAgent: state.create,

@@ -1,6 +1,7 @@
+import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '@myelin/testkit'
-import { VaultError, verifyProof } from '@myelin/vault'
+import { VaultError, type VaultWriteOptions, verifyProof } from '@myelin/vault'
 import { bothWays, codeOf } from './both-ways.ts'
 
 const bytes = (...values: number[]) => Uint8Array.from(values)
@@ -235,4 +236,99 @@ bothWays(
     return await vault.get('copy')
   },
   7,
+)
+
+bothWays(
+  'a vault names its version, and waits for its members',
+  async ({ agent, peer }) => {
+    const vault = await agent.vault.create('notes')
+    await vault.permit(peer.id, [{ may: ['read', 'write'] }])
+    const theirs = await peer.vault.join('notes', { from: agent.id })
+    void vault.set('ours', 1)
+    const synced = await vault.sync({ copies: 'all' })
+    const given = [theirs.get('ours'), theirs.has(await vault.version())]
+    await theirs.set('theirs', 2)
+    await vault.sync({ version: theirs.version(), copies: 1 })
+    const got = [await vault.get('theirs'), await vault.has(theirs.version())]
+    await peer.close()
+    await vault.set('ours', 3)
+    const refused = [
+      await codeOf(() => vault.sync({ copies: 'all', signal: AbortSignal.timeout(100) })),
+      await codeOf(() => vault.sync({ copies: 2 })),
+      await codeOf(() => vault.has('nonsense')),
+    ]
+    return { synced: [synced.reached[0] === peer.id, synced.unreached], given, got, refused }
+  },
+  {
+    synced: [true, []],
+    given: [1, true],
+    got: [2, true],
+    refused: [DOMException.TIMEOUT_ERR, 'VAULT_INPUT', 'VAULT_INPUT'],
+  },
+)
+
+bothWays(
+  'a vault stores nothing under a lock that is gone',
+  async ({ agent, owner }) => {
+    await owner.cluster.start([owner.id])
+    const vault = await agent.vault.create('notes')
+    const lock = await agent.cluster.lock('notes')
+    const writes = (options: VaultWriteOptions) => [
+      () => vault.set('a', 1, options),
+      () => vault.add('n', 1, options),
+      () => vault.append('d', bytes(1), options),
+      () => vault.delete('b', options),
+      () => vault.transaction((changes) => changes.add('n'), options),
+      () => vault.transaction(async (changes) => changes.set('b', await changes.get('a')), options),
+    ]
+    const run = async (options: VaultWriteOptions) => {
+      const codes = new Set<string>()
+      for (const write of writes(options)) codes.add(await codeOf(write))
+      return [...codes]
+    }
+    const held = await run({ lock })
+    const late = await codeOf(() =>
+      vault.transaction(
+        async (changes) => {
+          changes.add('n', Number(await changes.get('a')))
+          await lock[Symbol.asyncDispose]()
+        },
+        { lock },
+      ),
+    )
+    const own = { assertHeld: () => assert.fail('not held') }
+    const refused = [await run({ lock }), await run({ lock: own }), await run({ lock: 1 as never })]
+    return { held, late, refused, stored: [await vault.get('n'), await vault.get('b')] }
+  },
+  {
+    held: ['ok'],
+    late: 'NODE_CLUSTER',
+    refused: [['NODE_CLUSTER'], ['ERR_ASSERTION'], ['VAULT_INPUT']],
+    stored: [2, 1],
+  },
+)
+
+bothWays(
+  'a lock keeps a vault that lacks the changes of the last holder from being written',
+  async ({ agent, owner, peer }) => {
+    const at = `memory://handover-${owner.id}`
+    for (const { cluster } of [owner, peer]) await cluster.start([], { at })
+    const vault = await agent.vault.create('notes')
+    await vault.permit(peer.id, [{ may: ['read', 'write'] }])
+    const theirs = await peer.vault.join('notes', { from: agent.id })
+    const before = await vault.version()
+    {
+      await using _lock = await peer.cluster.lock('notes')
+      // Its changes reach nobody.
+      await peer.trust.remove(owner.id)
+      await theirs.set('a', 1)
+    }
+    const write = (catchUp?: 'none') =>
+      codeOf(async () => {
+        await using _lock = await agent.cluster.lock('notes', { catchUp })
+        await vault.set('a', 2)
+      })
+    return [await write(), (await vault.version()) === before, await write('none')]
+  },
+  ['VAULT_UNKNOWN', true, 'ok'],
 )

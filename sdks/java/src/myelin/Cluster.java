@@ -293,6 +293,15 @@ public final class Cluster {
             fields.put("timeoutMs", timeoutMs);
             return this;
         }
+
+        /**
+         * Whether vaults catch up with earlier holders first. By default they must, or writes to them fail. It is one
+         * of {@code required}, {@code best-effort}, {@code none}.
+         */
+        public ClusterLockParams catchUp(String catchUp) {
+            fields.put("catchUp", catchUp);
+            return this;
+        }
     }
 
     /** The parameters of {@link #lease}. */

@@ -99,6 +99,24 @@ public final class Vaults {
         return Fields.follow(links, "vault-history", params.fields, VaultChange::read);
     }
 
+    /** Returns a text that names all that the agent's copy has. */
+    public CompletableFuture<VaultVersion> version(VaultVersionParams params) {
+        return links.call("vault-version", params.fields, VaultVersion::read);
+    }
+
+    /** Says whether the agent's copy has all that a version names. */
+    public CompletableFuture<VaultHasResult> has(VaultHasParams params) {
+        return links.call("vault-has", params.fields, VaultHasResult::read);
+    }
+
+    /**
+     * Calls the other members. It answers when the agent's copy has what the reachable ones have, and they have
+     * what it had.
+     */
+    public CompletableFuture<VaultSynced> sync(VaultSyncParams params) {
+        return links.call("vault-sync", params.fields, VaultSynced::read);
+    }
+
     /** Sets what an agent may do in a vault from now on. An empty list of {@code rights} revokes them. */
     public CompletableFuture<VaultPermitResult> permit(VaultPermitParams params) {
         return links.call("vault-permit", params.fields, VaultPermitResult::read);
@@ -307,6 +325,12 @@ public final class Vaults {
             fields.put("within", within);
             return this;
         }
+
+        /** The number of a lock of this program. If that is lost, the call fails and stores nothing. */
+        public VaultSetParams lock(long lock) {
+            fields.put("lock", lock);
+            return this;
+        }
     }
 
     /** The parameters of {@link #delete}. */
@@ -325,6 +349,12 @@ public final class Vaults {
         /** An open transaction that the call must not wait for. */
         public VaultDeleteParams within(long within) {
             fields.put("within", within);
+            return this;
+        }
+
+        /** The number of a lock of this program. If that is lost, the call fails and stores nothing. */
+        public VaultDeleteParams lock(long lock) {
+            fields.put("lock", lock);
             return this;
         }
     }
@@ -352,6 +382,12 @@ public final class Vaults {
             fields.put("amount", amount);
             return this;
         }
+
+        /** The number of a lock of this program. If that is lost, the call fails and stores nothing. */
+        public VaultAddParams lock(long lock) {
+            fields.put("lock", lock);
+            return this;
+        }
     }
 
     /** The parameters of {@link #append}. */
@@ -371,6 +407,12 @@ public final class Vaults {
         /** An open transaction that the call must not wait for. */
         public VaultAppendParams within(long within) {
             fields.put("within", within);
+            return this;
+        }
+
+        /** The number of a lock of this program. If that is lost, the call fails and stores nothing. */
+        public VaultAppendParams lock(long lock) {
+            fields.put("lock", lock);
             return this;
         }
     }
@@ -441,6 +483,12 @@ public final class Vaults {
             fields.put("changes", changes.stream().map(VaultWrite::write).toList());
             return this;
         }
+
+        /** The number of a lock of this program. If that is lost, the call fails and stores nothing. */
+        public VaultCommitParams lock(long lock) {
+            fields.put("lock", lock);
+            return this;
+        }
     }
 
     /** The parameters of {@link #changes}. */
@@ -482,6 +530,71 @@ public final class Vaults {
         /** An open transaction that the call must not wait for. */
         public VaultHistoryParams within(long within) {
             fields.put("within", within);
+            return this;
+        }
+    }
+
+    /** The parameters of {@link #version}. */
+    public static final class VaultVersionParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         */
+        public VaultVersionParams(String vault) {
+            fields.put("vault", vault);
+        }
+    }
+
+    /** The parameters of {@link #has}. */
+    public static final class VaultHasParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         * @param version What {@code vault-version} has returned at any member.
+         */
+        public VaultHasParams(String vault, String version) {
+            fields.put("vault", vault);
+            fields.put("version", version);
+        }
+    }
+
+    /** The parameters of {@link #sync}. */
+    public static final class VaultSyncParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         */
+        public VaultSyncParams(String vault) {
+            fields.put("vault", vault);
+        }
+
+        /** Waits until the copy has this version of another one. */
+        public VaultSyncParams version(String version) {
+            fields.put("version", version);
+            return this;
+        }
+
+        /** Waits until so many other members have the changes. */
+        public VaultSyncParams copies(long copies) {
+            fields.put("copies", copies);
+            return this;
+        }
+
+        /** Waits until all other members have the changes. */
+        public VaultSyncParams isForAll(boolean isForAll) {
+            fields.put("isForAll", isForAll);
+            return this;
+        }
+
+        /** Without it, the call waits as long as it takes. */
+        public VaultSyncParams timeoutMs(long timeoutMs) {
+            fields.put("timeoutMs", timeoutMs);
             return this;
         }
     }
@@ -847,6 +960,35 @@ public final class Vaults {
                     Fields.text(fields.get("cursor")),
                     fields.get("value"),
                     Fields.flag(fields.get("isUnreadable")));
+        }
+    }
+
+    public record VaultVersion(
+            String version) {
+        static VaultVersion read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultVersion(
+                    Fields.text(fields.get("version")));
+        }
+    }
+
+    public record VaultHasResult(
+            boolean has) {
+        static VaultHasResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultHasResult(
+                    Fields.flag(fields.get("has")));
+        }
+    }
+
+    public record VaultSynced(
+            List<String> reached,
+            List<String> unreached) {
+        static VaultSynced read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultSynced(
+                    Fields.list(fields.get("reached"), Fields::text),
+                    Fields.list(fields.get("unreached"), Fields::text));
         }
     }
 

@@ -102,13 +102,24 @@ class Cluster:
         ``after=""``, it begins with a reset and all values."""
         return (await self._methods.cluster_changes(prefix=prefix, after=after))._mapped(_change)
 
-    def lock(self, key: str, *, ttl: float | None = None, timeout: float | None = None) -> Lock:
+    def lock(
+        self,
+        key: str,
+        *,
+        ttl: float | None = None,
+        timeout: float | None = None,
+        catch_up: Literal["required", "best-effort", "none"] | None = None,
+    ) -> Lock:
         """For ``async with``. Programs get a lock in turn.
 
         :param ttl: how long it stays taken if the agent disappears; 10 seconds unless you set it.
         :param timeout: how long to wait for it, after which ``BASE_DEADLINE`` is raised.
+        :param catch_up: by default, this agent's vaults first get what earlier holders have written, and
+            writes to one that cannot raise ``VAULT_UNKNOWN``. With ``best-effort`` they go ahead. With
+            ``none``, the lock neither waits for vaults nor hands them on.
         """
-        return Lock(self._agent, given(key=key, ttlMs=milliseconds(ttl), timeoutMs=milliseconds(timeout)))
+        times = given(ttlMs=milliseconds(ttl), timeoutMs=milliseconds(timeout))
+        return Lock(self._agent, given(key=key, catchUp=catch_up, **times))
 
     # Decisions
 

@@ -769,6 +769,19 @@ class VaultChange(TypedDict):
     isUnreadable: NotRequired[bool]
 
 
+class VaultVersion(TypedDict):
+    version: str
+
+
+class VaultHasResult(TypedDict):
+    has: bool
+
+
+class VaultSynced(TypedDict):
+    reached: list[str]
+    unreached: list[str]
+
+
 class VaultPermitResult(TypedDict):
     agent: str
     hadRights: NotRequired[bool]

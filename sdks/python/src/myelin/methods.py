@@ -605,15 +605,20 @@ class Methods(Caller):
         key: str,
         ttl_ms: int | None = None,
         timeout_ms: int | None = None,
+        catch_up: Literal["required", "best-effort", "none"] | None = None,
     ) -> Flow[t.ClusterLock]:
         """Waits for a lock, and gives its number and fencing token once. It fails when the lock is
         lost. Closing it releases the lock, and so does the end of the program.
+
+        :param catch_up: Whether vaults catch up with earlier holders first. By default they must, or
+        writes to them fail. It is one of ``required``, ``best-effort``, ``none``.
         """
         result: Flow[t.ClusterLock] = await self._follow(
             "cluster-lock",
             key=key,
             ttlMs=ttl_ms,
             timeoutMs=timeout_ms,
+            catchUp=catch_up,
         )
         return result
 
@@ -1934,11 +1939,14 @@ class Methods(Caller):
         within: int | None = None,
         key: str,
         value: Any,
+        lock: int | None = None,
     ) -> None:
         """Stores a value, and answers when it is on the disk of the agent.
 
         :param vault: The name or id of the vault.
         :param within: An open transaction that the call must not wait for.
+        :param lock: The number of a lock of this program. If that is lost, the call fails and stores
+        nothing.
         """
         await self._call(
             "vault-set",
@@ -1946,6 +1954,7 @@ class Methods(Caller):
             vault=vault,
             within=within,
             key=key,
+            lock=lock,
         )
 
     async def vault_delete(
@@ -1954,17 +1963,21 @@ class Methods(Caller):
         vault: str,
         within: int | None = None,
         key: str,
+        lock: int | None = None,
     ) -> None:
         """Deletes an entry.
 
         :param vault: The name or id of the vault.
         :param within: An open transaction that the call must not wait for.
+        :param lock: The number of a lock of this program. If that is lost, the call fails and stores
+        nothing.
         """
         await self._call(
             "vault-delete",
             vault=vault,
             within=within,
             key=key,
+            lock=lock,
         )
 
     async def vault_add(
@@ -1974,11 +1987,14 @@ class Methods(Caller):
         within: int | None = None,
         key: str,
         amount: float | None = None,
+        lock: int | None = None,
     ) -> None:
         """Adds to a number. What several agents add at the same time is all counted.
 
         :param vault: The name or id of the vault.
         :param within: An open transaction that the call must not wait for.
+        :param lock: The number of a lock of this program. If that is lost, the call fails and stores
+        nothing.
         """
         await self._call(
             "vault-add",
@@ -1986,6 +2002,7 @@ class Methods(Caller):
             within=within,
             key=key,
             amount=amount,
+            lock=lock,
         )
 
     async def vault_append(
@@ -1995,11 +2012,14 @@ class Methods(Caller):
         within: int | None = None,
         key: str,
         update: bytes,
+        lock: int | None = None,
     ) -> None:
         """Adds an update of a document that a library such as Yjs merges.
 
         :param vault: The name or id of the vault.
         :param within: An open transaction that the call must not wait for.
+        :param lock: The number of a lock of this program. If that is lost, the call fails and stores
+        nothing.
         """
         await self._call(
             "vault-append",
@@ -2007,6 +2027,7 @@ class Methods(Caller):
             within=within,
             key=key,
             update=update,
+            lock=lock,
         )
 
     async def vault_updates(
@@ -2055,11 +2076,14 @@ class Methods(Caller):
         within: int | None = None,
         transaction: int | None = None,
         changes: Sequence[t.VaultWrite] | None = None,
+        lock: int | None = None,
     ) -> None:
         """Stores the ``changes`` together, after those of the ``transaction`` if there is one.
 
         :param vault: The name or id of the vault.
         :param within: An open transaction that the call must not wait for.
+        :param lock: The number of a lock of this program. If that is lost, the call fails and stores
+        nothing.
         """
         await self._call(
             "vault-commit",
@@ -2067,6 +2091,7 @@ class Methods(Caller):
             within=within,
             transaction=transaction,
             changes=changes,
+            lock=lock,
         )
 
     async def vault_changes(
@@ -2105,6 +2130,67 @@ class Methods(Caller):
             vault=vault,
             within=within,
             key=key,
+        )
+        return result
+
+    async def vault_version(
+        self,
+        *,
+        vault: str,
+    ) -> t.VaultVersion:
+        """Returns a text that names all that the agent's copy has.
+
+        :param vault: The name or id of the vault.
+        """
+        result: t.VaultVersion = await self._call(
+            "vault-version",
+            vault=vault,
+        )
+        return result
+
+    async def vault_has(
+        self,
+        *,
+        vault: str,
+        version: str,
+    ) -> t.VaultHasResult:
+        """Says whether the agent's copy has all that a version names.
+
+        :param vault: The name or id of the vault.
+        :param version: What ``vault-version`` has returned at any member.
+        """
+        result: t.VaultHasResult = await self._call(
+            "vault-has",
+            vault=vault,
+            version=version,
+        )
+        return result
+
+    async def vault_sync(
+        self,
+        *,
+        vault: str,
+        version: str | None = None,
+        copies: int | None = None,
+        is_for_all: bool | None = None,
+        timeout_ms: int | None = None,
+    ) -> t.VaultSynced:
+        """Calls the other members. It answers when the agent's copy has what the reachable ones have,
+        and they have what it had.
+
+        :param vault: The name or id of the vault.
+        :param version: Waits until the copy has this version of another one.
+        :param copies: Waits until so many other members have the changes.
+        :param is_for_all: Waits until all other members have the changes.
+        :param timeout_ms: Without it, the call waits as long as it takes.
+        """
+        result: t.VaultSynced = await self._call(
+            "vault-sync",
+            vault=vault,
+            version=version,
+            copies=copies,
+            isForAll=is_for_all,
+            timeoutMs=timeout_ms,
         )
         return result
 

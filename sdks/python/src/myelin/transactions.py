@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from . import _msgpack
 from ._calls import Flow, call, exact, follow
 from ._link import Link
+from .locks import Lock, requiring
 
 if TYPE_CHECKING:
     from .agent import Agent
@@ -29,8 +30,9 @@ class Transaction:
     entries that it has read. Other agents never wait: between them the last writer wins.
     """
 
-    def __init__(self, agent: Agent, vault: str) -> None:
+    def __init__(self, agent: Agent, vault: str, lock: Lock | None = None) -> None:
         self._agent = agent
+        self._lock = lock
         self._vault = vault
         self._is_open = self._is_used = False
         self._unsent: list[dict[str, Any]] = []
@@ -74,7 +76,8 @@ class Transaction:
             if kind is None:
                 async with self._sending:
                     if self._unsent or self._turn is not None:
-                        await self._send("vault-commit")
+                        with requiring(self._lock, self._agent.link) as held:
+                            await self._send("vault-commit", **held)
         finally:
             if self._turn is not None:
                 self._turn.close()

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._calls import Flow, exact, milliseconds
+from .locks import Lock, requiring
 from .methods import Methods
 from .transactions import Transaction, within
 
@@ -59,11 +60,22 @@ class Rule:
     until: float | None
 
 
+@dataclass(frozen=True)
+class Synced:
+    """The ids of the other members of a vault, after a sync."""
+
+    reached: tuple[str, ...]
+    """They have all that this copy had at the call, and this copy has all that they had."""
+    unreached: tuple[str, ...]
+
+
 class Vault:
     """This agent's copy of a vault. A change returns when it is on the disk.
 
     Values are None, bool, int of up to 64 bits, float, str, bytes, and lists and dicts of them. What
     would not read back equal, such as a tuple, raises TypeError or ValueError.
+
+    A change with a ``lock`` is stored only while that is held, and raises ``LockLost`` otherwise.
     """
 
     def __init__(self, agent: Agent, about: t.VaultInfo) -> None:
@@ -98,26 +110,58 @@ class Vault:
                 return keys
             after = page[-1]
 
-    async def set(self, key: str, value: Any) -> None:
-        await self._methods.vault_set(**self._scope(), key=key, value=exact(value))
+    async def set(self, key: str, value: Any, *, lock: Lock | None = None) -> None:
+        with requiring(lock, self._agent.link) as held:
+            await self._methods.vault_set(**self._scope(), **held, key=key, value=exact(value))
 
-    async def delete(self, key: str) -> None:
-        await self._methods.vault_delete(**self._scope(), key=key)
+    async def delete(self, key: str, *, lock: Lock | None = None) -> None:
+        with requiring(lock, self._agent.link) as held:
+            await self._methods.vault_delete(**self._scope(), **held, key=key)
 
-    async def add(self, key: str, amount: float = 1) -> None:
+    async def add(self, key: str, amount: float = 1, *, lock: Lock | None = None) -> None:
         """Adds to a counter. What several agents add at the same time is all counted."""
-        await self._methods.vault_add(**self._scope(), key=key, amount=amount)
+        with requiring(lock, self._agent.link) as held:
+            await self._methods.vault_add(**self._scope(), **held, key=key, amount=amount)
 
-    async def append(self, key: str, update: bytes) -> None:
+    async def append(self, key: str, update: bytes, *, lock: Lock | None = None) -> None:
         """Adds an update of a document that a library such as Yjs merges."""
-        await self._methods.vault_append(**self._scope(), key=key, update=update)
+        with requiring(lock, self._agent.link) as held:
+            await self._methods.vault_append(**self._scope(), **held, key=key, update=update)
 
     async def updates(self, key: str) -> list[bytes]:
         return (await self._methods.vault_updates(**self._scope(), key=key))["updates"]
 
-    def transaction(self) -> Transaction:
+    def transaction(self, *, lock: Lock | None = None) -> Transaction:
         """Changes that are stored together at the end of ``async with``, and not at all if it raises."""
-        return Transaction(self._agent, self.id)
+        return Transaction(self._agent, self.id, lock)
+
+    async def version(self) -> str:
+        """Names all that this copy has. Another member can wait for it with ``sync``."""
+        return (await self._methods.vault_version(vault=self.id))["version"]
+
+    async def has(self, version: str) -> bool:
+        """Whether this copy has all that a ``version`` names. For a key, see ``contains``."""
+        return (await self._methods.vault_has(vault=self.id, version=version))["has"]
+
+    async def sync(
+        self,
+        *,
+        version: str | None = None,
+        copies: int | Literal["all"] | None = None,
+        timeout: float | None = None,
+    ) -> Synced:
+        """Calls the other members. Returns when this copy has what the reachable ones have, and they have
+        what it had.
+
+        :param version: waits on until this copy has that version of another one.
+        :param copies: waits on until so many other members have the changes of this copy.
+        :param timeout: how long to wait, after which ``BASE_DEADLINE`` is raised. There is no default.
+        """
+        goal: dict[str, Any] = {"is_for_all": True} if copies == "all" else {"copies": copies}
+        result = await self._methods.vault_sync(
+            vault=self.id, version=version, timeout_ms=milliseconds(timeout), **goal
+        )
+        return Synced(tuple(result["reached"]), tuple(result["unreached"]))
 
     async def changes(self, prefix: str = "", *, after: str | None = None) -> Flow[Change]:
         """Reads the changes of all agents with ``async for``: from now on, or behind the cursor ``after``.

@@ -270,6 +270,9 @@ pub struct ClusterLockParams {
     pub key: String,
     pub ttl_ms: Option<u64>,
     pub timeout_ms: Option<u64>,
+    /// Whether vaults catch up with earlier holders first. By default they must, or writes to them
+    /// fail. It is one of `required`, `best-effort`, `none`.
+    pub catch_up: Option<String>,
 }
 
 impl Encode for ClusterLockParams {
@@ -278,6 +281,7 @@ impl Encode for ClusterLockParams {
             .with("key", &self.key)
             .with("ttlMs", &self.ttl_ms)
             .with("timeoutMs", &self.timeout_ms)
+            .with("catchUp", &self.catch_up)
             .end()
     }
 }

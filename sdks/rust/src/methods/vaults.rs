@@ -112,6 +112,22 @@ impl<'a> Vaults<'a> {
         self.0.follow("vault-history", params)
     }
 
+    /// Returns a text that names all that the agent's copy has.
+    pub fn version(&self, params: &VaultVersionParams) -> Result<VaultVersion, Error> {
+        self.0.call("vault-version", params)
+    }
+
+    /// Says whether the agent's copy has all that a version names.
+    pub fn has(&self, params: &VaultHasParams) -> Result<VaultHasResult, Error> {
+        self.0.call("vault-has", params)
+    }
+
+    /// Calls the other members. It answers when the agent's copy has what the reachable ones have,
+    /// and they have what it had.
+    pub fn sync(&self, params: &VaultSyncParams) -> Result<VaultSynced, Error> {
+        self.0.call("vault-sync", params)
+    }
+
     /// Sets what an agent may do in a vault from now on. An empty list of `rights` revokes them.
     pub fn permit(&self, params: &VaultPermitParams) -> Result<VaultPermitResult, Error> {
         self.0.call("vault-permit", params)
@@ -295,6 +311,8 @@ pub struct VaultSetParams {
     pub within: Option<u64>,
     pub key: String,
     pub value: Json,
+    /// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+    pub lock: Option<u64>,
 }
 
 impl Encode for VaultSetParams {
@@ -304,6 +322,7 @@ impl Encode for VaultSetParams {
             .with("within", &self.within)
             .with("key", &self.key)
             .with("value", &self.value)
+            .with("lock", &self.lock)
             .end()
     }
 }
@@ -316,6 +335,8 @@ pub struct VaultDeleteParams {
     /// An open transaction that the call must not wait for.
     pub within: Option<u64>,
     pub key: String,
+    /// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+    pub lock: Option<u64>,
 }
 
 impl Encode for VaultDeleteParams {
@@ -324,6 +345,7 @@ impl Encode for VaultDeleteParams {
             .with("vault", &self.vault)
             .with("within", &self.within)
             .with("key", &self.key)
+            .with("lock", &self.lock)
             .end()
     }
 }
@@ -337,6 +359,8 @@ pub struct VaultAddParams {
     pub within: Option<u64>,
     pub key: String,
     pub amount: Option<f64>,
+    /// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+    pub lock: Option<u64>,
 }
 
 impl Encode for VaultAddParams {
@@ -346,6 +370,7 @@ impl Encode for VaultAddParams {
             .with("within", &self.within)
             .with("key", &self.key)
             .with("amount", &self.amount)
+            .with("lock", &self.lock)
             .end()
     }
 }
@@ -359,6 +384,8 @@ pub struct VaultAppendParams {
     pub within: Option<u64>,
     pub key: String,
     pub update: Vec<u8>,
+    /// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+    pub lock: Option<u64>,
 }
 
 impl Encode for VaultAppendParams {
@@ -368,6 +395,7 @@ impl Encode for VaultAppendParams {
             .with("within", &self.within)
             .with("key", &self.key)
             .with("update", &self.update)
+            .with("lock", &self.lock)
             .end()
     }
 }
@@ -419,6 +447,8 @@ pub struct VaultCommitParams {
     pub within: Option<u64>,
     pub transaction: Option<u64>,
     pub changes: Option<Vec<VaultWrite>>,
+    /// The number of a lock of this program. If that is lost, the call fails and stores nothing.
+    pub lock: Option<u64>,
 }
 
 impl Encode for VaultCommitParams {
@@ -428,6 +458,7 @@ impl Encode for VaultCommitParams {
             .with("within", &self.within)
             .with("transaction", &self.transaction)
             .with("changes", &self.changes)
+            .with("lock", &self.lock)
             .end()
     }
 }
@@ -467,6 +498,66 @@ impl Encode for VaultHistoryParams {
             .with("vault", &self.vault)
             .with("within", &self.within)
             .with("key", &self.key)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultVersionParams {
+    /// The name or id of the vault.
+    pub vault: String,
+}
+
+impl Encode for VaultVersionParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultHasParams {
+    /// The name or id of the vault.
+    pub vault: String,
+    /// What `vault-version` has returned at any member.
+    pub version: String,
+}
+
+impl Encode for VaultHasParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
+            .with("version", &self.version)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultSyncParams {
+    /// The name or id of the vault.
+    pub vault: String,
+    /// Waits until the copy has this version of another one.
+    pub version: Option<String>,
+    /// Waits until so many other members have the changes.
+    pub copies: Option<u64>,
+    /// Waits until all other members have the changes.
+    pub is_for_all: bool,
+    /// Without it, the call waits as long as it takes.
+    pub timeout_ms: Option<u64>,
+}
+
+impl Encode for VaultSyncParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
+            .with("version", &self.version)
+            .with("copies", &self.copies)
+            .flag("isForAll", self.is_for_all)
+            .with("timeoutMs", &self.timeout_ms)
             .end()
     }
 }
@@ -919,6 +1010,56 @@ impl Decode for VaultChange {
             cursor: fields.get("cursor"),
             value: fields.get("value"),
             is_unreadable: fields.get("isUnreadable"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultVersion {
+    pub version: String,
+}
+
+impl Decode for VaultVersion {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            version: fields.get("version"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultHasResult {
+    pub has: bool,
+}
+
+impl Decode for VaultHasResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            has: fields.get("has"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultSynced {
+    pub reached: Vec<String>,
+    pub unreached: Vec<String>,
+}
+
+impl Decode for VaultSynced {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            reached: fields.get("reached"),
+            unreached: fields.get("unreached"),
         }
     }
 }

@@ -4,7 +4,7 @@ import { checkOptions as checkBaseOptions } from '@myelin/base/options'
 import type { ProgramDoor } from '@myelin/feature'
 import { DoorClient, doorTimeMs, lockNumberOf, refuseMembers } from '@myelin/feature/attached'
 import { checkOptions, clusterFault, foreignLock } from '../../call-errors.ts'
-import type { ClusterWriteOptions } from '../../cluster-options.ts'
+import type { ClusterWriteOptions } from '../../locks/cluster-lock.ts'
 import type { ChangesOptions, ClusterChange } from '../../watch/change-feed.ts'
 import type { Cluster } from '../agent-cluster.ts'
 import {
@@ -100,7 +100,8 @@ export function attachedCluster(door: ProgramDoor<ClusterMethods>): DoorCluster 
     lock: async (key, options = {}) => {
       checkOptions('cluster.lock', options, lockRules)
       const params = { key: checkedText('key', key), ttlMs: doorTimeMs(options.ttlMs) }
-      return await takeLock(client, params, options.signal)
+      const { catchUp } = options
+      return await takeLock(client, { ...params, ...(catchUp && { catchUp }) }, options.signal)
     },
     propose: async (topic, value, options = {}) => {
       checkOptions('cluster.propose', options, proposeRules)

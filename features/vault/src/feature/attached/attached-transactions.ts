@@ -2,12 +2,13 @@
 // code that an own agent uses. At its first read, a transaction also takes its turn at the agent, so
 // that no other program changes what it has read. One that only writes is a single call.
 
-import type { DoorMethods } from '@myelin/feature'
+import type { DoorMethods, HeldLock } from '@myelin/feature'
 import type { AsyncReads } from '@myelin/feature/attached'
 import { type PendingRead, requireAwaited } from '@myelin/feature/attached'
 import type { Change } from '../../batches/content.ts'
 import { decodeSum } from '../../batches/value-codec.ts'
 import { entryAfter, readableValue } from '../../entry-value.ts'
+import type { WriteTerms } from '../../replica/writer.ts'
 import {
   beginDraft,
   isEntryKey,
@@ -23,6 +24,10 @@ import type { VaultClient } from './vault-client.ts'
 
 type Changing = (transaction: DoorTransaction<AsyncReads>) => unknown
 type ScopedMethod = `door/vault-${'get' | 'updates' | 'commit' | Change['kind']}`
+
+interface LockTerms extends WriteTerms {
+  readonly lock?: HeldLock | undefined
+}
 
 /** The time in which the function of a transaction runs, with those that it calls. */
 interface Turn {
@@ -48,7 +53,10 @@ export class AttachedTransactions {
     this.#vault = vault
     // The agent has the entries, and checks the rights.
     this.#order = new Transactions({
-      writer: { write: (changes) => this.#write(changes as readonly Change[]), pending: () => [] },
+      writer: {
+        write: (changes, terms) => this.#write(changes as readonly Change[], terms),
+        pending: () => [],
+      },
       changesOf: () => [],
       requireKeys: () => {},
       requireRight: () => {},
@@ -73,18 +81,19 @@ export class AttachedTransactions {
     return (await this.#ask(this.#callingTurn, 'door/vault-updates', key)).updates
   }
 
-  single(change: (transaction: VaultTransaction) => void): Promise<number> {
-    return this.#track(this.#order.single(change))
+  single(change: (transaction: VaultTransaction) => void, lock?: HeldLock): Promise<number> {
+    const terms: LockTerms = { lock }
+    return this.#track(this.#order.single(change, terms))
   }
 
-  run(change: Changing): Promise<number> {
+  run(change: Changing, lock?: HeldLock): Promise<number> {
     const outer = this.#callingTurn
     let stored: Promise<number> | undefined
     const ran = this.#order.run((scheduled) => {
       const turn = outer ?? { reads: [], ending: new AbortController() }
       this.#turn = turn
       const store = (changes: readonly Change[]) => {
-        stored = outer ? this.#commit(changes, turn) : this.#end(changes, turn)
+        stored = outer ? this.#commit(changes, turn, lock) : this.#end(changes, turn, lock)
         // It is awaited when the turn has been passed on.
         stored.catch(() => {})
       }
@@ -175,23 +184,23 @@ export class AttachedTransactions {
     return waiting ? new Promise((resolve) => waiting.push(() => resolve(call()))) : call()
   }
 
-  async #write([change]: readonly Change[]): Promise<number> {
+  async #write([change]: readonly Change[], { lock }: LockTerms = {}): Promise<number> {
     const { kind, key, value } = doorChange(change as Change)
     const field = { set: { value }, add: { amount: value }, append: { update: value }, delete: {} }
-    await this.#call(this.#callingTurn, `door/vault-${kind}`, { key, ...field[kind] })
+    await this.#call(this.#callingTurn, `door/vault-${kind}`, { key, ...field[kind], lock })
     return 0
   }
 
   /** Stores changes without ending the turn. */
-  async #commit(changes: readonly Change[], turn: Turn): Promise<number> {
+  async #commit(changes: readonly Change[], turn: Turn, lock?: HeldLock): Promise<number> {
     if (changes.length === 0) return 0
-    const params = { changes: changes.map(doorChange) }
+    const params = { changes: changes.map(doorChange), lock }
     return (await this.#call(turn, 'door/vault-commit', params)).batch ?? 0
   }
 
-  async #end(changes: readonly Change[], turn: Turn): Promise<number> {
-    if (turn.opening === undefined) return await this.#commit(changes, turn)
-    const params = { changes: changes.map(doorChange) }
+  async #end(changes: readonly Change[], turn: Turn, lock?: HeldLock): Promise<number> {
+    if (turn.opening === undefined) return await this.#commit(changes, turn, lock)
+    const params = { changes: changes.map(doorChange), lock: changes.length > 0 ? lock : undefined }
     const committed = this.#call(turn, 'door/vault-commit', params, 'transaction')
     // The agent ends the turn a moment after the call, in which later writes would overtake it.
     const { batch = 0 } = await this.#client.before(committed.finally(() => turn.ending.abort()))
@@ -202,13 +211,18 @@ export class AttachedTransactions {
   #call<Name extends ScopedMethod>(
     turn: Turn | undefined,
     method: Name,
-    given: object,
+    { lock, ...given }: { readonly lock?: HeldLock | undefined } & Record<string, unknown>,
     field: 'within' | 'transaction' = 'within',
   ): Promise<VaultMethods[Name]['result']> {
-    const params = { ...given, vault: this.#vault, isExact: true }
     const opening = turn?.opening
     this.#sendWaiting(turn)
     return this.#client.send((methods) => {
+      const params = {
+        ...given,
+        ...this.#client.lockParams(lock),
+        vault: this.#vault,
+        isExact: true,
+      }
       if (opening === undefined) return methods.call(method, params as never)
       // The opening has settled by now, and has failed if nothing is held.
       if (turn?.held === undefined) return opening as never

@@ -6,9 +6,15 @@ import type { AgentId } from '@myelin/identity'
 import type { VaultChange } from '../../changes.ts'
 import { readableValue } from '../../entry-value.ts'
 import { checkOptions, VaultError } from '../../errors.ts'
-import { changesRules, keysRules } from '../../options.ts'
+import { changesRules, keysRules, syncRules, writeRules } from '../../options.ts'
+import type { VaultSynced } from '../../ports.ts'
 import { requireGrant, type VaultRule } from '../../rights/permits.ts'
-import type { VaultKeysOptions, VaultStatus } from '../../vault.ts'
+import type {
+  VaultKeysOptions,
+  VaultStatus,
+  VaultSyncOptions,
+  VaultWriteOptions,
+} from '../../vault.ts'
 import type { VaultChangesOptions } from '../../watch/change-feed.ts'
 import type { WatchedVaultChange } from '../../watch/change-pages.ts'
 import { decodeExact } from '../exact-values.ts'
@@ -89,29 +95,63 @@ export class AttachedVault implements DoorVault<AsyncReads> {
     )
   }
 
-  async set(key: string, value: unknown): Promise<void> {
+  async set(key: string, value: unknown, options?: VaultWriteOptions): Promise<void> {
     requireAwaited(value)
-    await this.#transactions.single((transaction) => transaction.set(key, value))
+    await this.#transactions.single(
+      (transaction) => transaction.set(key, value),
+      lockIn('vault.set', options),
+    )
   }
 
-  async delete(key: string): Promise<void> {
-    await this.#transactions.single((transaction) => transaction.delete(key))
+  async delete(key: string, options?: VaultWriteOptions): Promise<void> {
+    await this.#transactions.single(
+      (transaction) => transaction.delete(key),
+      lockIn('vault.delete', options),
+    )
   }
 
-  async add(key: string, amount = 1): Promise<void> {
+  async add(key: string, amount = 1, options?: VaultWriteOptions): Promise<void> {
     requireAwaited(amount)
-    await this.#transactions.single((transaction) => transaction.add(key, amount))
+    await this.#transactions.single(
+      (transaction) => transaction.add(key, amount),
+      lockIn('vault.add', options),
+    )
   }
 
-  async append(key: string, update: Uint8Array): Promise<void> {
+  async append(key: string, update: Uint8Array, options?: VaultWriteOptions): Promise<void> {
     requireAwaited(update)
-    await this.#transactions.single((transaction) => transaction.append(key, update))
+    await this.#transactions.single(
+      (transaction) => transaction.append(key, update),
+      lockIn('vault.append', options),
+    )
   }
 
   async transaction(
     change: (transaction: DoorTransaction<AsyncReads>) => unknown,
+    options?: VaultWriteOptions,
   ): Promise<number> {
-    return await this.#transactions.run(change)
+    return await this.#transactions.run(change, lockIn('vault.transaction', options))
+  }
+
+  version(): Promise<string> {
+    return this.#transactions.read(
+      'vault.version',
+      async () => (await this.#client.call('vault-version', { vault: this.id })).version,
+    )
+  }
+
+  has(version: string): Promise<boolean> {
+    return this.#transactions.read(
+      'vault.has',
+      async () => (await this.#client.call('vault-has', { vault: this.id, version })).has,
+    )
+  }
+
+  async sync(options: VaultSyncOptions = {}): Promise<VaultSynced> {
+    checkOptions('vault.sync', options, syncRules)
+    const { version, copies, signal } = options
+    const goal = copies === 'all' ? { isForAll: true } : { copies }
+    return await this.#client.call('vault-sync', { vault: this.id, version, ...goal }, signal)
   }
 
   changes(options: VaultChangesOptions = {}): AsyncGenerator<WatchedVaultChange> {
@@ -153,4 +193,11 @@ export class AttachedVault implements DoorVault<AsyncReads> {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#transactions.flush()
   }
+}
+
+/** Callers such as `keys.map(vault.delete)` pass further arguments that are no options. */
+function lockIn(call: string, options: VaultWriteOptions | undefined): VaultWriteOptions['lock'] {
+  if (typeof options !== 'object' || options === null) return undefined
+  checkOptions(call, options, writeRules)
+  return options.lock ?? undefined
 }

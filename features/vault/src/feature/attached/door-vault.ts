@@ -2,7 +2,7 @@
 
 import type { Read } from '@myelin/feature/attached'
 import type { VaultTransaction } from '../../transaction.ts'
-import type { Vault, VaultKeysOptions } from '../../vault.ts'
+import type { Vault, VaultKeysOptions, VaultWriteOptions } from '../../vault.ts'
 import type { JoinVaultOptions, ListedVault, Vaults } from '../agent-vaults.ts'
 
 type Identity = 'id' | 'founder'
@@ -19,7 +19,7 @@ export interface DoorTransaction<Mode> extends Omit<VaultTransaction, 'get'> {
 
 /** A vault whose copy may be in another process, so that you have to await its reads. */
 export interface DoorVault<Mode>
-  extends Pick<Vault, Identity | Write | 'changes' | 'prove' | 'status'>,
+  extends Pick<Vault, Identity | Write | 'changes' | 'prove' | 'status' | 'sync'>,
     AsyncDisposable {
   /** Reads a value as the agent knows it. It is undefined if there is none. */
   get<Value = unknown>(key: string): Read<Mode, Value | undefined>
@@ -33,11 +33,18 @@ export interface DoorVault<Mode>
   members(): Read<Mode, Returned<'members'>>
   /** Lists what the founder has ever permitted, and what has become of it. */
   consents(): Read<Mode, Returned<'consents'>>
+  /** Names all that the agent's copy has. Another member can wait for it with `sync`. */
+  version(): Read<Mode, string>
+  /** Says whether the agent's copy has all that a `version` names. */
+  has(version: string): Read<Mode, boolean>
   /**
    * Makes several changes together, when `change` has returned or its promise has resolved. If it
    * throws, nothing is stored. No program of the agent changes what it has read in between.
    */
-  transaction(change: (transaction: DoorTransaction<Mode>) => unknown): Promise<number>
+  transaction(
+    change: (transaction: DoorTransaction<Mode>) => unknown,
+    options?: VaultWriteOptions,
+  ): Promise<number>
 }
 
 /** The vaults of an agent, without the calls that need its owner. */
