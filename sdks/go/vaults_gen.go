@@ -248,6 +248,19 @@ type VaultHistoryParams struct {
 	Key    string `json:"key"`
 }
 
+// Conflicts gives the changes that have lost against a concurrent one, or that a change of rights
+// has dropped; the oldest first.
+func (s Vaults) Conflicts(ctx context.Context, params VaultConflictsParams) (*Items[VaultConflict], error) {
+	return follow[VaultConflict](ctx, s.agent, "vault-conflicts", params)
+}
+
+// VaultConflictsParams are the parameters of [Vaults.Conflicts].
+type VaultConflictsParams struct {
+	// The name or id of the vault.
+	Vault  string `json:"vault"`
+	Prefix string `json:"prefix,omitempty"`
+}
+
 // Version returns a text that names all that the agent's copy has.
 func (s Vaults) Version(ctx context.Context, params VaultVersionParams) (VaultVersion, error) {
 	return call[VaultVersion](ctx, s.agent, "vault-version", params)
@@ -309,6 +322,43 @@ type VaultPermitParams struct {
 	ForMs   *int64   `json:"forMs,omitempty"`
 }
 
+// Owners lists the agents that can change the members of a vault.
+func (s Vaults) Owners(ctx context.Context, params VaultOwnersParams) (VaultOwnersResult, error) {
+	return call[VaultOwnersResult](ctx, s.agent, "vault-owners", params)
+}
+
+// VaultOwnersParams are the parameters of [Vaults.Owners].
+type VaultOwnersParams struct {
+	// The name or id of the vault.
+	Vault string `json:"vault"`
+}
+
+// HandOver makes a reachable reader an owner in place of this agent, which can go on reading and
+// writing.
+func (s Vaults) HandOver(ctx context.Context, params VaultHandOverParams) (VaultHandOverResult, error) {
+	return call[VaultHandOverResult](ctx, s.agent, "vault-hand-over", params)
+}
+
+// VaultHandOverParams are the parameters of [Vaults.HandOver].
+type VaultHandOverParams struct {
+	// The name or id of the vault.
+	Vault string `json:"vault"`
+	Agent string `json:"agent"`
+}
+
+// Recover lets the changes of an agent count that a change of rights has dropped, and returns their
+// number. Only an owner can do this.
+func (s Vaults) Recover(ctx context.Context, params VaultRecoverParams) (VaultRecoverResult, error) {
+	return call[VaultRecoverResult](ctx, s.agent, "vault-recover", params)
+}
+
+// VaultRecoverParams are the parameters of [Vaults.Recover].
+type VaultRecoverParams struct {
+	// The name or id of the vault.
+	Vault string `json:"vault"`
+	Agent string `json:"agent"`
+}
+
 // Ask gets one entry from an agent that has a copy. The result is empty if there is none, or it is
 // not permitted.
 func (s Vaults) Ask(ctx context.Context, params VaultAskParams) (VaultAskResult, error) {
@@ -336,7 +386,7 @@ type VaultProveParams struct {
 	Key   string `json:"key"`
 }
 
-// Consents lists what the founder has ever permitted.
+// Consents lists what the owners have ever permitted.
 func (s Vaults) Consents(ctx context.Context, params VaultConsentsParams) (VaultConsentsResult, error) {
 	return call[VaultConsentsResult](ctx, s.agent, "vault-consents", params)
 }
@@ -518,6 +568,25 @@ type VaultChange struct {
 	IsUnreadable bool `json:"isUnreadable,omitempty"`
 }
 
+// VaultConflict is a result, or a part of one.
+type VaultConflict struct {
+	Key string `json:"key"`
+	// It is one of set, delete, add, append, reset.
+	Kind string `json:"kind"`
+	By   string `json:"by"`
+	AtMs int64  `json:"atMs"`
+	// For add, what its writer has added so far.
+	Amount *float64 `json:"amount,omitempty"`
+	// Pass it as after to continue behind this change.
+	Cursor string `json:"cursor,omitempty"`
+	// It is missing if there is none.
+	Value json.RawMessage `json:"value,omitempty"`
+	// True if a faulty member has stored an invalid value.
+	IsUnreadable bool `json:"isUnreadable,omitempty"`
+	// It is one of concurrent, revoked.
+	Reason string `json:"reason"`
+}
+
 // VaultVersion is a result, or a part of one.
 type VaultVersion struct {
 	Version string `json:"version"`
@@ -538,6 +607,22 @@ type VaultSynced struct {
 type VaultPermitResult struct {
 	Agent     string `json:"agent"`
 	HadRights bool   `json:"hadRights,omitempty"`
+}
+
+// VaultOwnersResult is a result, or a part of one.
+type VaultOwnersResult struct {
+	Owners []string `json:"owners"`
+}
+
+// VaultHandOverResult is a result, or a part of one.
+type VaultHandOverResult struct {
+	Agent string `json:"agent"`
+}
+
+// VaultRecoverResult is a result, or a part of one.
+type VaultRecoverResult struct {
+	Agent   string `json:"agent"`
+	Changes int64  `json:"changes"`
 }
 
 // VaultAskResult is a result, or a part of one.

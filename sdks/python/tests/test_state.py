@@ -1,6 +1,7 @@
 """Vaults, clusters and claims, with agents in processes of their own."""
 
 import asyncio
+import functools
 import math
 import sys
 import tempfile
@@ -210,6 +211,16 @@ class Shared(unittest.IsolatedAsyncioTestCase):
         await theirs.sync(version=await ours.version(), copies=1)
         self.assertEqual([await theirs.get(key) for key in "an"], [1, 1])
 
+    async def test_a_vault_is_handed_over_and_gets_a_further_owner(self):
+        ours = await self.alice.vault.open("owned")
+        await ours.permit("bob")
+        theirs = await self.bob.vault.join("owned", founder="alice")
+        self.assertEqual(await ours.recover("bob"), 0)
+        await ours.hand_over("bob")
+        self.assertEqual(await ours.owners(), [self.bob.id])
+        await theirs.permit("alice", ["own"])
+        self.assertEqual(sorted(await theirs.owners()), sorted([self.alice.id, self.bob.id]))
+
     async def test_a_lock_notices_a_suspend_and_outlasts_a_step_of_the_clock(self):
         now = time.time
         with self.assertRaises(myelin.LockLost):
@@ -294,6 +305,24 @@ class Apart(unittest.IsolatedAsyncioTestCase):
                 async with a.cluster.lock("leader", ttl=2) as lock:
                     await b.close()
                     self.assertTrue(await lock.wait_lost(PATIENCE))
+
+    def test_a_vault_lists_the_value_that_has_lost(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        a, b = (functools.partial(SyncAgent, folder / name, name=name, listen=LOOPBACK) for name in "ab")
+        with a() as first, b() as second:
+            second.join(first.invite())
+            first.vault.open("plan").permit("b")
+            second.vault.join("plan", founder="a")
+        for start, value in ((a, 1.0), (b, 2)):
+            with start() as alone:
+                alone.vault.open("plan").set("step", value)
+        with a() as first, b() as second:
+            second.join(first.invite())
+            vault = second.vault.open("plan")
+            vault.sync(copies="all", timeout=PATIENCE)
+            (lost,) = vault.conflicts()
+            self.assertEqual((lost.key, repr(lost.value), lost.by), ("step", "1.0", first.id))
+            self.assertEqual((lost.reason, vault.conflicts("other")), ("concurrent", []))
 
     async def test_a_swarm_decides_by_the_consensus_that_it_names(self):
         self.assertRaisesRegex(ValueError, "raft, pbft", myelin.SwarmNetwork, consensus="paxos")

@@ -101,6 +101,10 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     const changes = (await call.running.get(name)).history(key)
     return { changes: changes.map((change) => describeChange(change, call)) }
   },
+  'vault-conflicts': async ({ vault: name, prefix }, call) => {
+    const found = (await call.running.get(name)).conflicts(prefix)
+    return { conflicts: found.map((one) => ({ ...describeChange(one, call), reason: one.reason })) }
+  },
   'vault-next': async ({ vault: name, after, timeoutMs }, call) => {
     const vault = await call.running.get(name)
     const limit = AbortSignal.any([call.signal, timeoutSignal(timeoutMs)])
@@ -126,26 +130,33 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     const { vault: name, agent: written, rights, prefix, except, purpose, forMs, rules } = params
     const isRevocation = (rules ?? rights).length === 0
     const vault = await call.running.get(name)
-    if (isRevocation && written === vault.founder)
+    if (isRevocation && written === vault.founder && !vault.hasCoOwners)
       throw new NodeError('NODE_VAULT', 'the founder of a vault cannot be revoked', {
         kind: 'usage',
       })
-    if (rights.includes('write') && !rights.includes('read')) {
+    if (rights.includes('write') && !rights.includes('read') && !rights.includes('own')) {
       const message =
         '"write" needs "read" too, because changes are sealed with the key that only readers get'
       throw new NodeError('NODE_VAULT', message, { kind: 'usage' })
     }
-    // A member need not be trusted, and one whose rights have expired can still be revoked.
-    const members = isRevocation
-      ? vault.consents().map((one) => one.recipient)
-      : vault.members().keys()
-    const member = [...members].find((id) => id === written)
-    const id = member ?? (await call.peers.find(written, { mayBeAway: true }))
-    const hadRights = vault.members().has(id)
+    const id = await memberOf(vault, written, { call, mayBeFormer: isRevocation })
+    const hadRights = vault.members().has(id) || (vault.hasCoOwners && vault.owners().includes(id))
     const untilMs = forMs === undefined ? undefined : Date.now() + forMs
     const rule = { may: rights as VaultRight[], prefix, except, purpose, untilMs }
     await vault.permit(id, rules ?? (isRevocation ? [] : [rule]))
     return { agent: id, hadRights }
+  },
+  'vault-owners': async ({ vault }, call) => ({ owners: (await call.running.get(vault)).owners() }),
+  'vault-hand-over': async ({ vault: name, agent: written }, call) => {
+    const vault = await call.running.get(name)
+    const agent = await memberOf(vault, written, { call, mayBeFormer: true })
+    await vault.handOver(agent)
+    return { agent }
+  },
+  'vault-recover': async ({ vault: name, agent: written }, call) => {
+    const vault = await call.running.get(name)
+    const agent = await memberOf(vault, written, { call, mayBeFormer: true })
+    return { agent, changes: await vault.recover(agent) }
   },
   'vault-version': async ({ vault }, call) => ({
     version: (await call.running.get(vault)).version(),
@@ -181,6 +192,19 @@ export const vaultControl = controlOf<typeof vaultMethods, Call>(
   vaultMethods,
   withOpen<VaultMethods, Vaults, Call>(calls),
 )
+
+/** A member need not be trusted, and one whose rights have ended can still be named by its id. */
+async function memberOf(
+  vault: ListedVault['vault'],
+  written: string,
+  { call, mayBeFormer }: { readonly call: Call; readonly mayBeFormer: boolean },
+): Promise<AgentId> {
+  const members = mayBeFormer
+    ? [vault.founder, ...vault.consents().map((one) => one.recipient)]
+    : [...vault.members().keys()]
+  const known = [...members, ...(vault.hasCoOwners ? vault.owners() : [])]
+  return known.find((id) => id === written) ?? (await call.peers.find(written, { mayBeAway: true }))
+}
 
 function founderOf(call: Call, written: string | undefined): AgentId | undefined {
   if (written === undefined) return undefined

@@ -63,6 +63,12 @@ export const doorCalls: MethodCalls<
   },
   'door/vault-history': async ({ vault, key, isExact }, call) =>
     eventsOf((await call.running.get(vault)).history(key), call, isExact),
+  'door/vault-conflicts': async ({ vault, prefix, isExact }, call) => {
+    const conflicts = (await call.running.get(vault)).conflicts(prefix)
+    return (async function* () {
+      for (const one of conflicts) yield { ...eventOf(one, call, isExact), reason: one.reason }
+    })()
+  },
   'door/vault-changes': async ({ vault: name, prefix, after, isExact }, call) => {
     const vault = await call.running.get(name)
     if (!vault.isReadable && !isExact) throw unreadable()

@@ -246,6 +246,16 @@ export const vaultDoorMethods = {
     params: keyed,
     yields: event,
   },
+  'door/vault-conflicts': {
+    describes:
+      'Gives the changes that have lost against a concurrent one, or that a change of rights has dropped; the oldest first.',
+    caller: 'whole',
+    params: { ...named, ...exact, prefix },
+    yields: record(
+      { ...written, ...entry, reason: oneOf('concurrent', 'revoked') },
+      'VaultConflict',
+    ),
+  },
   'vault-version': {
     describes: "Returns a text that names all that the agent's copy has.",
     caller: 'whole',
@@ -288,6 +298,26 @@ export const vaultDoorMethods = {
     },
     result: record({ agent: agentId, hadRights: option }),
   },
+  'vault-owners': {
+    describes: 'Lists the agents that can change the members of a vault.',
+    caller: 'whole',
+    params: named,
+    result: record({ owners: listOf(agentId) }),
+  },
+  'vault-hand-over': {
+    describes:
+      'Makes a reachable reader an owner in place of this agent, which can go on reading and writing.',
+    caller: 'whole',
+    params: { ...named, agent: shortText },
+    result: record({ agent: agentId }),
+  },
+  'vault-recover': {
+    describes:
+      'Lets the changes of an agent count that a change of rights has dropped, and returns their number. Only an owner can do this.',
+    caller: 'whole',
+    params: { ...named, agent: shortText },
+    result: record({ agent: agentId, changes: count }),
+  },
   'door/vault-ask': {
     describes:
       'Gets one entry from an agent that has a copy. The result is empty if there is none, or it is not permitted.',
@@ -302,7 +332,7 @@ export const vaultDoorMethods = {
     result: objectOf<VaultProof>(),
   },
   'vault-consents': {
-    describes: 'Lists what the founder has ever permitted.',
+    describes: 'Lists what the owners have ever permitted.',
     caller: 'whole',
     params: named,
     result: record({ records: listOf(objectOf<ConsentRecord>()) }),

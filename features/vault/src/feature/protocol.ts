@@ -22,6 +22,7 @@ import {
   shortText,
 } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
+import type { VaultConflict } from '../vault.ts'
 import { key, type lacking, named, vaultDoorMethods } from './door-protocol.ts'
 import { importedChangesMax } from './limits.ts'
 
@@ -85,6 +86,13 @@ export const vaultMethods = {
     describes: 'Returns the changes of an entry, the oldest first.',
     params: keyed,
     result: objectOf<{ readonly changes: readonly ControlVaultChange[] }>(),
+  },
+  'vault-conflicts': {
+    describes: 'Returns the changes that have lost or were dropped, the oldest first.',
+    params: { ...named, prefix: optional(shortText) },
+    result: objectOf<{
+      readonly conflicts: readonly (ControlVaultChange & Pick<VaultConflict, 'reason'>)[]
+    }>(),
   },
   'vault-next': {
     describes: 'Waits for the changes since `after`, which was in the last answer.',

@@ -1,4 +1,4 @@
-// `myelin vault sync` with two agents, each a process of its own.
+// The commands that wait for members, show conflicts and change owners, with agents in processes of their own.
 
 import assert from 'node:assert/strict'
 import { mkdtempDisposableSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { type Member, startMembers } from '@myelin/fixtures/command/member'
 
-test('vault sync names the members without the changes, and waits for copies', {
+test('a vault is synced, shows its conflicts, and is handed over', {
   tags: ['slow'],
 }, async () => {
   await using open = new AsyncDisposableStack()
@@ -23,4 +23,21 @@ test('vault sync names the members without the changes, and waits for copies', {
   assert.match((await alice.run(...sync, '--copies', 'some')).stderr, /a number of members/)
   await bob.ok('vault', 'join', 'project')
   assert.match(await alice.ok(...sync, '--copies', '1'), /with 1 of 1 other members/)
+
+  for (const member of [alice, bob]) await member.running?.[Symbol.asyncDispose]()
+  await alice.ok('vault', 'set', 'project', 'plan', 'first')
+  await bob.ok('vault', 'set', 'project', 'plan', 'second')
+  for (const member of [alice, bob]) await member.up()
+  await bob.ok('join', (await alice.json('invite')).token)
+  await alice.ok(...sync, '--copies', 'all')
+  assert.match(
+    await bob.ok('vault', 'conflicts', 'project'),
+    /plan +concurrent .* alice +set +"?first/,
+  )
+  assert.equal(await bob.ok('vault', 'conflicts', 'project', '--prefix', 'x'), 'no conflicts')
+
+  assert.match(await alice.ok('vault', 'hand-over', 'project', 'bob'), /bob owns project/)
+  assert.match((await alice.run('vault', 'recover', 'project', 'bob')).stderr, /only an owner/)
+  const { agent } = await bob.json('vault', 'recover', 'project', 'alice')
+  assert.match(await bob.ok('vault', 'revoke', 'project', agent), /may no longer use/)
 })

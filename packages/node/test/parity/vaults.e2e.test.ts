@@ -332,3 +332,47 @@ bothWays(
   },
   ['VAULT_UNKNOWN', true, 'ok'],
 )
+
+bothWays(
+  'a vault lists the changes that have lost',
+  async ({ agent, owner, peer }) => {
+    const vault = await agent.vault.create('notes')
+    await vault.permit(peer.id, [{ may: ['read', 'write'] }])
+    const theirs = await peer.vault.join('notes', { from: agent.id })
+    // Both are stored before either arrives, and the clocks decide which one loses.
+    const own = await owner.vault.get('notes')
+    await Promise.all([own.set('a', 1n), theirs.set('a', 2n)])
+    await theirs.sync({ copies: 'all' })
+    const [conflicts, won] = [await vault.conflicts(), await vault.get<bigint>('a')]
+    return {
+      lost: conflicts.map(({ key, value, reason }) => [
+        key,
+        (value as bigint) + (won ?? 0n),
+        reason,
+      ]),
+      elsewhere: await vault.conflicts('b'),
+      recovered: await vault.recover(peer.id),
+      refused: await codeOf(() => vault.recover('peer' as never)),
+    }
+  },
+  { lost: [['a', 3n, 'concurrent']], elsewhere: [], recovered: 0, refused: 'VAULT_INPUT' },
+)
+
+bothWays(
+  'a vault gets a further owner that can revoke its founder, and is handed over',
+  async ({ agent, peer }) => {
+    const theirs = await peer.vault.create('notes')
+    await theirs.permit(agent.id, [{ may: ['own'] }])
+    const vault = await agent.vault.join('notes', { from: peer.id })
+    const owners = async () => (await vault.owners()).map((id) => (id === peer.id ? 'peer' : 'own'))
+    const both = (await owners()).sort()
+    const ours = await agent.vault.create('plan')
+    await ours.permit(peer.id, [{ may: ['read'] }])
+    await peer.vault.join('plan', { from: agent.id })
+    await ours.handOver(peer.id)
+    await vault.permit(peer.id, [])
+    const handed = [(await ours.owners())[0] === peer.id, await codeOf(() => ours.recover(peer.id))]
+    return { both, left: await owners(), handed }
+  },
+  { both: ['own', 'peer'], left: ['own'], handed: [true, 'VAULT_FORBIDDEN'] },
+)

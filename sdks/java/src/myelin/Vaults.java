@@ -99,6 +99,14 @@ public final class Vaults {
         return Fields.follow(links, "vault-history", params.fields, VaultChange::read);
     }
 
+    /**
+     * Gives the changes that have lost against a concurrent one, or that a change of rights has dropped; the
+     * oldest first.
+     */
+    public CompletableFuture<Values<VaultConflict>> conflicts(VaultConflictsParams params) {
+        return Fields.follow(links, "vault-conflicts", params.fields, VaultConflict::read);
+    }
+
     /** Returns a text that names all that the agent's copy has. */
     public CompletableFuture<VaultVersion> version(VaultVersionParams params) {
         return links.call("vault-version", params.fields, VaultVersion::read);
@@ -122,6 +130,24 @@ public final class Vaults {
         return links.call("vault-permit", params.fields, VaultPermitResult::read);
     }
 
+    /** Lists the agents that can change the members of a vault. */
+    public CompletableFuture<VaultOwnersResult> owners(VaultOwnersParams params) {
+        return links.call("vault-owners", params.fields, VaultOwnersResult::read);
+    }
+
+    /** Makes a reachable reader an owner in place of this agent, which can go on reading and writing. */
+    public CompletableFuture<VaultHandOverResult> handOver(VaultHandOverParams params) {
+        return links.call("vault-hand-over", params.fields, VaultHandOverResult::read);
+    }
+
+    /**
+     * Lets the changes of an agent count that a change of rights has dropped, and returns their number. Only an
+     * owner can do this.
+     */
+    public CompletableFuture<VaultRecoverResult> recover(VaultRecoverParams params) {
+        return links.call("vault-recover", params.fields, VaultRecoverResult::read);
+    }
+
     /** Gets one entry from an agent that has a copy. The result is empty if there is none, or it is not permitted. */
     public CompletableFuture<VaultAskResult> ask(VaultAskParams params) {
         return links.call("vault-ask", params.fields, VaultAskResult::read);
@@ -132,7 +158,7 @@ public final class Vaults {
         return links.call("vault-prove", params.fields, Fields::object);
     }
 
-    /** Lists what the founder has ever permitted. */
+    /** Lists what the owners have ever permitted. */
     public CompletableFuture<VaultConsentsResult> consents(VaultConsentsParams params) {
         return links.call("vault-consents", params.fields, VaultConsentsResult::read);
     }
@@ -534,6 +560,24 @@ public final class Vaults {
         }
     }
 
+    /** The parameters of {@link #conflicts}. */
+    public static final class VaultConflictsParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         */
+        public VaultConflictsParams(String vault) {
+            fields.put("vault", vault);
+        }
+
+        public VaultConflictsParams prefix(String prefix) {
+            fields.put("prefix", prefix);
+            return this;
+        }
+    }
+
     /** The parameters of {@link #version}. */
     public static final class VaultVersionParams {
         private final Map<String, Object> fields = Json.object();
@@ -631,6 +675,47 @@ public final class Vaults {
         public VaultPermitParams forMs(long forMs) {
             fields.put("forMs", forMs);
             return this;
+        }
+    }
+
+    /** The parameters of {@link #owners}. */
+    public static final class VaultOwnersParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         */
+        public VaultOwnersParams(String vault) {
+            fields.put("vault", vault);
+        }
+    }
+
+    /** The parameters of {@link #handOver}. */
+    public static final class VaultHandOverParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         */
+        public VaultHandOverParams(String vault, String agent) {
+            fields.put("vault", vault);
+            fields.put("agent", agent);
+        }
+    }
+
+    /** The parameters of {@link #recover}. */
+    public static final class VaultRecoverParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param vault The name or id of the vault.
+         */
+        public VaultRecoverParams(String vault, String agent) {
+            fields.put("vault", vault);
+            fields.put("agent", agent);
         }
     }
 
@@ -963,6 +1048,40 @@ public final class Vaults {
         }
     }
 
+    /**
+     * A field that is missing is null or false.
+     * @param kind It is one of {@code set}, {@code delete}, {@code add}, {@code append}, {@code reset}.
+     * @param amount For {@code add}, what its writer has added so far.
+     * @param cursor Pass it as {@code after} to continue behind this change.
+     * @param value It is missing if there is none.
+     * @param isUnreadable True if a faulty member has stored an invalid value.
+     * @param reason It is one of {@code concurrent}, {@code revoked}.
+     */
+    public record VaultConflict(
+            String key,
+            String kind,
+            String by,
+            long atMs,
+            Double amount,
+            String cursor,
+            Object value,
+            boolean isUnreadable,
+            String reason) {
+        static VaultConflict read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultConflict(
+                    Fields.text(fields.get("key")),
+                    Fields.text(fields.get("kind")),
+                    Fields.text(fields.get("by")),
+                    Fields.integer(fields.get("atMs")),
+                    Fields.optional(fields.get("amount"), Fields::number),
+                    Fields.text(fields.get("cursor")),
+                    fields.get("value"),
+                    Fields.flag(fields.get("isUnreadable")),
+                    Fields.text(fields.get("reason")));
+        }
+    }
+
     public record VaultVersion(
             String version) {
         static VaultVersion read(Object json) {
@@ -1001,6 +1120,35 @@ public final class Vaults {
             return new VaultPermitResult(
                     Fields.text(fields.get("agent")),
                     Fields.flag(fields.get("hadRights")));
+        }
+    }
+
+    public record VaultOwnersResult(
+            List<String> owners) {
+        static VaultOwnersResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultOwnersResult(
+                    Fields.list(fields.get("owners"), Fields::text));
+        }
+    }
+
+    public record VaultHandOverResult(
+            String agent) {
+        static VaultHandOverResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultHandOverResult(
+                    Fields.text(fields.get("agent")));
+        }
+    }
+
+    public record VaultRecoverResult(
+            String agent,
+            long changes) {
+        static VaultRecoverResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new VaultRecoverResult(
+                    Fields.text(fields.get("agent")),
+                    Fields.integer(fields.get("changes")));
         }
     }
 

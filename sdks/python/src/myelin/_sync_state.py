@@ -68,6 +68,10 @@ class Vault(Twin[vaults.Vault], of=vaults.Vault):
     permit = blocking(vaults.Vault.permit)
     revoke = blocking(vaults.Vault.revoke)
     members = blocking(vaults.Vault.members)
+    conflicts = blocking(vaults.Vault.conflicts)
+    recover = blocking(vaults.Vault.recover)
+    hand_over = blocking(vaults.Vault.hand_over)
+    owners = blocking(vaults.Vault.owners)
     lack = blocking(vaults.Vault.lack)
     prove = blocking(vaults.Vault.prove)
 

@@ -769,6 +769,22 @@ class VaultChange(TypedDict):
     isUnreadable: NotRequired[bool]
 
 
+class VaultConflict(TypedDict):
+    key: str
+    kind: Literal["set", "delete", "add", "append", "reset"]
+    by: str
+    atMs: int
+    # For `add`, what its writer has added so far.
+    amount: NotRequired[float]
+    # Pass it as `after` to continue behind this change.
+    cursor: NotRequired[str]
+    # It is missing if there is none.
+    value: NotRequired[Any]
+    # True if a faulty member has stored an invalid value.
+    isUnreadable: NotRequired[bool]
+    reason: Literal["concurrent", "revoked"]
+
+
 class VaultVersion(TypedDict):
     version: str
 
@@ -785,6 +801,19 @@ class VaultSynced(TypedDict):
 class VaultPermitResult(TypedDict):
     agent: str
     hadRights: NotRequired[bool]
+
+
+class VaultOwnersResult(TypedDict):
+    owners: list[str]
+
+
+class VaultHandOverResult(TypedDict):
+    agent: str
+
+
+class VaultRecoverResult(TypedDict):
+    agent: str
+    changes: int
 
 
 class VaultAskResult(TypedDict):

@@ -2133,6 +2133,24 @@ class Methods(Caller):
         )
         return result
 
+    async def vault_conflicts(
+        self,
+        *,
+        vault: str,
+        prefix: str | None = None,
+    ) -> Flow[t.VaultConflict]:
+        """Gives the changes that have lost against a concurrent one, or that a change of rights has
+        dropped; the oldest first.
+
+        :param vault: The name or id of the vault.
+        """
+        result: Flow[t.VaultConflict] = await self._follow(
+            "vault-conflicts",
+            vault=vault,
+            prefix=prefix,
+        )
+        return result
+
     async def vault_version(
         self,
         *,
@@ -2221,6 +2239,57 @@ class Methods(Caller):
         )
         return result
 
+    async def vault_owners(
+        self,
+        *,
+        vault: str,
+    ) -> t.VaultOwnersResult:
+        """Lists the agents that can change the members of a vault.
+
+        :param vault: The name or id of the vault.
+        """
+        result: t.VaultOwnersResult = await self._call(
+            "vault-owners",
+            vault=vault,
+        )
+        return result
+
+    async def vault_hand_over(
+        self,
+        *,
+        vault: str,
+        agent: str,
+    ) -> t.VaultHandOverResult:
+        """Makes a reachable reader an owner in place of this agent, which can go on reading and
+        writing.
+
+        :param vault: The name or id of the vault.
+        """
+        result: t.VaultHandOverResult = await self._call(
+            "vault-hand-over",
+            vault=vault,
+            agent=agent,
+        )
+        return result
+
+    async def vault_recover(
+        self,
+        *,
+        vault: str,
+        agent: str,
+    ) -> t.VaultRecoverResult:
+        """Lets the changes of an agent count that a change of rights has dropped, and returns their
+        number. Only an owner can do this.
+
+        :param vault: The name or id of the vault.
+        """
+        result: t.VaultRecoverResult = await self._call(
+            "vault-recover",
+            vault=vault,
+            agent=agent,
+        )
+        return result
+
     async def vault_ask(
         self,
         *,
@@ -2265,7 +2334,7 @@ class Methods(Caller):
         *,
         vault: str,
     ) -> t.VaultConsentsResult:
-        """Lists what the founder has ever permitted.
+        """Lists what the owners have ever permitted.
 
         :param vault: The name or id of the vault.
         """

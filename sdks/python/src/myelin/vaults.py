@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from . import method_types as t
     from .agent import Agent
 
-Right = Literal["read", "write", "carry", "ask"]
+Right = Literal["read", "write", "carry", "ask", "own"]
 
 # Keys in one answer, which then fits a frame.
 _PAGE_KEYS = 8192
@@ -40,6 +40,14 @@ class Change:
     """For a watched ``add``, what its writer has added so far."""
     is_unreadable: bool = False
     """A faulty member has stored what is no value."""
+
+
+@dataclass(frozen=True)
+class Conflict(Change):
+    """A change that does not show, although no writer has replaced it knowingly."""
+
+    reason: Literal["concurrent", "revoked"] = "concurrent"
+    """``concurrent`` if the winner's writer had not seen it, ``revoked`` if its writer's right had ended."""
 
 
 @dataclass(frozen=True)
@@ -173,6 +181,11 @@ class Vault:
         async with await self._methods.vault_history(vault=self.id, key=key) as changes:
             return [_change(change) async for change in changes]
 
+    async def conflicts(self, prefix: str = "") -> list[Conflict]:
+        """The changes that have lost against a concurrent one, or were dropped; the oldest first."""
+        async with await self._methods.vault_conflicts(vault=self.id, prefix=prefix) as conflicts:
+            return [Conflict(**vars(_change(one)), reason=one["reason"]) async for one in conflicts]
+
     async def permit(
         self,
         agent: str,
@@ -183,7 +196,7 @@ class Vault:
         purpose: str | None = None,
         duration: float | None = None,
     ) -> None:
-        """Shares the vault, and replaces the rights that the agent had. Only the founder can do this.
+        """Shares the vault, and replaces the rights that the agent had. Only an owner can do this.
 
         :param prefix: limits ``write`` and ``ask``, but never ``read``; so do the ``excluded`` prefixes.
         :param duration: how long the rights hold, in seconds.
@@ -200,6 +213,19 @@ class Vault:
 
     async def revoke(self, agent: str) -> None:
         await self.permit(agent, ())
+
+    async def recover(self, agent: str) -> int:
+        """Lets the changes of an agent count that a change of rights has dropped, and returns their
+        number. Only an owner can do this."""
+        return (await self._methods.vault_recover(vault=self.id, agent=agent))["changes"]
+
+    async def hand_over(self, agent: str) -> None:
+        """Makes a reachable reader an owner in place of this agent, which can go on reading and writing."""
+        await self._methods.vault_hand_over(vault=self.id, agent=agent)
+
+    async def owners(self) -> list[str]:
+        """The ids of the agents that can change the members."""
+        return (await self._methods.vault_owners(vault=self.id))["owners"]
 
     async def members(self) -> dict[str, list[Rule]]:
         """What other agents may do, by their ids."""
@@ -262,7 +288,7 @@ class Vaults:
         return _change(entry) if entry else None
 
 
-def _change(told: t.VaultChange | t.VaultAskResult) -> Change:
+def _change(told: t.VaultChange | t.VaultAskResult | t.VaultConflict) -> Change:
     return Change(
         kind=told["kind"],
         key=told["key"],

@@ -112,6 +112,12 @@ impl<'a> Vaults<'a> {
         self.0.follow("vault-history", params)
     }
 
+    /// Gives the changes that have lost against a concurrent one, or that a change of rights has
+    /// dropped; the oldest first.
+    pub fn conflicts(&self, params: &VaultConflictsParams) -> Result<Items<VaultConflict>, Error> {
+        self.0.follow("vault-conflicts", params)
+    }
+
     /// Returns a text that names all that the agent's copy has.
     pub fn version(&self, params: &VaultVersionParams) -> Result<VaultVersion, Error> {
         self.0.call("vault-version", params)
@@ -133,6 +139,23 @@ impl<'a> Vaults<'a> {
         self.0.call("vault-permit", params)
     }
 
+    /// Lists the agents that can change the members of a vault.
+    pub fn owners(&self, params: &VaultOwnersParams) -> Result<VaultOwnersResult, Error> {
+        self.0.call("vault-owners", params)
+    }
+
+    /// Makes a reachable reader an owner in place of this agent, which can go on reading and
+    /// writing.
+    pub fn hand_over(&self, params: &VaultHandOverParams) -> Result<VaultHandOverResult, Error> {
+        self.0.call("vault-hand-over", params)
+    }
+
+    /// Lets the changes of an agent count that a change of rights has dropped, and returns their
+    /// number. Only an owner can do this.
+    pub fn recover(&self, params: &VaultRecoverParams) -> Result<VaultRecoverResult, Error> {
+        self.0.call("vault-recover", params)
+    }
+
     /// Gets one entry from an agent that has a copy. The result is empty if there is none, or it is
     /// not permitted.
     pub fn ask(&self, params: &VaultAskParams) -> Result<VaultAskResult, Error> {
@@ -144,7 +167,7 @@ impl<'a> Vaults<'a> {
         self.0.call("vault-prove", params)
     }
 
-    /// Lists what the founder has ever permitted.
+    /// Lists what the owners have ever permitted.
     pub fn consents(&self, params: &VaultConsentsParams) -> Result<VaultConsentsResult, Error> {
         self.0.call("vault-consents", params)
     }
@@ -504,6 +527,23 @@ impl Encode for VaultHistoryParams {
 
 /// Parameters. Fill in the optional ones with `..Default::default()`.
 #[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultConflictsParams {
+    /// The name or id of the vault.
+    pub vault: String,
+    pub prefix: Option<String>,
+}
+
+impl Encode for VaultConflictsParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
+            .with("prefix", &self.prefix)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct VaultVersionParams {
     /// The name or id of the vault.
     pub vault: String,
@@ -585,6 +625,55 @@ impl Encode for VaultPermitParams {
             .with("except", &self.except)
             .with("purpose", &self.purpose)
             .with("forMs", &self.for_ms)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultOwnersParams {
+    /// The name or id of the vault.
+    pub vault: String,
+}
+
+impl Encode for VaultOwnersParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultHandOverParams {
+    /// The name or id of the vault.
+    pub vault: String,
+    pub agent: String,
+}
+
+impl Encode for VaultHandOverParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
+            .with("agent", &self.agent)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct VaultRecoverParams {
+    /// The name or id of the vault.
+    pub vault: String,
+    pub agent: String,
+}
+
+impl Encode for VaultRecoverParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("vault", &self.vault)
+            .with("agent", &self.agent)
             .end()
     }
 }
@@ -1017,6 +1106,44 @@ impl Decode for VaultChange {
 /// A result, or a part of one.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
+pub struct VaultConflict {
+    pub key: String,
+    /// It is one of `set`, `delete`, `add`, `append`, `reset`.
+    pub kind: String,
+    pub by: String,
+    pub at_ms: u64,
+    /// For `add`, what its writer has added so far.
+    pub amount: Option<f64>,
+    /// Pass it as `after` to continue behind this change.
+    pub cursor: Option<String>,
+    /// It is missing if there is none.
+    pub value: Option<Json>,
+    /// True if a faulty member has stored an invalid value.
+    pub is_unreadable: bool,
+    /// It is one of `concurrent`, `revoked`.
+    pub reason: String,
+}
+
+impl Decode for VaultConflict {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            key: fields.get("key"),
+            kind: fields.get("kind"),
+            by: fields.get("by"),
+            at_ms: fields.get("atMs"),
+            amount: fields.get("amount"),
+            cursor: fields.get("cursor"),
+            value: fields.get("value"),
+            is_unreadable: fields.get("isUnreadable"),
+            reason: fields.get("reason"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct VaultVersion {
     pub version: String,
 }
@@ -1078,6 +1205,56 @@ impl Decode for VaultPermitResult {
         Self {
             agent: fields.get("agent"),
             had_rights: fields.get("hadRights"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultOwnersResult {
+    pub owners: Vec<String>,
+}
+
+impl Decode for VaultOwnersResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            owners: fields.get("owners"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultHandOverResult {
+    pub agent: String,
+}
+
+impl Decode for VaultHandOverResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            agent: fields.get("agent"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct VaultRecoverResult {
+    pub agent: String,
+    pub changes: u64,
+}
+
+impl Decode for VaultRecoverResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            agent: fields.get("agent"),
+            changes: fields.get("changes"),
         }
     }
 }

@@ -8,8 +8,9 @@ import { readableValue } from '../../entry-value.ts'
 import { checkOptions, VaultError } from '../../errors.ts'
 import { changesRules, keysRules, syncRules, writeRules } from '../../options.ts'
 import type { VaultSynced } from '../../ports.ts'
-import { requireGrant, type VaultRule } from '../../rights/permits.ts'
+import { requireAgentId, requireGrant, type VaultRule } from '../../rights/permits.ts'
 import type {
+  VaultConflict,
   VaultKeysOptions,
   VaultStatus,
   VaultSyncOptions,
@@ -33,6 +34,8 @@ const missing = {
     changesAfter: 'vault.changes()',
     latestChanges: 'vault.changes()',
     may: 'await vault.members()',
+    hasCoOwners: 'await vault.owners()',
+    dropped: 'await vault.conflicts()',
     hasPermit: 'await vault.consents()',
     check: 'agent.vault.check(name)',
   },
@@ -79,6 +82,21 @@ export class AttachedVault implements DoorVault<AsyncReads> {
       const events = await this.#client.collect('door/vault-history', params)
       return events.map((event) => decodeExact<VaultChange>(event))
     })
+  }
+
+  conflicts(prefix = ''): Promise<readonly VaultConflict[]> {
+    return this.#transactions.read('vault.conflicts', async () => {
+      const params = { vault: this.id, prefix, isExact: true }
+      const events = await this.#client.collect('door/vault-conflicts', params)
+      return events.map((event) => decodeExact<VaultConflict>(event))
+    })
+  }
+
+  owners(): Promise<readonly AgentId[]> {
+    return this.#transactions.read(
+      'vault.owners',
+      async () => (await this.#client.call('vault-owners', { vault: this.id })).owners,
+    )
   }
 
   members(): Promise<ReadonlyMap<AgentId, readonly VaultRule[]>> {
@@ -187,6 +205,17 @@ export class AttachedVault implements DoorVault<AsyncReads> {
     const params = { vault: this.id, agent, rights: [], rules }
     // The agent looks the recipient up first, so later writes would overtake a revocation.
     await this.#client.before(this.#client.call('vault-permit', params))
+  }
+
+  async handOver(agent: AgentId): Promise<void> {
+    requireAgentId(agent)
+    await this.#client.before(this.#client.call('vault-hand-over', { vault: this.id, agent }))
+  }
+
+  async recover(agent: AgentId): Promise<number> {
+    requireAgentId(agent)
+    const recovering = this.#client.call('vault-recover', { vault: this.id, agent })
+    return (await this.#client.before(recovering)).changes
   }
 
   /** Waits for the writes that were not awaited. The vault stays open. */

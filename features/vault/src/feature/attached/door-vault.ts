@@ -6,10 +6,10 @@ import type { Vault, VaultKeysOptions, VaultWriteOptions } from '../../vault.ts'
 import type { JoinVaultOptions, ListedVault, Vaults } from '../agent-vaults.ts'
 
 type Identity = 'id' | 'founder'
-type Write = 'set' | 'delete' | 'add' | 'append' | 'permit'
-type Returned<Name extends 'updates' | 'keys' | 'history' | 'members' | 'consents'> = ReturnType<
-  Vault[Name]
->
+type Write = 'set' | 'delete' | 'add' | 'append' | 'permit' | 'handOver' | 'recover'
+type Returned<
+  Name extends 'updates' | 'keys' | 'history' | 'members' | 'consents' | 'conflicts' | 'owners',
+> = ReturnType<Vault[Name]>
 
 /** The changes of a transaction. They take effect together or not at all. */
 export interface DoorTransaction<Mode> extends Omit<VaultTransaction, 'get'> {
@@ -29,9 +29,13 @@ export interface DoorVault<Mode>
   keys(prefix?: string, options?: VaultKeysOptions): Read<Mode, Returned<'keys'>>
   /** Lists the changes of an entry that were not cleaned up, the oldest first. */
   history(key: string): Read<Mode, Returned<'history'>>
-  /** Lists what other agents may do. The founder may do everything. */
+  /** Lists the changes below a prefix that have lost against a concurrent one, or were dropped; the oldest first. */
+  conflicts(prefix?: string): Read<Mode, Returned<'conflicts'>>
+  /** Lists the agents that can change the members. */
+  owners(): Read<Mode, Returned<'owners'>>
+  /** Lists what other agents may do. An owner may do everything. */
   members(): Read<Mode, Returned<'members'>>
-  /** Lists what the founder has ever permitted, and what has become of it. */
+  /** Lists what the owners have ever permitted, and what has become of it. */
   consents(): Read<Mode, Returned<'consents'>>
   /** Names all that the agent's copy has. Another member can wait for it with `sync`. */
   version(): Read<Mode, string>

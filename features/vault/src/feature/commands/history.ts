@@ -1,8 +1,8 @@
 // myelin vault history: who has changed an entry, and when.
 
-import { agentOptions, defineCommand, printable, storedLine } from '@myelin/command'
+import { agentOptions, defineCommand } from '@myelin/command'
 import type { VaultMethods } from '../protocol.ts'
-import { showVaultValue, vaultValueLine } from './vault-value.ts'
+import { changeCells, changeColumns, shownChange } from './change-rows.ts'
 
 export const vaultHistory = defineCommand({
   name: 'vault history',
@@ -16,18 +16,9 @@ export const vaultHistory = defineCommand({
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<VaultMethods>(options)
     const { changes } = await control.call('vault-history', operands, signal)
-    const shown = changes.map(({ value, ...change }) => {
-      return { ...change, ...(value !== undefined && showVaultValue(value)) }
-    })
-    output.result({ changes: shown }, function* () {
-      const rows = changes.map(({ kind, value, by, byName, atMs }) => [
-        new Date(atMs).toISOString(),
-        printable(byName || by),
-        kind,
-        value === undefined ? '' : storedLine(output, vaultValueLine(showVaultValue(value))),
-      ])
-      yield* output.table([['TIME', 'AGENT', 'CHANGE', 'VALUE'], ...rows])
-    })
+    output.result({ changes: changes.map(shownChange) }, () =>
+      output.table([changeColumns, ...changes.map((change) => changeCells(output, change))]),
+    )
     return 0
   },
 })
