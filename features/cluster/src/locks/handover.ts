@@ -3,7 +3,7 @@
 //   taking     The holder catches up with the versions that earlier holders have recorded. If one has
 //              not released the lock, it syncs with the reachable agents instead.
 //   holding    The first change of a state marks the lock as open there. If the holder has not caught
-//              up, its changes fail until it releases the lock, because it may have read old values.
+//              up, its changes fail until it has.
 //   releasing  The holder records the versions of what it has changed, and then unlocks.
 
 import { describeError, type Logger } from '@myelin/base'
@@ -78,9 +78,13 @@ export class Handover implements Disposable {
     if (signal.aborted || this.#guards.disposed) return
     const missing = agent === undefined ? undefined : { lock: this.#key, agent }
     if (missing) logger.log('warn', 'lock-state-missing', { ...missing, state: copy.id })
-    let isOpen = false
+    let [isOpen, hasRefused] = [false, false]
     const check = () => {
-      if (missing && !this.#isWaiving) throw copy.behindError(missing)
+      // The first change fails even if the missing ones have arrived, because it may rest on old values.
+      if (missing && !this.#isWaiving && (!hasRefused || this.#lacked(copy, record).length > 0)) {
+        hasRefused = true
+        throw copy.behindError(missing)
+      }
       if (isOpen) return
       isOpen = true
       this.#changed.add(copy.id)
@@ -90,16 +94,20 @@ export class Handover implements Disposable {
   }
 
   /** Resolves with an agent whose changes the copy still lacks. */
-  async #catchUp(copy: StateCopy, { rows, open }: HandoverRecord, signal: AbortSignal) {
-    const lacked = () => rows.filter((row) => holdsFor(row, this.#lock) && !copy.has(row.version))
+  async #catchUp(copy: StateCopy, record: HandoverRecord, signal: AbortSignal) {
+    const lacked = () => this.#lacked(copy, record)
     const [hasSynced] = await Promise.all([
-      open.includes(this.#lock) && copy.catchUp(undefined, signal),
+      record.open.includes(this.#lock) && copy.catchUp(undefined, signal),
       ...lacked().map(({ version }) => copy.catchUp(version, signal)),
     ])
     const [missing] = lacked()
     // This agent takes over from the one that has crashed, so that later holders need no sync.
     if (hasSynced && missing === undefined) this.#changed.add(copy.id)
     return missing?.agent
+  }
+
+  #lacked(copy: StateCopy, { rows }: HandoverRecord): HandoverRecord['rows'] {
+    return rows.filter((row) => holdsFor(row, this.#lock) && !copy.has(row.version))
   }
 
   #warn(error: unknown): void {

@@ -102,6 +102,18 @@ test('a holder can go on without the missing changes, which frees later holders 
   assert.deepEqual(await done(extend(cem, 'later')), ['alone', 'forced', 'later'])
 })
 
+test('a holder that keeps its lock is refused once, and can write when the changes have arrived', async () => {
+  const { simulation, done, ann, cem, extend } = await team('an outside store')
+  await done(extend(ann, 'monday'))
+  await done(cem.cluster.lock('plan'))
+  const theirs = await cem.vault.get('plan')
+  simulation.network.healAll()
+  await done(theirs.sync())
+  await assert.rejects(done(theirs.set('steps', ['read before'])), { code: 'VAULT_UNKNOWN' })
+  await done(theirs.set('steps', [...(theirs.get<string[]>('steps') ?? []), 'back']))
+  assert.deepEqual(theirs.get('steps'), ['monday', 'back'])
+})
+
 test('a wait for missing changes ends with its signal, and frees the lock', async () => {
   const { simulation, done, ann, ben, cem, extend } = await team('an outside store')
   await done(extend(ann, 'monday'))
