@@ -16,6 +16,7 @@ import { isVaultName } from '../sync/invitation.ts'
 import { decodeAnswer, encodeQuestion, withTotal } from '../sync/question.ts'
 import type { VaultSuspect } from '../sync/suspects.ts'
 import type { Vault } from '../vault.ts'
+import { historyMs } from './limits.ts'
 import { offersPrefix, questionType } from './names.ts'
 import { VaultFiles } from './vault-file.ts'
 import { copyLines, failureLine } from './vault-health.ts'
@@ -63,8 +64,6 @@ export interface VaultCheck {
 }
 
 const dayMs = 86_400_000
-/** Values stay for so long after newer ones have replaced them, unless someone deletes them before. */
-const historyMs = 365 * dayMs
 
 export class Vaults implements FeatureDuties {
   readonly #parts: FeatureHost

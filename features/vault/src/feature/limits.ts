@@ -18,6 +18,10 @@ export const waitingMailsMax = 4096
 export const waitingBytesMax: number = 24 * mib
 /** How long an agent that closes waits for a path to take the next of its last mails. */
 export const handoverMs = 3000
+/** Values stay for so long after newer ones have replaced them, unless someone erases them before. */
+export const historyMs: number = 365 * 86_400_000
+/** How long after a checkpoint a copy is cleaned. Its readers of changes can catch up meanwhile. */
+export const erasingDelayMs = 60_000
 /** How long dropped changes are collected for one line of the log. */
 export const droppedLogMs = 500
 /** How long `join` waits for the next content that comes by mail. */

@@ -10,6 +10,7 @@ import type { VaultStore } from '../ports.ts'
 import { Exchange } from '../sync/exchange.ts'
 import { encodeInvitation } from '../sync/invitation.ts'
 import type { Vault, VaultNews } from '../vault.ts'
+import { Erasing } from './erasing.ts'
 import { contentWaitMs, droppedLogMs } from './limits.ts'
 import { invitationType } from './names.ts'
 import { SharedVault } from './shared-vault.ts'
@@ -45,6 +46,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
   readonly #parts: VaultCopyParts
   readonly #file: VaultFile
   readonly #network: AgentNetwork
+  readonly #erasing: Erasing
   /** Calls that wait for the first content. */
   readonly #waiting = new Set<() => void>()
   /** What the log has said of dropped changes. */
@@ -83,7 +85,15 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
         this.exchange.askByMail()
       },
     })
-    this.exchange = new Exchange({ ...own, vault, vaultId: id, network, progress })
+    this.exchange = new Exchange({
+      ...own,
+      vault,
+      vaultId: id,
+      network,
+      progress,
+      listArrived: () => this.#erasing.lookSoon(),
+    })
+    this.#erasing = new Erasing({ ...own, vault })
     this.progress = progress
     this.sharedMs = clock.wallMs()
     this.#parts = parts
@@ -149,6 +159,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true
+    this.#erasing[Symbol.dispose]()
     for (const wake of this.#waiting) wake()
     await this.exchange[Symbol.asyncDispose]()
     await SharedVault.close(this.vault)
@@ -157,16 +168,22 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
   #reportDropped({ taken }: VaultNews): void {
     if (this.#isReporting || (!taken.isUnpermitted && taken.permits.length === 0)) return
     this.#isReporting = true
-    const { clock, logger } = this.#parts
-    clock.setTimer(droppedLogMs, () => {
+    this.#parts.clock.setTimer(droppedLogMs, () => {
       this.#isReporting = false
-      if (this.#isClosed) return
-      const [before, now] = [this.#dropped, this.vault.dropped()]
-      this.#dropped = now
-      for (const [writer, count] of now)
-        if (count > (before.get(writer) ?? 0))
-          logger.log('warn', 'vault-changes-dropped', { vault: this.id, writer, count })
+      // The health report says why a store fails.
+      if (!this.#isClosed)
+        Promise.resolve()
+          .then(() => this.#logDropped())
+          .catch(() => {})
     })
+  }
+
+  #logDropped(): void {
+    const [before, now] = [this.#dropped, this.vault.dropped()]
+    this.#dropped = now
+    for (const [writer, count] of now)
+      if (count > (before.get(writer) ?? 0))
+        this.#parts.logger.log('warn', 'vault-changes-dropped', { vault: this.id, writer, count })
   }
 
   #inviteAll({ batch, taken: { permits } }: VaultNews): void {
@@ -189,9 +206,9 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     // A restored founder meets its own old permits again, perhaps with their revocation behind them.
     if (!this.vault.hasPermit(member)) return
     const { id: vault, name } = this.#file
-    const mayRead = this.vault.may(member, 'read') && !this.progress.withholdsFrom(member)
-    const keys = mayRead ? this.#file.keys.entries() : []
     const founder = this.founder === this.#parts.agent.id ? undefined : this.founder
+    const mayRead = this.vault.may(member, 'read') && !this.progress.withholdsFrom(member)
+    const keys = mayRead && founder === undefined ? this.#file.keys.entries() : []
     const invitation = encodeInvitation({ vault, name, keys, founder })
     await this.#network.mail(member, invitationType, invitation, 'normal')
   }

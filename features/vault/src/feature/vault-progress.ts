@@ -45,15 +45,15 @@ export class VaultProgress {
     return this.#restoreMark !== undefined
   }
 
-  /** Owners know of the revocations. */
+  /** One of several owners may have been removed since the backup. */
   withholdsFrom(agent: AgentId): boolean {
-    return this.isHeld && !this.#parts.owners().includes(agent)
+    return this.isHeld && this.#parts.owners().some((owner) => owner !== agent)
   }
 
   /** Whom a restored copy still has to meet. Empty if only its owner can end the wait. */
   awaited(): readonly AgentId[] {
     const { self, owners, members } = this.#parts
-    if (!owners().includes(self)) return owners()
+    if (!owners().includes(self)) return owners().filter((owner) => !this.#met.has(owner))
     // A member's word on its own revocation is worth nothing.
     return members().length < 2 ? [] : members().filter((member) => !this.#met.has(member))
   }
@@ -73,7 +73,7 @@ export class VaultProgress {
     if (writtenMs !== undefined && writtenMs < restoredMs) return
     this.#met.add(member)
     const hasMetAll = this.#met.size > 1 && members().every((one) => this.#met.has(one))
-    if (owners().includes(self) ? hasMetAll : owners().includes(member))
+    if (owners().includes(self) ? hasMetAll : this.awaited().length === 0)
       this.resume().catch((error) =>
         logger.log('warn', 'vault-not-resumed', { reason: describeError(error) }),
       )

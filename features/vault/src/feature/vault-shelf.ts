@@ -177,7 +177,9 @@ export class VaultShelf {
         return undefined
       }
       if (!this.#parts.peers.mayOffer(founder)) return 'invitation_of_stranger'
-      const copied = keys.map(([epoch, key]) => [epoch, Uint8Array.from(key)] as const)
+      // A peer can name any founder, so keys of its own would count for that founder's vault.
+      const given = foundedBy === undefined ? keys : []
+      const copied = given.map(([epoch, key]) => [epoch, Uint8Array.from(key)] as const)
       const offer = { id, name, founder, foundedBy, keys: new DataKeys(copied) }
       if (!(await this.#offers.makeRoom(offer))) return 'too_many_offers'
       await this.#offers.keep(offer)

@@ -30,6 +30,8 @@ import { Upload } from './upload.ts'
 export interface ExchangeParts extends IntakeParts, PackingParts {
   readonly network: VaultNetwork
   readonly random: Random
+  /** Called when a member has brought a new list of what is gone. */
+  listArrived?(): void
 }
 
 /** How a parcel has come: `mail` is a bare one, as version 0.1 posts them. */
@@ -212,11 +214,12 @@ export class Exchange implements AsyncDisposable {
   }
 
   /** Until a member has the list, it passes on what is erased. */
-  #spreadList(except?: AgentId): void {
+  #spreadList(from?: AgentId): void {
     const { number } = this.#parts.vault.replica.gaps
     if (number === this.#listNumber || this.#isClosed) return
     this.#listNumber = number
-    for (const member of this.#connected()) if (member !== except) this.#compareAfresh(member)
+    if (from !== undefined) this.#parts.listArrived?.()
+    for (const member of this.#connected()) if (member !== from) this.#compareAfresh(member)
     this.#post.lookSoon()
   }
 

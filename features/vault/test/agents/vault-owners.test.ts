@@ -48,7 +48,12 @@ test('an offer counts as that of its sender, whichever founder it names', async 
   await using homes = new VaultHomes()
   await homes.start()
   const [bob, eve] = [await homes.peer('bob'), await homes.peer('eve')]
-  const invitation = { vault: new Uint8Array(16), name: 'plan', keys: [], founder: bob.id }
+  const invitation = {
+    vault: new Uint8Array(16),
+    name: 'plan',
+    keys: [[1, new Uint8Array(32)] as const],
+    founder: bob.id,
+  }
   await eve.send(homes.alice.id, 'vault-invitation', encodeInvitation(invitation), {
     receipt: 'read',
   })
@@ -58,6 +63,8 @@ test('an offer counts as that of its sender, whichever founder it names', async 
   )
   const joining = homes.alice.vault.join('plan', { from: bob.id, signal: AbortSignal.timeout(100) })
   await assert.rejects(joining, { name: 'TimeoutError' })
+  const joined = await homes.alice.vault.join('plan', { from: eve.id })
+  assert.deepEqual([joined.isReadable, joined.lack], [false, 'content'])
 })
 
 test('a checkpoint reaches the members unasked, and with sync', async () => {
