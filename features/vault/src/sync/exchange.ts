@@ -335,7 +335,9 @@ export class Exchange implements AsyncDisposable {
     const { isBehind } = await this.#take(from, parcel, way)
     const { vault, keys, self } = this.#parts
     if (parcel.epoch > keys.completeEpoch && vault.may(self, 'read')) this.#compareAfresh(from)
-    else if (isBehind) void this.compare(from)
+    // The sender's comparison goes on. If each started another, two copies could keep each other busy for ever.
+    else if (isBehind && (parcel.step !== 'compare' || vault.replica.isForked(parcel.heads)))
+      void this.compare(from)
     return parcel
   }
 
