@@ -122,8 +122,8 @@ export class Logs {
 
   /** The greatest stamp, apart from those in the future. */
   newestStamp(isAhead: StampTest): number {
-    const stamps = [...this.#ends.values()].flat().map(({ stamp }) => stamp)
-    return stamps.reduce((newest, stamp) => (isAhead(stamp) ? newest : Math.max(newest, stamp)), 0)
+    const ends = [...this.#ends.keys()].flatMap((log) => this.shownEndsOf(log, isAhead))
+    return ends.reduce((newest, { stamp }) => Math.max(newest, stamp), 0)
   }
 
   /** The ends that are new since the given ones, apart from those of an own log; the latest first. */
@@ -135,8 +135,8 @@ export class Logs {
     const ends = new Map<LogNumber, Uint8Array>()
     const fresh: (SeenBatch & { readonly stamp: number })[] = []
     for (const { number, writer, instance } of this.all()) {
-      const [end] = this.endsOf(number)
-      if (end === undefined || number === own || isAhead(end.stamp)) continue
+      const [end] = this.shownEndsOf(number, isAhead)
+      if (end === undefined || number === own) continue
       ends.set(number, end.id)
       if (known.get(number) !== end.id) fresh.push({ ...end, writer, instance })
     }
