@@ -16,6 +16,7 @@ import type { Work } from '../batches/fold.ts'
 import { decodeSum, encodeSum } from '../batches/value-codec.ts'
 import { withdrawnMax } from '../limits.ts'
 import type { LogNumber, StoredBatch, StoredLog, VaultStore } from '../ports.ts'
+import { isEndedBy } from './current-cells.ts'
 import { numbersDown, type StampTest } from './logs.ts'
 import type { Replica } from './replica.ts'
 
@@ -25,6 +26,13 @@ const recordName = 'unwritten'
 export interface Unwritten {
   readonly place: number
   readonly next: number
+}
+
+interface Again {
+  readonly works: readonly Work[]
+  /** Its values end the updates up to this position, which are those that they had ended before. */
+  readonly upTo?: number | undefined
+  readonly next: Unwritten | undefined
 }
 
 export function unwritten(store: VaultStore): Unwritten | undefined {
@@ -66,7 +74,7 @@ export function changesAgain(
   replica: Replica,
   store: VaultStore,
   { place, next }: Unwritten,
-): { readonly works: readonly Work[]; readonly next: Unwritten | undefined } {
+): Again {
   const stored = store.batch(place)
   const withdrawal = stored && decodeWithdrawal(stored.content)
   const head = stored && decodeHead(stored.head)
@@ -77,7 +85,21 @@ export function changesAgain(
   if (named === undefined || log === undefined) return { works: [], next: undefined }
   const batch = findNamed(store, log.number, named)
   const works = batch === undefined ? [] : worksOf(replica, store, batch)
-  return { works, next: { place, next: next + 1 } }
+  return {
+    works,
+    upTo: batch && lastSeenBy(replica, store, batch),
+    next: { place, next: next + 1 },
+  }
+}
+
+function lastSeenBy(replica: Replica, store: VaultStore, batch: StoredBatch): number {
+  const values = replica.entries
+    .changesIn(batch.place, batch.place)
+    .filter(({ cell }) => cell.slot === 0)
+  const missed = values.flatMap(({ cell: value }) =>
+    store.cells(value.name).filter((cell) => cell.slot < 0 && !isEndedBy(store, cell, value)),
+  )
+  return missed.reduce((least, cell) => Math.min(least, cell.place - 1), batch.place)
 }
 
 function worksOf(replica: Replica, store: VaultStore, batch: StoredBatch): readonly Work[] {

@@ -10,6 +10,7 @@ import type { DataKeys } from '../batches/data-keys.ts'
 import { VaultError } from '../errors.ts'
 import type { VaultSigner, VaultStore } from '../ports.ts'
 import type { Permissions } from '../rights/permissions.ts'
+import { isAheadOf } from '../stamp.ts'
 import { currentCells } from './current-cells.ts'
 import type { Replica } from './replica.ts'
 
@@ -108,9 +109,16 @@ export class Lacks {
     return hasAll
   }
 
-  /** Whether this copy has these batches and all before them, with their keys if it may read. */
+  /**
+   * Whether this copy has these batches and all before them, with their keys if it may read. One that is
+   * dated in the future here does not count, because it would win over the next change of this agent.
+   */
   hasAll(heads: readonly SeenBatch[]): boolean {
-    return heads.length === 0 || (!this.#lacksAny(heads) && !this.#lacksKey)
+    if (heads.length === 0) return true
+    const { replica, clock } = this.#parts
+    const isAhead = (head: SeenBatch) =>
+      isAheadOf(replica.logs.known(head)?.stamp ?? 0, clock.wallMs())
+    return !this.#lacksAny(heads) && !this.#lacksKey && !heads.some(isAhead)
   }
 
   /** Why the present value of an entry is not known, if it is not. */

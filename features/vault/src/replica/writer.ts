@@ -297,11 +297,14 @@ export class Writer {
   async #writeAgain(): Promise<void> {
     const { replica, store } = this.#parts
     for (let left = unwritten(store); left !== undefined; left = unwritten(store)) {
-      const { works, next } = changesAgain(replica, store, left)
+      const { works, upTo, next } = changesAgain(replica, store, left)
       const done = () => keepUnwritten(store, next)
       const work = works[0] as Work
       if (works.length === 0) store.write(done)
-      else await this.#commit(work instanceof Uint8Array ? work : this.#folding().again(work), done)
+      else {
+        const again = work instanceof Uint8Array ? work : this.#folding().again(work)
+        this.#store(await this.#sign(again, upTo), done)
+      }
     }
   }
 
@@ -418,6 +421,7 @@ export class Writer {
     const instance = random.fill(new Uint8Array(instanceBytes))
     store.write(() => store.keepRecord(instanceRecord, instance))
     this.#isResumed = false
+    this.#seen = new Map()
     return instance
   }
 }
