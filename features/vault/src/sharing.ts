@@ -174,7 +174,10 @@ export class Sharing {
       .map(({ name }) => hexDecode(name) as Uint8Array)
     const endsReading =
       permissions.may(agent, 'read', clock.wallMs()) && !rules.some((rule) => gives(rule, 'read'))
-    const later = { after: ends.map((one) => one.version), keeps: isRemoval ? names : undefined }
+    // Each permit without the ownership voids what the agent has signed and it does not keep.
+    const hasSigned = permissions.hasCoOwners && names.length > 0 && !isOwning({ rules })
+    const keeps = isRemoval || hasSigned ? names : undefined
+    const later = { after: ends.map((one) => one.version), keeps }
     const whole = { ...permit, ...later, endsReading, recovers }
     // An owner that leaves would know its own key, so one that stays makes it.
     if (!isRekeying && (!endsReading || agent === signer.agent)) return whole

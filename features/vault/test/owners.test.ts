@@ -143,3 +143,23 @@ test('an owner cannot be limited, and a permit for the only founder changes noth
   await alice.vault.permit(bob.keys.agent, own)
   assert.deepEqual(alice.vault.owners(), [alice.keys.agent, bob.keys.agent])
 })
+
+test('the revocation of an owner that has handed over keeps what it had permitted', async () => {
+  const { alice, bob, carol, dia } = await owned()
+  await alice.vault.permit(alice.keys.agent, write)
+  await sync(alice, bob)
+  await bob.vault.permit(alice.keys.agent, [])
+  await sync(bob, carol, dia)
+  for (const { vault } of [bob, carol, dia]) {
+    assert.deepEqual(vault.owners(), [bob.keys.agent])
+    assert.equal(vault.may(carol.keys.agent, 'write'), true)
+  }
+})
+
+test('of owners that all resign at once, one remains', async () => {
+  const { alice, bob, carol } = await owned()
+  for (const { vault, keys } of [alice, bob]) await vault.permit(keys.agent, write)
+  await sync(alice, bob, carol)
+  assert.equal(carol.vault.owners().length, 1)
+  for (const { vault } of [alice, bob]) assert.deepEqual(vault.owners(), carol.vault.owners())
+})

@@ -3,7 +3,7 @@
 //
 // The removal of an owner names those of its permits that stay; the others are void, whatever their
 // date. Of two owners that remove each other, the one that became an owner first remains. An owner that
-// resigns cannot take that back.
+// resigns cannot take that back, but if all owners resign concurrently, the last one remains.
 
 import { hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -14,6 +14,21 @@ export function validPermits(
   all: readonly SignedPermit[],
   founder: AgentId,
 ): readonly SignedPermit[] {
+  for (let left = all; ; ) {
+    const valid = afterRemovals(left, founder)
+    const last = valid.findLast(({ by, agent, keeps }) => by === agent && keeps !== undefined)
+    if (last === undefined || hasOwner(valid, founder)) return valid
+    left = left.filter((permit) => permit !== last)
+  }
+}
+
+function hasOwner(valid: readonly SignedPermit[], founder: AgentId): boolean {
+  const effective = valid.filter(({ agent, after }) => agent !== founder || after !== undefined)
+  const last = new Map(effective.map((permit) => [permit.agent, permit]))
+  return !last.has(founder) || [...last.values()].some(isOwning)
+}
+
+function afterRemovals(all: readonly SignedPermit[], founder: AgentId): readonly SignedPermit[] {
   const removals: SignedPermit[] = []
   for (;;) {
     const { valid, ranks, open } = authorised(all, founder, removals)
