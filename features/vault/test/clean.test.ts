@@ -186,6 +186,8 @@ test('only the founder can say what is gone', async () => {
 
 test('what was written after a restored backup arrives, though its numbers are gone', async () => {
   const { copies, alice, bob, keys, stores } = await busy(60)
+  // This batch stays for what its head names, and the gap has to begin at the end of the backup.
+  await bob.set('key/0', 0)
   const backup = backupOf(stores[1])
   for (let i = 0; i < 100; i += 1) {
     copies.clock.nowMs += 1000

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import type { Vault } from '@myelin/vault'
 import { meet, pair, pull } from './copies.ts'
 import { members } from './members.ts'
@@ -103,4 +104,55 @@ test('work that a revocation drops is listed, outlasts cleaning, and can be reco
     )
     assert.equal(vault.may(bob.keys.agent, 'read'), false)
   }
+})
+
+test('a snapshot has no conflict with the one before it if an update arrives meanwhile', async () => {
+  const { alice, bob } = await pair()
+  await bob.set('text', 'first')
+  meet(alice, bob)
+  await bob.append('text', Uint8Array.of(1))
+  await alice.transaction((changes) => {
+    alice.updates('text')
+    meet(alice, bob)
+    changes.set('text', 'second')
+  })
+  assert.deepEqual([alice.updates('text'), alice.conflicts()], [[Uint8Array.of(1)], []])
+})
+
+test('a value that loses against a member from before the checkpoint is listed', async () => {
+  const { copies, alice, bob } = await pair()
+  for (const value of [1, 2, 3]) await bob.set('other', value)
+  meet(alice, bob)
+  await alice.set('plan', 'of alice')
+  copies.clock.nowMs += 1000
+  await bob.set('other', 4)
+  pull(alice, bob)
+  await alice.clean(0)
+  await bob.set('plan', 'of bob')
+  meet(alice, bob)
+  assert.deepEqual(
+    alice.conflicts().map(({ value }) => value),
+    ['of alice'],
+  )
+})
+
+test('a revoked agent and an owner do not call each other without end', async () => {
+  const { alice, bob, carol, open } = await members()
+  await bob.vault.set('of bob', 1)
+  meet(bob.vault, carol.vault)
+  await carol.vault.set('of carol', 2)
+  meet(bob.vault, carol.vault)
+  await alice.vault.permit(bob.keys.agent, [])
+  let requests = 0
+  const revoked = open(bob.keys, bob.store, {
+    request: async (_to, parcel) => {
+      requests += 1
+      if (requests === 100) throw new Error('enough')
+      return await alice.exchange.receive(bob.keys.agent, parcel)
+    },
+  })
+  await alice.exchange.compare(bob.keys.agent)
+  await revoked.exchange.compare(alice.keys.agent)
+  await setImmediate()
+  assert.ok(requests < 20, `${requests} requests`)
 })

@@ -36,16 +36,25 @@ export class Causality {
     }
   }
 
-  /** Where the heads that would tell are gone, the answer is yes for a batch that the checkpoint had. */
-  had(later: Dated, earlier: Dated): boolean {
+  /** Whether the heads that are left say so. */
+  names(later: Dated, earlier: Dated): boolean {
     if (isOfLog(later, earlier)) return earlier.seq <= later.seq
-    const log = this.#logs.get(keyOf(later))
-    if (log === undefined || later.stamp <= earlier.stamp) return false
-    const seen = lastUpTo(log.seen.get(keyOf(earlier)) ?? [], ({ at }) => at <= later.seq)
-    if (seen !== undefined && seen.seq >= earlier.seq) return true
-    const afterGap = lastUpTo(log.afterGaps, ({ seq }) => seq <= later.seq)
+    const named = this.#logs.get(keyOf(later))?.seen.get(keyOf(earlier)) ?? []
+    const seen = lastUpTo(named, ({ at }) => at <= later.seq)
+    return later.stamp > earlier.stamp && seen !== undefined && seen.seq >= earlier.seq
+  }
+
+  /** Where the heads that would tell are gone, the answer is yes for batches that a checkpoint had. */
+  had(later: Dated, earlier: Dated): boolean {
+    if (this.names(later, earlier)) return true
+    const log = isOfLog(later, earlier) ? undefined : this.#logs.get(keyOf(later))
+    const afterGap = lastUpTo(log?.afterGaps ?? [], ({ seq }) => seq <= later.seq)
     if (afterGap === undefined || afterGap.stamp <= earlier.stamp) return false
-    return earlier.stamp < (this.#gaps.of(later)?.before ?? 0) && this.#gaps.mayCover(earlier)
+    const gaps = this.#gaps
+    const before = gaps.of(later)?.before ?? 0
+    // A checkpoint keeps the heads that tell it for all later batches.
+    if (gaps.hasCheckpoint && (later.stamp >= before || !gaps.covers(later))) return false
+    return earlier.stamp < before && gaps.mayCover(earlier)
   }
 }
 

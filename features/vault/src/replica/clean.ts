@@ -1,7 +1,7 @@
 // Makes a copy smaller. Each copy deletes the values that nothing needs any more (clean-plan.ts). Whole
 // batches and deletions go when an owner has signed that they are gone.
 
-import type { BatchHead } from '../batches/batch.ts'
+import { type BatchHead, keyOf } from '../batches/batch.ts'
 import { bitsOf, hasBit } from '../batches/bits.ts'
 import { isTrimmed, readMarks, withoutValues } from '../batches/content.ts'
 import type { LogNumber, StoredBatch, VaultStore } from '../ports.ts'
@@ -45,6 +45,8 @@ export function findGaps(
   const found = new Map<LogNumber, { gaps: Gap[]; erased: Map<string, Erasure> }>()
   let needsCheckpoint = false
   const positions = [...plan.keys()].filter((position) => position <= lastPosition)
+  const naming =
+    mayErase && replica.logs.all().length > 1 ? lastNaming(store, beforeStamp) : undefined
   for (const [batch, head] of storedBatches(store, positions)) {
     const { log, seq, place: position, id, content } = batch
     const { count, changes, hasDeletion } = plan.get(position) ?? {}
@@ -52,7 +54,8 @@ export function findGaps(
     const isKnown = replica.gaps.erasedIn(head, id) ?? (() => false)
     const all = Array.from({ length: count }, (_, at) => at)
     // Of a forked log, no batch is deleted: its numbers name several.
-    const mayGo = replica.logs.endsOf(log).length === 1 && !isEnd(replica, batch)
+    const mayGo =
+      replica.logs.endsOf(log).length === 1 && !isEnd(replica, batch) && !naming?.has(position)
     const isGone = mayGo && all.every((at) => hasBit(changes, at))
     if (!isGone && !(mayErase && all.some((at) => hasBit(changes, at) && !isKnown(at)))) continue
     const fresh = found.get(log) ?? { gaps: [] as Gap[], erased: new Map<string, Erasure>() }
@@ -73,6 +76,18 @@ export function findGaps(
   })
   const isOther = (log: LogGaps) => !found.has(replica.logs.find(log)?.number ?? 0)
   return { logs: [...replica.gaps.all().filter(isOther), ...fresh], needsCheckpoint }
+}
+
+/**
+ * The positions of the last old batch of each log that names each other log as seen. These heads stay, so
+ * that `conflicts` can tell what the writer had when it wrote later changes.
+ */
+function lastNaming(store: VaultStore, beforeStamp: number): ReadonlySet<number> {
+  const last = new Map<string, number>()
+  for (const [{ log, place: position }, { stamp, seen }] of storedBatches(store))
+    for (const other of stamp < beforeStamp ? seen : [])
+      last.set(`${log} ${keyOf(other)}`, position)
+  return new Set(last.values())
 }
 
 /** The tallies have the name of the last sum, and must not take its place. */

@@ -30,6 +30,9 @@ export function findConflicts(copy: Copy): readonly Conflict[] {
   const positions = storedPositions(store)
   const causality = new Causality(replica.gaps)
   for (const [, head] of storedBatches(store, positions)) causality.add(head)
+  // A checkpoint erases all that a winner had seen by a head which is gone.
+  const had = (later: BatchHead, earlier: BatchHead) =>
+    replica.gaps.hasCheckpoint ? causality.names(later, earlier) : causality.had(later, earlier)
   const dropped: Cell[] = []
   /** By name and slot of the entry, and for values by their log, in which the last has replaced the others. */
   const losers = new Map<string, Map<number, Loser>>()
@@ -44,7 +47,7 @@ export function findConflicts(copy: Copy): readonly Conflict[] {
       if (value === undefined || value.place === position) continue
       if ((slot < 0 && !isEndedBy(store, cell, value)) || !replica.isMerged(batch, at)) continue
       const winner = headAt(store, value.place)
-      if (winner === undefined || causality.had(winner, head)) continue
+      if (winner === undefined || had(winner, head)) continue
       const ofEntry = losers.get(hexEncode(mark.name)) ?? new Map<number, Loser>()
       losers.set(hexEncode(mark.name), ofEntry.set(slot || log, { cell, head }))
     }
@@ -52,7 +55,7 @@ export function findConflicts(copy: Copy): readonly Conflict[] {
   const lost = [...losers.values()].flatMap((ofEntry) => {
     const values = [...ofEntry.values()].filter(({ cell }) => cell.slot === 0)
     const isReplaced = (one: Loser) =>
-      values.some((other) => other !== one && causality.had(other.head, one.head))
+      values.some((other) => other !== one && had(other.head, one.head))
     return [...ofEntry.values()].filter((one) => !isReplaced(one)).map(({ cell }) => cell)
   })
   const open = (reason: ConflictReason) => (cell: Cell) => {

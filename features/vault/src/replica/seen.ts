@@ -48,10 +48,14 @@ export function seenBy(
   const last = new Map<LogNumber, SeenBatch>()
   const ends = new Map(fresh.ends)
   const unseen = new Set<string>()
-  for (const position of new Set(updates.map((cell) => cell.place))) {
+  const positions = [...new Set(updates.map((cell) => cell.place))].sort((a, b) => a - b)
+  for (const position of positions) {
     const { log, seq, id } = (store.batch(position) ?? { log: own }) as StoredBatch
     if (log === own) continue
     if (position > upTo) {
+      // The writer has all of this log before the first update that it has missed.
+      const before = unseen.has(logs.keyOf(log)) ? undefined : store.find(log, seq - 1)[0]
+      if (before) last.set(log, { ...logs.byNumber(log), seq: before.seq, id: before.id })
       unseen.add(logs.keyOf(log))
       ends.delete(log)
     } else if (seq > (last.get(log)?.seq ?? 0)) last.set(log, { ...logs.byNumber(log), seq, id })
