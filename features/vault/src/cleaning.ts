@@ -73,9 +73,10 @@ export class Cleaning {
     const mayErase = outdated.length === 0
     for (let left = plansMax; left > 0; left -= 1) {
       const { corrections } = replica
-      const plan = await planCleaning(this.#parts, beforeStamp)
-      const isOwner =
+      const mayList = () =>
         permissions.isOwner(signer.agent) && !keys.isEmpty && !replica.neededKey.isMissing
+      const plan = await planCleaning(this.#parts, beforeStamp, mayList())
+      const isOwner = mayList()
       const list = isOwner ? await this.#listOf(plan, beforeStamp, mayErase) : undefined
       // A revocation in between may have brought back what the plan would delete.
       if (replica.corrections !== corrections) continue

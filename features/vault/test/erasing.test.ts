@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Vault, verifyProof } from '@myelin/vault'
 import { isTrimmed, readMarks } from '../src/batches/content.ts'
+import { gapsBytesMax } from '../src/limits.ts'
 import type { StoredBatch } from '../src/ports.ts'
 import { decodeParcel, encodeParcel } from '../src/sync/parcel.ts'
 import { meet, pair, pull } from './copies.ts'
@@ -166,3 +167,65 @@ function withoutFormat(bytes: Uint8Array): Uint8Array {
   assert.ok(parcel.ok)
   return encodeParcel({ ...parcel.value, format: 0, batches: [] })
 }
+
+test('a member fetches a value that it has cleaned if what had replaced it is dropped', async () => {
+  const { alice, bob, carol } = await members()
+  await bob.vault.set('plan', 'of bob')
+  await carol.exchange.compare(bob.keys.agent)
+  await carol.vault.clean(0)
+  await alice.vault.permit(bob.keys.agent, [])
+  await carol.exchange.compare(alice.keys.agent)
+  assert.deepEqual([carol.vault.get('plan'), carol.vault.lack], ['true', undefined])
+})
+
+test('a checkpoint that would be too long leaves a correct vault', async () => {
+  const { copies, alice, bob, carol } = await members()
+  const { vault, keys } = alice
+  // The gaps of a log that no copy has leave room for a few more.
+  const after = new Uint8Array(16)
+  const gaps = Array.from({ length: gapsBytesMax / 32 - 40 }, (_, i) => {
+    return { first: 2 * i + 1, last: 2 * i + 1, after }
+  })
+  const log = { writer: new Uint8Array(32), instance: new Uint8Array(8), before: 1, gaps }
+  const signer = {
+    agent: keys.agent,
+    publicKey: keys.publicKey,
+    sign: (bytes: Uint8Array) => keys.sign(bytes),
+  }
+  vault.replica.takeGaps(
+    await vault.replica.gaps.sign([log], { nowMs: copies.clock.nowMs, signer }),
+  )
+  for (let task = 0; task < 60; task += 1) {
+    await vault.set(`done/${task}`, 'secret')
+    await vault.set(`open/${task}`, task)
+  }
+  meet(vault, bob.vault)
+  for (let task = 0; task < 60; task += 1) await vault.delete(`done/${task}`)
+  const entries = entriesOf(alice)
+  await vault.clean(0)
+  const listed = vault.replica.gaps.all().flatMap((one) => one.gaps).length - gaps.length
+  assert.ok(listed > 0 && listed < 60, `${listed} further gaps are listed`)
+  assert.ok((vault.replica.gaps.bytes as Uint8Array).length <= gapsBytesMax)
+  for (const one of [alice, bob, carol]) {
+    if (one !== alice) await one.exchange.compare(keys.agent)
+    await one.vault.clean(0)
+    assert.deepEqual(
+      [entriesOf(one), one.vault.lack, hasSecret(one.vault)],
+      [entries, undefined, false],
+    )
+    const { damaged, areEntriesWhole } = await one.vault.check()
+    assert.deepEqual([damaged, areEntriesWhole], [[], true])
+  }
+})
+
+test('a member keeps the updates that a concurrent snapshot can bring back', async () => {
+  const { copies, alice, bob } = await pair()
+  await bob.append('text', Uint8Array.of(1))
+  await bob.set('text', 'of bob')
+  await bob.clean(0)
+  copies.clock.nowMs += 1000
+  await alice.set('text', 'of alice')
+  meet(alice, bob)
+  for (const vault of [alice, bob])
+    assert.deepEqual([vault.updates('text'), vault.lack], [[Uint8Array.of(1)], undefined])
+})

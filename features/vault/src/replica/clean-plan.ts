@@ -43,13 +43,18 @@ interface Entry {
 /** By the positions of the batches. */
 export type CleanPlan = ReadonlyMap<number, Unneeded>
 
-export async function planCleaning(copy: Copy, beforeStamp: number): Promise<CleanPlan> {
-  return await new Planning(copy, beforeStamp).run()
+export async function planCleaning(
+  copy: Copy,
+  beforeStamp: number,
+  isOwner: boolean,
+): Promise<CleanPlan> {
+  return await new Planning(copy, beforeStamp, isOwner).run()
 }
 
 class Planning {
   readonly #copy: Copy
   readonly #before: number
+  readonly #isOwner: boolean
   readonly #causality: Causality
   readonly #plan = new Map<number, Unneeded>()
   readonly #past: PastEntries
@@ -60,8 +65,9 @@ class Planning {
   #entries = new RecentMap<string, Entry>(snapshotsMax)
   #heads = new RecentMap<number, BatchHead | undefined>(snapshotsMax)
 
-  constructor(copy: Copy, beforeStamp: number) {
+  constructor(copy: Copy, beforeStamp: number, isOwner: boolean) {
     this.#copy = copy
+    this.#isOwner = isOwner
     this.#before = beforeStamp
     this.#causality = new Causality(copy.replica.gaps)
     this.#past = new PastEntries(copy.store, (cell) => this.#release(cell))
@@ -147,6 +153,8 @@ class Planning {
       for (const bits of [values, changes]) setBit(bits, cell.at)
       return
     }
+    // A concurrent snapshot lets an update count again unless an owner has listed it, and then it needs its value.
+    if (cell.slot < 0 && !this.#isOwner && all.has(cell.slot)) return
     const sum = cell.slot > 0 ? all.get(cell.slot) : undefined
     // A sum that began before a reset which its writer did not know is counted from its single amounts.
     if (sum !== undefined && cell.stamp > value.stamp && !this.#had(sum.place, reset)) return

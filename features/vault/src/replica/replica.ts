@@ -189,6 +189,7 @@ export class Replica {
     }
     if (content.value.kind === 'withdrawal' && verdict.kind === 'accepted') this.#mergeSoon()
     this.#noteContent(place, batch.content)
+    this.#valueless.addKeptBy(cells)
     if (verdict.kind === 'accepted') this.neededKey.note(batch.head.epoch)
     const isUnpermitted =
       verdict.kind === 'refused' ||
@@ -466,6 +467,7 @@ export class Replica {
     this.corrections += 1
     this.#withdrawAgain()
     this.#merger.correct((correction) => this.#merger.mergeAgain(correction))
+    this.#valueless.addCleaned()
   }
 
   /** A withdrawal needs the right to write, or an agent could erase its work after its revocation. */

@@ -7,9 +7,10 @@ import type { DataKeys } from '../batches/data-keys.ts'
 import type { Cell, StoredBatch, VaultStore } from '../ports.ts'
 import type { Verdict } from '../rights/permissions.ts'
 import type { Counters } from './counters.ts'
-import { headAt, isEndedBy } from './current-cells.ts'
+import { currentCells, headAt, isEndedBy } from './current-cells.ts'
 import { slotOf } from './entries.ts'
 import { openBatch } from './open-batches.ts'
+import { storedBatches } from './stored-batches.ts'
 
 export interface ValuelessParts {
   readonly store: VaultStore
@@ -39,6 +40,27 @@ export class Valueless {
 
   add(place: number): void {
     this.#places.add(place)
+  }
+
+  /** Call this when changes have stopped counting: those that they had replaced may have been cleaned. */
+  addCleaned(): void {
+    const { store } = this.#parts
+    for (const [batch] of storedBatches(store))
+      if (lacksValues(batch.content) && !this.isEnough(batch)) this.#places.add(batch.place)
+    this.#keep()
+  }
+
+  /** Call this with new cells: a snapshot brings back the updates that only the one before it had. */
+  addKeptBy(cells: readonly Cell[]): void {
+    const { store } = this.#parts
+    if (store.hasUpdates?.() === false) return
+    const { size } = this.#places
+    for (const { name } of cells.filter(({ slot }) => slot === 0))
+      for (const { slot, place: position } of currentCells(store, store.cells(name))) {
+        const batch = slot < 0 ? store.batch(position) : undefined
+        if (batch !== undefined && lacksValues(batch.content)) this.#places.add(position)
+      }
+    if (this.#places.size > size) this.#keep()
   }
 
   /** Those whose values are needed. The others are forgotten, so ask when nothing more is to come. */

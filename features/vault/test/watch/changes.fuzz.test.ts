@@ -108,7 +108,10 @@ test('readers end on the entries, whatever stops counting or is cleaned', {
         for (const { vault, quick, slow } of await play(steps))
           for (const reader of [quick, slow, new Reader(vault, { after: '' })]) {
             await reader.read()
-            reader.assertEqual()
+            // These copies have no exchange to fetch a cleaned value that counts again.
+            reader.assertEqual({
+              except: ['a', 'b'].filter((key) => vault.lacks.of(key) === 'values'),
+            })
           }
       },
     ),

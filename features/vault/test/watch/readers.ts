@@ -44,7 +44,7 @@ export class Reader {
   }
 
   /** Fails unless the changes so far add up to the values and documents of the vault. */
-  assertEqual(): void {
+  assertEqual({ except = [] }: { readonly except?: readonly string[] } = {}): void {
     const known = new Map<string, { value: unknown; updates: unknown[] }>()
     for (const { kind, key, value } of this.all) {
       const entry = known.get(key) ?? { value: undefined, updates: [] }
@@ -56,7 +56,9 @@ export class Reader {
     }
     const vault = this.#vault
     const sorted = (updates: readonly unknown[]) => updates.map(String).sort()
-    assert.deepEqual([...known.keys()].sort(), vault.keys(this.#prefix))
+    for (const key of except) known.delete(key)
+    const keys = vault.keys(this.#prefix).filter((key) => !except.includes(key))
+    assert.deepEqual([...known.keys()].sort(), keys)
     for (const [key, { value, updates }] of known)
       assert.deepEqual([value, sorted(updates)], [vault.get(key), sorted(vault.updates(key))], key)
   }
