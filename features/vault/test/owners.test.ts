@@ -163,3 +163,20 @@ test('of owners that all resign at once, one remains', async () => {
   assert.equal(carol.vault.owners().length, 1)
   for (const { vault } of [alice, bob]) assert.deepEqual(vault.owners(), carol.vault.owners())
 })
+
+test('an agent whose ownership a concurrent revocation has ended admits no other', async () => {
+  const { alice, bob, carol, dia, open } = await owned()
+  await alice.vault.permit(carol.keys.agent, [])
+  await bob.vault.permit(dia.keys.agent, write)
+  await bob.vault.permit(carol.keys.agent, own)
+  await sync(bob, carol)
+  const eve = open()
+  await carol.vault.permit(eve.keys.agent, write)
+  await sync(carol, bob)
+  await sync(alice, bob)
+  for (const { vault } of [alice, bob])
+    assert.deepEqual(
+      [carol, eve].map(({ keys }) => vault.may(keys.agent, 'read')),
+      [false, false],
+    )
+})

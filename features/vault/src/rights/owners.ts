@@ -16,6 +16,12 @@ export function validPermits(
 ): readonly SignedPermit[] {
   for (let left = all; ; ) {
     const valid = afterRemovals(left, founder)
+    const overruled = new Set(valid.filter((permit) => isOverruled(permit, valid)))
+    if (overruled.size > 0) {
+      // They must neither admit the permits of their agent nor void them.
+      left = left.filter((permit) => !overruled.has(permit))
+      continue
+    }
     const last = valid.findLast(({ by, agent, keeps }) => by === agent && keeps !== undefined)
     if (last === undefined || hasOwner(valid, founder)) return valid
     left = left.filter((permit) => permit !== last)
@@ -34,7 +40,7 @@ function afterRemovals(all: readonly SignedPermit[], founder: AgentId): readonly
     const { valid, ranks, open } = authorised(all, founder, removals)
     const rankOf = ({ by, agent }: SignedPermit) => (by === agent ? -1 : (ranks.get(by) ?? 0))
     const [next] = open.sort((a, b) => rankOf(a) - rankOf(b))
-    if (next === undefined) return valid.filter((permit) => !isOverruled(permit, valid))
+    if (next === undefined) return valid
     removals.push(next)
   }
 }
