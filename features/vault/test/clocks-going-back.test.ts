@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { meet, pull } from './copies.ts'
 import { pair } from './watch/readers.ts'
 
@@ -41,4 +42,15 @@ test('a copy does not have a version that would win over its next change', async
   assert.equal(alice.has(version), false)
   later(hourMs)
   assert.equal(alice.has(version), true)
+})
+
+test('a permit is written again before the changes that are sealed with its key', async () => {
+  const { alice, bobKeys, store, later } = await pair()
+  later(hourMs)
+  await alice.set('plan', 1)
+  await alice.permit(bobKeys.agent, [])
+  later(-hourMs)
+  alice.checkClock()
+  await setImmediate()
+  assert.equal(alice.history('plan').at(-1)?.place, store.size)
 })

@@ -47,7 +47,7 @@ export function keepUnwritten(store: VaultStore, left: Unwritten | undefined): v
   store.keepRecord(recordName, writer.finish())
 }
 
-/** Names the batches of a log that are dated in the future and were not withdrawn, the oldest first. */
+/** Names the batches of a log that are dated in the future and were not withdrawn, in the order for writing them again. */
 export function withdrawals(
   replica: Replica,
   store: VaultStore,
@@ -61,7 +61,8 @@ export function withdrawals(
     }
   const batches = [...early.values()]
     .filter(({ id }) => !replica.logs.isWithdrawn(log.number, id))
-    .sort((a, b) => a.seq - b.seq)
+    // Changes are sealed with the newest key, so the permit that names it has to come before them.
+    .sort((a, b) => Number(isPermits(b.content)) - Number(isPermits(a.content)) || a.seq - b.seq)
   const count = Math.ceil(batches.length / withdrawnMax)
   return Array.from({ length: count }, (_, i) => ({
     instance: log.instance,
