@@ -229,3 +229,21 @@ test('a member keeps the updates that a concurrent snapshot can bring back', asy
   for (const vault of [alice, bob])
     assert.deepEqual([vault.updates('text'), vault.lack], [[Uint8Array.of(1)], undefined])
 })
+
+test('a reader of changes gets no update twice when its batch is completed', async () => {
+  const { alice, bob, carol } = await members()
+  const reader = new Reader(carol.vault, { after: '' })
+  await carol.vault.transaction((changes) => {
+    changes.set('plan', 'of carol')
+    changes.append('text', Uint8Array.of(1))
+  })
+  for (const { keys } of [alice, bob]) await carol.exchange.compare(keys.agent)
+  await bob.vault.set('plan', 'of bob')
+  await carol.exchange.compare(bob.keys.agent)
+  await reader.read()
+  await carol.vault.clean(0)
+  await alice.vault.permit(bob.keys.agent, [])
+  await carol.exchange.compare(alice.keys.agent)
+  await reader.read()
+  reader.assertEqual()
+})

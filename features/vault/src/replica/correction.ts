@@ -50,15 +50,15 @@ export class Correction {
     return this.#isReset || this.#touched.has(hexEncode(name))
   }
 
-  /** Call this for a batch that could not be read until now. */
-  reveal(place: number): void {
+  /** Call this for a batch that could not be read until now, apart from the changes that `wasRead` tells. */
+  reveal(place: number, wasRead: (at: number) => boolean = () => false): void {
     const { store, journal } = this.#parts
     if (journal.noteAt({ place, step: 0 }) === 'unread') journal.noteRead(place)
     const batch = this.#isReset ? undefined : store.batch(place)
     const marked = batch && readMarks(batch.content)
     if (marked?.ok !== true) return
     this.#revealed.add(place)
-    for (const { name } of marked.value.marks) this.touch(name)
+    for (const [at, { name }] of marked.value.marks.entries()) if (!wasRead(at)) this.touch(name)
   }
 
   /** Call this if it cannot be known how the entries were. */

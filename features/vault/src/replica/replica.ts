@@ -361,6 +361,8 @@ export class Replica {
     const { id, headBytes: head, signature } = batch
     const content = this.gaps.trim(batch.head, batch)
     const stored = { log, seq, id, head, signature, content }
+    const before = place && valuesOf ? this.entries.changesIn(place, place) : []
+    const read = new Set(before.map(({ cell }) => cell.at))
     // What was cut off at the end is appended.
     if (place === undefined) store.append({ ...stored, place: store.size + 1 })
     else store.replaceBatch({ ...stored, place })
@@ -369,7 +371,7 @@ export class Replica {
     this.entries.forget()
     if (place === undefined || valuesOf === undefined) this.#isDamaged = true
     else if (keys.opens(batch.head.epoch))
-      this.#merger.correct((correction) => correction.reveal(place))
+      this.#merger.correct((correction) => correction.reveal(place, (at) => read.has(at)))
   }
 
   /** Whether a batch belongs where one is damaged. */
