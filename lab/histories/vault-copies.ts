@@ -76,7 +76,8 @@ export class Copies {
       const [value, updates] = [copy.get(key), copy.updates(key)]
       const [shown, seen] = [fingerprint(value), updates.map(fingerprint).sort()]
       demand(this.model.allows(at, key, value), 'get differs from the model', { at, key, value })
-      demand(`${seen}` === `${this.model.updates(at, key)}`, 'updates differ from the model', {
+      const { all, sure } = this.model.updates(at, key)
+      demand(includes(all, seen) && includes(seen, sure), 'updates differ from the model', {
         at,
         key,
         updates,
@@ -97,4 +98,11 @@ export class Copies {
     }
     return JSON.stringify(entries)
   }
+}
+
+/** Whether a list has each item of another one at least as often. */
+function includes(list: readonly string[], part: readonly string[]): boolean {
+  const count = (items: readonly string[], item: string) =>
+    items.filter((one) => one === item).length
+  return part.every((item) => count(list, item) >= count(part, item))
 }

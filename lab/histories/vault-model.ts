@@ -22,6 +22,8 @@ interface Write extends Edit, Known {
   readonly saw: ReadonlySet<Write>
   /** The revocation that voids it at each copy which knows that. */
   voidedBy: Known | undefined
+  /** The agents that have cleaned while they knew it. */
+  readonly cleanedBy: Set<number>
 }
 
 export const founder = 0
@@ -45,11 +47,24 @@ export class VaultModel {
     const voidedBy = by === tenant ? this.#revocation : undefined
     for (const edit of edits) {
       const saw = new Set(this.#writes.filter(({ knownBy }) => knownBy.has(by)))
-      this.#writes.push({ ...edit, by, saw, voidedBy, knownBy: new Set([by]) })
+      this.#writes.push({
+        ...edit,
+        by,
+        saw,
+        voidedBy,
+        cleanedBy: new Set(),
+        knownBy: new Set([by]),
+      })
     }
   }
 
-  revoke(): void {
+  clean(at: number): void {
+    for (const { knownBy, cleanedBy } of this.#writes) if (knownBy.has(at)) cleanedBy.add(at)
+  }
+
+  /** The founder first gets what the members have that it can reach. */
+  revoke(reachable: readonly number[]): void {
+    if (reachable.includes(founder)) this.meet(reachable.filter((at) => at !== tenant))
     this.#revocation = { knownBy: new Set([founder]) }
     this.#revocations.push(this.#revocation)
     for (const write of this.#writes)
@@ -73,7 +88,16 @@ export class VaultModel {
    * know, may count or not. One that meets something else than a number may count from 0, or not at all.
    */
   allows(at: number, key: string, value: unknown): boolean {
-    const { base, before, after } = this.#parts(at, key)
+    const writes = this.#known(at, key)
+    const { base, before, after } = partsOf(writes)
+    // A deletion that the founder has erased no longer wins over the writes that the founder did not have.
+    const isErased = base?.kind === 'delete' && base.cleanedBy.has(founder)
+    const kept = [...before.filter(({ cleanedBy }) => !cleanedBy.has(founder)), ...after]
+    return this.#gives(writes, value) || (isErased && this.#gives(kept, value))
+  }
+
+  #gives(writes: readonly Write[], value: unknown): boolean {
+    const { base, before, after } = partsOf(writes)
     const sure = after.filter(({ kind }) => kind === 'add')
     const unsure = before.filter((write) => write.kind === 'add' && !base?.saw.has(write))
     const isOther = base?.kind === 'set' && base.number === undefined
@@ -87,23 +111,39 @@ export class VaultModel {
     )
   }
 
-  /** The fingerprints of the updates of a document, sorted. */
-  updates(at: number, key: string): readonly string[] {
-    return this.#parts(at, key)
-      .after.flatMap(({ kind, value }) => (kind === 'append' ? [value] : []))
-      .sort()
+  /**
+   * The fingerprints of the updates of a document, sorted. The last `set` or `delete` ends those that its writer had.
+   * Those that only another one had count again, unless they were cleaned: `sure` leaves these out.
+   */
+  updates(at: number, key: string): Record<'all' | 'sure', readonly string[]> {
+    const writes = this.#known(at, key)
+    const { base } = partsOf(writes)
+    const all = writes.filter((one) => one.kind === 'append' && !base?.saw.has(one))
+    const isCleaned = (update: Write) =>
+      this.#writes.some(
+        (one) => one.key === key && isReset(one) && one.saw.has(update) && one.cleanedBy.size > 0,
+      )
+    const texts = (some: readonly Write[]) => some.map(({ value }) => value).sort()
+    return { all: texts(all), sure: texts(all.filter((one) => !isCleaned(one))) }
   }
 
-  #parts(at: number, key: string) {
-    const writes = this.#writes.filter(
+  #known(at: number, key: string): readonly Write[] {
+    return this.#writes.filter(
       (one) => one.key === key && one.knownBy.has(at) && !one.voidedBy?.knownBy.has(at),
     )
-    const last = writes.findLastIndex(({ kind }) => kind === 'set' || kind === 'delete')
-    return {
-      base: writes[last],
-      before: writes.slice(0, Math.max(0, last)),
-      after: writes.slice(last + 1),
-    }
+  }
+}
+
+function isReset({ kind }: Write): boolean {
+  return kind === 'set' || kind === 'delete'
+}
+
+function partsOf(writes: readonly Write[]) {
+  const last = writes.findLastIndex(isReset)
+  return {
+    base: writes[last],
+    before: writes.slice(0, Math.max(0, last)),
+    after: writes.slice(last + 1),
   }
 }
 

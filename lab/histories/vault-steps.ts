@@ -129,7 +129,7 @@ export function drawVaultSteps(random: SeededRandom): readonly (VaultStep | Faul
   const kinds = {
     values: { set: 10, delete: 2, add: 2, append: 0 },
     counter: { set: 2, delete: 1, add: 8, append: 0 },
-    document: { set: 0, delete: 1, add: 0, append: 5 },
+    document: { set: 1, delete: 1, add: 0, append: 5 },
   }[focus]
   const edit = (): EditStep => {
     const kind = weighted(random, kinds)

@@ -87,7 +87,7 @@ export class Writes {
       ] as const
       const before =
         now.has(key) || keyFate !== 'taken' ? now.get(key) : this.#copies.at(at).get(key)
-      const isDocument = keyFate === 'taken' && this.#copies.model.updates(at, key).length > 0
+      const isDocument = keyFate === 'taken' && this.#copies.model.updates(at, key).all.length > 0
       const fate = worstOf(
         ...fates,
         kind !== 'add' ? 'taken' : isDocument ? 'either' : fateOfAdding(before),

@@ -50,6 +50,7 @@ class VaultPlayer implements Player<VaultStep> {
       revoke: () => this.#revokeOrPermit(),
       clean: async () => {
         const outcome = await this.#play.call({ at, what: 'clean' }, () => copy.clean(0))
+        this.#copies.model.clean(at)
         if (outcome.is === 'done' && outcome.value.batches + outcome.value.removed > 0)
           this.#play.counts.snapshots += 1
       },
@@ -130,7 +131,7 @@ class VaultPlayer implements Player<VaultStep> {
         .at(founder)
         .permit(this.#play.world.at(tenant).id, isRevoked ? everything : [])
     await this.#play.surely(founder, isRevoked ? 'permit cem' : 'revoke cem', permit)
-    if (!isRevoked) return this.#copies.model.revoke()
+    if (!isRevoked) return this.#copies.model.revoke(await this.#play.connected())
     this.#copies.model.permit()
     // What the agent writes before it has heard of its new rights falls under the revocation.
     const countAt = (at: number) => this.#copies.at(at).consents().length
