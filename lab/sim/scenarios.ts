@@ -20,6 +20,7 @@ import { sessionScenario } from './session.ts'
 import { swarmScenario } from './swarm.ts'
 import { vaultScenario } from './vault.ts'
 import { vaultHistoriesScenario } from './vault-histories.ts'
+import { vaultWorkScenario } from './vault-work.ts'
 import { workflowsScenario } from './workflows.ts'
 
 export const scenarios: readonly Scenario[] = [
@@ -43,4 +44,5 @@ export const scenarios: readonly Scenario[] = [
   dagScenario,
   vaultScenario,
   vaultHistoriesScenario,
+  vaultWorkScenario,
 ]

@@ -1,18 +1,11 @@
 // Four copies of a vault whose agents write, meet, go astray, crash and return from old backups, one step
 // after the other. Without a network in between, a history takes milliseconds.
 
-import { type Clock, silentLogger } from '@myelin/base'
 import { AgentKeys } from '@myelin/identity'
 import type { SeededRandom, Simulation } from '@myelin/testkit'
-import {
-  DataKeys,
-  Exchange,
-  entryValue,
-  type StoredBatch,
-  Vault,
-  type VaultStore,
-} from '@myelin/vault'
+import { entryValue, type StoredBatch } from '@myelin/vault'
 import { must } from '../scenario.ts'
+import { type Copy, firstKeys, openCopy } from './copy.ts'
 import { VaultDisk } from './disk.ts'
 import { expectedEntries } from './model.ts'
 
@@ -38,12 +31,6 @@ export type Step =
     }
   | { readonly kind: 'clean'; readonly at: number; readonly ageMs: number }
   | { readonly kind: 'wait'; readonly ms: number }
-
-interface Copy {
-  readonly vault: Vault
-  readonly exchange: Exchange
-  readonly store: VaultStore
-}
 
 export function randomSteps(random: SeededRandom, count: number): readonly Step[] {
   const kinds = ['set', 'set', 'set', 'add', 'meet', 'meet', 'meet', 'meet'] as const
@@ -224,42 +211,21 @@ export class Copies {
   }
 
   #open(at: number, isCopy: boolean): void {
-    const { agent, publicKey, sign } = signerOf(this.#agents[at] as AgentKeys)
-    const clock: Clock = {
-      wallMs: () => this.#simulation.wallMs + (this.#skews[at] as number),
-      monotonicMs: () => this.#simulation.nowMs,
-      setTimer: () => ({ cancel: () => {} }),
-      defer: queueMicrotask,
-    }
-    const store = (this.#disks[at] as VaultDisk).open(async () => {}, isCopy)
-    const dataKeys = new DataKeys([[1, new Uint8Array(32).fill(1)]])
-    const parts = { store, clock, random: this.#random, keys: dataKeys, keepKeys: () => {} }
-    const [id, founder] = [new Uint8Array(16).fill(1), (this.#agents[0] as AgentKeys).agent]
-    const vault = new Vault({ ...parts, id, founder, signer: { agent, publicKey, sign } })
-    const exchange = new Exchange({
-      ...parts,
-      vault,
-      vaultId: id,
-      self: agent,
-      logger: silentLogger,
-      // All copies are honest, and checking takes most of the time.
-      verify: async () => true,
+    const self = this.#agents[at] as AgentKeys
+    this.#copies[at] = openCopy({
+      simulation: this.#simulation,
+      random: this.#random,
+      self,
+      founder: (this.#agents[0] as AgentKeys).agent,
+      store: (this.#disks[at] as VaultDisk).open(async () => {}, isCopy),
+      keys: firstKeys(),
+      skewMs: () => this.#skews[at] as number,
       network: {
         request: (to, parcel) => {
           const other = this.#agents.findIndex((one) => one.agent === to)
-          return (this.#copies[other] as Copy).exchange.receive(agent, parcel)
+          return (this.#copies[other] as Copy).exchange.receive(self.agent, parcel)
         },
-        tell: () => {},
-        post: () => new Promise(() => {}),
-        isConnected: () => false,
-        connected: () => [],
       },
     })
-    this.#copies[at] = { vault, exchange, store }
   }
-}
-
-function signerOf(keys: AgentKeys) {
-  const { agent, publicKey } = keys
-  return { agent, publicKey, sign: (bytes: Uint8Array) => keys.sign(bytes) }
 }
