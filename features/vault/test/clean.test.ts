@@ -153,12 +153,17 @@ test('entries are proved after their neighbours were removed, and the tree stays
 })
 
 test('what is gone stays gone, also when less is old enough the next time', async () => {
-  const { alice, bob } = await busy(300)
+  const { copies, alice, bob } = await busy(300)
   const [log] = alice.replica.logs.all()
   assert.ok(log)
+  // It replaces the first value long ago, and reaches Alice only after she has cleaned.
+  await bob.set('first', 'replaced')
+  copies.clock.nowMs += 60_000
   await alice.clean(1000)
   const known = alice.replica.gaps.of(log)
+  pull(alice, bob)
   await alice.clean(20_000)
+  assert.notEqual(alice.replica.gaps.of(log), known)
   pull(bob, alice)
   assert.equal(bob.replica.gaps.of(log)?.before, known?.before)
 })
