@@ -147,7 +147,7 @@ test('a revoked agent and an owner do not call each other without end', async ()
   const revoked = open(bob.keys, bob.store, {
     request: async (_to, parcel) => {
       requests += 1
-      if (requests === 100) throw new Error('enough')
+      if (requests >= 100) throw new Error('enough')
       return await alice.exchange.receive(bob.keys.agent, parcel)
     },
   })

@@ -202,12 +202,20 @@ export class History {
     }
   }
 
-  /** The members by the copy that has the most permits. An agent may never hear of its own revocation. */
+  /**
+   * The members by the copy that has the most permits. An agent may never receive its own revocation, so a copy
+   * whose members all count it as one comes first.
+   */
   #remaining(): readonly Member[] {
     const { members } = this.#team
+    const membersOf = ({ vault }: Member) =>
+      members.filter(({ agent }) => vault.may(agent, 'read') || vault.may(agent, 'carry'))
+    const accepted = members.filter((one) =>
+      membersOf(one).every((other) => membersOf(other).includes(one)),
+    )
     const permits = ({ vault }: Member) => vault.replica.permits().length
-    const { vault } = members.reduce((best, one) => (permits(one) > permits(best) ? one : best))
-    return members.filter(({ agent }) => vault.may(agent, 'read') || vault.may(agent, 'carry'))
+    const candidates = accepted.length > 0 ? accepted : members
+    return membersOf(candidates.reduce((best, one) => (permits(one) > permits(best) ? one : best)))
   }
 
   #count(fact: string): void {
