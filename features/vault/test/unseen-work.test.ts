@@ -136,23 +136,20 @@ test('a value that loses against a member from before the checkpoint is listed',
   )
 })
 
-test('a revoked agent and an owner do not call each other without end', async () => {
+test('a comparison that brings batches without their causes starts no other, or that would never end', async () => {
   const { alice, bob, carol, open } = await members()
   await bob.vault.set('of bob', 1)
   meet(bob.vault, carol.vault)
   await carol.vault.set('of carol', 2)
   meet(bob.vault, carol.vault)
   await alice.vault.permit(bob.keys.agent, [])
-  let requests = 0
-  const revoked = open(bob.keys, bob.store, {
-    request: async (_to, parcel) => {
-      requests += 1
-      if (requests >= 100) throw new Error('enough')
-      return await alice.exchange.receive(bob.keys.agent, parcel)
-    },
-  })
-  await alice.exchange.compare(bob.keys.agent)
-  await revoked.exchange.compare(alice.keys.agent)
+  const called: string[] = []
+  const request = async (to: string) => {
+    called.push(to)
+    return new Uint8Array(0)
+  }
+  open(alice.keys, alice.store, { request })
+  await bob.exchange.compare(alice.keys.agent)
   await setImmediate()
-  assert.ok(requests < 20, `${requests} requests`)
+  assert.deepEqual(called, [])
 })

@@ -24,6 +24,7 @@ export class Outcome {
   readonly lostKeys: ReadonlySet<string>
   readonly #parts: Checking
   readonly #member: Member
+  readonly #lacksValues: boolean
   readonly #readable: ReadonlySet<Version>
   readonly #dropped: ReadonlySet<Version>
 
@@ -32,6 +33,7 @@ export class Outcome {
     this.#parts = parts
     parts.must(readers.length > 0, 'no reader is left')
     this.#member = readers[0] as Member
+    this.#lacksValues = readers.some(({ vault }) => vault.lack === 'values')
     this.#readable = new Set(readers.flatMap((one) => [...parts.ledger.readableAt(one)]))
     this.#dropped = new Set(readers.flatMap((one) => noteConflicts(parts, one)))
     this.lostKeys = new Set(
@@ -159,8 +161,7 @@ export class Outcome {
     const { ledger } = this.#parts
     if (this.#readable.has(version) || version.cleanedBy.size === 0) return false
     // Without its value, no copy can tell whether the key is below the prefix of its writer.
-    if (!this.#counts(version))
-      return this.#member.vault.lack === 'values' && isDroppedAt(this.#member, version)
+    if (!this.#counts(version)) return this.#lacksValues && isDroppedAt(this.#member, version)
     const later = ledger
       .of(version.key)
       .filter((one) => one !== version && one.stamp >= version.stamp)
