@@ -361,8 +361,7 @@ export class Replica {
     const { id, headBytes: head, signature } = batch
     const content = this.gaps.trim(batch.head, batch)
     const stored = { log, seq, id, head, signature, content }
-    const before = place && valuesOf ? this.entries.changesIn(place, place) : []
-    const read = new Set(before.map(({ cell }) => cell.at))
+    const read = this.#readableIn(valuesOf && place)
     // What was cut off at the end is appended.
     if (place === undefined) store.append({ ...stored, place: store.size + 1 })
     else store.replaceBatch({ ...stored, place })
@@ -372,6 +371,11 @@ export class Replica {
     if (place === undefined || valuesOf === undefined) this.#isDamaged = true
     else if (keys.opens(batch.head.epoch))
       this.#merger.correct((correction) => correction.reveal(place, (at) => read.has(at)))
+  }
+
+  #readableIn(position: number | undefined): ReadonlySet<number> {
+    const changes = position === undefined ? [] : this.entries.changesIn(position, position)
+    return new Set(changes.map(({ cell }) => cell.at))
   }
 
   /** Whether a batch belongs where one is damaged. */
