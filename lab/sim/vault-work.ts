@@ -13,14 +13,14 @@ export const vaultWorkScenario: Scenario = {
   name: 'vault-work',
   describes:
     'each confirmed write to a vault is present, was replaced by a rule or was reported, and no erased value returns',
-  seeds: 20,
+  seeds: 30,
   run: async (seed) => {
     const steps = randomSteps(new Simulation({ seed }).random('steps'), stepsCount)
     return await playOrShrink(steps, (some) => play(seed, some))
   },
 }
 
-export async function play(seed: number, steps: readonly Step[]) {
+async function play(seed: number, steps: readonly Step[]) {
   const simulation = new Simulation({ seed })
   const history = new History(simulation)
   await history.found()

@@ -30,9 +30,33 @@ const rulesOf: Record<Right, readonly VaultRule[]> = {
   own: [{ may: ['own'] }],
 }
 const roundsMax = 8
+/** What the test suite has to see. The other facts count open faults of the product. */
+const expectedFacts = [
+  'writes',
+  'refused',
+  'snapshots',
+  'updatesKept',
+  'rewritten',
+  'concurrent',
+  'revoked',
+  'lockedSteps',
+  'locksAwaited',
+  'locksGivenUp',
+  'lostLocks',
+  'restrictions',
+  'recoveries',
+  'ownersRemoved',
+  'handovers',
+  'newcomers',
+  'valuesCleaned',
+  'changesErased',
+  'deletionsErased',
+]
 
 export class History {
-  readonly facts: Record<string, number> = {}
+  readonly facts: Record<string, number> = Object.fromEntries(
+    expectedFacts.map((fact) => [fact, 0]),
+  )
   readonly #simulation: Simulation
   readonly #ledger = new Ledger()
   readonly #team: Team
