@@ -665,6 +665,8 @@ type VaultCheckResult struct {
 type VaultCleanResult struct {
 	Batches int64 `json:"batches"`
 	Removed int64 `json:"removed"`
+	// Batches in which old values have stayed beside live ones.
+	Kept *int64 `json:"kept,omitempty"`
 	// Members with a version before 0.4.0, for which something has stayed.
 	Outdated []string `json:"outdated,omitempty"`
 }

@@ -2,7 +2,7 @@
 
 import { type Clock, Mutex } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { batchOf } from './batches/batch.ts'
+import { batchOf, type SeenBatch } from './batches/batch.ts'
 import type { DataKeys } from './batches/data-keys.ts'
 import { VaultError } from './errors.ts'
 import type { KeyIndex } from './keys/key-index.ts'
@@ -20,6 +20,8 @@ export interface VaultCleaned {
   readonly batches: number
   /** Batches that were deleted as a whole. */
   readonly removed: number
+  /** Batches whose old values have stayed beside live ones, until an owner has them or can sign a checkpoint. */
+  readonly kept?: number
   /** Members with a version before 0.4.0, because of which some old values or deletions have stayed. */
   readonly outdated?: readonly AgentId[]
 }
@@ -32,6 +34,7 @@ export interface CleaningParts extends Copy {
   readonly index: KeyIndex
   /** The members that could not read the second format. */
   outdated(): readonly AgentId[]
+  isAtOwner(batch: SeenBatch): boolean
 }
 
 const plansMax = 8
@@ -84,13 +87,15 @@ export class Cleaning {
       // Without the keys, it is not certain which changes their writers were permitted to make.
       const mayRemove = !keys.isEmpty || !permissions.dependOnKeys
       index.save()
-      const { left: whole, ...cleaned } = await deleteUnneeded(this.#parts, plan, {
+      const { kept, ...cleaned } = await deleteUnneeded(this.#parts, plan, {
         mayRemove,
-        mayTrim: mayErase,
+        // Until an owner has taken the second format, it may need the whole batch for an earlier version.
+        mayTrim: (batch) => replica.needsSecondFormat || (!isOwner && this.#parts.isAtOwner(batch)),
       })
       await store.shrink?.()
       const hasDeletions = isOwner && [...plan.values()].some(({ hasDeletion }) => hasDeletion)
-      return !mayErase && (whole > 0 || hasDeletions) ? { ...cleaned, outdated } : cleaned
+      const isHeldBack = !mayErase && (kept > 0 || hasDeletions)
+      return { ...cleaned, ...(kept > 0 && { kept }), ...(isHeldBack && { outdated }) }
     }
     const message = 'the changes that count have kept changing; clean the vault later'
     throw new VaultError('VAULT_STORE', message, { kind: 'recoverable' })

@@ -167,6 +167,8 @@ export interface VaultMembers {
   listChanged(): void
   /** The members that have a copy, and are not known to read the second format. */
   outdated(): readonly AgentId[]
+  /** Whether another agent that is an owner has said that it has a batch. */
+  isAtOwner(batch: SeenBatch): boolean
   /** Whether one of these has called this copy. */
   hasMetOutdated(): boolean
 }

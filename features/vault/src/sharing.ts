@@ -4,10 +4,11 @@ import { type Clock, hexDecode, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { VaultError } from './errors.ts'
-import { askingMsMax, cutsMax } from './limits.ts'
+import { askingMsMax, cutsMax, dataKeysMax } from './limits.ts'
 import type { VaultMembers, VaultSigner } from './ports.ts'
 import type { Copy } from './replica/clean-plan.ts'
 import { countDropped } from './replica/conflicts.ts'
+import { sparingGrants } from './replica/sparing.ts'
 import type { Writer } from './replica/writer.ts'
 import {
   encodePermits,
@@ -31,16 +32,18 @@ export interface SharingParts extends Copy {
   keepKeys(keys: DataKeys): void
 }
 
-interface Grant extends Pick<Permit, 'agent' | 'rules' | 'recovers'> {
-  /** Makes a key even if no reader is leaving. */
+interface Grant extends Pick<Permit, 'agent' | 'rules' | 'recovers' | 'spares'> {
+  /** Makes a key, because an agent that may no longer read can know the newest one. */
   readonly isRekeying?: boolean
 }
 
 const owning: readonly VaultRule[] = [{ may: ['own'] }]
 
+const reviewsMax = 64
+
 export class Sharing {
   readonly #parts: SharingParts
-  #isRekeying = false
+  #isReviewing = false
 
   constructor(parts: SharingParts) {
     this.#parts = parts
@@ -85,12 +88,15 @@ export class Sharing {
   /** Resolves with the number of changes that count again. */
   async recover(agent: AgentId): Promise<number> {
     const { permissions, members } = this.#parts
-    this.#requireOwner()
+    this.#requireOwner('recover changes')
     requireAgentId(agent)
     const dropped = () => countDropped(this.#parts).get(agent) ?? 0
     let before = 0
     await this.#write(async () => {
       await members()?.sync({ except: agent, timeoutMs: askingMsMax })
+      // Batches behind its gaps can be taken only with it.
+      if (this.#parts.replica.checkpoints.adopt(agent))
+        await members()?.sync({ except: agent, timeoutMs: askingMsMax })
       before = dropped()
       if (before === 0) return []
       this.#requireSecondFormat('recover changes')
@@ -99,18 +105,31 @@ export class Sharing {
     return before - dropped()
   }
 
-  /** Makes a key if an agent that may no longer read can know the newest one. Call this after new permits. */
-  rekey(): void {
+  /**
+   * Settles what owners have done without knowing of each other. Call this after new permits, keys and
+   * checkpoints. If it fails, the next look at the clock does it.
+   */
+  async review(): Promise<void> {
     const { permissions, signer } = this.#parts
-    if (this.#isRekeying || !permissions.isOwner(signer.agent) || !this.#needsKey) return
-    this.#isRekeying = true
-    const grant = { agent: signer.agent, rules: owning, isRekeying: true }
-    // If this fails, the next look at the clock does it.
-    this.#write(async () => (this.#needsKey ? [grant] : []))
-      .catch(() => {})
-      .finally(() => {
-        this.#isRekeying = false
-      })
+    const isDue = () => permissions.isOwner(signer.agent) && this.#dueGrants().length > 0
+    if (this.#isReviewing || !permissions.hasCoOwners) return
+    this.#isReviewing = true
+    try {
+      for (let left = reviewsMax; left > 0 && isDue(); left -= 1)
+        await this.#write(async () => this.#dueGrants().slice(0, 1))
+    } finally {
+      this.#isReviewing = false
+    }
+  }
+
+  #dueGrants(): readonly Grant[] {
+    const rekeying = { agent: this.#parts.signer.agent, rules: owning, isRekeying: true }
+    return [...(this.#needsKey ? [rekeying] : []), ...sparingGrants(this.#parts)]
+  }
+
+  get #newestEpoch(): number {
+    const { keys, permissions } = this.#parts
+    return permissions.valid().reduce((most, { epoch = 0 }) => Math.max(most, epoch), keys.epoch)
   }
 
   get #needsKey(): boolean {
@@ -118,8 +137,11 @@ export class Sharing {
     if (!permissions.hasCoOwners || keys.isEmpty) return false
     const [all, valid] = [permissions.all(), new Set(permissions.valid())]
     const excluded = all.filter(({ endsReading }) => endsReading).length
-    const epoch = Math.max(0, ...all.map((permit) => permit.epoch ?? 0))
-    const newest = all.filter((permit) => permit.epoch === epoch)
+    // Members seal with the newest key that they have, even if its permit is void.
+    const isHere = ({ epoch = 0, keys: [mark] = [] }: Permit) => mark && keys.hasMarked(epoch, mark)
+    const newest = permissions
+      .makingKey(this.#newestEpoch)
+      .filter((one) => valid.has(one) || isHere(one))
     if (newest.length === 0) return excluded > 0
     return newest.some((permit) => !valid.has(permit) || (permit.excludes ?? 0) < excluded)
   }
@@ -147,7 +169,7 @@ export class Sharing {
 
   /** `earlier` are the permits before it in the same batch. A new key is added to `made`. */
   #permitOf(
-    { agent, rules, recovers, isRekeying }: Grant,
+    { agent, rules, recovers, spares, isRekeying }: Grant,
     earlier: readonly Permit[],
     made: (readonly [number, Uint8Array])[],
   ): Permit {
@@ -178,10 +200,15 @@ export class Sharing {
     const hasSigned = permissions.hasCoOwners && names.length > 0 && !isOwning({ rules })
     const keeps = isRemoval || hasSigned ? names : undefined
     const later = { after: ends.map((one) => one.version), keeps }
-    const whole = { ...permit, ...later, endsReading, recovers }
+    const whole = { ...permit, ...later, endsReading, recovers, spares }
     // An owner that leaves would know its own key, so one that stays makes it.
     if (!isRekeying && (!endsReading || agent === signer.agent)) return whole
-    const epoch = Math.max(keys.epoch, ...permissions.all().map((one) => one.epoch ?? 0)) + 1
+    const epoch = this.#newestEpoch + 1
+    if (epoch > dataKeysMax)
+      throw new VaultError(
+        'VAULT_FORBIDDEN',
+        'the vault has used up its data keys; move its entries to a new one',
+      )
     const key = random.fill(new Uint8Array(dataKeyBytes))
     made.push([epoch, key])
     const excludes = permissions.all().filter((one) => one.endsReading).length + Number(endsReading)
@@ -199,11 +226,11 @@ export class Sharing {
     return before.some((rule) => gives(rule, 'write')) && !mayWriteAll
   }
 
-  #requireOwner(): void {
+  #requireOwner(what = 'share it'): void {
     const { permissions, signer } = this.#parts
     if (permissions.isOwner(signer.agent)) return
     const owner = permissions.hasCoOwners ? 'an owner' : 'the founder'
-    throw new VaultError('VAULT_FORBIDDEN', `only ${owner} of a vault can share it`)
+    throw new VaultError('VAULT_FORBIDDEN', `only ${owner} of a vault can ${what}`)
   }
 
   #requireSecondFormat(what: string): void {

@@ -136,6 +136,7 @@ export class Vault implements AsyncDisposable {
       tree: this.#tree,
       index: this.#index,
       outdated: () => this.#members?.outdated() ?? [],
+      isAtOwner: (batch) => this.#members?.isAtOwner(batch) === true,
     })
     this.#sharing = new Sharing({
       ...parts,
@@ -145,7 +146,7 @@ export class Vault implements AsyncDisposable {
     })
     this.watch(({ taken }) => {
       // Further permits of the same parcel may settle it.
-      if (taken.permits.length > 0 && this.hasCoOwners) queueMicrotask(() => this.#reviewAsOwner())
+      if (taken.permits.length > 0 && this.hasCoOwners) queueMicrotask(() => this.review())
     })
     this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
     this.#transactions = new Transactions({
@@ -470,12 +471,12 @@ export class Vault implements AsyncDisposable {
    * reachable members have them. Only an owner can do this. Resolves with their number.
    */
   async recover(agent: AgentId): Promise<number> {
-    return await this.#sharing.recover(agent)
+    return await this.#sharing.recover(agent).finally(() => this.review())
   }
 
-  /** Whether a permit of the founder names this data key. */
-  isNamedKey(epoch: number, key: Uint8Array): boolean {
-    return this.#permissions.namesKey(keyMark(epoch, key))
+  /** Whether a permit names this data key. */
+  isNamedKey(epoch: number, key: Uint8Array, options?: { readonly mayBeVoid: boolean }): boolean {
+    return this.#permissions.namesKey(keyMark(epoch, key), options)
   }
 
   /**
@@ -497,12 +498,13 @@ export class Vault implements AsyncDisposable {
   /** Call this from time to time: the clock may have been wrong, and be right again. */
   checkClock(): void {
     this.#writer.checkClock()
-    this.#reviewAsOwner()
+    this.review()
   }
 
   /** Call this after data keys were added: what could not be read before is read again. */
   keysArrived(): void {
     this.replica.keysArrived()
+    if (this.hasCoOwners) this.review()
   }
 
   /** Computes all entries anew, after batches were repaired. */
@@ -552,14 +554,16 @@ export class Vault implements AsyncDisposable {
     await this.settled()
   }
 
-  /** What fails here is done at the next look at the clock. */
-  #reviewAsOwner(): void {
+  /** Lets an owner settle concurrent permits and checkpoints. What fails is done at the next look at the clock. */
+  review(): void {
     if (this.#parts.store.isClosed === true) return
-    this.#sharing.rekey()
-    this.#cleaning.renewList().then(
-      () => this.#members?.listChanged(),
-      () => {},
-    )
+    this.#sharing
+      .review()
+      .then(() => this.#cleaning.renewList())
+      .then(
+        () => this.#members?.listChanged(),
+        () => {},
+      )
   }
 
   /** Callers such as `keys.map(vault.delete)` pass further arguments that are no options. */

@@ -247,3 +247,13 @@ test('a reader of changes gets no update twice when its batch is completed', asy
   await reader.read()
   reader.assertEqual()
 })
+
+test('a member erases from its own copy what an owner has, without changing the format', async () => {
+  const { alice, bob } = await members()
+  await withSecret(bob.vault)
+  await bob.vault.delete('token')
+  assert.equal((await bob.vault.clean(0)).kept, 1, 'no other copy has the rest of its batch')
+  await bob.exchange.compare(alice.keys.agent)
+  await bob.vault.clean(0)
+  assert.deepEqual([hasSecret(bob.vault), bob.vault.replica.needsSecondFormat], [false, false])
+})

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { backupOf, meet } from './copies.ts'
+import { batchOf, encodePermits } from '@myelin/vault'
+import { backupOf, meet, pull } from './copies.ts'
 import { entriesOf, type Member, members } from './members.ts'
 
 const own = [{ may: ['own'] }] as const
@@ -179,4 +180,102 @@ test('an agent whose ownership a concurrent revocation has ended admits no other
       [carol, eve].map(({ keys }) => vault.may(keys.agent, 'read')),
       [false, false],
     )
+})
+
+test('what a checkpoint has built on stays when another owner revokes its writer without knowing', async () => {
+  const { alice, bob, carol, dia } = await owned()
+  await carol.vault.set('plan', 'of carol')
+  await sync(carol, bob)
+  await bob.vault.clean(0)
+  await carol.vault.set('later', 'dropped')
+  await sync(carol, dia)
+  await alice.vault.permit(carol.keys.agent, [])
+  for (const _round of [1, 2]) await sync(alice, bob, dia)
+  for (const one of [alice, bob, dia]) assert.deepEqual(entriesOf(one), [['plan', 'of carol']])
+})
+
+test('the checkpoint of a lost owner that only a member has is reported, and can be accepted', async () => {
+  let isConnected = false
+  const { alice, bob, carol } = await members('disputed', undefined, () => isConnected)
+  await alice.vault.permit(bob.keys.agent, own)
+  await sync(alice, bob, carol)
+  for (const value of [1, 2, 3]) await alice.vault.set('plan', value)
+  await alice.vault.clean(0)
+  await sync(alice, carol)
+  await carol.vault.set('work', 'of carol')
+  await bob.vault.permit(alice.keys.agent, [])
+  await sync(bob, carol)
+  assert.deepEqual(bob.vault.replica.gaps.disputed(), [alice.keys.agent])
+  isConnected = true
+  await bob.vault.recover(alice.keys.agent)
+  isConnected = false
+  await sync(bob, carol)
+  for (const one of [bob, carol]) {
+    assert.deepEqual(entriesOf(one), [
+      ['plan', 3],
+      ['work', 'of carol'],
+    ])
+    assert.deepEqual(one.vault.replica.gaps.disputed(), [])
+  }
+})
+
+/** Dia signs permits as she likes, after she has been an owner, and an uninformed member passes them on. */
+async function formerOwner(end: (scene: Awaited<ReturnType<typeof owned>>) => Promise<unknown>) {
+  const scene = await owned()
+  const { alice, bob, carol, dia, signed, copies } = scene
+  await alice.vault.permit(dia.keys.agent, own)
+  await sync(alice, bob, carol, dia)
+  await end(scene)
+  const forge = async (...permits: Parameters<typeof encodePermits>[0]) => {
+    copies.clock.nowMs += 1000
+    const { head: headBytes, ...rest } = signed(encodePermits(permits), { permits: 5 })
+    const batch = batchOf({ ...rest, headBytes })
+    assert.ok(batch.ok && carol.vault.replica.take(batch.value).ok)
+    await sync(alice, bob, carol)
+  }
+  return { ...scene, forge }
+}
+
+test('a removed owner cannot give itself rights by resigning', async () => {
+  const { alice, dia, forge } = await formerOwner(async ({ alice, bob, carol, dia }) => {
+    await alice.vault.permit(dia.keys.agent, [])
+    await sync(alice, bob, carol)
+  })
+  await forge({ version: 7, agent: dia.keys.agent, rules: write, cuts: [], after: [6], keeps: [] })
+  assert.equal(alice.vault.may(dia.keys.agent, 'read'), false)
+})
+
+test('an owner that has handed over cannot void that by an earlier resignation', async () => {
+  const { alice, carol, dia, forge } = await formerOwner(async ({ alice, bob, carol, dia }) => {
+    await dia.vault.permit(carol.keys.agent, own)
+    await dia.vault.permit(dia.keys.agent, write)
+    await sync(dia, alice, bob, carol)
+  })
+  await forge({ version: 6, agent: dia.keys.agent, rules: write, cuts: [], after: [], keeps: [] })
+  assert.ok(alice.vault.owners().includes(carol.keys.agent))
+})
+
+test('void permits neither block reading nor stop new keys', async () => {
+  const { alice, bob, carol, forge } = await formerOwner(async ({ alice, bob, carol, dia }) => {
+    await alice.vault.permit(dia.keys.agent, write)
+    await sync(alice, bob, carol)
+  })
+  const named = { agent: carol.keys.agent, rules: write, cuts: [], keys: [new Uint8Array(32)] }
+  await forge({ ...named, version: 7, epoch: 1 }, { ...named, version: 8, epoch: 0xffff })
+  await alice.vault.permit(carol.keys.agent, [])
+  await alice.vault.set('later', 1)
+  await sync(alice, bob)
+  assert.deepEqual([bob.vault.keys(), bob.vault.lack], [['later', 'plan'], undefined])
+  meet(alice.vault, carol.vault)
+  assert.deepEqual(carol.vault.replica.entries.changesOf('later'), [])
+})
+
+test('the key of a lost owner does not keep members from later ones', async () => {
+  const { alice, bob, carol, dia } = await owned()
+  await bob.vault.permit(dia.keys.agent, [])
+  pull(alice.vault, bob.vault)
+  await alice.vault.permit(bob.keys.agent, [])
+  await alice.vault.set('later', 1)
+  await sync(alice, carol)
+  assert.deepEqual([carol.vault.keys(), carol.vault.lack], [['later', 'plan'], undefined])
 })

@@ -153,3 +153,26 @@ test('a comparison that brings batches without their causes starts no other, or 
   await setImmediate()
   assert.deepEqual(called, [])
 })
+
+test('a value that arrives while a transaction replaces it is listed', async () => {
+  const { alice, bob } = await pair()
+  await alice.transaction(async (changes) => {
+    changes.get('plan')
+    await bob.set('plan', 'of bob')
+    pull(alice, bob)
+    changes.set('plan', 'of alice')
+  })
+  assert.deepEqual(conflictsOf(alice), [['plan', 'of bob', 'concurrent']])
+})
+
+test('amounts after a reset count although their writer has cleaned before it knew', async () => {
+  const { copies, alice, bob } = await pair()
+  await bob.add('count', 100)
+  meet(alice, bob)
+  await alice.set('count', 0)
+  copies.clock.nowMs += 1000
+  for (let i = 0; i < 5; i += 1) await bob.add('count')
+  await bob.clean(0)
+  meet(alice, bob)
+  assert.deepEqual([alice.get('count'), bob.get('count')], [5, 5])
+})

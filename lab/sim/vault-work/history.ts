@@ -115,7 +115,7 @@ export class History {
     this.#simulation.advanceAtOnce(100 * hour)
     await this.#meetAll()
     const members = this.#remaining()
-    if (this.#erasures.isDisputed(members)) return this.#count('disputedCheckpoints')
+    await this.#settleDisputes(members)
     const readers = members.filter(({ at }) => at !== carrier)
     const outcome = new Outcome(this.#parts, readers)
     await requireEqual(members, { ...this.#parts, lost: outcome.lostKeys })
@@ -129,6 +129,18 @@ export class History {
     const all = [...members, team.at(agentsCount) as Member]
     await requireEqual(all, { ...this.#parts, lost: outcome.lostKeys })
     this.#erasures.requireGone(all)
+  }
+
+  /** An owner does what the health report asks for, if some copies have the checkpoint of a former owner. */
+  async #settleDisputes(members: readonly Member[]): Promise<void> {
+    const owner = members.find(({ vault, agent }) => vault.owners().includes(agent))
+    const disputed = owner?.vault.replica.gaps.disputed() ?? []
+    if (owner === undefined || disputed.length === 0) return
+    this.#count('disputedCheckpoints')
+    const all = members.map(({ at }) => at)
+    for (const agent of disputed)
+      await this.#team.connected(owner.at, all, async () => void (await owner.vault.recover(agent)))
+    await this.#meetAll()
   }
 
   async #play(member: Member, step: Step): Promise<void> {

@@ -20,8 +20,6 @@ export class DataKeys {
   readonly #keys = new Map<number, Uint8Array>()
   /** Owners that did not know of each other's revocations have made several keys with one number. */
   readonly #further = new Map<number, readonly Uint8Array[]>()
-  /** The numbers for which a permit names another key than those that are here. */
-  #incomplete: readonly number[] = []
   /** Two generations. To drop the oldest of so many from one map takes longer than the hash. */
   #names = new Map<string, Uint8Array>()
   #earlierNames = new Map<string, Uint8Array>()
@@ -43,17 +41,9 @@ export class DataKeys {
     return this.#epoch
   }
 
-  /** The number up to which no key is known to be missing. */
-  get completeEpoch(): number {
-    return Math.min(this.#epoch, ...this.#incomplete.map((epoch) => epoch - 1))
-  }
-
-  /** Compares the keys with the marks of those that the owners have made. */
-  expect(made: readonly { readonly epoch: number; readonly mark: Uint8Array }[]): void {
-    const isHere = (epoch: number, mark: Uint8Array) =>
-      this.#at(epoch).some((key) => equalBytes(keyMark(epoch, key), mark))
-    const missing = made.filter(({ epoch, mark }) => this.#keys.has(epoch) && !isHere(epoch, mark))
-    this.#incomplete = missing.map(({ epoch }) => epoch)
+  /** Whether the key is here that a permit names by this mark. */
+  hasMarked(epoch: number, mark: Uint8Array): boolean {
+    return this.#at(epoch).some((key) => equalBytes(keyMark(epoch, key), mark))
   }
 
   /** Like `add`, for a key that counts beside another one with its number. */
@@ -74,7 +64,7 @@ export class DataKeys {
 
   /** Whether this agent can read what is sealed with the key of this number. */
   opens(epoch: number): boolean {
-    return !this.isEmpty && this.#keys.has(epoch) && !this.#incomplete.includes(epoch)
+    return !this.isEmpty && this.#keys.has(epoch)
   }
 
   entries(): readonly (readonly [epoch: number, key: Uint8Array])[] {

@@ -360,6 +360,7 @@ export const vaultDoorMethods = {
     result: record({
       batches: count,
       removed: count,
+      kept: about('Batches in which old values have stayed beside live ones.', optional(count)),
       outdated: about(
         'Members with a version before 0.4.0, for which something has stayed.',
         optional(listOf(agentId)),

@@ -102,6 +102,13 @@ function memberLines({ id, name, vault, exchange }: VaultCopy): HealthLine[] {
       mend: `see them with "myelin vault conflicts ${id}"; an owner can keep them with "myelin vault recover ${id} ${agent}", and cleaning erases them`,
       figures: { dropped_changes: count },
     })
+  for (const agent of vault.replica.gaps.disputed())
+    lines.push({
+      check: 'disputed',
+      state: 'warning',
+      says: `copies of the vault ${name} differ, because some have a checkpoint that the former owner ${agent} has signed`,
+      mend: `if that agent was honest, an owner accepts what it has erased with "myelin vault recover ${id} ${agent}"`,
+    })
   const outdated = exchange.outdated()
   if (outdated.length === 0) return lines
   const isCutOff = vault.replica.needsSecondFormat

@@ -2,6 +2,7 @@
 // the list names. They go only when it has what replaced them, so that no entry is missing in between.
 
 import { ByteReader, ByteWriter } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import { type BatchHead, readSeen, type SeenBatch, writeSeen } from '../batches/batch.ts'
 import type { LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import { isCurrent } from './entries.ts'
@@ -43,23 +44,36 @@ export class Checkpoints {
 
   /** Returns false if no owner has signed the list. */
   take(bytes: Uint8Array): boolean {
-    const { store, logs, gaps } = this.#parts
-    const [before, wasEmpty] = [gaps.signed, store.size === 0]
+    const { gaps } = this.#parts
+    const before = gaps.signed
     if (!gaps.take(bytes)) return false
-    if (gaps.signed === before) return true
+    if (gaps.signed !== before) this.#took()
+    return true
+  }
+
+  /** Takes the checkpoint of a former owner that members have. Returns whether there is one. */
+  adopt(signer: AgentId): boolean {
+    const { gaps } = this.#parts
+    if (!gaps.disputed().includes(signer)) return false
+    gaps.adopt(signer)
+    this.#took()
+    return true
+  }
+
+  #took(): void {
+    const { store, logs, gaps } = this.#parts
     store.write(() => {
       for (const log of logs.all())
         if (logs.forgetEnds(log.number, (end) => gaps.isGone({ ...log, ...end })))
           this.#unsettled.add(log.number)
       // An empty copy has nothing to erase, and leaves it out of what it takes.
-      if (!gaps.hasCheckpoint || wasEmpty) return
+      if (!gaps.hasCheckpoint || store.size === 0) return
       const writer = new ByteWriter()
       this.#awaited = gaps.heads
       for (const head of this.#awaited) writeSeen(writer, head)
       store.keepRecord(pendingRecord, writer.finish())
     })
     this.review()
-    return true
   }
 
   /** Call this for a batch whose predecessor is gone. */

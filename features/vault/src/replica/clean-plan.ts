@@ -146,6 +146,14 @@ class Planning {
     const { replica } = this.#copy
     const { value, current, all } = this.#entryOf(hexEncode(cell.name), cell.name)
     if (isSame(current.get(cell.slot), cell)) return
+    // A reset that this copy does not know yet would need the single amounts of a sum.
+    if (
+      cell.slot > 0 &&
+      !this.#isOwner &&
+      cell.stamp > (value?.stamp ?? 0) &&
+      current.has(cell.slot)
+    )
+      return
     const { values, changes } = this.#plan.get(cell.place) as Unneeded
     const head = this.#headAt(cell.place)
     const reset = value && this.#headAt(value.place)

@@ -1,7 +1,7 @@
 // Makes a copy smaller. Each copy deletes the values that nothing needs any more (clean-plan.ts). Whole
 // batches and deletions go when an owner has signed that they are gone.
 
-import { type BatchHead, keyOf } from '../batches/batch.ts'
+import { type BatchHead, keyOf, type SeenBatch } from '../batches/batch.ts'
 import { bitsOf, hasBit } from '../batches/bits.ts'
 import { isTrimmed, readMarks, withoutValues } from '../batches/content.ts'
 import type { LogNumber, StoredBatch, VaultStore } from '../ports.ts'
@@ -19,7 +19,7 @@ export interface Cleaned {
   /** Batches that were deleted as a whole. */
   readonly removed: number
   /** Batches with values that could have gone in the second format. */
-  readonly left: number
+  readonly kept: number
 }
 
 export interface FoundGaps {
@@ -101,11 +101,11 @@ function withTallies(content: Uint8Array, count: number, changes: Uint8Array): U
 export async function deleteUnneeded(
   { replica, store, tree }: Copy & { readonly tree: BatchTree },
   plan: CleanPlan,
-  { mayRemove, mayTrim }: { readonly mayRemove: boolean; readonly mayTrim: boolean },
+  { mayRemove, mayTrim }: { readonly mayRemove: boolean; mayTrim(batch: SeenBatch): boolean },
 ): Promise<Cleaned> {
   const { removable } = tree
   const { gaps, checkpoints, corrections } = replica
-  const cleaned = { batches: 0, removed: 0, left: 0 }
+  const cleaned = { batches: 0, removed: 0, kept: 0 }
   let gone: StoredBatch[] = []
   const removeGone = () => {
     tree.remove(gone)
@@ -131,9 +131,8 @@ export async function deleteUnneeded(
         (isErased?.(at) === true || (values !== undefined && hasBit(values, at))))
     const content = withoutValues(batch.content, goes)
     if (content === undefined) return
-    if (isTrimmed(content) && !mayTrim) cleaned.left += 1
+    if (isTrimmed(content) && !mayTrim({ ...head, id: batch.id })) cleaned.kept += 1
     else {
-      if (isTrimmed(content)) replica.noteTrimmed()
       store.replaceBatch({ ...batch, content })
       cleaned.batches += 1
     }

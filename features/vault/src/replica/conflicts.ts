@@ -10,7 +10,7 @@ import { Causality } from './causality.ts'
 import { type Copy, changesOf } from './clean-plan.ts'
 import { headAt, isEndedBy } from './current-cells.ts'
 import { type PlacedChange, slotOf } from './entries.ts'
-import { storedBatches, storedPositions } from './stored-batches.ts'
+import { batchesAfter, storedBatches, storedPositions } from './stored-batches.ts'
 
 export type ConflictReason = 'concurrent' | 'revoked'
 
@@ -71,7 +71,7 @@ export function findConflicts(copy: Copy): readonly Conflict[] {
   return all.sort((a, b) => a.change.cell.stamp - b.change.cell.stamp)
 }
 
-/** How many changes of each agent were dropped by a change of rights, and are still here. This is quick. */
+/** How many changes of each agent were dropped by a change of rights, and are still here. It reads only those. */
 export function countDropped({ replica, store, permissions }: Copy): ReadonlyMap<AgentId, number> {
   const counts = new Map<AgentId, number>()
   for (const { number, writer, instance } of replica.logs.all()) {
@@ -83,10 +83,7 @@ export function countDropped({ replica, store, permissions }: Copy): ReadonlyMap
     for (const permit of permits.length === 0 ? [undefined] : permits) {
       const cuts = permit ? cutsAfter(permit, { instance, seq: 0 }) : []
       const after = cuts.length === 0 ? 0 : Math.min(...cuts.map(({ seq }) => seq))
-      for (const [batch, head] of storedBatches(
-        store,
-        store.placesAfter(number, after, store.size),
-      )) {
+      for (const [batch, head] of batchesAfter(store, number, after)) {
         if (permit !== undefined && head.permits >= permit.version) break
         positions.add(batch.place)
       }

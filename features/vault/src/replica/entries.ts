@@ -191,6 +191,11 @@ export class Entries {
     return marks.map(({ kind, from, to }) => [keyIn(plain.subarray(from, to)), kind !== 'delete'])
   }
 
+  /** Whether a key of this agent opens a batch. */
+  opens(position: number): boolean {
+    return this.#open.at(position).plain !== undefined
+  }
+
   kindOf(cell: Cell): ChangeKind | undefined {
     return this.#open.at(cell.place).marks[cell.at]?.kind
   }

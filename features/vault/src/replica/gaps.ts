@@ -7,7 +7,7 @@
 
 import { ByteReader, equalBytes } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import { agentIdOf } from '@myelin/identity'
+import { type AgentId, agentIdOf } from '@myelin/identity'
 import { type BatchPlace, keyOf, type SeenBatch, shortIdBytes } from '../batches/batch.ts'
 import { hasBit, unionOf } from '../batches/bits.ts'
 import { withoutValues } from '../batches/content.ts'
@@ -54,6 +54,8 @@ export class Gaps {
   /** As in `records`. */
   #lists: readonly SignedGapList[] = []
   readonly #logs = new Map<string, LogGaps>()
+  /** The newest list of each former owner that was refused. */
+  readonly #refused = new Map<AgentId, SignedGapList>()
   /** The number that was signed last. */
   #signed = 0
 
@@ -169,10 +171,30 @@ export class Gaps {
     if (this.#lists.some((known) => equalBytes(known.bytes, bytes))) return true
     const list = this.#read(bytes)
     if (list === undefined) return false
-    if (!this.#isOfOwner(list)) return true
+    const signer = agentIdOf(list.signer)
+    if (this.#isOfOwner(list)) this.#keep(list)
+    else if (list.number > (this.#refused.get(signer)?.number ?? 0)) this.#refused.set(signer, list)
+    return true
+  }
+
+  /** The former owners of which some member has a list that erases more than those that count here. */
+  disputed(): readonly AgentId[] {
+    for (const [signer, list] of this.#refused)
+      if (this.#lists.some((known) => includes(known, list))) this.#refused.delete(signer)
+    return [...this.#refused.keys()]
+  }
+
+  /** Lets the refused list of a former owner count. An owner has to sign it anew for the others. */
+  adopt(signer: AgentId): void {
+    const list = this.#refused.get(signer)
+    if (list !== undefined) this.#keep(list)
+    this.#refused.delete(signer)
+  }
+
+  #keep(list: SignedGapList): void {
     const { store } = this.#parts
     const before = this.#lists
-    if (list.number <= this.number && before.some((known) => includes(known, list))) return true
+    if (list.number <= this.number && before.some((known) => includes(known, list))) return
     this.#add(list)
     store.write(() => {
       for (const [i, name] of records.entries()) {
@@ -182,7 +204,6 @@ export class Gaps {
         else store.keepRecord(name, kept.bytes)
       }
     })
-    return true
   }
 
   /** Whether a list of these logs is small enough for a parcel. */

@@ -123,7 +123,7 @@ export class Lacks {
 
   /** Why the present value of an entry is not known, if it is not. */
   of(key: string): VaultLack | undefined {
-    const { replica, store, keys, permissions } = this.#parts
+    const { replica, store, keys } = this.#parts
     const { isAwaitingContent } = this
     if (!isAwaitingContent && !replica.neededKey.isMissing && !replica.mayBeValueless)
       return undefined
@@ -135,7 +135,7 @@ export class Lacks {
       if (isCleaned(batch.content)) return isAwaitingContent ? 'content' : 'values'
       const head = decodeHead(batch.head)
       const epoch = head.ok ? head.value.epoch : 0
-      if (epoch > keys.completeEpoch && epoch <= permissions.keyCount) return 'key'
+      if (replica.neededKey.isComing(epoch)) return 'key'
       if (isTrimmed(batch.content)) return isAwaitingContent ? 'content' : 'values'
     }
     return undefined

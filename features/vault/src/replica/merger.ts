@@ -15,6 +15,7 @@ export interface MergerParts extends CorrectionParts {
   readonly keys: DataKeys
   /** The greatest stamp in the store. */
   readonly newestStamp: number
+  lacksKeyOf(position: number, epoch: number): boolean
   /** What is withdrawn or gone counts as refused. */
   verdictOf(batch: StoredBatch): Verdict
 }
@@ -45,7 +46,7 @@ export class Merger {
 
   /** Merges the batch that was appended last. Returns the changes that are the newest of their keys. */
   take(batch: AppendedBatch, verdict: Verdict): readonly Cell[] {
-    const { store, journal, keys } = this.#parts
+    const { store, journal, lacksKeyOf } = this.#parts
     const { head, marked, place, content } = batch
     const isNewest = head.stamp > this.#newestStamp
     this.#newestStamp = Math.max(this.#newestStamp, head.stamp)
@@ -54,7 +55,7 @@ export class Merger {
       return []
     }
     const kept = this.#merge(batch, marked, verdict)
-    const lacksKey = !keys.opens(head.epoch)
+    const lacksKey = lacksKeyOf(batch.place, head.epoch)
     if (lacksKey && this.#waitingFrom() === undefined) this.#keepWaitingFrom(place)
     const isUnread = (at: number) => journal.noteAt({ place: at, step: 0 }) === 'unread'
     const merged = { marks: marked.marks, kept, isNewest, isUnread }
@@ -86,7 +87,7 @@ export class Merger {
       const batch = isUnread ? store.batch(place) : undefined
       const head = batch && decodeHead(batch.head)
       if (batch === undefined || !head?.ok) continue
-      if (!keys.opens(head.value.epoch)) waitingFrom ??= place
+      if (this.#parts.lacksKeyOf(batch.place, head.value.epoch)) waitingFrom ??= place
       else if (!isCleaned(batch.content)) correction.reveal(place)
     }
     this.#keepWaitingFrom(waitingFrom)

@@ -11,15 +11,9 @@ import {
   decodeHead,
   type SeenBatch,
 } from '../batches/batch.ts'
-import {
-  decodeWithdrawal,
-  isCleaned,
-  isTrimmed,
-  isWithdrawal,
-  lacksValues,
-} from '../batches/content.ts'
+import { decodeWithdrawal, isCleaned, isWithdrawal, lacksValues } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
-import { mergesAtOnceMax, permitsMax } from '../limits.ts'
+import { dataKeysMax, mergesAtOnceMax, permitsMax } from '../limits.ts'
 import type {
   Cell,
   DamagedBatch,
@@ -80,8 +74,6 @@ export interface Taken {
   readonly isUnpermitted: boolean
 }
 
-const trimmedRecord = 'trimmed'
-
 export class Replica {
   readonly #parts: ReplicaParts
   readonly logs: Logs
@@ -93,7 +85,6 @@ export class Replica {
   readonly #branches: Branches
   readonly #merger: Merger
   readonly #valueless: Valueless
-  #isTrimmed: boolean
   /** How often the batches that count have changed since the opening. */
   corrections = 0
   readonly #comparison: Comparison
@@ -105,7 +96,6 @@ export class Replica {
   constructor(parts: ReplicaParts) {
     this.#parts = parts
     this.gaps = new Gaps(parts)
-    this.#isTrimmed = parts.store.record(trimmedRecord) !== undefined
     this.logs = new Logs(parts.store, this.gaps, (stamp) => parts.clock.isAhead(stamp))
     this.#branches = new Branches({ store: parts.store, logs: this.logs, gaps: this.gaps })
     this.entries = new Entries(parts.store, parts.keys, {
@@ -117,6 +107,7 @@ export class Replica {
       ...parts,
       entries: this.entries,
       journal: this.journal,
+      lacksKeyOf: (position, epoch) => this.#lacksKeyOf(position, epoch),
       newestStamp: this.logs.newestStamp(() => false),
       verdictOf: (batch) => this.#verdictOf(batch),
     })
@@ -163,7 +154,8 @@ export class Replica {
     if (content.value.kind === 'permits') {
       if (!permissions.mayHaveOwned(writer)) return err('batch_forbidden')
       // A former owner could use up the numbers.
-      const isFar = ({ version }: Permit) => version > batch.head.permits + permitsMax
+      const isFar = ({ version, epoch = 0 }: Permit) =>
+        version > batch.head.permits + permitsMax || epoch > dataKeysMax
       if (content.value.permits.some(isFar)) return err('permit_malformed')
     }
     clock.observe(batch.head.stamp)
@@ -190,7 +182,13 @@ export class Replica {
     if (content.value.kind === 'withdrawal' && verdict.kind === 'accepted') this.#mergeSoon()
     this.#noteContent(place, batch.content)
     this.#valueless.addKeptBy(cells)
-    if (verdict.kind === 'accepted') this.neededKey.note(batch.head.epoch)
+    const { epoch } = batch.head
+    if (
+      verdict.kind === 'accepted' &&
+      marked !== undefined &&
+      this.#lacksKeyOf(appended.place, epoch)
+    )
+      this.neededKey.note(epoch)
     const isUnpermitted =
       verdict.kind === 'refused' ||
       (!verdict.isWhole && this.entries.oversteps(place, verdict.mayChange))
@@ -219,9 +217,12 @@ export class Replica {
     return isNamed && this.#judge({ head, id }).kind === 'refused'
   }
 
+  #lacksKeyOf(position: number, epoch: number): boolean {
+    return this.neededKey.lacksKeyOf(epoch, () => this.entries.opens(position))
+  }
+
   #noteContent(place: number, content: Uint8Array): void {
     if (lacksValues(content)) this.#valueless.add(place)
-    if (isTrimmed(content)) this.noteTrimmed()
   }
 
   #withErasures(verdict: Verdict, { head, id }: Pick<Batch, 'head' | 'id'>): Verdict {
@@ -276,13 +277,7 @@ export class Replica {
 
   /** Whether versions before 0.4.0 would misread this copy. */
   get needsSecondFormat(): boolean {
-    return this.#isTrimmed || this.gaps.hasCheckpoint || this.#parts.permissions.needsSecondFormat
-  }
-
-  /** Call this within the change of the store that keeps a trimmed batch. */
-  noteTrimmed(): void {
-    if (!this.#isTrimmed) this.#parts.store.keepRecord(trimmedRecord, Uint8Array.of(1))
-    this.#isTrimmed = true
+    return this.gaps.hasCheckpoint || this.#parts.permissions.needsSecondFormat
   }
 
   get isReadable(): boolean {
@@ -404,7 +399,6 @@ export class Replica {
   /** Call this after data keys were added. Some permissions depend on the names of entries. */
   keysArrived(): void {
     const { store, permissions } = this.#parts
-    this.#expectKeys()
     this.entries.forget()
     const reveal = (correction: Correction) => {
       this.#merger.revealOpened(correction)
@@ -441,11 +435,11 @@ export class Replica {
   #permit(permits: readonly SignedPermit[]): void {
     const { permissions } = this.#parts
     const isAffected = permits.some(
-      ({ agent, cuts, recovers }) => recovers || this.#hasAfter(agent, cuts),
+      ({ agent, cuts, recovers, spares }) =>
+        recovers || spares !== undefined || this.#hasAfter(agent, cuts),
     )
     const before = new Set(permissions.hasCoOwners ? permissions.valid() : [])
     for (const permit of permits) permissions.add(permit)
-    this.#expectKeys()
     // The removal of an owner can void other permits, and make void ones count again.
     const after = before.size === 0 ? [] : permissions.valid()
     const earlier = after.filter((permit) => !permits.includes(permit))
@@ -516,15 +510,5 @@ export class Replica {
       for (const { stamp } of this.logs.endsOf(number)) clock.observe(stamp)
     for (const permit of this.permits())
       if (permissions.mayHaveOwned(permit.by)) permissions.add(permit)
-    this.#expectKeys()
-  }
-
-  #expectKeys(): void {
-    const { keys, permissions } = this.#parts
-    if (!permissions.hasCoOwners) return
-    const made = permissions.all().flatMap(({ epoch, keys: [mark] = [] }) => {
-      return epoch === undefined || mark === undefined ? [] : [{ epoch, mark }]
-    })
-    keys.expect(made)
   }
 }

@@ -25,14 +25,19 @@ export interface Seeing {
   readonly upTo: number
 }
 
-/** The updates of the entries that these changes set or delete. */
-export function updatesUnder(
+/** The updates of the entries that these changes set or delete, and the values that came after `upTo`. */
+export function cellsUnder(
   { store, keys }: Pick<SeenParts, 'store' | 'keys'>,
   changes: readonly Change[],
+  upTo: number,
 ): readonly Cell[] {
-  if (store.hasUpdates?.() === false) return []
+  if (upTo >= store.size && store.hasUpdates?.() === false) return []
   const ending = changes.filter(({ kind }) => kind === 'set' || kind === 'delete')
-  return ending.flatMap(({ key }) => store.cells(keys.nameOf(key)).filter(({ slot }) => slot < 0))
+  return ending.flatMap(({ key }) =>
+    store
+      .cells(keys.nameOf(key))
+      .filter((cell) => cell.slot < 0 || (cell.slot === 0 && cell.place > upTo)),
+  )
 }
 
 /** `ends` is what the writer will have named then. */
@@ -43,7 +48,7 @@ export function seenBy(
   const { store, clock, logs } = parts
   const isAhead = (stamp: number) => clock.isAhead(stamp)
   const fresh = logs.newSince(named, own, { limit: seenMax, isAhead })
-  const updates = updatesUnder(parts, changes).filter(({ stamp }) => !isAhead(stamp))
+  const updates = cellsUnder(parts, changes, upTo).filter(({ stamp }) => !isAhead(stamp))
   if (updates.length === 0) return fresh
   const last = new Map<LogNumber, SeenBatch>()
   const ends = new Map(fresh.ends)

@@ -1,7 +1,7 @@
 // Goes through the batches that a copy still has. That takes no time for those that were removed.
 
 import { type BatchHead, decodeHead } from '../batches/batch.ts'
-import type { StoredBatch, VaultStore } from '../ports.ts'
+import type { LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 
 /** Other work can go on after the batches of one tile of the tree, which has so many. */
 const stepBatches = 256
@@ -38,5 +38,19 @@ export async function forEachBatch(
       endStep?.()
     })
     await store.settled()
+  }
+}
+
+/** The batches of a log behind a number. A caller that stops early has not paid for the rest. */
+export function* batchesAfter(
+  store: VaultStore,
+  log: LogNumber,
+  seq: number,
+): Generator<readonly [StoredBatch, BatchHead]> {
+  for (let [read, limit] = [0, 4]; ; limit *= 16) {
+    const positions = store.placesAfter(log, seq, limit)
+    yield* storedBatches(store, positions.slice(read))
+    if (positions.length < limit) return
+    read = limit
   }
 }

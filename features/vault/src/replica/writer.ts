@@ -25,7 +25,7 @@ import type { HybridClock } from '../stamp.ts'
 import { changesAgain, keepUnwritten, unwritten, withdrawals } from './early-batches.ts'
 import { type LogEnds, noBatch } from './logs.ts'
 import type { Replica, Taken } from './replica.ts'
-import { type Seeing, seenBy, updatesUnder } from './seen.ts'
+import { cellsUnder, type Seeing, seenBy } from './seen.ts'
 
 export interface WriterParts {
   readonly vault: Uint8Array
@@ -231,7 +231,7 @@ export class Writer {
     const hasMissed = ({ work, upTo = store.size }: Waiting) =>
       upTo < store.size &&
       !(work instanceof Uint8Array) &&
-      updatesUnder(this.#parts, work).some((cell) => cell.place > upTo)
+      cellsUnder(this.#parts, work, upTo).some((cell) => cell.place > upTo)
     const count = sharingCount(this.#waiting)
     const first = count === 1 ? -1 : this.#waiting.slice(0, count).findIndex(hasMissed)
     return first < 0 ? count : first || 1

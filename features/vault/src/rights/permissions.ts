@@ -46,6 +46,7 @@ export class Permissions {
   #valid: Map<AgentId, SignedPermit[]> | undefined = new Map()
   readonly #named = new Set<AgentId>()
   readonly #everOwners = new Set<AgentId>()
+  readonly #makers = new Map<number, readonly SignedPermit[]>()
   #hasRecovery = false
   #version = 0
 
@@ -79,7 +80,7 @@ export class Permissions {
 
   get #permits(): Map<AgentId, SignedPermit[]> {
     this.#valid ??= Map.groupBy(
-      validPermits(this.all().toSorted(inOrder), this.#founder),
+      validPermits(this.all().toSorted(inOrder), this.#founder, this.all()),
       ({ agent }) => agent,
     )
     return this.#valid
@@ -91,13 +92,15 @@ export class Permissions {
     this.#signed.set(permit.name, permit)
     this.#named.add(permit.agent)
     if (isOwning(permit)) this.#everOwners.add(permit.agent)
+    const { epoch = 1 } = permit
+    if (epoch > 1) this.#makers.set(epoch, [...this.makingKey(epoch), permit])
     this.#hasRecovery ||= permit.recovers === true
     this.#version = Math.max(this.#version, permit.version)
     if (this.hasCoOwners) this.#valid = undefined
     else this.#permits.set(permit.agent, [...this.of(permit.agent), permit].sort(inOrder))
   }
 
-  /** With those that are void. */
+  /** With those that are void, in the order of their arrival. */
   all(): readonly SignedPermit[] {
     return [...this.#signed.values()]
   }
@@ -135,13 +138,23 @@ export class Permissions {
     return [...new Set([this.#founder, ...this.#everOwners])].filter((one) => this.isOwner(one))
   }
 
-  /** How many data keys the permits name. */
+  /** The greatest number that a data key of an owner can have. */
   get keyCount(): number {
-    return new Set(this.all().flatMap(({ keys = [] }) => keys.map((mark) => hexEncode(mark)))).size
+    const valid = this.valid()
+    const marks = new Set(valid.flatMap(({ keys = [] }) => keys.map((mark) => hexEncode(mark))))
+    return valid.reduce((most, { epoch = 0 }) => Math.max(most, epoch), marks.size)
   }
 
-  namesKey(mark: Uint8Array): boolean {
-    return this.all().some(({ keys = [] }) => keys.some((one) => equalBytes(one, mark)))
+  /** The permits that name a new key with this number, also void ones. */
+  makingKey(epoch: number): readonly SignedPermit[] {
+    return this.#makers.get(epoch) ?? []
+  }
+
+  /** What was sealed with the key of a void permit has to be read too. */
+  namesKey(mark: Uint8Array, { mayBeVoid = true } = {}): boolean {
+    return (mayBeVoid ? this.all() : this.valid()).some(({ keys = [] }) =>
+      keys.some((one) => equalBytes(one, mark)),
+    )
   }
 
   /** Everyone who may do something now. The founder is left out unless a permit names it. */
@@ -181,7 +194,8 @@ export class Permissions {
   judge(writer: AgentId, head: BatchHead, leadsTo: (cut: Cut) => boolean = () => true): Verdict {
     if (this.#isFounderAsEver(writer)) return accepted
     if (head.permits > this.#version) return { kind: 'unknown' }
-    const isCovered = (permit: Permit) => cutsAfter(permit, head).some(leadsTo)
+    const isCovered = (permit: Permit) =>
+      this.cutsOf(permit).some((one) => cutsAfter(one, head).some(leadsTo))
     const isRecovered = this.of(writer).some((permit) => permit.recovers && isCovered(permit))
     const permits = (isRecovered ? this.#allOf(writer) : this.of(writer)).filter((permit) =>
       this.#hasEffect(permit),
@@ -201,6 +215,13 @@ export class Permissions {
     const mayChange = (key: string) =>
       judges.every((rules) => rules.some((rule) => covers(rule, key))) && !isBlocked(blocking, key)
     return { kind: 'accepted', mayChange, isWhole: false }
+  }
+
+  /** The cuts of a permit, and those that later permits have added to it. */
+  cutsOf(permit: Permit): readonly Pick<Permit, 'cuts'>[] {
+    if (!this.hasCoOwners) return [permit]
+    const added = this.of(permit.agent).flatMap(({ spares }) => spares ?? [])
+    return [permit, ...added.filter(({ version }) => version === permit.version)]
   }
 
   #rulesOf(agent: AgentId, nowMs: number): readonly VaultRule[] {
@@ -245,7 +266,7 @@ function isCurrent({ untilMs }: VaultRule, nowMs: number): boolean {
 
 /** A log that the cut does not name was unknown when the permit was signed. */
 export function cutsAfter(
-  { cuts }: Permit,
+  { cuts }: Pick<Permit, 'cuts'>,
   { instance, seq }: Pick<BatchHead, 'instance' | 'seq'>,
 ): readonly Cut[] {
   return cuts.filter((cut) => equalBytes(cut.instance, instance) && seq <= cut.seq)

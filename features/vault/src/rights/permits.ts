@@ -63,6 +63,8 @@ export interface Permit {
   readonly excludes?: number | undefined
   /** Whether the batches up to the cuts count although earlier permits have ended that. */
   readonly recovers?: boolean | undefined
+  /** Further cuts for the agent's permit with this version, because a checkpoint has built on these batches. */
+  readonly spares?: { readonly version: number; readonly cuts: readonly Cut[] } | undefined
 }
 
 export interface SignedPermit extends Permit {
@@ -100,15 +102,16 @@ function laterFieldsOf(permit: object): Partial<Permit> {
 }
 
 export function encodePermits(permits: readonly Permit[]): Uint8Array {
-  const plain = permits.map(({ version, agent, rules, cuts, keys = [], ...later }) => ({
+  const plain = permits.map(({ version, agent, rules, cuts, keys = [], spares, ...later }) => ({
     version,
     agent,
     rules: rules.map((rule) =>
       Object.fromEntries(Object.entries(rule).filter(([, value]) => value !== undefined)),
     ),
-    cuts: cuts.map(({ instance, seq, id }) => [instance, seq, id.subarray(0, shortIdBytes)]),
+    cuts: cuts.map(plainCut),
     keys,
     ...laterFieldsOf(later),
+    ...(spares && { spares: [spares.version, ...spares.cuts.map(plainCut)] }),
   }))
   return permitsContent(encodeMsgpack(plain))
 }
@@ -134,7 +137,13 @@ function readPermit(value: unknown): Permit | undefined {
   const later = laterFieldsOf(value)
   const isSound = ([name, field]: [string, unknown]) => laterFields[name as 'after'](field)
   if (!Object.entries(later).every(isSound)) return undefined
-  return { version, agent: agent as AgentId, rules, cuts: read as Cut[], keys, ...later }
+  const permit = { version, agent: agent as AgentId, rules, cuts: read as Cut[], keys, ...later }
+  if (!('spares' in value)) return permit
+  const [spared, ...further] = Array.isArray(value.spares) ? value.spares : []
+  const spares = { version: spared, cuts: further.map(readCut).filter((cut) => cut !== undefined) }
+  return count.accepts(spared) && spares.cuts.length === further.length
+    ? { ...permit, spares }
+    : undefined
 }
 
 function isRule(value: unknown): value is VaultRule {
@@ -180,6 +189,10 @@ export function requireAgentId(agent: AgentId): void {
   if (typeof agent === 'string' && parseAgentId(agent).ok) return
   const message = `"${String(agent).slice(0, 80)}" is no id of an agent; agent.peers() has the ids`
   throw new VaultError('VAULT_INPUT', message)
+}
+
+function plainCut({ instance, seq, id }: Cut): readonly unknown[] {
+  return [instance, seq, id.subarray(0, shortIdBytes)]
 }
 
 function readCut(value: unknown): Cut | undefined {

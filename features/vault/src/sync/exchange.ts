@@ -24,7 +24,7 @@ import type { Parcel } from './parcel.ts'
 import { Post } from './post.ts'
 import { Repairs } from './repairs.ts'
 import type { VaultSuspect } from './suspects.ts'
-import { SyncCalls } from './sync-calls.ts'
+import { includes, SyncCalls } from './sync-calls.ts'
 import { Upload } from './upload.ts'
 
 export interface ExchangeParts extends IntakeParts, PackingParts {
@@ -101,6 +101,8 @@ export class Exchange implements AsyncDisposable {
       sync: (goal) => this.#calls.sync(goal),
       listChanged: () => this.#spreadList(),
       outdated: () => this.outdated(),
+      isAtOwner: (batch) =>
+        given.vault.owners().some((owner) => includes(this.#post.endsOf(owner), [batch])),
       hasMetOutdated: () => this.members().some((member) => formats.of(member) === 1),
     })
     // Members that write only by mail would not learn of an upgrade.
@@ -211,6 +213,14 @@ export class Exchange implements AsyncDisposable {
   /** The members that have a copy, and are not known to read the second format. */
   outdated(): readonly AgentId[] {
     return this.members().filter((member) => this.#formats.isOutdated(member))
+  }
+
+  #reviewList(from: AgentId, wasPending: boolean): void {
+    const { vault } = this.#parts
+    const { gaps, checkpoints } = vault.replica
+    const isNew = wasPending || gaps.isSplit || gaps.number !== this.#listNumber
+    if (isNew && !checkpoints.isPending && vault.hasCoOwners) vault.review()
+    this.#spreadList(from)
   }
 
   /** Until a member has the list, it passes on what is erased. */
@@ -333,8 +343,9 @@ export class Exchange implements AsyncDisposable {
     const parcel = this.#intake.decode(from, bytes)
     if (parcel === undefined) return undefined
     const { isBehind } = await this.#take(from, parcel, way)
-    const { vault, keys, self } = this.#parts
-    if (parcel.epoch > keys.completeEpoch && vault.may(self, 'read')) this.#compareAfresh(from)
+    const { vault, self } = this.#parts
+    if (parcel.epoch > vault.replica.neededKey.completeEpoch && vault.may(self, 'read'))
+      this.#compareAfresh(from)
     // The sender's comparison goes on. If each started another, two copies could keep each other busy for ever.
     else if (isBehind && (parcel.step !== 'compare' || vault.replica.isForked(parcel.heads)))
       void this.compare(from)
@@ -363,6 +374,7 @@ export class Exchange implements AsyncDisposable {
       : []
     // The time in a mail says nothing about the clock of its sender.
     if (way === 'session') this.#news.note(from, parcel)
+    const wasPending = replica.checkpoints.isPending
     try {
       const outcome = await this.#intake.take(from, parcel)
       if (this.#packing.mayHave(from))
@@ -373,7 +385,7 @@ export class Exchange implements AsyncDisposable {
       // The sender may only carry the vault, or have cleaned its copy.
       if (outcome.taken > 0 && !outcome.isBehind && this.#isLacking(parcel))
         for (const member of this.#connected()) this.#compareAfresh(member)
-      this.#spreadList(from)
+      if (parcel.gaps !== undefined || outcome.taken > 0) this.#reviewList(from, wasPending)
       this.#calls.changed()
       return outcome
     } finally {

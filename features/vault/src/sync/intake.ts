@@ -178,7 +178,10 @@ export class Intake {
     }
     // Several owners can have made keys with one number.
     const further = vault.hasCoOwners ? received.filter(([epoch]) => epoch <= keys.epoch) : []
+    // The key of a lost owner may never come.
+    const isValid = ([epoch, key]: DataKey) => vault.isNamedKey(epoch, key, { mayBeVoid: false })
     const named = [
+      ...(vault.hasCoOwners && !keys.isEmpty ? received.filter(isValid) : []),
       ...further.filter((key) => vault.isNamedKey(...key)),
       ...this.#namedKeys(received),
     ]

@@ -112,7 +112,10 @@ export class Posting {
     const groups = grouped([...values, ...batches], Math.min(bytesMax, limits.contentBytesMax))
     const mails = groups.flatMap((group, at) => {
       // A key counts only after the permit that names it, which may be in any of the letters.
-      const parcel = packing.encode({ ...state, keys, batches: group, ...(at === 0 && { gaps }) })
+      const parcel = packing.encode(
+        { ...state, keys, batches: group, ...(at === 0 && { gaps }) },
+        this.#member,
+      )
       const last = group.findLast((batch) => !values.includes(batch))
       const place = last?.place ?? known.sentPlace
       if (known.readsLetters || parcel.length > limits.bareParcelBytesMax)

@@ -144,7 +144,10 @@ export class SyncCalls {
 }
 
 /** Whether a copy whose logs have these ends has the batches `wanted`. */
-function includes(ends: readonly SeenBatch[] | undefined, wanted: readonly SeenBatch[]): boolean {
+export function includes(
+  ends: readonly SeenBatch[] | undefined,
+  wanted: readonly SeenBatch[],
+): boolean {
   const logs = Map.groupBy(ends ?? [], keyOf)
   const has = (head: SeenBatch) => (end: SeenBatch) =>
     end.seq > head.seq || equalBytes(end.id, head.id.subarray(0, end.id.length))

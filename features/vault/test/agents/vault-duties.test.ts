@@ -119,7 +119,12 @@ test('a copy that is not compared becomes a trouble with time', async () => {
     const copy = {
       sharedMs: 0,
       progress: { comparedMs },
-      vault: { isAwaitingContent, owners: () => [], dropped: () => new Map() },
+      vault: {
+        isAwaitingContent,
+        owners: () => [],
+        dropped: () => new Map(),
+        replica: { gaps: { disputed: () => [] } },
+      },
       exchange,
       store,
     }

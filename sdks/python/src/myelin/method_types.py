@@ -851,6 +851,8 @@ class VaultCheckResult(TypedDict):
 class VaultCleanResult(TypedDict):
     batches: int
     removed: int
+    # Batches in which old values have stayed beside live ones.
+    kept: NotRequired[int]
     # Members with a version before 0.4.0, for which something has stayed.
     outdated: NotRequired[list[str]]
 

@@ -1348,6 +1348,8 @@ impl Decode for VaultCheckResult {
 pub struct VaultCleanResult {
     pub batches: u64,
     pub removed: u64,
+    /// Batches in which old values have stayed beside live ones.
+    pub kept: Option<u64>,
     /// Members with a version before 0.4.0, for which something has stayed.
     pub outdated: Option<Vec<String>>,
 }
@@ -1358,6 +1360,7 @@ impl Decode for VaultCleanResult {
         Self {
             batches: fields.get("batches"),
             removed: fields.get("removed"),
+            kept: fields.get("kept"),
             outdated: fields.get("outdated"),
         }
     }

@@ -10,14 +10,13 @@ export const vaultClean = defineCommand({
   name: 'vault clean',
   summary: 'Delete old values that newer ones have replaced.',
   details: [
-    '"myelin vault history" does not show them any more. If an owner cleans, deleted entries leave no trace,',
-    'no member passes the old values on, and each erases them when it cleans.',
+    '"myelin vault history" does not show them any more. If an owner cleans, it also erases deleted entries for all: no member passes the old values on, and each erases them too.',
   ],
   options: {
     'older-than': {
       kind: 'text',
       value: 'TIME',
-      describes: 'Replaced before that (default: 30d).',
+      describes: 'Replaced before that (default: 30d). 0 erases all old values.',
     },
     ...agentOptions,
   },
@@ -25,10 +24,16 @@ export const vaultClean = defineCommand({
   examples: ['myelin vault clean project --older-than 7d'],
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<VaultMethods>(options)
-    const olderThanMs = durationOption('older-than', options['older-than'], longestMs) ?? defaultMs
+    const age = options['older-than']
+    const olderThanMs = /^0(?:ms|[smhd])?$/.test(age ?? '')
+      ? 0
+      : (durationOption('older-than', age, longestMs) ?? defaultMs)
     const cleaned = await control.call('vault-clean', { ...operands, olderThanMs }, signal)
     output.result(cleaned, () => [
       `deleted the old values of ${cleaned.batches} batches, and ${cleaned.removed} batches as a whole`,
+      ...(cleaned.kept
+        ? [`old values stay in ${cleaned.kept} batches; sync with an owner, and clean there`]
+        : []),
       ...(cleaned.outdated ?? []).map(
         (agent) => `some values and deletions stay until ${agent} has version 0.4.0, or is revoked`,
       ),
