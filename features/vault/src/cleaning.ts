@@ -60,10 +60,10 @@ export class Cleaning {
   }
 
   /** Signs the list anew if other copies may lack a part of it, or refuse its signer. */
-  async renewList(): Promise<void> {
+  async renewList({ mayLack = false } = {}): Promise<void> {
     const { replica, permissions, signer } = this.#parts
     const { gaps, checkpoints } = replica
-    const isDue = (gaps.isSplit || gaps.isOrphaned) && !checkpoints.isPending
+    const isDue = (gaps.isSplit || gaps.isOrphaned) && (mayLack || !checkpoints.isPending)
     if (!isDue || !permissions.isOwner(signer.agent)) return
     const checkpoint = this.#checkpoint(false)
     if (gaps.fits(gaps.all(), checkpoint))
@@ -125,7 +125,9 @@ export class Cleaning {
     const { replica } = this.#parts
     if (!isNeeded && !replica.needsSecondFormat) return undefined
     const grants = replica.permitBatches().flatMap((stored) => {
-      const isGrant = replica.permitsIn(stored).some((one) => isOwning(one) && one.agent !== one.by)
+      const isGrant = replica
+        .permitsIn(stored)
+        .some((one) => (isOwning(one) ? one.agent !== one.by : one.keeps !== undefined))
       const batch = isGrant ? batchOf({ ...stored, headBytes: stored.head }) : undefined
       return batch?.ok ? [batch.value] : []
     })

@@ -85,24 +85,24 @@ export class Sharing {
     await members()?.sync({ timeoutMs: askingMsMax })
   }
 
-  /** Resolves with the number of changes that count again. */
-  async recover(agent: AgentId): Promise<number> {
+  /** Resolves with the number of changes that count again, and whether it has accepted a checkpoint of the agent. */
+  async recover(agent: AgentId): Promise<{ readonly count: number; readonly hasAdopted: boolean }> {
     const { permissions, members } = this.#parts
     this.#requireOwner('recover changes')
     requireAgentId(agent)
     const dropped = () => countDropped(this.#parts).get(agent) ?? 0
-    let before = 0
+    let [before, hasAdopted] = [0, false]
     await this.#write(async () => {
       await members()?.sync({ except: agent, timeoutMs: askingMsMax })
       // Batches behind its gaps can be taken only with it.
-      if (this.#parts.replica.checkpoints.adopt(agent))
-        await members()?.sync({ except: agent, timeoutMs: askingMsMax })
+      hasAdopted = this.#parts.replica.checkpoints.adopt(agent)
+      if (hasAdopted) await members()?.sync({ except: agent, timeoutMs: askingMsMax })
       before = dropped()
       if (before === 0) return []
       this.#requireSecondFormat('recover changes')
       return [{ agent, rules: permissions.of(agent).at(-1)?.rules ?? [], recovers: true }]
     })
-    return before - dropped()
+    return { count: before - dropped(), hasAdopted }
   }
 
   /**

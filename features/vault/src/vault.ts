@@ -471,7 +471,12 @@ export class Vault implements AsyncDisposable {
    * reachable members have them. Only an owner can do this. Resolves with their number.
    */
   async recover(agent: AgentId): Promise<number> {
-    return await this.#sharing.recover(agent).finally(() => this.review())
+    const { count, hasAdopted } = await this.#sharing.recover(agent)
+    await this.#sharing.review()
+    // The state that an accepted checkpoint names may be lost with its signer.
+    await this.#cleaning.renewList({ mayLack: hasAdopted })
+    this.#members?.listChanged()
+    return count
   }
 
   /** Whether a permit names this data key. */

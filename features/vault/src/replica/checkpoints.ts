@@ -43,10 +43,10 @@ export class Checkpoints {
   }
 
   /** Returns false if no owner has signed the list. */
-  take(bytes: Uint8Array): boolean {
+  take(bytes: Uint8Array, isFromMember?: boolean): boolean {
     const { gaps } = this.#parts
     const before = gaps.signed
-    if (!gaps.take(bytes)) return false
+    if (!gaps.take(bytes, isFromMember)) return false
     if (gaps.signed !== before) this.#took()
     return true
   }

@@ -83,11 +83,14 @@ export function findGaps(
  * that `conflicts` can tell what the writer had when it wrote later changes.
  */
 function lastNaming(store: VaultStore, beforeStamp: number): ReadonlySet<number> {
-  const last = new Map<string, number>()
+  const last = new Map<string, { position: number; seq: number }>()
   for (const [{ log, place: position }, { stamp, seen }] of storedBatches(store))
-    for (const other of stamp < beforeStamp ? seen : [])
-      last.set(`${log} ${keyOf(other)}`, position)
-  return new Set(last.values())
+    for (const other of stamp < beforeStamp ? seen : []) {
+      const pair = `${log} ${keyOf(other)}`
+      // A snapshot can name an earlier batch than its writer has named before.
+      if (other.seq >= (last.get(pair)?.seq ?? 0)) last.set(pair, { position, seq: other.seq })
+    }
+  return new Set([...last.values()].map(({ position }) => position))
 }
 
 /** The tallies have the name of the last sum, and must not take its place. */

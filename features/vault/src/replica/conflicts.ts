@@ -84,7 +84,7 @@ export function countDropped({ replica, store, permissions }: Copy): ReadonlyMap
       const cuts = permit ? cutsAfter(permit, { instance, seq: 0 }) : []
       const after = cuts.length === 0 ? 0 : Math.min(...cuts.map(({ seq }) => seq))
       for (const [batch, head] of batchesAfter(store, number, after)) {
-        if (permit !== undefined && head.permits >= permit.version) break
+        if (head.permits >= (permit?.version ?? Infinity) && !permissions.hasEqualVersions) break
         positions.add(batch.place)
       }
     }

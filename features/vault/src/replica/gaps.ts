@@ -11,10 +11,11 @@ import { type AgentId, agentIdOf } from '@myelin/identity'
 import { type BatchPlace, keyOf, type SeenBatch, shortIdBytes } from '../batches/batch.ts'
 import { hasBit, unionOf } from '../batches/bits.ts'
 import { withoutValues } from '../batches/content.ts'
-import { gapsBytesMax, olderListsMax } from '../limits.ts'
+import { gapsBytesMax, grantsMax, olderListsMax } from '../limits.ts'
 import type { LogEnd, VaultSigner, VaultStore } from '../ports.ts'
-import { leadsToOwner } from '../rights/grants.ts'
-import type { Permissions } from '../rights/permissions.ts'
+import { carriedPermits } from '../rights/grants.ts'
+import { Permissions } from '../rights/permissions.ts'
+import { isOwning, type SignedPermit } from '../rights/permits.ts'
 import {
   type Checkpoint,
   encodeGapList,
@@ -101,10 +102,18 @@ export class Gaps {
     return this.#lists.length > 1
   }
 
-  /** Whether the signer of the newest list is no owner any more, so that other copies refuse it. */
+  /** Whether other copies may refuse the newest list: its signer was removed, or is by a void permit that it does not answer. */
   get isOrphaned(): boolean {
     const [newest] = this.#lists
-    return newest !== undefined && !this.#isOfOwner(newest)
+    if (newest === undefined) return false
+    if (!this.#isOfOwner(newest)) return true
+    const signer = agentIdOf(newest.signer)
+    const removals = this.#parts.permissions
+      .all()
+      .filter(({ agent, keeps }) => agent === signer && keeps !== undefined)
+    if (removals.length === 0 || newest.checkpoint?.grants.length === grantsMax) return false
+    const carried = new Set(this.#permitsOf(newest).map(({ name }) => name))
+    return removals.some(({ name }) => !carried.has(name))
   }
 
   /** What a copy may lack whose newest list has this number. */
@@ -165,15 +174,16 @@ export class Gaps {
 
   /**
    * Takes a list from another copy. Returns false if no owner has ever signed it. One of a former owner
-   * is left out, but an honest copy may still have it.
+   * is left out, but a member may still have it.
    */
-  take(bytes: Uint8Array): boolean {
+  take(bytes: Uint8Array, isFromMember = true): boolean {
     if (this.#lists.some((known) => equalBytes(known.bytes, bytes))) return true
     const list = this.#read(bytes)
     if (list === undefined) return false
     const signer = agentIdOf(list.signer)
     if (this.#isOfOwner(list)) this.#keep(list)
-    else if (list.number > (this.#refused.get(signer)?.number ?? 0)) this.#refused.set(signer, list)
+    else if (isFromMember && list.number > (this.#refused.get(signer)?.number ?? 0))
+      this.#refused.set(signer, list)
     return true
   }
 
@@ -229,17 +239,24 @@ export class Gaps {
     const { vault, permissions } = this.#parts
     const list = readGapList(bytes)
     if (list === undefined || !equalBytes(list.vault, vault)) return undefined
-    const owners = {
-      isOwner: (agent: string) => agent === permissions.founder,
-      wasRemoved: () => false,
-    }
-    const grants = list.checkpoint?.grants ?? []
-    return leadsToOwner(agentIdOf(list.signer), { vault, grants, owners }) ? list : undefined
+    const signer = agentIdOf(list.signer)
+    const isGranted = (permit: SignedPermit) => permit.agent === signer && isOwning(permit)
+    return signer === permissions.founder || this.#permitsOf(list).some(isGranted)
+      ? list
+      : undefined
   }
 
-  #isOfOwner({ vault, signer, checkpoint }: SignedGapList): boolean {
-    const [owners, grants] = [this.#parts.permissions, checkpoint?.grants ?? []]
-    return leadsToOwner(agentIdOf(signer), { vault, grants, owners })
+  /** Whether its signer is an owner, or will be one when this copy has taken the permits that the list carries. */
+  #isOfOwner(list: SignedGapList): boolean {
+    const [{ permissions }, signer] = [this.#parts, agentIdOf(list.signer)]
+    if (permissions.isOwner(signer)) return true
+    const joined = new Permissions(permissions.founder)
+    for (const permit of [...permissions.all(), ...this.#permitsOf(list)]) joined.add(permit)
+    return joined.isOwner(signer)
+  }
+
+  #permitsOf({ vault, checkpoint }: SignedGapList): readonly SignedPermit[] {
+    return carriedPermits(checkpoint?.grants ?? [], vault, this.#parts.permissions.founder)
   }
 
   #add(list: SignedGapList): void {

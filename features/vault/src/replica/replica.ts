@@ -266,8 +266,8 @@ export class Replica {
   }
 
   /** Takes the list of what is gone from another copy. Returns false if no owner has signed it. */
-  takeGaps(bytes: Uint8Array): boolean {
-    return this.checkpoints.take(bytes)
+  takeGaps(bytes: Uint8Array, isFromMember?: boolean): boolean {
+    return this.checkpoints.take(bytes, isFromMember)
   }
 
   /** Call this after an exchange, with the heads of the other copy. */

@@ -30,7 +30,7 @@ export function sparingGrants(copy: Copy): readonly Pick<Permit, 'agent' | 'rule
       const rules = permissions.of(agent).at(-1)?.rules ?? []
       const isCutOff = (permit: Permit, cut: SeenBatch) =>
         permissions.cutsOf(permit).every((one) => cutsAfter(one, cut).length === 0) &&
-        knownPermits(cut) < permit.version
+        (knownPermits(cut) < permit.version || permissions.hasEqualVersions)
       return permissions
         .of(agent)
         .filter((permit) => !had.has(permit.name) && cuts.some((cut) => isCutOff(permit, cut)))

@@ -6,32 +6,26 @@ import { verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { type Batch, signedBytes } from '../batches/batch.ts'
 import { isPermits } from '../batches/content.ts'
-import { decodePermits, isOwning } from './permits.ts'
+import { decodePermits, isOwning, type SignedPermit, signedPermit } from './permits.ts'
 
-export interface Granting {
-  readonly vault: Uint8Array
-  /** Batches with permits, the oldest first. */
-  readonly grants: readonly Batch[]
-  /** What the copy knows by itself. */
-  readonly owners: {
-    isOwner(agent: AgentId): boolean
-    /** Whether the agent has stopped being an owner after the permit with this version. */
-    wasRemoved(agent: AgentId, version: number): boolean
-  }
-}
-
-export function leadsToOwner(signer: AgentId, { vault, grants, owners }: Granting): boolean {
-  if (owners.isOwner(signer)) return true
-  const granted = new Set<AgentId>()
+/** The permits of these batches whose signers have been owners. The oldest batch is the first. */
+export function carriedPermits(
+  grants: readonly Batch[],
+  vault: Uint8Array,
+  founder: AgentId,
+): readonly SignedPermit[] {
+  const granted = new Set([founder])
+  const carried: SignedPermit[] = []
   for (const { id, head, signature, content } of grants) {
     const author = agentIdOf(head.writer)
     const permits = isPermits(content) ? decodePermits(content) : undefined
-    if (!permits?.ok || !(granted.has(author) || owners.isOwner(author))) continue
+    if (!permits?.ok || !granted.has(author)) continue
     if (!equalBytes(head.vault, vault) || !verifyEd25519(head.writer, signedBytes(id), signature))
-      return false
-    for (const permit of permits.value)
-      if (isOwning(permit) && !owners.wasRemoved(permit.agent, permit.version))
-        granted.add(permit.agent)
+      return []
+    for (const permit of permits.value) {
+      if (isOwning(permit)) granted.add(permit.agent)
+      carried.push(signedPermit(permit, author))
+    }
   }
-  return granted.has(signer)
+  return carried
 }

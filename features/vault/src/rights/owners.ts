@@ -76,7 +76,8 @@ function authorised(
     grants.get(by)?.findLast((granted) => granted < version)
   const voids = (removal: SignedPermit, permit: SignedPermit) =>
     removal.agent === permit.by &&
-    removal.version >= (ownsSince(permit) ?? 0) &&
+    // A resignation with the number of a grant was signed without knowing of it.
+    removal.version - Number(removal.by === removal.agent) >= (ownsSince(permit) ?? 0) &&
     !removal.keeps?.some((kept) => hexEncode(kept) === permit.name)
   for (const permit of all) {
     const { by, agent, version } = permit

@@ -49,6 +49,8 @@ export class Permissions {
   readonly #makers = new Map<number, readonly SignedPermit[]>()
   #hasRecovery = false
   #version = 0
+  readonly #signers = new Map<number, AgentId>()
+  #firstEqualVersion = Number.POSITIVE_INFINITY
 
   constructor(founder: AgentId) {
     this.#founder = founder
@@ -66,6 +68,11 @@ export class Permissions {
   /** Whether a permit has ever made an agent an owner. */
   get hasCoOwners(): boolean {
     return this.#everOwners.size > 0
+  }
+
+  /** Whether two owners have given one number, so that a batch does not tell which permits its writer knew. */
+  get hasEqualVersions(): boolean {
+    return Number.isFinite(this.#firstEqualVersion)
   }
 
   /** Whether versions before 0.4.0 would misread the permits. */
@@ -94,6 +101,9 @@ export class Permissions {
     if (isOwning(permit)) this.#everOwners.add(permit.agent)
     const { epoch = 1 } = permit
     if (epoch > 1) this.#makers.set(epoch, [...this.makingKey(epoch), permit])
+    if ((this.#signers.get(permit.version) ?? permit.by) !== permit.by)
+      this.#firstEqualVersion = Math.min(this.#firstEqualVersion, permit.version)
+    this.#signers.set(permit.version, permit.by)
     this.#hasRecovery ||= permit.recovers === true
     this.#version = Math.max(this.#version, permit.version)
     if (this.hasCoOwners) this.#valid = undefined
@@ -128,10 +138,6 @@ export class Permissions {
   isOwner(agent: AgentId): boolean {
     if (!this.hasCoOwners) return agent === this.#founder
     return this.#isFounderAsEver(agent) || isOwning({ rules: this.#lastRules(agent) })
-  }
-
-  wasRemoved(agent: AgentId, version: number): boolean {
-    return !this.isOwner(agent) && (this.of(agent).at(-1)?.version ?? 0) >= version
   }
 
   owners(): readonly AgentId[] {
@@ -200,12 +206,19 @@ export class Permissions {
     const permits = (isRecovered ? this.#allOf(writer) : this.of(writer)).filter((permit) =>
       this.#hasEffect(permit),
     )
-    const known = permits.findLast(({ version }) => version <= head.permits)
+    // With equal numbers, the writer may have meant another permit than the one that restricts it.
+    const earlier = permits.filter(
+      (permit) => permit.version <= head.permits && !(this.hasCoOwners && isCovered(permit)),
+    )
+    const isUnsure = isRecovered && head.permits >= this.#firstEqualVersion
     const later = permits.filter(
       (permit) => permit.version > head.permits && !isRecovered && !isCovered(permit),
     )
     const first = writer === this.#founder ? [everything] : []
-    const current = [known?.rules ?? first, ...later.map(({ rules }) => rules)].map((rules) =>
+    const known = isUnsure
+      ? [...first, ...earlier.flatMap(({ rules }) => rules)]
+      : (earlier.at(-1)?.rules ?? first)
+    const current = [known, ...later.map(({ rules }) => rules)].map((rules) =>
       rules.filter((rule) => isCurrent(rule, wallMsOf(head.stamp))),
     )
     const judges = current.map((rules) => rules.filter((rule) => gives(rule, 'write')))

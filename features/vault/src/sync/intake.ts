@@ -84,7 +84,7 @@ export class Intake {
   ): Promise<ParcelOutcome> {
     const { vault, logger, clock } = this.#parts
     const { heads, keys, batches, gaps, follows } = parcel
-    if (gaps !== undefined && !vault.replica.takeGaps(gaps))
+    if (gaps !== undefined && !vault.replica.takeGaps(gaps, this.#isMember(from)))
       this.#refuse(from, 'vault-gaps-refused', 'gaps_signature')
     if (vault.noticeHeads(heads)) logger.log('warn', 'vault-was-restored', { vault: vault.id })
     this.#takeKeysOf(from, keys)
@@ -129,7 +129,7 @@ export class Intake {
     const { vault } = this.#parts
     const { replica } = vault
     const writer = replica.logs.agentOf(head.writer)
-    if (from !== writer && (vault.may(from, 'read') || vault.may(from, 'carry'))) return false
+    if (from !== writer && this.#isMember(from)) return false
     if (replica.isOverstepping(head, id) && !vault.may(writer, 'write')) {
       this.suspects.note(writer, 'batch_unpermitted')
       return true
@@ -140,6 +140,11 @@ export class Intake {
     if (replica.logs.endsOfWriter(writer).length < endsOfWriterMax) return false
     this.suspects.note(writer, 'too_many_logs')
     return true
+  }
+
+  #isMember(agent: AgentId): boolean {
+    const { vault } = this.#parts
+    return vault.may(agent, 'read') || vault.may(agent, 'carry')
   }
 
   /** Whether values are needed shows only when this copy has all that the sender has. */
