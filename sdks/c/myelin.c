@@ -90,11 +90,11 @@ typedef struct entry {
   char code[64];
 } entry;
 
-/* A request that the program has not answered yet. */
+/* A request, or a message with a number, that the program has not answered yet. */
 typedef struct question {
   struct question *next;
   uint32_t number;
-  int is_streamed, is_watched;
+  int is_request, is_streamed, is_watched;
   int64_t deadline_ms; /* or -1 */
   int64_t room;        /* for parts */
   char code[64];       /* why it takes no more parts */
@@ -306,6 +306,7 @@ static void add_question(myelin *m, const frame *f) {
   }
   int64_t left_ms = number_field(f->message.options, "timeoutMs", -1);
   one->number = f->message.number;
+  one->is_request = f->message.operation == MYELIN_REQUEST;
   one->is_streamed = (f->flags & STREAMED_FLAG) != 0;
   one->deadline_ms = left_ms < 0 || left_ms > INT32_MAX ? -1 : myelin_now_ms() + left_ms;
   one->room = number_field(f->message.options, "credit", 0);
@@ -474,7 +475,7 @@ static void route(myelin *m, frame *f) {
     keep(one, f);
     return;
   }
-  if (operation == MYELIN_REQUEST) add_question(m, f);
+  if (operation == MYELIN_REQUEST || (operation == MYELIN_MESSAGE && f->message.number != 0)) add_question(m, f);
   if (operation == CREDIT || operation == CANCEL) tell_question(m, f);
   if (operation == MYELIN_STREAM) {
     f->message.channel = f->message.number;
@@ -1133,6 +1134,7 @@ int myelin_next(myelin *m, uint32_t number, int timeout_ms, myelin_message *valu
 
 /* Sends the frame that ends a message or request. One that is too large leaves it open. */
 static int conclude(myelin *m, const parts *p) {
+  if (find_question(m, p->id) == NULL) return fail(m, "DOOR_ANSWERED", "the message with this number has been answered already");
   if (write_frame(m, p) < 0) {
     if (myelin_is_interruption(m, m->code)) drop_question(m, p->id);
     return -1;
@@ -1171,7 +1173,7 @@ int myelin_fail(myelin *m, uint32_t number, const char *reason) {
 /* The request with what has arrived for it by now, or NULL. */
 static question *watch(myelin *m, uint32_t number) {
   question *asked = find_question(m, number);
-  if (asked == NULL) return NULL;
+  if (asked == NULL || !asked->is_request) return NULL;
   asked->is_watched = 1;
   /* Credits bound what can arrive. */
   while (asked->code[0] == 0 && await(m, POLLIN, 0) > 0) {}
@@ -1219,7 +1221,7 @@ int myelin_answer_part(myelin *m, uint32_t number, const void *payload, size_t s
 
 int myelin_answer_end(myelin *m, uint32_t number) {
   question *asked = find_question(m, number);
-  if (asked == NULL) return myelin_answer(m, number, NULL, 0);
+  if (asked == NULL || !asked->is_request) return myelin_answer(m, number, NULL, 0);
   if (!asked->is_streamed) return refuse(m, number, "FABRIC_ANSWER_STREAMED", "the handler answers with a stream", "usage");
   /* Parts may have been dropped, so this is no clean end. */
   if (!takes_parts(asked)) return myelin_fail(m, number, "the answer is incomplete");

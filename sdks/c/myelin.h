@@ -200,7 +200,7 @@ int myelin_has_room(myelin *agent, uint32_t number);
 int myelin_answer_end(myelin *agent, uint32_t number);
 
 /* Answers the message with this number. Mail is done then. A message without a number needs no answer,
- * and these three functions do nothing for it. */
+ * and these three functions do nothing for it. A second call for one number fails with DOOR_ANSWERED. */
 int myelin_answer(myelin *agent, uint32_t number, const void *payload, size_t size);
 
 /* Refuses it for a reason that the sender reads. Mail becomes a dead letter. */

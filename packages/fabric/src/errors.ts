@@ -44,6 +44,8 @@ export type FabricErrorCode =
   | 'FABRIC_OPTION'
   /** The recipient has the mail and will not handle it, or the mail expired before. */
   | 'FABRIC_MAIL_FAILED'
+  /** A taken mail has ended in another way than the call asks for. */
+  | 'FABRIC_MAIL_ENDED'
   | 'FABRIC_TOPIC'
   /** No connected peer subscribes to the topic. */
   | 'FABRIC_NO_SUBSCRIBER'

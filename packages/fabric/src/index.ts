@@ -90,6 +90,7 @@ export {
   mailIdBytes,
   mailOverheadBytes,
 } from './mailbox/mail-codec.ts'
+export { ignoreEnded, type MailEnds, mailEnds } from './mailbox/mail-ends.ts'
 export type { MailEntry, MailJournal, MailKey } from './mailbox/mail-journal.ts'
 export type { MailOptions } from './mailbox/mail-options.ts'
 export { decodeMails, MailPack } from './mailbox/mail-pack.ts'

@@ -75,3 +75,26 @@ test('a loop acknowledges its last mail while the mailbox drains', async () => {
   for await (const _ of reader) box.stop(new Error('closing'))
   assert.equal(box.stats.unread.messages, 0)
 })
+
+for (const [first, late, code] of [
+  ['ack', 'ack', undefined],
+  ['ack', 'refuse', 'FABRIC_MAIL_ENDED'],
+  ['refuse', 'ack', 'FABRIC_MAIL_ENDED'],
+  ['refuse', 'refuse', undefined],
+] as const)
+  test(`a late ${late} after another reader's ${first} ${code ? 'fails' : 'succeeds'}`, async () => {
+    const { clock, box, reader } = await scene()
+    const mail = await reader.next()
+    await clock.advance(60_000)
+    await (await box.reader().next())?.[first]()
+    assert.equal(await mail?.[late]().catch((error) => error.code), code)
+  })
+
+test('an acknowledgement that has succeeded can be repeated after the mailbox has closed', async () => {
+  const { box, reader } = await scene()
+  const mail = await reader.next()
+  await mail?.ack()
+  box.stop(new Error('closed'))
+  await box.close()
+  await mail?.ack()
+})

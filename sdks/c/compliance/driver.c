@@ -82,6 +82,8 @@ void obey(myelin *m, const myelin_message *message, void *context) {
   else if (is(message, "refuse")) myelin_refuse(m, message->number, "not today");
   else if (is(message, "break") || stumbles) myelin_fail(m, message->number, "a secret of the program");
   else myelin_answer(m, message->number, message->payload, is_request ? message->size : 0);
+  /* The cases fail unless a second end of a message does. */
+  if (!is_request && message->number != 0 && is(message, "letter") && myelin_fail(m, message->number, "twice") == 0) abort();
 }
 
 /* Sends back what it reads. */

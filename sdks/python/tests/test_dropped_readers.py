@@ -60,6 +60,33 @@ class DroppedReaders(unittest.IsolatedAsyncioTestCase):
         del second
         await self.assert_unread("held", [0, 1])
 
+    async def test_a_second_end_of_a_mail_has_its_effect_or_fails(self):
+        async def call(mail, name):
+            try:
+                return await mail.ack() if name == "ack" else getattr(mail, name)()
+            except myelin.MyelinError as error:
+                return error.code
+
+        ended = "FABRIC_MAIL_ENDED"
+        for first, second, expected in [
+            ("ack", "ack", [None, None]),
+            ("ack", "refuse", [None, ended]),
+            ("ack", "release", [None, False]),
+            ("refuse", "ack", [None, ended]),
+            ("refuse", "refuse", [None, None]),
+            ("refuse", "release", [None, False]),
+            ("release", "ack", [True, ended]),
+            ("release", "refuse", [True, ended]),
+            ("release", "release", [True, False]),
+        ]:
+            type = f"{first}-{second}"
+            await self.send(type, [0])
+            async with await self.bob.inbox(type) as inbox:
+                mail = await inbox.next(timeout=10)
+                self.assertEqual([await call(mail, first), await call(mail, second)], expected, type)
+                again = await inbox.next(timeout=10 if first == "release" else 0.1)
+                self.assertEqual(again is not None, first == "release", type)
+
     async def test_a_loop_that_has_timed_out_takes_no_mail(self):
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(0.5):

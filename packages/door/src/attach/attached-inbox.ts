@@ -1,15 +1,24 @@
 // Reads mail through the door. It asks for one mail at a time, so that the rest stays in the inbox for
 // other readers. Mail that is not acknowledged when the connection ends is delivered again.
 
-import { MyelinError, withDeadline } from '@myelin/base'
+import { withDeadline } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
-import { FabricError, type NextOptions, type Subscription, type TakenMail } from '@myelin/fabric'
+import {
+  FabricError,
+  ignoreEnded,
+  type MailEnds,
+  mailEnds,
+  mailTtlMsMax,
+  type NextOptions,
+  type Subscription,
+  type TakenMail,
+} from '@myelin/fabric'
 import type { MessageTypes } from '@myelin/wire'
-import { type DoorFrame, op } from '../protocol/door-frame.ts'
+import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import type { AttachedInbox } from './attached-agent.ts'
 import { checkOptions, nextRules } from './attached-options.ts'
 import type { Attachment } from './attachment.ts'
-import { type DoorLink, notTaken } from './door-link.ts'
+import { type DoorLink, errorOf, notTaken } from './door-link.ts'
 import { receivedOf } from './received.ts'
 
 /** The inbox on one connection. */
@@ -18,6 +27,8 @@ interface Channel {
   readonly arrived: DoorFrame[]
   /** The numbers of the mails that have not been ended. */
   readonly open: Set<number>
+  /** Whether the agent itself delays a released mail. */
+  readonly takesDelay: boolean
   id?: number
   /** The credit that lets one more mail come. */
   owedBytes: number
@@ -35,7 +46,8 @@ export class DoorInbox implements AttachedInbox {
     this.#attachment = attachment
     this.#types = types
     this.#kept = attachment.keep('the inbox', async (link, signal) => {
-      const channel: Channel = { link, arrived: [], open: new Set(), owedBytes: 1 }
+      const takesDelay = attachment.greeting.extensions?.includes('inbox-ends') === true
+      const channel: Channel = { link, arrived: [], open: new Set(), takesDelay, owedBytes: 1 }
       const take = (frame: DoorFrame): void => {
         channel.arrived.push(frame)
         channel.open.add(frame.number)
@@ -74,9 +86,7 @@ export class DoorInbox implements AttachedInbox {
     for (let mail = await this.next(); mail !== undefined; mail = await this.next()) {
       yield mail
       // After a restart of the agent the mail comes again, and the loop goes on.
-      await mail.ack().catch((error: unknown) => {
-        if (!(error instanceof MyelinError && error.code.endsWith('_CLOSED'))) throw error
-      })
+      await mail.ack().catch(ignoreEnded)
     }
   }
 
@@ -134,28 +144,37 @@ export class DoorInbox implements AttachedInbox {
   }
 }
 
-/** The first end of a mail counts. The agent confirms it when it is on disk. */
-function endsOf(
-  id: number,
-  { link, open }: Channel,
-): Pick<TakenMail, 'ack' | 'release' | 'refuse'> {
-  let ending: Promise<void> | undefined
-  const end = async (tell: () => void): Promise<void> => {
-    if (!open.delete(id))
-      throw new FabricError('FABRIC_CLOSED', 'the reader is closed, so the mail is delivered again')
-    const { promise, resolve, reject } = Promise.withResolvers<unknown>()
-    using _ = link.expect(id, { take: resolve, lose: reject })
-    tell()
-    await promise
+/** The agent confirms an end when it is on disk. */
+function endsOf(id: number, { link, open, takesDelay }: Channel): MailEnds {
+  const fail = (kind: string, options: object = {}): void => {
+    link.write({
+      op: op.fail,
+      id,
+      options: JSON.stringify(options),
+      ...json({ ...notTaken, kind }),
+    })
   }
-  return {
-    ack: () => (ending ??= end(() => link.write({ op: op.answer, id }))),
-    refuse: () => (ending ??= end(() => link.fail(id, { ...notTaken, kind: 'protocol' }))),
-    release: (delayMs = 0) => {
-      const release = () => open.delete(id) && link.fail(id, notTaken)
-      if (ending === undefined && delayMs > 0) clock.setTimer(delayMs, release)
-      else if (ending === undefined) release()
-      ending ??= Promise.resolve()
+  return mailEnds({
+    finish: async (outcome) => {
+      if (!open.delete(id))
+        throw new FabricError(
+          'FABRIC_CLOSED',
+          'the reader is closed, so the mail is delivered again',
+        )
+      const { promise, resolve, reject } = Promise.withResolvers<DoorFrame>()
+      using _ = link.expect(id, { take: resolve, lose: reject })
+      if (outcome === 'refused') fail('protocol')
+      else link.write({ op: op.answer, id, options: '{}' })
+      const answer = await promise
+      if (answer.op === op.fail) throw errorOf(answer)
     },
-  }
+    release: (delayMs) => {
+      if (!link.isOpen || !open.has(id)) return false
+      const options = delayMs > 0 ? { delayMs: Math.min(Math.ceil(delayMs), mailTtlMsMax) } : {}
+      const release = () => open.delete(id) && fail('recoverable', options)
+      if (delayMs > 0 && !takesDelay) clock.setTimer(delayMs, release)
+      else release()
+      return true
+    },
+  })
 }

@@ -62,6 +62,8 @@ export interface DoorOptions {
   /** A channel that a feature declares. */
   channel: Credit
   inbox: Credit & { readonly types?: string[] | undefined }
+  /** The `answer` or `fail` that ends a mail. */
+  mailEnd: { readonly delayMs?: number | undefined }
 }
 
 const checkOptions = optionCheck(misuse, true)
@@ -125,6 +127,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
   confirm: { isBestEffort: option },
   channel: credit,
   inbox: { ...credit, types: optional(listOf(shortText, listenedTypesMax)) },
+  mailEnd: { delayMs: optional(whole(0, mailTtlMsMax)) },
 }
 
 /** Reads the options of a frame. Throws `NODE_DOOR` if they are invalid. */

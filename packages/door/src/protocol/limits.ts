@@ -11,6 +11,7 @@ export const doorExtensions: readonly string[] = [
   'streams',
   'modules',
   'inbox-cancel',
+  'inbox-ends',
   'exact',
 ]
 

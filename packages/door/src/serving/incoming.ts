@@ -1,7 +1,8 @@
 // What arrives for a program: messages and requests of a type, publications and mail.
 
-import { readFault } from '../protocol/door-faults.ts'
-import { type DoorFrame, op } from '../protocol/door-frame.ts'
+import type { MailEnds } from '@myelin/fabric'
+import { describeFault, readFault } from '../protocol/door-faults.ts'
+import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import { Inflow } from './inflow.ts'
 import type { Arrival, ArrivedMail, Channel } from './permitted.ts'
@@ -54,7 +55,7 @@ export function inbox(frame: DoorFrame, parts: ProgramParts): void {
       await inflow.room()
       const arrived = await reader.next(stop.signal)
       if (arrived === undefined) return
-      void hand(arrived, frame.id, inflow, parts)
+      hand(arrived, frame.id, inflow, parts)
     }
   }
   // After a cancellation, the channel stays open, so that the program keeps the mail that it has.
@@ -64,26 +65,43 @@ export function inbox(frame: DoorFrame, parts: ProgramParts): void {
   )
 }
 
-/** Hands one mail to the program, and confirms when its end is on disk. */
-async function hand(
-  arrived: ArrivedMail,
-  id: number,
-  inflow: Inflow,
-  { questions, write }: ProgramParts,
-): Promise<void> {
+/** Hands one mail to the program. Its answer takes effect before its next frame, which may close the reader. */
+function hand(arrived: ArrivedMail, id: number, inflow: Inflow, parts: ProgramParts): void {
   const { from: peer, type, payload, mail } = arrived
   const { id: mailId, cursor, priority, createdMs, expiresMs, attempts } = mail
   const options = JSON.stringify({ id: mailId, cursor, priority, createdMs, expiresMs, attempts })
-  try {
-    const frame = { op: op.message, id, peer, type, options, payload }
-    const answer = await questions.ask(frame, inflow, arrived)
-    if (answer.op === op.answer) await mail.ack()
-    else if (readFault(answer.payload).kind === 'recoverable') mail.release()
-    else await mail.refuse()
-    write({ op: op.answer, id: answer.id })
-  } catch {
-    // The program has gone, or the disk failed: the mail is delivered again.
+  const { questions } = parts
+  const number = questions.nextNumber()
+  const reject = (): void => {
+    questions.forget(number)
     mail.release()
+  }
+  const resolve = (answer: DoorFrame): void => {
+    questions.forget(number)
+    void endMail(mail, answer, parts)
+  }
+  questions.expect(number, { resolve, reject })
+  const frame = { op: op.message, id, number, peer, type, options, payload }
+  const deliver = async () => await inflow.deliver(frame, arrived)
+  deliver().catch(reject)
+}
+
+/** Confirms when the end of the mail is on disk. */
+async function endMail(
+  mail: MailEnds,
+  answer: DoorFrame,
+  { write, isExact }: ProgramParts,
+): Promise<void> {
+  try {
+    if (answer.op === op.answer) await mail.ack()
+    else if (readFault(answer.payload).kind !== 'recoverable') await mail.refuse()
+    else mail.release(readOptions('mailEnd', answer.options).delayMs)
+    write({ op: op.answer, id: answer.id })
+  } catch (error) {
+    mail.release()
+    // Attached agents from before `inbox-ends` send no options, and take any frame for a confirmation.
+    if (isExact && answer.options === '') return
+    write({ op: op.fail, id: answer.id, ...json(describeFault(error)) })
   }
 }
 

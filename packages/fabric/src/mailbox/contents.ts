@@ -79,7 +79,7 @@ export function readContents(parts: ContentsParts): Contents {
   const incoming = new IncomingMail({
     ...parts,
     quota,
-    arrived: (type) => mailDispatcher.arrived(type),
+    arrived: (mail) => mailDispatcher.arrived(mail),
     duplicate: (mail) => receipts.owe(mail, 'failed', 'duplicate'),
     receipts: (bytes, from) => {
       const fault = outgoing.takeReceipts(bytes)

@@ -28,7 +28,7 @@ export interface IncomingParts {
   readonly store: MailStore
   readonly quota: InboxQuota
   /** Called when a mail is in the inbox, though not durable yet. */
-  arrived(type: string): void
+  arrived(mail: Mail): void
   /** Called for a mail that had arrived before under another number. */
   duplicate(mail: InboxMail): void
   readonly counts: MailCounts
@@ -179,7 +179,7 @@ export class IncomingMail {
     const { store, quota, arrived } = this.#parts
     store.accept(from, mail)
     quota.add(from, mail.payload.length)
-    arrived(mail.type)
+    arrived(mail)
   }
 
   #enterHeld(lane: InboxLane): void {

@@ -94,6 +94,12 @@ export const mailReturnsMax = 1024
 /** Mails of other senders that a reader passes over before other work runs. */
 export const mailPassedAtOnceMax = 1024
 
+/** How often the time of day is compared with the next expiry in the inbox, because it may jump. */
+export const mailExpiryCheckMs = 60_000
+/** The least pause between two searches for expired mail, and the share of the time that they may take. */
+export const mailExpiryPauseMs = 250
+export const mailExpiryTimeShare = 0.05
+
 /** Dead letters. If there are more, the oldest of the peer with the most is deleted. */
 export const deadLettersMax = 10_000
 

@@ -1,6 +1,6 @@
 // Gives unread mail to handlers and readers: the most urgent first, and in order within a priority.
 // A mail that is not finished in time, or whose handler fails, is delivered again after a while and
-// finally becomes a dead letter. It holds up no other mail.
+// finally becomes a dead letter. It holds up no other mail. Expired mail is not delivered.
 
 import {
   backoffMs,
@@ -8,10 +8,12 @@ import {
   describeError,
   type Logger,
   type Random,
+  RecentMap,
   type Timer,
 } from '@myelin/base'
 import type { SenderFilter } from './backlog.ts'
 import type { DeadLetters } from './dead-letters.ts'
+import { InboxExpiry } from './inbox-expiry.ts'
 import type { InboxQuota } from './inbox-quota.ts'
 import * as limits from './limits.ts'
 import type { OwedReceipts } from './owed-receipts.ts'
@@ -78,6 +80,9 @@ export class MailDispatcher {
   readonly #shelves = new Map<string, Shelf>()
   /** The number of attempts of mails that have failed before. */
   readonly #attempts = new Map<number, number>()
+  readonly #expiry: InboxExpiry
+  /** The cursors of the latest mails that became dead letters. */
+  #failed = new RecentMap<number, true>(limits.deadLettersMax)
   /** The instance that has taken over unfinished mails from this one. */
   #successor: MailDispatcher | undefined
   #watch: Timer | undefined
@@ -98,6 +103,7 @@ export class MailDispatcher {
       attemptsMax: limits.mailAttemptsMax,
       ...parts.options,
     }
+    this.#expiry = new InboxExpiry({ ...parts, expire: (mail) => this.#expire(mail) })
     for (const type of parts.store.unreadTypes()) this.#shelf(type)
     for (const [key, count] of parts.store.notes('tries/'))
       this.#attempts.set(Number(key.slice('tries/'.length)), Number(count))
@@ -106,14 +112,16 @@ export class MailDispatcher {
   /** Takes over unfinished mails, so that they are not delivered a second time. */
   follow(before: MailDispatcher): void {
     before.#successor = this
+    this.#failed = before.#failed
     for (const { type, given } of before.#shelves.values())
       for (const [cursor, one] of given) this.#shelf(type).given.set(cursor, one)
     this.#watchTime()
   }
 
-  /** Called when there may be new mail of the type. */
-  arrived(type: string): void {
+  /** Called when a mail has entered the inbox. */
+  arrived({ type, expiresMs }: Mail): void {
     this.#shelf(type)
+    this.#expiry.watch(expiresMs)
   }
 
   /**
@@ -161,7 +169,9 @@ export class MailDispatcher {
         if (room <= 0 || !handles(shelf.type)) continue
         const wants = handlerSenders.get(shelf.type)
         const mails = shelf.take(priority, Math.min(room, handedAtOnceMax), wants)
-        for (const mail of mails) handle(this.#give(shelf, mail))
+        for (const mail of mails)
+          if (this.#isExpired(mail)) this.#close(mail, 'expired')
+          else handle(this.#give(shelf, mail))
         if (mails.length > 0) return true
       }
     }
@@ -183,7 +193,7 @@ export class MailDispatcher {
    */
   claim(types: readonly string[] | undefined, from?: SenderFilter): GivenMail | undefined {
     if (this.#isStopped) return undefined
-    for (let priority = 0; priority < mailPriorities.length; priority += 1) {
+    for (let priority = 0; priority < mailPriorities.length; ) {
       let first: { shelf: Shelf; mail: InboxMail } | undefined
       for (const shelf of this.#shelves.values()) {
         const wants = this.#readerSenders(shelf.type, types, from)
@@ -191,10 +201,14 @@ export class MailDispatcher {
         if (mail !== undefined && mail.cursor < (first?.mail.cursor ?? Number.POSITIVE_INFINITY))
           first = { shelf, mail }
       }
-      if (first === undefined) continue
+      if (first === undefined) {
+        priority += 1
+        continue
+      }
       const { shelf, mail } = first
       shelf.remove(priority, mail)
-      return this.#give(shelf, mail)
+      if (!this.#isExpired(mail)) return this.#give(shelf, mail)
+      this.#close(mail, 'expired')
     }
     return undefined
   }
@@ -228,14 +242,20 @@ export class MailDispatcher {
     const shelf = this.#shelf(mail.type)
     const wasGiven = shelf.given.get(cursor) !== undefined
     shelf.given.delete(cursor)
-    this.#close(shelf, mail, reason)
+    this.#close(mail, reason)
     if (wasGiven) this.pump()
     return true
+  }
+
+  /** Whether the mail with this cursor has left the inbox as a dead letter. */
+  hasFailed(cursor: number): boolean {
+    return this.#failed.peek(cursor) === true
   }
 
   /** Stops delivering. Mail that was delivered can still be finished. */
   stop(): void {
     this.#isStopped = true
+    this.#expiry.close()
     for (const wake of this.#parts.waiting) wake()
   }
 
@@ -246,6 +266,18 @@ export class MailDispatcher {
     this.#rest?.cancel()
     for (const { pauses } of this.#shelves.values())
       for (const pause of pauses.values()) pause.cancel()
+  }
+
+  #isExpired({ expiresMs }: InboxMail): boolean {
+    return expiresMs <= this.#parts.clock.wallMs()
+  }
+
+  /** A handler or reader may finish a mail that it got in time. */
+  #expire(mail: InboxMail): void {
+    if (this.#shelf(mail.type).given.has(mail.cursor)) return
+    this.#close(mail, 'expired')
+    // A mail that waited for another attempt may have held up others.
+    this.#takeRest()
   }
 
   #give(shelf: Shelf, mail: InboxMail): GivenMail {
@@ -283,7 +315,7 @@ export class MailDispatcher {
     const isTransient = reason === 'handler-failed' || reason === 'handler-timeout'
     const attempts = (this.#attempts.get(cursor) ?? 0) + 1
     if (!isTransient || attempts >= this.#options.attemptsMax) {
-      this.#close(shelf, mail, reason)
+      this.#close(mail, reason)
       return
     }
     this.#attempts.set(cursor, attempts)
@@ -292,23 +324,27 @@ export class MailDispatcher {
   }
 
   /** The mail has been read, or becomes a dead letter. */
-  #close(shelf: Shelf, mail: InboxMail, reason?: ReceiptReason): void {
+  #close(mail: InboxMail, reason?: ReceiptReason): void {
     const { store, quota, receipts, dead, clock, own } = this.#parts
     const { cursor, from: peer, payload } = mail
     if (!store.finish(cursor)) return
     quota.remove(peer, payload.length)
     if (this.#attempts.delete(cursor)) store.note(`tries/${cursor}`, undefined)
-    shelf.pauses.get(cursor)?.cancel()
-    shelf.pauses.delete(cursor)
+    const { pauses } = this.#shelf(mail.type)
+    pauses.get(cursor)?.cancel()
+    pauses.delete(cursor)
     own.finished(mail, reason === undefined)
     if (reason === undefined) receipts.owe(mail, 'read')
     else {
+      this.#failed.take(cursor, () => true)
       dead.bury({ side: 'in', peer, reason, atMs: clock.wallMs(), mail })
       receipts.owe(mail, 'failed', reason)
     }
   }
 
-  #return(shelf: Shelf, { from, cursor, priority, sequence }: InboxMail, delayMs: number): void {
+  #return(shelf: Shelf, mail: InboxMail, delayMs: number): void {
+    const { from, cursor, priority, sequence } = mail
+    this.#expiry.watch(mail.expiresMs)
     const back = () => {
       shelf.pauses.delete(cursor)
       shelf.putBack({ from, cursor, priority, sequence })

@@ -9,7 +9,7 @@ import { checkOptions } from '../errors.ts'
 import type { SenderFilter } from './backlog.ts'
 import { type Contents, type MailboxParts, readContents } from './contents.ts'
 import type { MailCounts, MailJudge } from './incoming.ts'
-import { answerPathsMax } from './limits.ts'
+import { answerPathsMax, mailTtlMs } from './limits.ts'
 import type { MailOptions } from './mail-options.ts'
 import { OwnMail } from './own-mail.ts'
 import { PathChoice, type PathExplanation } from './path-choice.ts'
@@ -261,7 +261,9 @@ export class Mailbox {
       await this.#contents.outgoing.send(peer, type, payload, { receipt: 'none', priority })
       return true
     }
-    this.#contents.incoming.enter(peer, { ...mail, receipt: 'none' })
+    const { clock, options } = this.#parts
+    const expiresMs = Math.max(mail.expiresMs, clock.wallMs() + (options?.ttlMs ?? mailTtlMs))
+    this.#contents.incoming.enter(peer, { ...mail, expiresMs, receipt: 'none' })
     await this.#parts.store.settled()
     this.#contents.mailDispatcher.pump()
     return true

@@ -8,6 +8,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 import { checkOptions, FabricError } from '../errors.ts'
 import type { GivenMail, MailDispatcher } from './mail-dispatcher.ts'
+import { ignoreEnded, type MailEnds, type MailOutcome, mailEnded, mailEnds } from './mail-ends.ts'
 import type { InboxMail, MailStore } from './ports.ts'
 import { unreadAt } from './shelf.ts'
 
@@ -34,7 +35,7 @@ export interface NextOptions {
 }
 
 /** A mail that a reader has taken. End it with `ack`, `release` or `refuse`; the first of these calls counts. */
-export interface TakenMail<Payload = unknown> {
+export interface TakenMail<Payload = unknown> extends MailEnds {
   /**
    * 32 hexadecimal digits. The id stays the same when the mail is delivered again, and is unique
    * for its sender.
@@ -55,15 +56,6 @@ export interface TakenMail<Payload = unknown> {
   readonly expiresMs: number
   /** How often the mail was delivered before without being acknowledged. */
   readonly attempts: number
-  /**
-   * Acknowledges the mail. Once this resolves, the mail is never delivered again, even after a
-   * crash. Rejects with `FABRIC_CLOSED` if the agent has closed.
-   */
-  ack(): Promise<void>
-  /** Lets the mail be delivered again after `delayMs`. */
-  release(delayMs?: number): void
-  /** Refuses the mail: it becomes a dead letter, and its sender is told. */
-  refuse(): Promise<void>
 }
 
 export interface MailReaderParts {
@@ -75,6 +67,8 @@ export interface MailReaderParts {
   /** Decodes the payload with the codec of its type; undefined if it does not fit. */
   decode(mail: InboxMail): { readonly payload: unknown } | undefined
 }
+
+const reasons = { acknowledged: undefined, refused: 'handler-refused' } as const
 
 /** Reads mail with `next` or `for await`. */
 export class MailReader implements AsyncIterable<TakenMail>, Disposable {
@@ -132,7 +126,7 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     try {
       for (let mail = await this.next(); mail !== undefined; mail = await this.next()) {
         yield mail
-        if (!this.#isClosed) await mail.ack().catch(ignoreClosed)
+        if (!this.#isClosed) await mail.ack().catch(ignoreEnded)
       }
     } finally {
       this[Symbol.dispose]()
@@ -147,8 +141,8 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     this.#taken.clear()
   }
 
-  /** A taken mail returns to the inbox when its reader closes or its time runs out. */
-  #isUnread({ cursor, id }: InboxMail): boolean {
+  /** Ends a mail that has returned to the inbox, because its reader closed or its time ran out. */
+  #finishLate({ cursor, id }: InboxMail, outcome: MailOutcome): void {
     if (this.#parts.isOver())
       throw new FabricError(
         'FABRIC_CLOSED',
@@ -157,7 +151,11 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
       )
     const unread = unreadAt(this.#parts.store, cursor)
     // A store that was replaced may use the cursor for another mail.
-    return unread !== undefined && equalBytes(unread.id, id)
+    const isUnread = unread !== undefined && equalBytes(unread.id, id)
+    const mailDispatcher = this.#parts.mailDispatcher()
+    if (isUnread) mailDispatcher.end(cursor, reasons[outcome])
+    else if (mailDispatcher.hasFailed(cursor) !== (outcome === 'refused'))
+      throw mailEnded(outcome === 'refused' ? 'was acknowledged' : 'is a dead letter', outcome)
   }
 
   #taking(given: GivenMail): TakenMail | undefined {
@@ -169,17 +167,17 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     }
     const { id, cursor, type, from, priority, createdMs, expiresMs } = mail
     this.#taken.set(cursor, given)
-    let isEnded = false
     const end = (...how: Parameters<GivenMail['end']>) => {
       if (this.#taken.get(cursor) === given) this.#taken.delete(cursor)
       return given.end(...how)
     }
-    const finish = async (reason?: 'handler-refused'): Promise<void> => {
-      const isLate = !isEnded && !end(reason)
-      if (isLate && this.#isUnread(mail)) this.#parts.mailDispatcher().end(cursor, reason)
-      isEnded = true
-      await this.#parts.store.settled()
-    }
+    const { ack, release, refuse } = mailEnds({
+      finish: async (outcome) => {
+        if (!end(reasons[outcome])) this.#finishLate(mail, outcome)
+        await this.#parts.store.settled()
+      },
+      release: (delayMs) => end('full', delayMs),
+    })
     return {
       id: hexEncode(id),
       cursor,
@@ -190,17 +188,9 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
       createdMs,
       expiresMs,
       attempts,
-      ack: () => finish(),
-      release: (delayMs = 0) => {
-        isEnded = true
-        end('full', delayMs)
-      },
-      refuse: () => finish('handler-refused'),
+      ack,
+      release,
+      refuse,
     }
   }
-}
-
-/** A loop ends without an error when its agent closes. */
-function ignoreClosed(error: unknown): void {
-  if (!(error instanceof FabricError && error.code === 'FABRIC_CLOSED')) throw error
 }

@@ -91,7 +91,9 @@ async function inbox(
       if (last === undefined) break
       for (const mail of mails) {
         const isLent = forMs > 0 && loans.has(mail.cursor)
-        if (found.length >= limit || (isUnread && mail.isRead) || isLent) continue
+        // It is about to become a dead letter.
+        const isExpired = !mail.isRead && mail.expiresMs <= clock.wallMs()
+        if (found.length >= limit || (isUnread && mail.isRead) || isLent || isExpired) continue
         found.push(describe(agent, mail))
         if (forMs > 0 && !mail.isRead) loans.set(mail.cursor, nowMs + forMs)
       }

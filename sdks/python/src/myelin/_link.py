@@ -149,12 +149,15 @@ class Link(Connection):
     def answer(self, number: int, payload: f.Buffer = b"", type: str = "") -> None:
         self.write(f.head(f.ANSWER, number, type=type, payload_bytes=len(payload)), payload)
 
-    async def confirmed(self, number: int) -> None:
-        """Answers mail, and waits until the agent has that on disk."""
+    def confirm(self, number: int) -> asyncio.Future[Answer]:
+        """Answers mail. The future is done when the agent has that on disk."""
         self.check()
         self.answer(number)
+        return self.expect(number)
+
+    def expect(self, number: int) -> asyncio.Future[Answer]:
         done = self._calls[number] = self.loop.create_future()
-        await done
+        return done
 
     def fail(self, number: int, code: str, message: str, kind: str = "fatal") -> None:
         # The text of an exception can have any length, and characters that UTF-8 lacks.

@@ -15,6 +15,7 @@ Code = Literal[
     "JOB_RUN_KEPT",
     "JOB_NOT_AWAITED",
     "MAIL_HELD",
+    "MAIL_ENDED",
 ]
 
 _LEGACY = ". Pass legacy_steps=True to the worker for the earlier rules, or False for these"
@@ -39,6 +40,7 @@ _TEXTS: dict[Code, str] = {
     " dropped; await each of them",
     "MAIL_HELD": "a mail of a dropped reader is not delivered again while the program has a reference to it;"
     " call its ack() or release(), or close the reader",
+    "MAIL_ENDED": "release() has no effect on a mail that was acknowledged or refused; end it once",
 }
 
 _given: set[Code] = set()

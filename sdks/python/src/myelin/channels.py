@@ -269,7 +269,13 @@ class Inbox(Reader[Mail]):
         return Mail(peer, type, options, payload, number, self.link)
 
     async def _finish(self, item: Mail, number: int, size: int) -> None:
-        await item.ack()
+        try:
+            if not item.is_done:
+                await item.ack()
+        except MyelinError as error:
+            # It became a dead letter while the program had it.
+            if error.code != "FABRIC_MAIL_ENDED":
+                raise
         self.done(size)
 
     def ended(self, error: Exception | None) -> None:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+import logging
 import time
 from collections.abc import Callable
 from functools import cached_property
@@ -10,6 +12,8 @@ from typing import TYPE_CHECKING, Any
 
 from . import _tensor_values, payloads, tensors
 from ._frames import Buffer, Text
+from ._warnings import warn_once
+from .errors import AgentGone, MyelinError
 from .signals import Signal
 
 if TYPE_CHECKING:
@@ -136,31 +140,58 @@ class Mail(Message):
         self._number = number
         self._link = link
         self._ended: Callable[[], object] | None = None
+        self._state: str | None = None
+        self._confirmation: asyncio.Future[Any] | None = None
         self.is_done = False
 
     async def ack(self) -> None:
-        """Acknowledges the mail. Once this returns, it is never delivered again."""
-        if not self.is_done:
-            self.is_done = True
-            try:
-                await self._link.confirmed(self._number)
-            finally:
-                self._report_end()
+        """Acknowledges the mail. Once this returns, it is never delivered again.
+        Raises ``FABRIC_MAIL_ENDED`` if you have released it, or it is a dead letter."""
+        self._require("acknowledged")
+        try:
+            if self._confirmation is None:
+                self._confirmation = self._link.confirm(self._number)
+                self._state, self.is_done = "acknowledged", True
+            # Each call learns the outcome, also if an earlier one was cancelled.
+            await asyncio.shield(self._confirmation)
+        finally:
+            self._report_end()
 
-    def release(self) -> None:
-        """Lets the mail be delivered again."""
-        self._fail("recoverable")
+    def release(self) -> bool:
+        """Lets the mail be delivered again. Returns False and changes nothing if you do not hold it any more."""
+        if self._state in ("acknowledged", "refused"):
+            warn_once("MAIL_ENDED")
+        if self._state is not None:
+            return False
+        self._fail("released", "recoverable")
+        return self._link.is_open
 
     def refuse(self) -> None:
-        """Refuses the mail: it becomes a dead letter, and its sender is told."""
-        self._fail("protocol")
+        """Refuses the mail: it becomes a dead letter, and its sender is told.
+        Raises ``FABRIC_MAIL_ENDED`` if you have released or acknowledged it."""
+        self._require("refused")
+        if self._state is None:
+            self._link.check()
+            self._fail("refused", "protocol")
+            self._link.expect(self._number).add_done_callback(_warn_of_failed_refusal)
 
-    def _fail(self, kind: str) -> None:
-        if not self.is_done:
-            self.is_done = True
-            self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind)
-            self._report_end()
+    def _require(self, wanted: str) -> None:
+        if self._state not in (None, wanted):
+            message = f"this mail was {self._state} by an earlier call, so it cannot be {wanted}"
+            raise MyelinError("FABRIC_MAIL_ENDED", message + "; end each mail once", "usage")
+
+    def _fail(self, state: str, kind: str) -> None:
+        self._state, self.is_done = state, True
+        self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind)
+        self._report_end()
 
     def _report_end(self) -> None:
         if self._ended is not None:
             self._ended()
+
+
+def _warn_of_failed_refusal(confirmation: asyncio.Future[Any]) -> None:
+    """``refuse`` has returned before the agent answers."""
+    error = None if confirmation.cancelled() else confirmation.exception()
+    if error is not None and not isinstance(error, AgentGone):
+        logging.getLogger("myelin").warning("a mail was not refused: %s", error)

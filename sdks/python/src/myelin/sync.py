@@ -63,9 +63,15 @@ class Mail(messages.Mail):
         self.is_done = True
         self._bridge.call(self._inner.ack)
 
-    def _fail(self, kind: str) -> None:
+    def release(self) -> bool:
+        """Lets the mail be delivered again. Returns False and changes nothing if you do not hold it any more."""
         self.is_done = True
-        self._bridge.call(self._inner._fail, kind)
+        return self._bridge.call(self._inner.release)
+
+    def refuse(self) -> None:
+        """Refuses the mail: it becomes a dead letter, and its sender is notified."""
+        self.is_done = True
+        self._bridge.call(self._inner.refuse)
 
 
 declare(messages.Mail, Mail)
