@@ -6,13 +6,13 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { BrokerKey } from '@myelin/engines/brokers'
 import { insidesOf } from '@myelin/fixtures/jobs/broker-insides'
 import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { AgentKeys } from '@myelin/identity'
 import { eventually } from '@myelin/testkit'
 import { type JobRecord, recordField } from '../src/brokers/job-record.ts'
 import { openBroker } from '../src/brokers/open-broker.ts'
-import { QueueKey } from '../src/brokers/queue-key.ts'
 import { newJobId } from '../src/job-rules.ts'
 import { resultLeaf, signResults } from '../src/result-proof.ts'
 import { signingInTurns } from '../src/result-signing.ts'
@@ -163,7 +163,7 @@ test(
       source: 'manual',
       addedMs: 0,
     })
-    const key = await QueueKey.read(settings.keyFile, space)
+    const key = await BrokerKey.read(settings.keyFile, space, 'jobs')
     await using insides = await insidesOf(settings.at)
     const forgeries = [
       { queue: 'pay', result: undefined },

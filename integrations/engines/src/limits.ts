@@ -24,3 +24,5 @@ export const engineTakeMs = 5_000
 export const enginePauseMs = 1_000
 /** How long the health report shows that an engine has refused a parcel, in ms. */
 export const engineRefusalMs = 120_000
+/** Characters that the file with the key for a broker must have. */
+export const brokerKeyLengthMin = 32

@@ -1,12 +1,12 @@
 // A broker that has been checked on this connection, with its clock and with what is wrong with it.
 
 import type { Clock, Logger } from '@myelin/base'
+import type { BrokerKey } from '@myelin/engines/brokers'
 import type { Transit } from '../backend.ts'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { startGraceMs } from '../limits.ts'
 import type { Broker, Greeting } from './broker.ts'
 import * as limits from './limits.ts'
-import type { QueueKey } from './queue-key.ts'
 
 export interface BrokerLinkParts {
   readonly clock: Clock
@@ -17,7 +17,7 @@ export interface BrokerLinkParts {
 
 export class BrokerLink {
   readonly broker: Broker
-  readonly key: QueueKey
+  readonly key: BrokerKey
   /** The time of day is that of the broker, counted on by the monotonic clock. */
   readonly clock: Clock
   /** Called when news may have been missed. */
@@ -38,7 +38,7 @@ export class BrokerLink {
   #heardMs = 0
   #isClosed = false
 
-  constructor(broker: Broker, key: QueueKey, { clock, logger, isTransferring }: BrokerLinkParts) {
+  constructor(broker: Broker, key: BrokerKey, { clock, logger, isTransferring }: BrokerLinkParts) {
     const nowMs = () => Math.floor(clock.monotonicMs() + this.#offsetMs)
     this.key = key
     this.clock = { ...clock, wallMs: nowMs }

@@ -73,8 +73,6 @@ export const followUpMs = 2000
 export const orderedJobsMax = 1000
 /** Stored batches of parts that are fetched for one page. */
 export const pageBatchesMax = 64
-/** Characters that the file with the key must have. */
-export const keyLengthMin = 32
 
 /** A chunk has half of the max_payload of NATS, which answers in base 64, within these bounds. */
 export const chunkBytesMin = 4 * kib

@@ -4,6 +4,7 @@
 import { Mutex, RecentMap } from '@myelin/base'
 import {
   consumerSubject,
+  deliveryOf,
   type NatsMessage,
   nanosPerMs,
   streamSubject,
@@ -16,7 +17,6 @@ import type { Counts, Filing } from './broker.ts'
 import { asJobError } from './engine-errors.ts'
 import { censusBatch, monitoredJobsMax, silenceMs } from './limits.ts'
 import { decodeFiling, filingHeader, type NatsStreams, type StreamInfo } from './nats-streams.ts'
-import { deliveryOf } from './nats-ticket-reader.ts'
 
 type Row = Pick<Filing, 'queue' | 'state' | 'seq' | 'dueMs'>
 

@@ -5,7 +5,13 @@
 
 import { type Clock, hexEncode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import { consumerSubject, nanosPerMs, natsCodes, type StreamMessage } from '@myelin/engines/brokers'
+import {
+  consumerSubject,
+  deliveryOf,
+  nanosPerMs,
+  natsCodes,
+  type StreamMessage,
+} from '@myelin/engines/brokers'
 import { hasCode } from '../errors.ts'
 import { asJobError } from './engine-errors.ts'
 import { consumerMs, pickMs, scannedMax } from './limits.ts'
@@ -149,15 +155,6 @@ function isTimed(subject: string): boolean {
 function isLast(reply: string): boolean {
   const { deliveries, pending } = deliveryOf(reply)
   return deliveries === 1 && pending === 0
-}
-
-/** Reads $JS.ACK[.domain.account].stream.consumer.deliveries.sequence.number.time.pending. */
-export function deliveryOf(
-  reply: string,
-): Readonly<Record<'deliveries' | 'sequence' | 'pending', number>> {
-  const tokens = reply.split('.')
-  const [deliveries, sequence, , , pending] = tokens.slice(tokens.length === 9 ? 4 : 6)
-  return { deliveries: Number(deliveries), sequence: Number(sequence), pending: Number(pending) }
 }
 
 function consumerOf(subject: string): string {

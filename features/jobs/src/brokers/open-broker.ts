@@ -1,7 +1,7 @@
 // Opens the queues at the address of a broker.
 
 import { type Clock, withDeadline } from '@myelin/base'
-import { NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
+import { BrokerKey, NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
 import { hasCode } from '../errors.ts'
 import type { Broker } from './broker.ts'
 import { BrokerBackend, type BrokerBackendParts } from './broker-backend.ts'
@@ -9,7 +9,6 @@ import { BrokerLink } from './broker-link.ts'
 import { asJobError } from './engine-errors.ts'
 import { courtesyMs } from './limits.ts'
 import { NatsBroker } from './nats-broker.ts'
-import { QueueKey } from './queue-key.ts'
 import { RedisBroker } from './redis-broker.ts'
 
 export interface OpenBrokerParts extends BrokerBackendParts {
@@ -25,7 +24,7 @@ export async function openBroker(url: string, parts: OpenBrokerParts): Promise<B
   const shared = { clock, logger, reset: (): void => link.reset() }
   const redis = address.scheme.startsWith('redis') ? new RedisLink(address, shared) : undefined
   const space = redis?.name ?? address.name
-  const key = await QueueKey.read(parts.keyFile, space)
+  const key = await BrokerKey.read(parts.keyFile, space, 'jobs').catch(asJobError)
   const client = redis ?? (await NatsLink.load(address, shared).catch(asJobError))
   const broker: Broker =
     client instanceof RedisLink

@@ -7,6 +7,7 @@
 // A job has format 3 if it has a journal (job-record.ts), and otherwise format 2.
 
 import { concatBytes, hexEncode } from '@myelin/base'
+import type { BrokerKey } from '@myelin/engines/brokers'
 import type { AttemptHistory, JobExtras } from '../attempt-rules.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
 import { failedWorkersMax, isolationMs } from '../limits.ts'
@@ -23,7 +24,6 @@ import {
 } from '../rpc/fields.ts'
 import { stackField } from '../rpc/records.ts'
 import type { Stored } from './broker.ts'
-import type { QueueKey } from './queue-key.ts'
 
 export const formatVersion = 3
 
@@ -50,7 +50,7 @@ export function formatOf({ extension }: Stored): number {
 }
 
 export function sealExtension(
-  key: QueueKey,
+  key: BrokerKey,
   sealed: Uint8Array,
   { history, journal }: JobEntry,
 ): Uint8Array {
@@ -63,7 +63,7 @@ export function sealExtension(
 }
 
 export function openHistory(
-  key: QueueKey,
+  key: BrokerKey,
   { sealed, extension }: Stored,
 ): AttemptHistory | undefined {
   if (extension === undefined || extension.length <= 1) return undefined

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import { BrokerKey } from '@myelin/engines/brokers'
 import { insidesOf } from '@myelin/fixtures/jobs/broker-insides'
 import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import type { NodeAgent, RunningJob } from '@myelin/node'
@@ -9,7 +10,6 @@ import { eventually } from '@myelin/testkit'
 import { DueJobSweeper } from '../../src/brokers/due-job-sweeper.ts'
 import { type JobRecord, recordField } from '../../src/brokers/job-record.ts'
 import { NatsBroker } from '../../src/brokers/nats-broker.ts'
-import { QueueKey } from '../../src/brokers/queue-key.ts'
 import { RecordStore } from '../../src/brokers/record-store.ts'
 import { RedisBroker } from '../../src/brokers/redis-broker.ts'
 import { WorkerRegistry } from '../../src/brokers/worker-registry.ts'
@@ -109,7 +109,7 @@ for (const { name, skip, server } of servers) {
     skip,
   }, async (t) => {
     const { submitter, worker, settings, space } = await brokerScene(t, server.url)
-    const key = await QueueKey.read(settings.keyFile, space)
+    const key = await BrokerKey.read(settings.keyFile, space, 'jobs')
     await using insides = await insidesOf(settings.at)
     const [job, other] = [await submitter.jobs.submit('q'), await submitter.jobs.submit('q')]
     const read = async (id: string) => {

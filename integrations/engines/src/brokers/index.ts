@@ -7,6 +7,7 @@ export { natsCodes } from '../nats/faults.ts'
 export {
   consumerSubject,
   decodeMessage,
+  deliveryOf,
   type MessageAnswer,
   nanosPerMs,
   type StreamMessage,
@@ -14,4 +15,5 @@ export {
 } from '../nats/jetstream-api.ts'
 export { NatsLink, type NatsMessage, type NatsRequest } from '../nats/link.ts'
 export { importClient } from '../optional-packages.ts'
+export { BrokerKey } from './broker-key.ts'
 export { RedisLink } from './redis-link.ts'

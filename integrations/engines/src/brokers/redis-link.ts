@@ -17,8 +17,8 @@ import { type Purpose, RedisSession, subscribing } from '../redis/session.ts'
 import { WriteCounter } from '../redis/write-counter.ts'
 
 export interface RedisLinkParts extends LinkParts {
-  /** The link's own keys begin with `NAME:jobs:` or `NAME:mail:`, for which the user has permission. */
-  readonly use?: 'jobs' | 'mail'
+  /** The link's own keys begin with `NAME:` and this, for which the user has permission. */
+  readonly use?: 'jobs' | 'mail' | 'topics'
   /** Called when the session has ended, and after each failed attempt at a new one. */
   lost?(error: EngineError): void
 }
@@ -37,7 +37,7 @@ interface Subscriber {
 }
 
 /** Others take a worker whose connection stays away for a dead one. */
-const retryMsMax = { jobs: 250, mail: 2000 }
+const retryMsMax = { jobs: 250, mail: 2000, topics: 2000 }
 const uploading: Purpose = { silenceMs: uploadSilenceMs }
 const downloading: Purpose = { silenceMs: engineAnswerMs }
 

@@ -61,3 +61,17 @@ export function decodeMessage({ message }: MessageAnswer): StreamMessage {
   const body = Buffer.from(data, 'base64')
   return { subject, revision: seq, body, timeMs: Date.parse(time), header }
 }
+
+/** Reads $JS.ACK[.domain.account].stream.consumer.deliveries.sequence.number.time.pending. */
+export function deliveryOf(
+  reply: string,
+): Readonly<Record<'deliveries' | 'sequence' | 'timeMs' | 'pending', number>> {
+  const tokens = reply.split('.')
+  const [deliveries, sequence, , nanos = '', pending] = tokens.slice(tokens.length === 9 ? 4 : 6)
+  return {
+    deliveries: Number(deliveries),
+    sequence: Number(sequence),
+    timeMs: Number(nanos.slice(0, -6)),
+    pending: Number(pending),
+  }
+}
