@@ -39,7 +39,7 @@ export const commandSections: readonly CommandSection[] = [
   ),
   section('experimental', 'Jobs and pools of workers', 'job, work, anycast, services'),
   section('experimental', 'Other languages and protocols', 'door, a2a, bridge, install'),
-  section('experimental', 'Groups and shared state', 'group, vault, cluster, claim'),
+  section('experimental', 'Groups and shared state', 'group, topic, vault, cluster, claim'),
   section(
     'experimental',
     'Security',

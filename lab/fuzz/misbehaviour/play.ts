@@ -25,6 +25,7 @@ import { openScores } from './subjects/scores.ts'
 import { openShares } from './subjects/shares.ts'
 import { openStages, stageType } from './subjects/stages.ts'
 import { openThreshold } from './subjects/threshold.ts'
+import { openTopics } from './subjects/topics.ts'
 import { openTraining } from './subjects/training.ts'
 import { openVaults } from './subjects/vaults.ts'
 import { openWeights } from './subjects/weights.ts'
@@ -46,6 +47,7 @@ const openers: readonly OpenSubject[] = [
   ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested, openShares],
   openWeights,
   openStages,
+  openTopics,
   openBoundedMesh,
 ]
 

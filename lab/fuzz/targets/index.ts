@@ -19,6 +19,7 @@ import { payloadTargets } from './payloads.ts'
 import { rightsTargets } from './rights.ts'
 import { sessionTargets } from './sessions.ts'
 import { sphinxTargets } from './sphinx.ts'
+import { topicTargets } from './topics.ts'
 import { webSiteTargets } from './web-sites.ts'
 
 export const fuzzTargets: readonly FuzzTarget[] = [
@@ -41,4 +42,5 @@ export const fuzzTargets: readonly FuzzTarget[] = [
   ...meshTargets,
   ...webSiteTargets,
   ...sphinxTargets,
+  ...topicTargets,
 ]

@@ -217,6 +217,7 @@ export type {
   VerifiedProof,
 } from '@myelin/scores/feature'
 export type { SessionStream } from '@myelin/session'
+export type { TakenPublication } from '@myelin/topics/feature'
 export type {
   AgentVaults,
   JoinVaultOptions,

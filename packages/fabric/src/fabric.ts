@@ -52,9 +52,12 @@ import type {
   PublicationHandler,
   PublishOptions,
   PublishOutcome,
+  Retain,
   Subscription,
   TopicReader,
 } from './topics/ports.ts'
+import { encodePublication, type PublicationFrame } from './topics/publication-codec.ts'
+import { requireTopic } from './topics/topic.ts'
 
 /** Counters of acknowledged messages in both directions. */
 export interface DeliveryStats extends DeliveryCounts {
@@ -80,6 +83,8 @@ export class Fabric extends FabricPeers implements Agent {
   isCloseLimited = false
   /** The peers that may get what is not addressed to them. */
   readonly audience: Audience
+  /** Set while the agent retains topics. Returns undefined for any other topic. @internal */
+  retentionOf: ((topic: string, type: string) => Retain | undefined) | undefined
   /** @internal */
   readonly sendMail: SendMail
   /** @internal */
@@ -318,10 +323,32 @@ export class Fabric extends FabricPeers implements Agent {
       this.shedding.requireRoom(options.priority, () => false)
       const { type = 'data' } = options
       const message = { topic, type, payload: encodePayload(this.types, type, payload) }
+      const retain = this.retentionOf?.(topic, type)
+      if (retain !== undefined) return this.#publishRetained(retain, message, options)
       return Promise.resolve(this.#parts.publisher.publish(message, options))
     } catch (error) {
       return Promise.reject(error)
     }
+  }
+
+  /** Subscribers get only what is stored. */
+  async #publishRetained(
+    retain: Retain,
+    message: PublicationFrame,
+    options: PublishOptions,
+  ): Promise<PublishOutcome> {
+    const { topic, type, payload } = message
+    const { signal } = options
+    requireRetainable(topic, options)
+    const bytes = encodePublication(message)
+    const storing = retain(bytes)
+    const limit = signal && { clock: this.#parts.clock, signal, what: 'the store' }
+    const cursor = await (limit ? withDeadline(storing, limit) : storing)
+    if (this.closeSignal.aborted) return { delivered: 0, failed: [], cursor }
+    const stored = { topic, type, payload: bytes.subarray(bytes.length - payload.length) }
+    const outcome = this.#parts.publisher.publish(stored, { ...options, ifUnheard: 'ignore' })
+    const { delivered, failed } = outcome instanceof Promise ? await outcome : outcome
+    return { delivered, failed, cursor }
   }
 
   subscribe(topic: string, handler: PublicationHandler<never>): Subscription
@@ -377,4 +404,12 @@ export class Fabric extends FabricPeers implements Agent {
   #requireOpen(): void {
     this.#closing.signal.throwIfAborted()
   }
+}
+
+function requireRetainable(topic: string, { isFor, signal }: PublishOptions): void {
+  requireTopic(topic)
+  signal?.throwIfAborted()
+  if (isFor === undefined) return
+  const message = `"${topic}" is retained for all its readers, so a publication cannot be for some peers only`
+  throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
 }

@@ -90,7 +90,6 @@ export {
   mailIdBytes,
   mailOverheadBytes,
 } from './mailbox/mail-codec.ts'
-export { ignoreEnded, type MailEnds, mailEnds } from './mailbox/mail-ends.ts'
 export type { MailEntry, MailJournal, MailKey } from './mailbox/mail-journal.ts'
 export type { MailOptions } from './mailbox/mail-options.ts'
 export { decodeMails, MailPack } from './mailbox/mail-pack.ts'
@@ -124,7 +123,7 @@ export {
   type UnreadPlace,
   type WantedReceipt,
 } from './mailbox/ports.ts'
-export type { MailReader, NextOptions, ReaderOptions, TakenMail } from './mailbox/reader.ts'
+export type { MailReader, ReaderOptions, TakenMail } from './mailbox/reader.ts'
 export { openReceipt, type Receipt, type ReceiptTerms, verifyReceipt } from './mailbox/receipt.ts'
 export {
   mailDigest,
@@ -173,6 +172,8 @@ export { reply, TypedReply } from './messages/message.ts'
 export { encodePayload } from './messages/posting.ts'
 export { type MemoryPressure, Shedding, type SheddingCounts } from './messages/shedding.ts'
 export { isStreamOfValues } from './messages/streamed-answer.ts'
+export type { QueueReaderOptions, ReaderGap } from './reading/read-queue.ts'
+export type { MessageReader, NextOptions } from './reading/reader.ts'
 export {
   fetchFromRelays,
   handOverBy,
@@ -226,7 +227,13 @@ export type {
   Subscription,
   TopicReader,
 } from './topics/ports.ts'
-export { requireTopic, resourceOfTopic } from './topics/topic.ts'
+export { decodePublicationHead } from './topics/publication-codec.ts'
+export {
+  isTopicPattern,
+  requireTopic,
+  requireTopicPattern,
+  resourceOfTopic,
+} from './topics/topic.ts'
 export { encodeTunnelHead, TunnelReader } from './tunnels/tunnel-head.ts'
 export { type TunnelBase, tunnelStream } from './tunnels/tunnel-stream.ts'
 export {

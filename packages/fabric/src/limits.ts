@@ -199,3 +199,5 @@ export const requestTimeoutMs = 60_000
 
 /** Programs that have left while other programs of the agent have not yet taken their messages. */
 export const loopbacksUnreadMax = 64
+/** How often readers of a group or a retained topic get a message before it is a dead letter. */
+export const readAttemptsMax = 5

@@ -1,6 +1,8 @@
 // Binary operations that a feature adds to the SDK protocol (docs/reference/sdk-protocol.md). The door checks the rights of the
 // program, opens the feature and handles credit and answers. Programs with narrowed rights cannot use them.
 
+import type { MessageReader, Taken } from '@myelin/fabric/reading'
+
 /** The fields of the frame that starts an operation. */
 export interface DoorRequest {
   readonly peer: string
@@ -36,8 +38,27 @@ export interface ChannelOperation<Running> extends OperationBasics {
 export interface DoorChannel {
   /** Aborts when the program closes the channel, loses the right to it or leaves. */
   readonly signal: AbortSignal
-  /** Resolves when the program has answered the message. */
-  give(message: DoorMessage): Promise<void>
+  /**
+   * Resolves with true when the program has answered the message, and with false if it closes the
+   * channel before. Rejects if it leaves.
+   */
+  give(message: DoorMessage): Promise<boolean>
 }
 
-export type DoorOperation<Running> = AnsweredOperation<Running> | ChannelOperation<Running>
+/** A message for a program. Its further fields are sent as options. */
+export interface DoorTaken extends Taken {
+  readonly from: string
+  readonly type: string
+  readonly payload: Uint8Array
+}
+
+/** Gives a program messages that it ends like mail. */
+export interface ReaderOperation<Running> extends OperationBasics {
+  /** `subject` is the `type` of the frame. Check the options, which come from the program. */
+  reader(subject: string, options: object, running: Running): Promise<MessageReader<DoorTaken>>
+}
+
+export type DoorOperation<Running> =
+  | AnsweredOperation<Running>
+  | ChannelOperation<Running>
+  | ReaderOperation<Running>

@@ -64,6 +64,8 @@ export interface Attachment {
   readonly members?: object
   /** They become members of `agent.network`. */
   readonly network?: object
+  /** They become members of `agent.topics`. @internal */
+  readonly topics?: object
   /** They become members of an `AgentFabric` around the agent. */
   readonly adapter?: object
   /** Asked after the transports of the agent itself. An agent with `isolation` gets none. */

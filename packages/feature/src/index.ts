@@ -57,7 +57,13 @@ export type {
   ViewRow,
   ViewSpan,
 } from './dashboard-view.ts'
-export type { ChannelOperation, DoorMessage, DoorOperation } from './door-operations.ts'
+export type {
+  ChannelOperation,
+  DoorMessage,
+  DoorOperation,
+  DoorTaken,
+  ReaderOperation,
+} from './door-operations.ts'
 export type {
   AllDuties,
   FeatureDuties,
@@ -85,7 +91,7 @@ export {
 export { forwardTo } from './forward.ts'
 export { givenName } from './given-name.ts'
 export type { FeatureHome, FeatureHost, FeatureJudge, IsolatedCalls, Isolation } from './host.ts'
-export type { DoorMethods, ProgramDoor } from './program-door.ts'
+export type { DoorMethods, DoorReading, ProgramDoor } from './program-door.ts'
 export { agentIdForm } from './settings/agent-id-form.ts'
 export {
   expandHome,

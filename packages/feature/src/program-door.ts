@@ -3,6 +3,7 @@
 import type { Clock, Logger } from '@myelin/base'
 import type { ItemOf, MethodTypes } from '@myelin/command'
 import type { Subscription } from '@myelin/fabric'
+import type { MessageEnds, MessageReader } from '@myelin/fabric/reading'
 
 /** Calls declared methods on one connection. */
 export interface DoorMethods<Methods extends MethodTypes<Methods>> {
@@ -17,6 +18,15 @@ export interface DoorMethods<Methods extends MethodTypes<Methods>> {
     params: Methods[Name]['params'],
     signal: AbortSignal,
   ): Promise<AsyncIterable<ItemOf<Methods[Name]['result']>>>
+}
+
+/** What a reader of a feature reads, by its `ReaderOperation`. */
+export interface DoorReading {
+  readonly flag: number
+  readonly subject: string
+  readonly options: object
+  /** Whether payloads are decoded by the message types of the program. Otherwise they are bytes. */
+  readonly isTyped: boolean
 }
 
 export interface ProgramDoor<Methods extends MethodTypes<Methods>> {
@@ -36,4 +46,8 @@ export interface ProgramDoor<Methods extends MethodTypes<Methods>> {
       signal: AbortSignal,
     ) => Promise<{ readonly ended: Promise<void> }>,
   ): Subscription
+  /** Opens a reader that goes on after a restart of the agent. */
+  read<Item extends MessageEnds>(
+    reading: DoorReading,
+  ): { readonly reader: MessageReader<Item>; readonly ready: Promise<void> }
 }

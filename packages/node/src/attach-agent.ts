@@ -4,11 +4,18 @@ import type { AttachedCore, AttachOptions, CommonCore } from '@myelin/door/attac
 import { builtInFeatures } from './features/feature-list.ts'
 import type { BuiltInFeature, PartsOf } from './features/feature-types.ts'
 
+type AtDoor = PartsOf<BuiltInFeature, 'atDoor'>
+type Common = PartsOf<BuiltInFeature, 'common'>
+
 /** What `attachAgent` returns. Its members work like those of `createAgent`. */
-export interface AttachedAgent extends AttachedCore, PartsOf<BuiltInFeature, 'atDoor'> {}
+export interface AttachedAgent extends AttachedCore, Omit<AtDoor, 'topics'> {
+  readonly topics: AttachedCore['topics'] & AtDoor['topics']
+}
 
 /** What the agents of `createAgent` and `attachAgent` both have, so that a function can take either. */
-export interface CommonAgent extends CommonCore, PartsOf<BuiltInFeature, 'common'> {}
+export interface CommonAgent extends CommonCore, Omit<Common, 'topics'> {
+  readonly topics: CommonCore['topics'] & Common['topics']
+}
 
 /**
  * Attaches this program to a running agent, such as that of `myelin up`. Without `home`, it is the

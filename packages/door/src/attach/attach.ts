@@ -3,10 +3,13 @@
 import { withDeadline } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
-import type { AnyFeature, ProgramDoor } from '@myelin/feature'
+import type { TakenMail } from '@myelin/fabric'
+import { type MessageEnds, Reader } from '@myelin/fabric/reading'
+import type { AnyFeature, DoorReading, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import { misuse } from '../protocol/door-faults.ts'
+import { type DoorFrame, op } from '../protocol/door-frame.ts'
 import type { AttachedCore, AttachOptions } from './attached-agent.ts'
 import { type CoreMethods, callsOf } from './attached-calls.ts'
 import { AttachedHandlers } from './attached-handlers.ts'
@@ -19,6 +22,7 @@ import { readTopic, subscribe } from './attached-subscription.ts'
 import { Attachment } from './attachment.ts'
 import { methodsAt } from './door-methods.ts'
 import { searchDoor } from './door-search.ts'
+import { receivedOf } from './received.ts'
 
 const { checkOptions } = rules
 const drainMsDefault = 10_000
@@ -50,8 +54,9 @@ export async function attach(
     })
     await closing
   }
+  const members = await featureMembers(attachment, types, features)
   return {
-    ...(await featureMembers(attachment, features)),
+    ...members,
     get id() {
       return attachment.greeting.agent as AgentId
     },
@@ -80,10 +85,13 @@ export async function attach(
       }) as AttachedCore['mail']['send'],
       inbox: (terms = {}) => {
         checkOptions('mail.inbox', terms, rules.inboxRules)
-        return new DoorInbox(attachment, types, terms.types)
+        const payloadOf = (frame: DoorFrame) => receivedOf(types, frame).payload
+        const request = { op: op.inbox, options: { types: terms.types }, payloadOf }
+        return new Reader(new DoorInbox<TakenMail>(attachment, request))
       },
     },
     topics: {
+      ...members.topics,
       publish,
       subscribe: ((topic: string, handler?: unknown) => {
         if (typeof handler === 'function')
@@ -101,8 +109,9 @@ export async function attach(
 
 async function featureMembers(
   attachment: Attachment,
+  types: MessageTypes,
   features: readonly AnyFeature[],
-): Promise<object> {
+): Promise<{ readonly topics?: object }> {
   const door: ProgramDoor<object> = {
     clock,
     logger: attachment.logger,
@@ -110,20 +119,27 @@ async function featureMembers(
     reach: async (signal) => methodsAt(await attachment.reach(signal)),
     hold: (work) => attachment.hold(work),
     keep: (what, open) => attachment.keep(what, (link, signal) => open(methodsAt(link), signal)),
+    read: <Item extends MessageEnds>({ flag, subject, options, isTyped }: DoorReading) => {
+      const payloadOf = (frame: DoorFrame) =>
+        isTyped ? receivedOf(types, frame).payload : new Uint8Array(frame.payload)
+      const request = { op: op.read, flags: flag, type: subject, options, payloadOf }
+      const source = new DoorInbox<Item>(attachment, request)
+      return { reader: new Reader(source), ready: source.ready }
+    },
   }
   return Object.assign({}, ...(await Promise.all(features.map((one) => one.atDoor?.(door)))))
 }
 
-/** The agent drops answers, publications and mail of a type whose name it has not been told. */
+/** The agent drops answers, publications and mail of a type whose name it does not know. */
 function typesAt(attachment: Attachment): MessageTypes {
   const types = builtInMessageTypes()
   const register = types.register.bind(types)
-  const told = new Set<string>()
+  const sent = new Set<string>()
   types.register = (type) => {
     register(type)
     const { name } = type
-    if (told.has(name)) return
-    told.add(name)
+    if (sent.has(name)) return
+    sent.add(name)
     attachment.keep(`the type "${name}"`, async (link) => {
       // A program without the right to the type learns that when it uses it.
       await methodsAt<CoreMethods>(link)

@@ -10,7 +10,7 @@ import type {
   HandlerInput,
   MailSendOptions,
   MessageOptions,
-  NextOptions,
+  MessageReader,
   PathOptions,
   PayloadOf,
   PublicationHandler,
@@ -62,10 +62,7 @@ export interface Sharing {
 }
 
 /** Reads mail. A loop acknowledges each mail when it asks for the next one. */
-export interface AttachedInbox extends AsyncIterable<TakenMail>, Disposable {
-  /** Resolves with undefined if no mail arrives in time, or the reader is closed. */
-  next(options?: NextOptions): Promise<TakenMail | undefined>
-}
+export interface AttachedInbox extends MessageReader<TakenMail> {}
 
 export interface CommonMail extends Pick<AgentMail, 'send'> {
   /** Reads mail that no handler takes. */

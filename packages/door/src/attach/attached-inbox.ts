@@ -1,25 +1,18 @@
-// Reads mail through the door. It asks for one mail at a time, so that the rest stays in the inbox for
-// other readers. Mail that is not acknowledged when the connection ends is delivered again.
+// Reads mail, a group or a retained topic through the door. It asks for one message at a time, so that the
+// rest stays for other readers. What is not acknowledged when the connection ends is delivered again.
 
-import { withDeadline } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
-import {
-  FabricError,
-  ignoreEnded,
-  type MailEnds,
-  mailEnds,
-  mailTtlMsMax,
-  type NextOptions,
-  type Subscription,
-  type TakenMail,
-} from '@myelin/fabric'
-import type { MessageTypes } from '@myelin/wire'
-import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
-import type { AttachedInbox } from './attached-agent.ts'
-import { checkOptions, nextRules } from './attached-options.ts'
-import type { Attachment } from './attachment.ts'
+import { FabricError, mailTtlMsMax, type Subscription } from '@myelin/fabric'
+import { type MessageEnds, messageEnds, type ReaderSource } from '@myelin/fabric/reading'
+import { type DoorFrame, type FrameParts, json, op } from '../protocol/door-frame.ts'
+import { type Attachment, isClosing } from './attachment.ts'
 import { type DoorLink, errorOf, notTaken } from './door-link.ts'
-import { receivedOf } from './received.ts'
+
+export interface InboxRequest extends Pick<FrameParts, 'op' | 'flags' | 'type'> {
+  readonly options: object
+  /** Returns the payload of a message, and throws to refuse it. */
+  payloadOf(frame: DoorFrame): unknown
+}
 
 /** The inbox on one connection. */
 interface Channel {
@@ -34,82 +27,93 @@ interface Channel {
   owedBytes: number
 }
 
-export class DoorInbox implements AttachedInbox {
+export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
+  readonly clock = clock
+  readonly outlivesLoop: boolean
+  /** Resolves when the agent has opened the reader. */
+  readonly ready: Promise<void>
   readonly #attachment: Attachment
-  readonly #types: MessageTypes
+  readonly #request: InboxRequest
   readonly #kept: Subscription
-  readonly #waiting = new Set<() => void>()
+  readonly #watchers = new Set<() => void>()
   #channel: Channel | undefined
   #end: { readonly failure?: unknown } | undefined
 
-  constructor(attachment: Attachment, types: MessageTypes, wanted: readonly string[] | undefined) {
+  constructor(attachment: Attachment, request: InboxRequest) {
     this.#attachment = attachment
-    this.#types = types
+    this.#request = request
+    this.outlivesLoop = this.#isMail
     this.#kept = attachment.keep('the inbox', async (link, signal) => {
-      const takesDelay = attachment.greeting.extensions?.includes('inbox-ends') === true
-      const channel: Channel = { link, arrived: [], open: new Set(), takesDelay, owedBytes: 1 }
-      const take = (frame: DoorFrame): void => {
-        channel.arrived.push(frame)
-        channel.open.add(frame.number)
-        channel.owedBytes += frame.bytes
-        this.#wake()
+      // A group or a topic that the agent has forgotten does not come back.
+      const isFinal = () => request.op === op.read && link.isOpen && !signal.aborted
+      const fail = (failure: unknown): never => {
+        if (isFinal() && !isClosing(failure)) this.#close({ failure })
+        throw failure
       }
-      const options = JSON.stringify({ types: wanted, credit: 0 })
-      const opened = await link.open({ op: op.inbox, options }, { signal, take })
-      channel.id = opened.id
-      this.#channel = channel
-      this.#wake()
-      return opened
+      const { ended } = await this.#open(link, signal).catch(fail)
+      return { ended: ended.then(() => void (isFinal() && this.close()), fail) }
     })
-    this.#kept.ready.catch((failure: unknown) => this.#close({ failure }))
-    attachment.closeSignal.addEventListener('abort', this[Symbol.dispose])
+    this.ready = this.#kept.ready
+    this.ready.catch((failure: unknown) => this.#close({ failure }))
+    attachment.closeSignal.addEventListener('abort', this.close)
   }
 
-  async next(options: NextOptions = {}): Promise<TakenMail | undefined> {
-    checkOptions('inbox.next', options, nextRules)
-    const { signal, timeoutMs = Infinity } = options
-    const endMs = clock.monotonicMs() + timeoutMs
-    for (let isLate = false; ; ) {
-      signal?.throwIfAborted()
-      if (this.#end?.failure !== undefined) throw this.#end.failure
-      if (this.#end !== undefined) return undefined
-      const mail = this.#take()
-      if (mail !== undefined || isLate) return mail
-      const leftMs = endMs - clock.monotonicMs()
-      isLate = leftMs <= 0
-      if (isLate) await this.#catchUp(signal)
-      else await this.#change(signal, leftMs)
+  get #isMail(): boolean {
+    return this.#request.op === op.inbox
+  }
+
+  isOver(): boolean {
+    if (this.#end?.failure !== undefined) throw this.#end.failure
+    return this.#end !== undefined
+  }
+
+  watch(wake: () => void): Disposable {
+    this.#watchers.add(wake)
+    return { [Symbol.dispose]: () => void this.#watchers.delete(wake) }
+  }
+
+  readonly close = (): void => this.#close({})
+
+  async #open(link: DoorLink, signal: AbortSignal): Promise<{ readonly ended: Promise<void> }> {
+    const takesDelay = this.#attachment.greeting.extensions?.includes('inbox-ends') === true
+    const channel: Channel = { link, arrived: [], open: new Set(), takesDelay, owedBytes: 1 }
+    const take = (frame: DoorFrame): void => {
+      channel.arrived.push(frame)
+      channel.open.add(frame.number)
+      channel.owedBytes += frame.bytes
+      this.#wake()
     }
+    const { payloadOf: _, ...request } = this.#request
+    const options = JSON.stringify({ ...request.options, credit: 0 })
+    const opened = await link.open({ ...request, options }, { signal, take })
+    channel.id = opened.id
+    this.#channel = channel
+    this.#wake()
+    return opened
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<TakenMail, void> {
-    for (let mail = await this.next(); mail !== undefined; mail = await this.next()) {
-      yield mail
-      // After a restart of the agent the mail comes again, and the loop goes on.
-      await mail.ack().catch(ignoreEnded)
-    }
-  }
-
-  readonly [Symbol.dispose] = (): void => this.#close({})
-
+  /** What the program has never got is released, so that it does not count as failed. */
   #close(end: { readonly failure?: unknown }): void {
     this.#end ??= end
-    this.#attachment.closeSignal.removeEventListener('abort', this[Symbol.dispose])
+    this.#attachment.closeSignal.removeEventListener('abort', this.close)
+    const { link, arrived = [], open = new Set<number>() } = this.#channel ?? {}
+    for (const { number } of arrived.splice(0))
+      if (open.delete(number)) link?.fail(number, notTaken)
     this.#kept[Symbol.dispose]()
-    const { link, open = new Set<number>() } = this.#channel ?? {}
-    for (const number of open) link?.fail(number, notTaken)
+    if (this.#isMail) for (const number of open) link?.fail(number, notTaken)
     open.clear()
     this.#wake()
   }
 
   /** Without a mail that has arrived, it asks for one. */
-  #take(): TakenMail | undefined {
+  claim(): Item | undefined {
     const channel = this.#channel
     if (!channel?.link.isOpen) return undefined
     for (let frame = channel.arrived.shift(); frame; frame = channel.arrived.shift()) {
       const ends = endsOf(frame.number, channel)
       try {
-        const { type, payload, from } = receivedOf(this.#types, frame)
+        const { type, peer: from } = frame
+        const payload = this.#request.payloadOf(frame)
         return { ...JSON.parse(frame.options), type, payload, from, ...ends }
       } catch {
         ends.refuse().catch(() => {})
@@ -122,30 +126,22 @@ export class DoorInbox implements AttachedInbox {
   }
 
   /** Mail that is in the inbox counts, however short the wait is. An agent that is away is no empty inbox. */
-  async #catchUp(signal: AbortSignal | undefined): Promise<void> {
+  async catchUp(signal: AbortSignal | undefined): Promise<void> {
     const link = await this.#attachment.reach(signal)
     // The channel opens, its credit arrives, and the agent has a turn to use it.
     for (let round = 0; round < 4 && !this.#channel?.arrived.length; round += 1) {
-      this.#take()
+      this.claim()
       await link.greet(signal)
     }
   }
 
-  async #change(signal: AbortSignal | undefined, leftMs: number): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>()
-    this.#waiting.add(resolve)
-    const timeoutMs = leftMs === Infinity ? undefined : leftMs
-    await withDeadline(promise, { clock, signal, timeoutMs, what: 'mail' }).catch(() => {})
-    this.#waiting.delete(resolve)
-  }
-
   #wake(): void {
-    for (const wake of this.#waiting) wake()
+    for (const wake of this.#watchers) wake()
   }
 }
 
 /** The agent confirms an end when it is on disk. */
-function endsOf(id: number, { link, open, takesDelay }: Channel): MailEnds {
+function endsOf(id: number, { link, open, takesDelay }: Channel): MessageEnds {
   const fail = (kind: string, options: object = {}): void => {
     link.write({
       op: op.fail,
@@ -154,7 +150,7 @@ function endsOf(id: number, { link, open, takesDelay }: Channel): MailEnds {
       ...json({ ...notTaken, kind }),
     })
   }
-  return mailEnds({
+  return messageEnds({
     finish: async (outcome) => {
       if (!open.delete(id))
         throw new FabricError(

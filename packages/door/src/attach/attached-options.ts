@@ -2,7 +2,7 @@
 
 import { between, custom } from '@myelin/base/check'
 import { is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
-import { mailPathNames, mailPriorities, type NextOptions } from '@myelin/fabric'
+import { mailPathNames, mailPriorities } from '@myelin/fabric'
 import { balances } from '@myelin/mesh/basics'
 import { misuse } from '../protocol/door-faults.ts'
 import type {
@@ -67,7 +67,6 @@ export const publishRules: OptionRules<Publishing> = {
   signal,
 }
 
-export const nextRules: OptionRules<NextOptions> = { signal, timeoutMs: span }
 export const inboxRules = { types: custom('a list of types', Array.isArray) }
 export const handleRules = { isShared: is.flag }
 export const closeRules = { drainMs: span }

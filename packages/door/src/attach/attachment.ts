@@ -142,7 +142,7 @@ export class Attachment {
 }
 
 /** An agent that shuts down refuses channels, which the next one takes. */
-function isClosing(error: unknown): boolean {
+export function isClosing(error: unknown): boolean {
   return String(Object(error).code).endsWith('_CLOSED')
 }
 

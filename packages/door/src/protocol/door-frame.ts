@@ -33,6 +33,7 @@ export const op = {
   part: 20,
   confirm: 21,
   state: 22,
+  read: 23,
 } as const
 
 /** The `type` of a `state` frame. Only a program sends the last two. */

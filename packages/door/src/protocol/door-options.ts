@@ -1,7 +1,16 @@
 // The options of frames: JSON objects, mostly absent. Checked strictly, like all parameters. Pure.
 
 import { parseBoundedJson } from '@myelin/base'
-import { type Check, count, listOf, oneOf, optional, type Schema, whole } from '@myelin/base/check'
+import {
+  type Check,
+  count,
+  either,
+  listOf,
+  oneOf,
+  optional,
+  type Schema,
+  whole,
+} from '@myelin/base/check'
 import { optionCheck } from '@myelin/base/options'
 import {
   type MailSendOptions,
@@ -10,6 +19,7 @@ import {
   mailTtlMsMax,
   type PathOptions,
   type PublishOptions,
+  type QueueReaderOptions,
   type SendOptions,
 } from '@myelin/fabric'
 import { controlTimeoutMsMax, option, shortText } from '@myelin/feature/methods'
@@ -62,6 +72,13 @@ export interface DoorOptions {
   /** A channel that a feature declares. */
   channel: Credit
   inbox: Credit & { readonly types?: string[] | undefined }
+  /** A reader of a group or a retained topic. Its feature checks which of them apply. */
+  read: Credit &
+    QueueReaderOptions & {
+      readonly from?: string | undefined
+      readonly name?: string | undefined
+      readonly after?: number | 'now' | undefined
+    }
   /** The `answer` or `fail` that ends a mail. */
   mailEnd: { readonly delayMs?: number | undefined }
 }
@@ -126,6 +143,14 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
   accept: credit,
   confirm: { isBestEffort: option },
   channel: credit,
+  read: {
+    ...credit,
+    attemptsMax: optional(count),
+    deadLetters: option,
+    from: optional(shortText),
+    name: optional(shortText),
+    after: optional(either(count, oneOf('now'))),
+  },
   inbox: { ...credit, types: optional(listOf(shortText, listenedTypesMax)) },
   mailEnd: { delayMs: optional(whole(0, mailTtlMsMax)) },
 }

@@ -12,6 +12,7 @@ export const doorExtensions: readonly string[] = [
   'modules',
   'inbox-cancel',
   'inbox-ends',
+  'read',
   'exact',
 ]
 

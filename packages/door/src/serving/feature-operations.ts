@@ -1,9 +1,11 @@
 // Carries out the operations that features declare for the door.
 
-import type { ChannelOperation, DoorMessage, DoorOperation } from '@myelin/feature'
+import type { ChannelOperation, DoorMessage, ReaderOperation } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
+import { programGone } from '../protocol/door-faults.ts'
 import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
-import { endWith, openChannel } from './incoming.ts'
+import { endWith, feedReader, openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
 import type { Answer } from './outgoing.ts'
 import type { PermittedOperation } from './permitted.ts'
@@ -14,12 +16,30 @@ export async function runDeclared(
   frame: DoorFrame,
   parts: ProgramParts,
 ): Promise<Answer | undefined> {
-  if (isChannel(operation)) return void (await feed(operation, use, frame, parts))
+  if ('reader' in operation) return void (await read(operation, use, frame, parts))
+  if ('channel' in operation) return void (await feed(operation, use, frame, parts))
   return json(await use((running) => operation.answer(frame, running)))
 }
 
-function isChannel(operation: DoorOperation<object>): operation is ChannelOperation<object> {
-  return 'channel' in operation
+async function read(
+  operation: ReaderOperation<object>,
+  use: PermittedOperation['use'],
+  frame: DoorFrame,
+  parts: ProgramParts,
+): Promise<void> {
+  const { credit, ...given } = readOptions('read', frame.options, operation.name)
+  await use(async (running, permitted) => {
+    const reader = await operation.reader(frame.type, given, running)
+    const next = async (signal: AbortSignal) => {
+      const taken = await reader.next({ signal })
+      if (taken === undefined) return undefined
+      const { from, type, payload, ...options } = taken
+      return { ...permitted, from: from as AgentId, type, payload, ends: taken, options }
+    }
+    const close = () => reader[Symbol.dispose]()
+    if (parts.signal.aborted) close()
+    else feedReader(frame.id, credit, { ...permitted, next, [Symbol.dispose]: close }, parts)
+  })
 }
 
 /** Gives the program messages one after the other. Each is kept until it is answered. */
@@ -36,9 +56,15 @@ async function feed(
     const stop = new AbortController()
     const inflow = new Inflow(credit, parts.write)
     openChannel(id, inflow, parts, { ...permitted, [Symbol.dispose]: () => stop.abort() })
+    let close = (): void => {}
+    // An answer that has come right before the end counts.
+    stop.signal.addEventListener('abort', () => setImmediate(() => close()))
     const give = async ({ peer, type, payload, options }: DoorMessage) => {
       const message = { op: op.message, id, peer, type, options: JSON.stringify(options), payload }
-      await parts.questions.ask(message, inflow, permitted)
+      const closing = Promise.withResolvers<boolean>()
+      close = () => (parts.signal.aborted ? closing.reject(programGone()) : closing.resolve(false))
+      const asking = parts.questions.ask(message, inflow, permitted).then(() => true)
+      return await Promise.race([closing.promise, asking])
     }
     const signal = AbortSignal.any([parts.signal, stop.signal])
     void endWith(read({ signal, give }), id, inflow, parts)

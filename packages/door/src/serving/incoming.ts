@@ -1,11 +1,11 @@
 // What arrives for a program: messages and requests of a type, publications and mail.
 
-import type { MailEnds } from '@myelin/fabric'
+import type { MessageEnds } from '@myelin/fabric/reading'
 import { describeFault, readFault } from '../protocol/door-faults.ts'
 import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import { Inflow } from './inflow.ts'
-import type { Arrival, ArrivedMail, Channel } from './permitted.ts'
+import type { Arrival, Channel } from './permitted.ts'
 import { optionsFor } from './permitted.ts'
 import { askCancellably } from './program-answer.ts'
 import type { ProgramParts } from './program-parts.ts'
@@ -46,49 +46,71 @@ export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<
 export function inbox(frame: DoorFrame, parts: ProgramParts): void {
   const { credit, types } = readOptions('inbox', frame.options)
   const reader = parts.agent.inbox(types)
+  const next = async (signal: AbortSignal): Promise<Handed | undefined> => {
+    const arrived = await reader.next(signal)
+    if (arrived === undefined) return undefined
+    const { id, cursor, priority, createdMs, expiresMs, attempts } = arrived.mail
+    const options = { id, cursor, priority, createdMs, expiresMs, attempts }
+    return { ...arrived, ends: arrived.mail, options }
+  }
+  feedReader(frame.id, credit, { ...reader, next }, parts)
+}
+
+/** A message that the program has to end. */
+export interface Handed extends Arrival {
+  readonly ends: MessageEnds
+  readonly options: object
+}
+
+/** Gives the program what a reader takes. Closing the channel closes the reader, which gives back the rest. */
+export function feedReader(
+  id: number,
+  credit: number,
+  reader: Channel & { next(signal: AbortSignal): Promise<Handed | undefined> },
+  parts: ProgramParts,
+): void {
   const inflow = new Inflow(credit, parts.write)
   const stop = new AbortController()
-  openChannel(frame.id, inflow, parts, { ...reader, cancel: () => stop.abort() })
+  openChannel(id, inflow, parts, { ...reader, cancel: () => stop.abort() })
   const read = async () => {
     for (;;) {
-      // Mail for which the program has no room stays in the inbox, where other readers find it.
+      // What the program has no room for stays where other readers find it.
       await inflow.room()
-      const arrived = await reader.next(stop.signal)
-      if (arrived === undefined) return
-      hand(arrived, frame.id, inflow, parts)
+      const handed = await reader.next(stop.signal)
+      if (handed === undefined) return
+      hand(handed, id, inflow, parts)
     }
   }
-  // After a cancellation, the channel stays open, so that the program keeps the mail that it has.
+  // After a cancellation, the channel stays open, so that the program keeps what it has.
   void read().then(
-    () => inflow.isClosed || parts.finish(frame.id),
-    (error: unknown) => inflow.isClosed || stop.signal.aborted || parts.finish(frame.id, error),
+    () => inflow.isClosed || parts.finish(id),
+    (error: unknown) => inflow.isClosed || stop.signal.aborted || parts.finish(id, error),
   )
 }
 
-/** Hands one mail to the program. Its answer takes effect before its next frame, which may close the reader. */
-function hand(arrived: ArrivedMail, id: number, inflow: Inflow, parts: ProgramParts): void {
-  const { from: peer, type, payload, mail } = arrived
-  const { id: mailId, cursor, priority, createdMs, expiresMs, attempts } = mail
-  const options = JSON.stringify({ id: mailId, cursor, priority, createdMs, expiresMs, attempts })
+/** The answer takes effect before the program's next frame, which may close the reader. */
+function hand(handed: Handed, id: number, inflow: Inflow, parts: ProgramParts): void {
+  const { from: peer, type, payload, ends } = handed
   const { questions } = parts
   const number = questions.nextNumber()
   const reject = (): void => {
     questions.forget(number)
-    mail.release()
+    ends.release()
   }
   const resolve = (answer: DoorFrame): void => {
     questions.forget(number)
-    void endMail(mail, answer, parts)
+    void endMail(ends, answer, parts)
   }
   questions.expect(number, { resolve, reject })
+  const options = JSON.stringify(handed.options)
   const frame = { op: op.message, id, number, peer, type, options, payload }
-  const deliver = async () => await inflow.deliver(frame, arrived)
+  const deliver = async () => await inflow.deliver(frame, handed)
   deliver().catch(reject)
 }
 
 /** Confirms when the end of the mail is on disk. */
 async function endMail(
-  mail: MailEnds,
+  mail: MessageEnds,
   answer: DoorFrame,
   { write, isExact }: ProgramParts,
 ): Promise<void> {

@@ -212,12 +212,28 @@ export class LocalProgram {
     if (options.isFor?.(fabric.id) === false) return await fabric.publish(topic, payload, options)
     options.signal?.throwIfAborted()
     const { type = 'data' } = options
+    if (fabric.retentionOf?.(topic, type) !== undefined)
+      return await this.#publishRetained({ topic, type, payload }, options)
     const [failed, peers] = await Promise.all([
       this.publishLocally('peers', { topic, type, payload }, options),
       fabric.publish(topic, payload, { ...options, ifUnheard: 'ignore' }),
     ])
     const subscribers = peers.delivered + peers.failed.length + 1
     return outcomeOf({ topic, subscribers, failed: [...peers.failed, ...failed] }, options)
+  }
+
+  /** The other programs get it only when it is stored. */
+  async #publishRetained(
+    { topic, type, payload }: Subject & { readonly payload: unknown },
+    options: PublishOptions,
+  ): Promise<PublishOutcome> {
+    const frame = { topic, type, payload: encodePayload(this.#fabric.types, type, payload) }
+    const publishing = this.#fabric.publish(topic, payload, options)
+    const bytes = encodePublication(frame)
+    const peers = await publishing
+    const failed = await this.#post(carriers.peers, bytes, options)
+    const delivered = peers.delivered + 1 - failed.length
+    return { ...peers, delivered, failed: [...peers.failed, ...failed] }
   }
 
   async #post(

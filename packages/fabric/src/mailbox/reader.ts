@@ -2,13 +2,18 @@
 // program that continues where it stopped. Mail that was taken and not acknowledged is delivered
 // again.
 
-import { type Clock, equalBytes, hexEncode, withDeadline } from '@myelin/base'
-import { is } from '@myelin/base/options'
+import { type Clock, equalBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
-import { checkOptions, FabricError } from '../errors.ts'
+import { FabricError } from '../errors.ts'
+import {
+  type MessageEnds,
+  type MessageOutcome,
+  messageEnded,
+  messageEnds,
+} from '../reading/ends.ts'
+import { Reader, type ReaderSource } from '../reading/reader.ts'
 import type { GivenMail, MailDispatcher } from './mail-dispatcher.ts'
-import { ignoreEnded, type MailEnds, type MailOutcome, mailEnded, mailEnds } from './mail-ends.ts'
 import type { InboxMail, MailStore } from './ports.ts'
 import { unreadAt } from './shelf.ts'
 
@@ -23,19 +28,8 @@ export interface ReaderOptions {
   readonly from?: ((sender: AgentId) => boolean) | undefined
 }
 
-/** Options for one call of `next`. */
-export interface NextOptions {
-  /** Ends the wait when it aborts. */
-  readonly signal?: AbortSignal | undefined
-  /**
-   * After this time `next` resolves with undefined; 0 returns at once. There is no limit by
-   * default.
-   */
-  readonly timeoutMs?: number | undefined
-}
-
 /** A mail that a reader has taken. End it with `ack`, `release` or `refuse`; the first of these calls counts. */
-export interface TakenMail<Payload = unknown> extends MailEnds {
+export interface TakenMail<Payload = unknown> extends MessageEnds {
   /**
    * 32 hexadecimal digits. The id stays the same when the mail is delivered again, and is unique
    * for its sender.
@@ -70,79 +64,48 @@ export interface MailReaderParts {
 
 const reasons = { acknowledged: undefined, refused: 'handler-refused' } as const
 
-/** Reads mail with `next` or `for await`. */
-export class MailReader implements AsyncIterable<TakenMail>, Disposable {
+/** Reads mail with `next` or `for await`: the oldest of the highest priority first. */
+export class MailReader extends Reader<TakenMail> {
+  constructor(parts: MailReaderParts, options: ReaderOptions) {
+    super(new MailSource(parts, options))
+  }
+}
+
+class MailSource implements ReaderSource<TakenMail> {
+  readonly clock: Clock
   readonly #parts: MailReaderParts
   readonly #options: ReaderOptions
   readonly #taken = new Map<number, GivenMail>()
-  /** Pending calls of `next`. */
-  readonly #waiting = new Set<() => void>()
-  #isClosed = false
 
   constructor(parts: MailReaderParts, { types, from }: ReaderOptions) {
+    this.clock = parts.clock
     this.#parts = parts
     this.#options = { types, from }
   }
 
-  /**
-   * Returns the oldest mail of the highest priority. Resolves with undefined if none arrives in
-   * time or the reader is closed.
-   */
-  async next(options: NextOptions = {}): Promise<TakenMail | undefined> {
-    checkOptions('inbox.next', options, { signal: is.signal, timeoutMs: is.number })
-    const { signal, timeoutMs } = options
-    signal?.throwIfAborted()
-    const { clock } = this.#parts
+  claim(): TakenMail | undefined {
     for (;;) {
-      if (this.#isClosed || this.#parts.isOver()) return undefined
-      const mailDispatcher = this.#parts.mailDispatcher()
-      const given = mailDispatcher.claim(this.#options.types, this.#options.from)
-      if (given !== undefined) {
-        const taken = this.#taking(given)
-        if (taken !== undefined) return taken
-        continue
-      }
-      if (timeoutMs === 0) return undefined
-      const { promise, resolve } = Promise.withResolvers<boolean>()
-      const wake = () => resolve(true)
-      using _watch = mailDispatcher.watch(wake)
-      this.#waiting.add(wake)
-      const timer =
-        timeoutMs === undefined ? undefined : clock.setTimer(timeoutMs, () => resolve(false))
-      try {
-        if (!(await withDeadline(promise, { clock, signal, what: 'mail' }))) return undefined
-      } finally {
-        this.#waiting.delete(wake)
-        timer?.cancel()
-      }
+      const given = this.#parts.mailDispatcher().claim(this.#options.types, this.#options.from)
+      const taken = given && this.#taking(given)
+      if (given === undefined || taken !== undefined) return taken
     }
   }
 
-  /**
-   * Each mail is acknowledged when the loop asks for the next one. Leaving the loop closes the
-   * reader.
-   */
-  async *[Symbol.asyncIterator](): AsyncGenerator<TakenMail, void, undefined> {
-    try {
-      for (let mail = await this.next(); mail !== undefined; mail = await this.next()) {
-        yield mail
-        if (!this.#isClosed) await mail.ack().catch(ignoreEnded)
-      }
-    } finally {
-      this[Symbol.dispose]()
-    }
+  watch(wake: () => void): Disposable {
+    return this.#parts.mailDispatcher().watch(wake)
   }
 
-  /** Closes the reader. Mail that was taken and not acknowledged is delivered again. */
-  [Symbol.dispose](): void {
-    this.#isClosed = true
-    for (const wake of this.#waiting) wake()
+  isOver(): boolean {
+    return this.#parts.isOver()
+  }
+
+  close(): void {
     for (const given of [...this.#taken.values()]) given.end('full', 0)
     this.#taken.clear()
   }
 
   /** Ends a mail that has returned to the inbox, because its reader closed or its time ran out. */
-  #finishLate({ cursor, id }: InboxMail, outcome: MailOutcome): void {
+  #finishLate({ cursor, id }: InboxMail, outcome: MessageOutcome): void {
     if (this.#parts.isOver())
       throw new FabricError(
         'FABRIC_CLOSED',
@@ -155,7 +118,7 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
     const mailDispatcher = this.#parts.mailDispatcher()
     if (isUnread) mailDispatcher.end(cursor, reasons[outcome])
     else if (mailDispatcher.hasFailed(cursor) !== (outcome === 'refused'))
-      throw mailEnded(outcome === 'refused' ? 'was acknowledged' : 'is a dead letter', outcome)
+      throw messageEnded(outcome === 'refused' ? 'was acknowledged' : 'is a dead letter', outcome)
   }
 
   #taking(given: GivenMail): TakenMail | undefined {
@@ -171,7 +134,7 @@ export class MailReader implements AsyncIterable<TakenMail>, Disposable {
       if (this.#taken.get(cursor) === given) this.#taken.delete(cursor)
       return given.end(...how)
     }
-    const { ack, release, refuse } = mailEnds({
+    const { ack, release, refuse } = messageEnds({
       finish: async (outcome) => {
         if (!end(reasons[outcome])) this.#finishLate(mail, outcome)
         await this.#parts.store.settled()

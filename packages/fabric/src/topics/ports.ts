@@ -26,7 +26,12 @@ export interface PublishOutcome {
   /** The number of subscribers whose sessions have accepted it. */
   readonly delivered: number
   readonly failed: readonly { readonly agent: AgentId; readonly reason: string }[]
+  /** If the topic is retained, the publication is stored under this number. */
+  readonly cursor?: number
 }
+
+/** Stores a publication, which is encoded as in a session, and resolves with its cursor. */
+export type Retain = (publication: Uint8Array) => Promise<number>
 
 /** A subscription. Dispose it to end it. */
 export interface Subscription extends Disposable {

@@ -23,7 +23,7 @@ import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration, PartialConfiguration } from '../configuration/config-settings.ts'
 import type { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'
-import type { BuiltInFeature, MembersOf, NetworkOf } from '../features/feature-types.ts'
+import type { BuiltInFeature, MembersOf, NetworkOf, TopicsOf } from '../features/feature-types.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentResources } from '../resources/agent-resources.ts'
@@ -99,6 +99,7 @@ export interface OwnNetwork {
  */
 export interface AgentMembers extends OwnMembers, MembersOf<BuiltInFeature> {
   readonly network: AgentNetwork
+  readonly topics: AgentTopics & TopicsOf<BuiltInFeature>
 }
 
 /** Those that belong to no feature. */

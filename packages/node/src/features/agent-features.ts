@@ -77,7 +77,7 @@ export class FeatureRunner implements AgentFeatures {
   }
 
   /** Adds the members of the features to the agent. Throws `NODE_FEATURE` for a name that is taken. */
-  async attach(agent: { readonly network: object }): Promise<void> {
+  async attach(agent: { readonly network: object; readonly topics: object }): Promise<void> {
     const { types, mailbox } = this.#host.fabric
     for (const feature of this.features) requireFreeTypes(feature, types)
     const names = this.features.flatMap(typeNamesOf)
@@ -89,6 +89,7 @@ export class FeatureRunner implements AgentFeatures {
     for (const { attached, feature } of this.#slots.toSorted((a, b) => rank(a) - rank(b))) {
       addMembers(agent, attached.members ?? {}, feature)
       addMembers(agent.network, attached.network ?? {}, feature)
+      addMembers(agent.topics, attached.topics ?? {}, feature)
     }
     for (const type of names) mailbox.limitHandler(type, undefined)
     types.reclaim = (type, by) => this.#reclaim(type, by === 'client')

@@ -25,6 +25,8 @@ export type PartsOf<Features, Key extends keyof FeatureShape> = AllOf<PartOf<Fea
 
 export type MembersOf<Features> = AllOf<Member<PartOf<Features, 'attached'>, 'members'>>
 
+export type TopicsOf<Features> = AllOf<Member<PartOf<Features, 'attached'>, 'topics'>>
+
 /** `Own` has the types of the agent and of its settings. */
 export type NetworkOf<Features, Own> = AllOf<
   Features extends Feature<infer _Running, infer _Settings, infer Shape>

@@ -19,13 +19,13 @@ export type MessagingMembers = Pick<
   | 'topics'
 >
 
-export function messagingOf({ mail }: NodeAgent, program: LocalProgram): MessagingMembers {
+export function messagingOf({ mail, topics }: NodeAgent, program: LocalProgram): MessagingMembers {
   const { send, sendMany, request, requestStream, stream, handleStream, broadcast } = program
   const members = { send, sendMany, request, requestStream, stream, handleStream, broadcast }
   return {
     ...members,
     mail: { ...mail, send: program.sendMail, inbox: program.inbox },
-    topics: { publish: program.publish, subscribe: program.subscribe },
+    topics: { ...topics, publish: program.publish, subscribe: program.subscribe },
   } as MessagingMembers
 }
 

@@ -19,7 +19,7 @@ from .groups import Group
 from .history import HistoryEntry
 from .job import Job, JobEvent, JobStatus, SignedResult
 from .locks import LockLost
-from .messages import Mail, Message, Publication
+from .messages import Gap, Mail, Message, Publication
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
 from .payloads import Text
 from .records import BroadcastOutcome, DeadLetter, Health, MailReceipt, Peer, TrustEntry
@@ -42,6 +42,7 @@ __all__ = [
     "JobEvent",
     "JobStatus",
     "LockLost",
+    "Gap",
     "Mail",
     "MailReceipt",
     "Message",

@@ -32,6 +32,7 @@ from .mesh import Mesh
 from .messages import Message
 from .methods import Methods
 from .records import BroadcastOutcome, Health, MailReceipt, Peer
+from .topics import Topics
 from .trust import Trust
 from .vaults import Vaults
 
@@ -111,6 +112,7 @@ class Agent:
         self.addresses: tuple[str, ...] = ()
         """The addresses at which others reach it."""
         self.groups = Groups(self)
+        self.topics = Topics(self)
         self.vault = Vaults(self)
         self.cluster = Cluster(self)
         self.claims = Claims(self)

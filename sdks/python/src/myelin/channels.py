@@ -8,7 +8,7 @@ import time
 import weakref
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from . import _frames as f
 from ._change import Change as Change
@@ -19,6 +19,9 @@ from ._transfers import HEAD
 from .errors import AgentGone, MyelinError, is_interruption
 from .messages import Mail, Message, Publication
 from .streams import Stream as Stream
+
+if TYPE_CHECKING:
+    from .agent import Agent
 
 Handler = Callable[[Message], Any | Awaitable[Any]]
 Item = TypeVar("Item", bound=Message)
@@ -281,3 +284,28 @@ class Inbox(Reader[Mail]):
     def ended(self, error: Exception | None) -> None:
         # An inbox has no end, but an agent of release 0.1 reports one when it stops.
         super().ended(error or AgentGone("the agent is stopping; start() connects again"))
+
+
+class _Queue(Inbox):
+    """Asks for one message at a time, because the agent counts each that it hands out as an attempt."""
+
+    credit_part = 1
+
+    def _drop(self) -> None:
+        self._close()
+
+    def _close(self) -> None:
+        while self._items and self.link.is_open:
+            self._items.popleft()[0].release()
+        super()._close()
+
+    def ended(self, error: Exception | None) -> None:
+        Reader.ended(self, error)
+
+
+async def open_queue(agent: Agent, flag: int, subject: str, options: dict[str, Any]) -> Inbox:
+    """Opens the reader of a group or a retained topic."""
+    terms = {**options, "credit": 1}
+    return await agent._life.reader(
+        _Queue, lambda link, one: link.call(f.READ, type=subject, options=terms, flags=flag, channel=one)
+    )

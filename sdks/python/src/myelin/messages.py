@@ -7,8 +7,9 @@ import json
 import logging
 import time
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from . import _tensor_values, payloads, tensors
 from ._frames import Buffer, Text
@@ -123,18 +124,32 @@ class Publication(Message):
         self.topic = topic
 
 
+@dataclass(frozen=True)
+class Gap:
+    """Messages that a reader will never get."""
+
+    reason: Literal["dropped", "forbidden", "unreadable", "reset"]
+    count: int | None = None
+    """At most so many are missing. After a reset, nobody knows."""
+
+
 class Mail(Message):
-    """Mail that waits to be acknowledged. It is delivered again until then, even after a crash."""
+    """Mail, a message of a group or a retained publication that waits to be acknowledged. It is delivered
+    again until then, even after a crash."""
 
     def __init__(
         self, sender: str, type: str, options: bytes, buffer: Buffer, number: int, link: Link
     ) -> None:
         super().__init__(sender, type, buffer)
         about = json.loads(options)
-        self.id: str = about["id"]
-        """Stays the same when the mail is delivered again."""
+        self.id: str = about.get("id", "")
+        """Stays the same when it is delivered again. A publication has only its cursor."""
+        self.cursor: int = about.get("cursor", 0)
+        self.topic: str | None = about.get("topic")
+        self.gap = Gap(**about["gap"]) if "gap" in about else None
+        """Set if messages are missing right before this one."""
         self.priority: str = about.get("priority", "normal")
-        self.created_ms: int = about.get("createdMs", about.get("sentMs", 0))
+        self.created_ms: int = about.get("createdMs", about.get("sentMs", about.get("timestampMs", 0)))
         self.attempts: int = about.get("attempts", 0)
         """How often it was delivered before without being acknowledged."""
         self._number = number

@@ -655,6 +655,37 @@ JobStepAnswer = TypedDict(
 )
 
 
+class RetainedTopic(TypedDict):
+    topic: str
+    bytesMax: int
+    keepMs: int
+    # The cursor of the oldest publication.
+    first: NotRequired[int]
+    # The cursor of the newest publication.
+    last: NotRequired[int]
+    bytes: NotRequired[int]
+
+
+TopicReaderInfo = TypedDict(
+    "TopicReaderInfo",
+    {
+        "topic": str,
+        "name": str,
+        "from": "NotRequired[str]",
+        # The last publication that it has fetched.
+        "cursor": int,
+        # The publications in all its gaps.
+        "missed": int,
+        "deadLetters": int,
+    },
+)
+
+
+class TopicListResult(TypedDict):
+    topics: list[RetainedTopic]
+    readers: list[TopicReaderInfo]
+
+
 VaultRule = TypedDict(
     "VaultRule",
     {

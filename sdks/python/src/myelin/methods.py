@@ -1797,6 +1797,47 @@ class Methods(Caller):
             drainMs=drain_ms,
         )
 
+    async def topic_retain(
+        self,
+        *,
+        topic: str,
+        bytes_max: int | None = None,
+        keep_ms: int | None = None,
+    ) -> None:
+        """Stores from now on what this agent publishes under a topic or a prefix, within limits of size
+        and age.
+
+        :param topic: A topic, or a prefix such as ``news/*``.
+        """
+        await self._call(
+            "topic-retain",
+            topic=topic,
+            bytesMax=bytes_max,
+            keepMs=keep_ms,
+        )
+
+    async def topic_list(self) -> t.TopicListResult:
+        """Lists the topics that this agent retains, and the readers whose cursors it stores."""
+        result: t.TopicListResult = await self._call("topic-list")
+        return result
+
+    async def topic_forget(
+        self,
+        *,
+        topic: str,
+        reader: str | None = None,
+    ) -> None:
+        """Stops retaining a topic and deletes it. With ``reader``, it deletes only the cursors of that
+        name.
+
+        :param topic: A topic, or a prefix such as ``news/*``.
+        """
+        await self._call(
+            "topic-forget",
+            topic=topic,
+            reader=reader,
+        )
+
     async def vault_open(
         self,
         *,

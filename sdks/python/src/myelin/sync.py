@@ -23,7 +23,7 @@ from concurrent.futures import TimeoutError as FutureTimeout
 from functools import partial
 from typing import Any, Generic, TypeVar
 
-from . import _fork, channels, messages
+from . import _fork, channels, messages, topics
 from . import agent as asynchronous
 from ._child import until
 from ._link import Link
@@ -102,6 +102,13 @@ class Reader(Twin[channels.Reader[Item]], Generic[Item], of=channels.Reader):
         self.close()
 
 
+class Topics(Twin[topics.Topics], of=topics.Topics):
+    retain = blocking(topics.Topics.retain)
+    inbox = blocking(topics.Topics.inbox, Reader[Mail])
+    retained = blocking(topics.Topics.retained)
+    forget = blocking(topics.Topics.forget)
+
+
 class Agent(Twin[asynchronous.Agent]):
     """Takes the arguments of ``myelin.Agent``, and has its methods. Any thread may call them, also a
     handler."""
@@ -112,6 +119,7 @@ class Agent(Twin[asynchronous.Agent]):
     vault: Vaults
     cluster: Cluster
     claims: Claims
+    topics: Topics
     methods: Methods
     trust: Trust
     dead_letters: DeadLetters

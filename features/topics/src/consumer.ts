@@ -1,0 +1,264 @@
+// One named reader of a retained topic. While a program reads, it fetches pages into a queue, and
+// stores its position together with what is not finished.
+
+import {
+  backoffMs,
+  type Clock,
+  describeError,
+  type Logger,
+  type Random,
+  withDeadline,
+} from '@myelin/base'
+import type { MessageReader, QueueReaderOptions, ReaderGap } from '@myelin/fabric'
+import { joinGaps, type QueueOutcome, ReadQueue, type Taken } from '@myelin/fabric/reading'
+import {
+  catchUpMs,
+  deadLettersMax,
+  retryMsMax,
+  unfinishedBytesMax,
+  unfinishedMax,
+} from './limits.ts'
+import { isEntry, type LogEntry, type LogReader, type Page, type Start } from './log.ts'
+import { type ReaderName, ReaderRows, type Unfinished } from './reader-rows.ts'
+import type { TopicDatabase } from './topic-database.ts'
+
+export interface ConsumerParts {
+  readonly database: TopicDatabase
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly log: LogReader
+  /** Keeps the way to the log open, and calls `wake` when it is back. */
+  keep(wake: () => void): Disposable
+}
+
+/** Errors that asking again does not change. */
+const finalCodes = /^(TOPIC_(UNKNOWN|INPUT)|FABRIC_FORBIDDEN|ENGINE_(OPTION|PACKAGE|REFUSED))$/
+
+export class Consumer {
+  readonly name: ReaderName
+  /** Why nothing can be fetched at present. */
+  trouble: string | undefined
+  lastGap: (ReaderGap & { readonly atMs: number }) | undefined
+  readonly #parts: ConsumerParts
+  readonly #rows: ReaderRows
+  readonly #queue: ReadQueue<Unfinished>
+  #dead: ReadQueue<Unfinished> | undefined
+  #bytes = 0
+  #readers = 0
+  #fetching: AbortController | undefined
+  /** Resolves after the page that is being fetched, unless the log had nothing more. */
+  #behind: PromiseWithResolvers<void> | undefined
+  #failure: unknown
+  #resume = (): void => {}
+  /** After a crash, any publication of the next page may be its cause. */
+  #isSuspicious: boolean
+
+  constructor(parts: ConsumerParts, name: ReaderName, start: Start) {
+    const { database, clock } = parts
+    const rows = new ReaderRows(database, name, start)
+    this.name = name
+    this.#parts = parts
+    this.#rows = rows
+    this.#isSuspicious = rows.state.isOpen
+    this.#queue = new ReadQueue({
+      clock,
+      count: (entry) => {
+        rows.save(entry)
+        return entry.isSuspect || entry.attempts > 1 ? database.settled() : undefined
+      },
+      finish: (entry, outcome) => this.#finish(entry, outcome),
+      settled: () => database.settled(),
+    })
+    for (const entry of rows.load(false)) this.#add(entry)
+  }
+
+  get isRead(): boolean {
+    return this.#readers > 0
+  }
+
+  /** Resolves when the reader is stored. One that begins `now` has to learn when that is. */
+  async open<Message extends object>(
+    { attemptsMax, deadLetters }: QueueReaderOptions,
+    present: (entry: LogEntry) => Message | undefined,
+  ): Promise<MessageReader<Message & Taken>> {
+    const { database, log } = this.#parts
+    const { state } = this.#rows
+    if (deadLetters === true) return this.#deadQueue().reader({ attemptsMax: Infinity, present })
+    if (state.start === 'now') {
+      const { end } = await log.read('now', false, new AbortController().signal)
+      if (state.start === 'now') state.start = end
+    }
+    const reader = this.#queue.reader({
+      attemptsMax,
+      present,
+      starve: () => this.#starve(),
+      catchUp: (signal) => this.#catchUp(signal),
+      closed: () => this.#readerClosed(),
+    })
+    this.#readers += 1
+    this.#failure = undefined
+    try {
+      state.isOpen = true
+      this.#rows.save()
+      if (this.#fetching === undefined) void this.#fetch()
+      await Promise.all([database.settled(), this.#catchUp()])
+      return reader
+    } catch (error) {
+      reader[Symbol.dispose]()
+      throw error
+    }
+  }
+
+  /** Ends all readers, with an error if there is a `failure`. */
+  close(failure?: unknown): void {
+    this.#queue.close(failure)
+    this.#dead?.close(failure)
+    this.#stop()
+  }
+
+  delete(): void {
+    this.close()
+    this.#rows.delete()
+  }
+
+  #readerClosed(): void {
+    this.#readers -= 1
+    if (this.#readers === 0) this.#stop()
+  }
+
+  #stop(): void {
+    const { state } = this.#rows
+    this.#fetching?.abort()
+    this.#fetching = this.trouble = undefined
+    this.#settleBehind(false)
+    if (!state.isOpen || this.#isSuspicious || this.#parts.database.failure !== undefined) return
+    state.isOpen = false
+    this.#rows.save()
+  }
+
+  #starve(): void {
+    if (this.#failure !== undefined) throw this.#failure
+  }
+
+  async #catchUp(signal?: AbortSignal): Promise<void> {
+    if (this.#behind === undefined) return
+    const limit = { clock: this.#parts.clock, timeoutMs: catchUpMs, signal, what: 'the topic' }
+    await withDeadline(this.#behind.promise, limit).catch(() => {})
+  }
+
+  #settleBehind(isBehind: boolean): void {
+    this.#behind?.resolve()
+    this.#behind = isBehind ? Promise.withResolvers() : undefined
+  }
+
+  async #fetch(): Promise<void> {
+    const { clock, random, log, keep } = this.#parts
+    const fetching = new AbortController()
+    const { signal } = fetching
+    let retry = (): void => {}
+    this.#fetching = fetching
+    this.#settleBehind(true)
+    using _kept = keep(() => retry())
+    for (let [failures, mayWait] = [0, false]; !signal.aborted; )
+      try {
+        const page = await log.read(this.#rows.state.start, mayWait, signal)
+        if (signal.aborted) return
+        ;[failures, mayWait, this.trouble] = [0, true, undefined]
+        this.#take(page)
+        this.#settleBehind(page.hasMore)
+        while (this.#isFull) await this.#until(signal, (wake) => (this.#resume = wake))
+      } catch (error) {
+        if (signal.aborted || this.#failed(error)) return
+        ;[failures, mayWait] = [failures + 1, false]
+        const pauseMs = backoffMs(failures, random, { maxMs: retryMsMax })
+        const timer = clock.setTimer(pauseMs, () => retry())
+        await this.#until(signal, (wake) => (retry = wake)).catch(() => {})
+        timer.cancel()
+      }
+  }
+
+  #until(signal: AbortSignal, wait: (wake: () => void) => unknown): Promise<void> {
+    return withDeadline(new Promise(wait), { clock: this.#parts.clock, signal, what: 'the topic' })
+  }
+
+  get #isFull(): boolean {
+    return this.#queue.size >= unfinishedMax || this.#bytes >= unfinishedBytesMax
+  }
+
+  /** Returns whether the error ends the fetching. */
+  #failed(error: unknown): boolean {
+    const { logger } = this.#parts
+    const reason = describeError(error)
+    if (this.trouble === undefined) logger.log('info', 'topic-delayed', { ...this.name, reason })
+    this.trouble = reason
+    this.#settleBehind(false)
+    if (!finalCodes.test(Object(error).code)) return false
+    this.#failure = error
+    this.#fetching = undefined
+    this.#queue.wake()
+    return true
+  }
+
+  #take({ items, end }: Page): void {
+    const { state } = this.#rows
+    const isSuspect = this.#isSuspicious
+    const isMoved = typeof state.start === 'string' || state.start.cursor !== end.cursor
+    let found: ReaderGap | undefined
+    for (const item of items)
+      if (isEntry(item)) {
+        const { cursor, timeMs, from, body } = item
+        const entry = { cursor, timeMs, from, body, attempts: 0, gap: state.gap, isSuspect }
+        state.gap = undefined
+        this.#add(entry)
+        this.#rows.save(entry)
+      } else {
+        found = joinGaps(found, item)
+        state.gap = joinGaps(state.gap, item)
+        state.missed += item.count ?? 1
+      }
+    this.#isSuspicious = false
+    state.start = end
+    if (isMoved || found !== undefined) this.#rows.save()
+    if (found !== undefined) this.#report(found)
+    this.#queue.wake()
+  }
+
+  #report(gap: ReaderGap): void {
+    const { clock, logger } = this.#parts
+    this.lastGap = { ...gap, atMs: clock.monotonicMs() }
+    logger.log('warn', 'topic-gap', { ...this.name, ...gap })
+  }
+
+  #add(entry: Unfinished): void {
+    this.#bytes += entry.body.length
+    this.#queue.add(entry)
+  }
+
+  #finish(entry: Unfinished, outcome: QueueOutcome): void {
+    this.#bytes -= entry.body.length
+    this.#rows.remove(entry)
+    if (!this.#isFull) this.#resume()
+    if (outcome === 'acknowledged') return
+    const dead = this.#rows.bury(entry)
+    const { cursor } = entry
+    this.#parts.logger.log('warn', 'topic-dead-letter', { ...this.name, cursor, reason: outcome })
+    this.#dead?.add(dead)
+    if ((this.#dead?.size ?? 0) > deadLettersMax) this.#dead?.dropOldest()
+    this.#dead?.wake()
+  }
+
+  #deadQueue(): ReadQueue<Unfinished> {
+    if (this.#dead !== undefined) return this.#dead
+    const { database, clock } = this.#parts
+    const queue = new ReadQueue<Unfinished>({
+      clock,
+      count: () => undefined,
+      finish: (entry) => this.#rows.remove(entry),
+      settled: () => database.settled(),
+    })
+    for (const entry of this.#rows.load(true)) queue.add(entry)
+    this.#dead = queue
+    return queue
+  }
+}

@@ -1,0 +1,27 @@
+// Leaves of a page what one reader wants and may have. Pure.
+
+import { decodePublicationHead, type ReaderGap } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
+import { includes, isEntry, type LogEntry, type Page } from './log.ts'
+
+export interface PageFilter {
+  readonly topic: string
+  /** Only entries of this publisher are wanted. */
+  readonly from?: AgentId | undefined
+  permits(from: AgentId, subject: { readonly type: string; readonly about: string }): boolean
+}
+
+/** Entries that are not wanted leave no gap. Those that are not permitted do. */
+export function filterPage(page: Page, { topic, from, permits }: PageFilter): Page {
+  const items: (LogEntry | ReaderGap)[] = []
+  for (const item of page.items) {
+    if (!isEntry(item)) items.push(item)
+    else if (item.from === (from ?? item.from)) {
+      const head = decodePublicationHead(item.body)
+      if (!head.ok) items.push({ reason: 'unreadable', count: 1 })
+      else if (includes(topic, head.value.topic))
+        items.push(permits(item.from, head.value) ? item : { reason: 'forbidden', count: 1 })
+    }
+  }
+  return { ...page, items }
+}

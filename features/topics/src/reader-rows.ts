@@ -1,0 +1,152 @@
+// What the database has of one reader: its position, and the publications before it that are not
+// finished. Most are finished before the transaction ends, and are never written.
+
+import type { ReaderGap } from '@myelin/fabric'
+import type { QueueEntry } from '@myelin/fabric/reading'
+import type { AgentId } from '@myelin/identity'
+import { topicError } from './errors.ts'
+import { deadLettersMax, readersMax } from './limits.ts'
+import type { LogEntry, Start } from './log.ts'
+import type { TopicDatabase } from './topic-database.ts'
+
+export interface ReaderName {
+  /** The id of the publisher, or that with a space and `broker`, or only `broker`. */
+  readonly source: string
+  readonly topic: string
+  readonly name: string
+}
+
+export interface ReaderState {
+  start: Start
+  /** What is missing before the next publication. */
+  gap?: ReaderGap | undefined
+  /** The sum of all gaps. A reset counts as one. */
+  missed: number
+  /** It stays true if the process dies. */
+  isOpen: boolean
+}
+
+export interface Unfinished extends LogEntry, QueueEntry {
+  /** That of its row, once it has one. */
+  id?: number | undefined
+  /** Whether an attempt has to be on the disk before it begins. */
+  isSuspect: boolean
+}
+
+type Row = [number, number, number, number, AgentId, string | null, Uint8Array]
+
+export class ReaderRows {
+  readonly state: ReaderState
+  readonly #database: TopicDatabase
+  readonly #number: number
+  /** What to do with each entry at the end of the transaction. */
+  readonly #changes = new Map<Unfinished, 'keep' | 'delete'>()
+  #isDeleted = false
+
+  /** `start` is for a reader that is new. */
+  constructor(database: TopicDatabase, { source, topic, name }: ReaderName, start: Start) {
+    const { sql } = database
+    const query = 'SELECT number, state FROM readers WHERE source = ? AND topic = ? AND name = ?'
+    const select = () => sql.rows(query, [source, topic, name])[0]
+    if (select() === undefined) {
+      if (Number(sql.rows('SELECT count(*) FROM readers')[0]?.[0]) >= readersMax)
+        throw topicError('TOPIC_INPUT', `there are ${readersMax} readers; forget some first`)
+      const values = [source, topic, name, JSON.stringify({ start, missed: 0, isOpen: false })]
+      database.write(() => sql.run('INSERT INTO readers VALUES (NULL, ?, ?, ?, ?)', values))
+    }
+    const [number, state] = select() as [number, string]
+    this.#database = database
+    this.#number = number
+    this.state = JSON.parse(state)
+  }
+
+  static list(database: TopicDatabase) {
+    const query = `SELECT source, topic, name, state,
+      (SELECT count(*) FROM unfinished WHERE reader = number AND is_dead = 1) FROM readers`
+    return database.sql.rows(query).map((row) => {
+      const [source, topic, name, state, deadLetters] = row as [
+        string,
+        string,
+        string,
+        string,
+        number,
+      ]
+      return { source, topic, name, state: JSON.parse(state) as ReaderState, deadLetters }
+    })
+  }
+
+  load(isDead: boolean): Unfinished[] {
+    const query = `SELECT id, attempts, cursor, time_ms, sender, gap, body FROM unfinished
+      WHERE reader = ? AND is_dead = ? ORDER BY id`
+    return this.#database.sql.rows(query, [this.#number, Number(isDead)]).map((row) => {
+      const [id, attempts, cursor, timeMs, from, gap, body] = row as Row
+      const isSuspect = attempts > 0 || this.state.isOpen
+      return {
+        id,
+        attempts,
+        cursor,
+        timeMs,
+        from,
+        gap: JSON.parse(gap ?? 'null') ?? undefined,
+        body,
+        isSuspect,
+      }
+    })
+  }
+
+  /** Stores the state, and an entry if one is given. */
+  save(entry?: Unfinished): void {
+    if (entry !== undefined) this.#changes.set(entry, 'keep')
+    this.#database.touch(this)
+  }
+
+  remove(entry: Unfinished): void {
+    if (entry.id === undefined) this.#changes.delete(entry)
+    else this.#changes.set(entry, 'delete')
+    this.#database.touch(this)
+  }
+
+  /** Stores a dead letter, and returns it. */
+  bury({ cursor, timeMs, from, body, attempts }: Unfinished): Unfinished {
+    const { sql } = this.#database
+    const dead = { cursor, timeMs, from, body, attempts, isSuspect: false }
+    const id = this.#database.write(() => {
+      const oldest = `SELECT id FROM unfinished WHERE reader = ? AND is_dead = 1
+        ORDER BY id DESC LIMIT -1 OFFSET ${deadLettersMax - 1}`
+      sql.run(`DELETE FROM unfinished WHERE id IN (${oldest})`, [this.#number])
+      return this.#insert(dead, true)
+    })
+    return { ...dead, id }
+  }
+
+  delete(): void {
+    const { sql } = this.#database
+    this.#isDeleted = true
+    this.#database.write(() => {
+      sql.run('DELETE FROM unfinished WHERE reader = ?', [this.#number])
+      sql.run('DELETE FROM readers WHERE number = ?', [this.#number])
+    })
+  }
+
+  flush(): void {
+    const { sql } = this.#database
+    if (this.#isDeleted) return
+    for (const [entry, change] of this.#changes) {
+      const { id, attempts } = entry
+      if (id === undefined) entry.id = this.#insert(entry, false)
+      else if (change === 'delete') sql.run('DELETE FROM unfinished WHERE id = ?', [id])
+      else sql.run('UPDATE unfinished SET attempts = ? WHERE id = ?', [attempts, id])
+    }
+    this.#changes.clear()
+    const state = JSON.stringify(this.state)
+    sql.run('UPDATE readers SET state = ? WHERE number = ?', [state, this.#number])
+  }
+
+  #insert({ attempts, cursor, timeMs, from, gap, body }: Unfinished, isDead: boolean): number {
+    const insert = this.#database.sql.statement(
+      'INSERT INTO unfinished VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)',
+    )
+    const values = [attempts, cursor, timeMs, from, gap ? JSON.stringify(gap) : null, body]
+    return Number(insert.run(this.#number, Number(isDead), ...values).lastInsertRowid)
+  }
+}

@@ -1,0 +1,4 @@
+import { nats } from '@myelin/fixtures/jobs/broker-scene'
+import { brokerSuite } from './broker-suite.ts'
+
+await brokerSuite(nats)

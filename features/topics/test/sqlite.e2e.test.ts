@@ -1,0 +1,94 @@
+// Retained topics in the home of their publisher, and what readers store in theirs.
+
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { cpSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { storeSuite } from './store-suite.ts'
+import { payloadsOf, publish, take, topicScene } from './topic-scene.ts'
+
+storeSuite()
+
+test('subscribers get a retained publication too, and other topics stay plain', async (t) => {
+  const { ann, bob } = await topicScene(t)
+  await ann.topics.retain('news/*')
+  using live = bob.topics.subscribe('news/*')
+  await live.ready
+  assert.deepEqual(await publish(ann, 'news/ai', 1), [{ delivered: 1, failed: [], cursor: 1 }])
+  assert.equal((await live.next()).value?.payload, 1)
+  await assert.rejects(publish(ann, 'news', 1), { code: 'FABRIC_NO_SUBSCRIBER' })
+  const some = ann.topics.publish('news/ai', new Uint8Array(1), { isFor: () => false })
+  await assert.rejects(some, { code: 'FABRIC_OPTION' })
+  await assert.rejects(ann.topics.retain('news/ai'), { code: 'TOPIC_INPUT' })
+  await ann.topics.forget('news/*')
+  assert.deepEqual(await publish(ann, 'news/ai', 2), [{ delivered: 1, failed: [] }])
+})
+
+test('a publisher gives a reader only what its roles let it receive', async (t) => {
+  const { ann: first, bob, restrict } = await topicScene(t)
+  const ann = await restrict(first, bob)
+  await ann.topics.retain('news/*')
+  await publish(ann, 'news/secret', 'no')
+  await publish(ann, 'news/ai', 'yes')
+  const [next] = await take(await bob.topics.inbox('news/*', { from: ann.id }), 1)
+  assert.deepEqual([next?.payload, next?.gap], ['yes', { reason: 'forbidden', count: 1 }])
+})
+
+test('a publisher that goes back to an old copy makes its readers begin again', async (t) => {
+  let { ann, bob, boot, folder } = await topicScene(t)
+  const [store, copy] = [join(folder, 'ann/topics'), join(folder, 'copy')]
+  await ann.topics.retain('news')
+  await publish(ann, 'news', 'kept')
+  await ann.close()
+  cpSync(store, copy, { recursive: true })
+  ann = await boot('ann')
+  await publish(ann, 'news', 'lost')
+  {
+    using reader = await bob.topics.inbox('news', { from: ann.id })
+    await take(reader, 2)
+  }
+  await ann.close()
+  rmSync(store, { recursive: true })
+  cpSync(copy, store, { recursive: true })
+  ann = await boot('ann')
+  await publish(ann, 'news', 'second', 'third')
+  const taken = await take(await bob.topics.inbox('news', { from: ann.id }), 3)
+  assert.deepEqual(payloadsOf(taken), ['kept', 'second', 'third'])
+  assert.deepEqual(taken[0]?.gap, { reason: 'reset' })
+})
+
+test('a publication that kills its reader becomes a dead letter, and no other does', async (t) => {
+  const { ann, boot, folder } = await topicScene(t)
+  await ann.topics.retain('news')
+  await publish(ann, 'news', 'before', 'poison', 'after')
+  await ann.close()
+  const program = `
+    import { createAgent } from '@myelin/node'
+    await using agent = await createAgent({ home: process.argv[1] })
+    for await (const one of await agent.topics.inbox('news', { attemptsMax: 2 })) {
+      if (one.payload === 'poison') process.kill(process.pid, 'SIGKILL')
+      if (one.payload === 'after') await one.ack().then(() => agent.close())
+    }`
+  const words = ['--conditions=@myelin/source', '--input-type=module', '-e', program]
+  const run = () =>
+    spawnSync(process.execPath, [...words, join(folder, 'ann')], { timeout: 30_000 })
+  let kills = 0
+  while (kills < 5 && run().signal === 'SIGKILL') kills += 1
+  assert.ok(kills === 2 || kills === 3, `it was killed ${kills} times`)
+  const { topics } = await boot('ann')
+  const dead = await topics.inbox('news', { deadLetters: true })
+  assert.deepEqual(payloadsOf(await take(dead, 1)), ['poison'])
+  assert.equal(await dead.next({ timeoutMs: 0 }), undefined)
+  assert.equal(await (await topics.inbox('news')).next({ timeoutMs: 0 }), undefined)
+})
+
+test('with a damaged list, no publication is reported as done', async (t) => {
+  const { ann, boot, folder } = await topicScene(t)
+  await ann.topics.retain('news')
+  await ann.close()
+  writeFileSync(join(folder, 'ann/topics/retained.json'), '{')
+  const again = await boot('ann')
+  const publishing = again.topics.publish('news', 1, { type: 'json', ifUnheard: 'ignore' })
+  await assert.rejects(publishing, /retained\.json in the home cannot be read/)
+})

@@ -1,0 +1,14 @@
+/** The reader that mail, groups and retained topics share. */
+
+export { ignoreEnded, type MessageEnds, messageEnds } from './ends.ts'
+export {
+  joinGaps,
+  type QueueEntry,
+  type QueueOutcome,
+  type QueueReaderOptions,
+  queueReaderRules,
+  type ReaderGap,
+  ReadQueue,
+  type Taken,
+} from './read-queue.ts'
+export { type MessageReader, type NextOptions, Reader, type ReaderSource } from './reader.ts'

@@ -1,0 +1,113 @@
+// The one reader of mail, groups and retained topics (docs/guides/readers.md). It waits, and loops.
+// What it hands out, and what the ends of a message do, is up to its source.
+
+import { type Clock, withDeadline } from '@myelin/base'
+import { is } from '@myelin/base/options'
+import { checkOptions } from '../errors.ts'
+import { ignoreEnded, type MessageEnds } from './ends.ts'
+
+/** Options for one call of `next`. */
+export interface NextOptions {
+  /** Ends the wait when it aborts. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * After this time `next` resolves with undefined; 0 returns at once. There is no limit by
+   * default.
+   */
+  readonly timeoutMs?: number | undefined
+}
+
+/** Reads messages with `next` or `for await`. A loop acknowledges each when it asks for the next one. */
+export interface MessageReader<Item> extends AsyncIterable<Item>, Disposable {
+  /** Resolves with undefined if nothing arrives in time, or the reader is closed. */
+  next(options?: NextOptions): Promise<Item | undefined>
+}
+
+export interface ReaderSource<Item> {
+  readonly clock: Clock
+  /** Takes the next message. A promise may resolve with undefined, and then it is asked again. */
+  claim(): Item | Promise<Item | undefined> | undefined
+  /** Calls `wake` whenever there may be something to claim. */
+  watch(wake: () => void): Disposable
+  /** Whether nothing will be delivered any more. It throws if that is a failure. */
+  isOver(): boolean
+  /** Fetches what is waiting elsewhere, before `next` runs out of time. */
+  catchUp?(signal: AbortSignal | undefined): Promise<void>
+  /** Acknowledges for a loop, if that need not wait for the disk. */
+  advance?(item: Item): void
+  /** Gives back what the reader holds. */
+  close(): void
+  /** True if leaving a loop does not close the reader. */
+  readonly outlivesLoop?: boolean
+}
+
+export class Reader<Item extends MessageEnds> implements MessageReader<Item> {
+  readonly #source: ReaderSource<Item>
+  /** Pending calls of `next`. */
+  readonly #waiting = new Set<() => void>()
+  #isClosed = false
+
+  constructor(source: ReaderSource<Item>) {
+    this.#source = source
+  }
+
+  /** Resolves with undefined if nothing arrives in time, or the reader is closed. */
+  async next(options: NextOptions = {}): Promise<Item | undefined> {
+    checkOptions('inbox.next', options, { signal: is.signal, timeoutMs: is.number })
+    const { signal } = options
+    const source = this.#source
+    const timeoutMs = options.timeoutMs ?? Number.POSITIVE_INFINITY
+    const endMs = source.clock.monotonicMs() + timeoutMs
+    for (let isLate = false; ; ) {
+      signal?.throwIfAborted()
+      if (this.#isClosed || source.isOver()) return undefined
+      const claimed = source.claim()
+      const item = claimed instanceof Promise ? await claimed : claimed
+      if (item !== undefined) return item
+      if (claimed !== undefined) continue
+      if (isLate) return undefined
+      const leftMs = endMs - source.clock.monotonicMs()
+      isLate = leftMs <= 0 || !(await this.#change(signal, leftMs))
+      if (isLate) await source.catchUp?.(signal)
+    }
+  }
+
+  /** Each message is acknowledged when the loop asks for the next one. Leaving the loop closes the reader. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<Item, void, undefined> {
+    const source = this.#source
+    try {
+      for (let item = await this.next(); item !== undefined; item = await this.next()) {
+        yield item
+        if (this.#isClosed) return
+        if (source.advance === undefined) await item.ack().catch(ignoreEnded)
+        else source.advance(item)
+      }
+    } finally {
+      if (source.outlivesLoop !== true) this[Symbol.dispose]()
+    }
+  }
+
+  /** Closes the reader. What was taken and not acknowledged is delivered again. */
+  [Symbol.dispose](): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    for (const wake of this.#waiting) wake()
+    this.#source.close()
+  }
+
+  /** Resolves with false if the time has run out. */
+  async #change(signal: AbortSignal | undefined, leftMs: number): Promise<boolean> {
+    const { clock } = this.#source
+    const { promise, resolve } = Promise.withResolvers<boolean>()
+    const wake = () => resolve(true)
+    using _watch = this.#source.watch(wake)
+    this.#waiting.add(wake)
+    const timer = Number.isFinite(leftMs) ? clock.setTimer(leftMs, () => resolve(false)) : undefined
+    try {
+      return await withDeadline(promise, { clock, signal, what: 'a message' })
+    } finally {
+      this.#waiting.delete(wake)
+      timer?.cancel()
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import { bothWays, codeOf } from './both-ways.ts'
+
+const json = { type: 'json' } as const
+
+bothWays(
+  'a retained publication comes again when its reader fails, and then is a dead letter',
+  async ({ agent, peer }) => {
+    await peer.topics.retain('orders/*')
+    for (const order of ['bad', 'good']) await peer.topics.publish('orders/eu', order, json)
+    const terms = { from: 'peer', attemptsMax: 2 }
+    const seen: unknown[] = []
+    for (let isDone = false; !isDone; )
+      await codeOf(async () => {
+        for await (const one of await agent.topics.inbox('orders/*', terms)) {
+          seen.push([one.topic, one.payload, one.cursor, one.attempts, one.from === peer.id])
+          if (one.payload === 'bad') throw new Error('no')
+          isDone = true
+          return await one.ack()
+        }
+      })
+    using dead = await agent.topics.inbox('orders/*', { ...terms, deadLetters: true })
+    const letter = await dead.next()
+    const [{ cursor, deadLetters } = {}] = (await agent.topics.retained()).readers
+    return [...seen, letter?.payload, cursor, deadLetters]
+  },
+  [
+    ['orders/eu', 'bad', 1, 0, true],
+    ['orders/eu', 'bad', 1, 1, true],
+    ['orders/eu', 'good', 2, 0, true],
+    'bad',
+    2,
+    1,
+  ],
+)
+
+bothWays(
+  'a program retains a topic, and its calls have their effect or fail',
+  async ({ agent }) => {
+    await agent.topics.retain('news', { bytesMax: 2000 })
+    const outcomes = []
+    for (const text of ['a', 'b', 'c'])
+      outcomes.push((await agent.topics.publish('news', text.repeat(900), json)).cursor)
+    using reader = await agent.topics.inbox('news', { after: 0 })
+    const first = await reader.next()
+    outcomes.push(first?.gap, first?.release(), await codeOf(() => first?.ack()))
+    const again = await reader.next()
+    outcomes.push(again?.cursor, again?.attempts, await codeOf(() => again?.refuse()))
+    using other = await agent.topics.inbox('other')
+    const calls = [
+      () => other.next(),
+      () => agent.topics.retain('news', { keepMs: 1 }),
+      () => agent.topics.inbox('a b'),
+      () => agent.topics.forget('news', { reader: 'nobody' }),
+      () => agent.topics.forget('news', { reader: 'default' }),
+    ]
+    for (const call of calls) outcomes.push(await codeOf(call))
+    return [...outcomes, await reader.next({ timeoutMs: 10_000 })]
+  },
+  [
+    ...[1, 2, 3, { reason: 'dropped', count: 1 }, true, 'FABRIC_MAIL_ENDED', 2, 0, 'ok'],
+    ...['TOPIC_UNKNOWN', 'TOPIC_INPUT', 'FABRIC_TOPIC', 'TOPIC_UNKNOWN', 'ok', undefined],
+  ],
+)

@@ -1,0 +1,53 @@
+"""Mail, groups and retained topics have one reader."""
+
+import contextlib
+import tempfile
+import unittest
+from pathlib import Path
+
+import myelin
+from myelin.sync import Agent
+
+
+class Readers(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.ann = cls.enterClassContext(Agent(folder / "ann", name="ann", listen="/ip4/127.0.0.1/tcp/0"))
+        cls.bob = cls.enterClassContext(Agent(folder / "bob", name="bob", listen="/ip4/127.0.0.1/tcp/0"))
+        cls.bob.join(cls.ann.invite())
+
+    def assert_bounded(self, open):
+        """The source has the values "bad" and "good", and gives each message two attempts."""
+        seen = []
+        for _ in range(3):
+            with contextlib.suppress(ValueError):
+                for message in open():
+                    seen.append((message.value, message.attempts))
+                    if message.value == "bad":
+                        raise ValueError
+                    message.ack()
+                    break
+        self.assertEqual(seen, [("bad", 0), ("bad", 1), ("good", 0)])
+
+    def test_a_publication_comes_again_and_then_is_a_dead_letter(self):
+        self.ann.topics.retain("orders/*")
+        for value in ("bad", "good"):
+            self.assertEqual(self.ann.publish("orders/eu", value, type="json"), 0)
+        self.assert_bounded(lambda: self.bob.topics.inbox("orders/*", sender="ann", attempts_max=2))
+        with self.bob.topics.inbox("orders/*", sender="ann", dead_letters=True) as dead:
+            letter = dead.next(10)
+            self.assertEqual((letter.topic, letter.cursor, letter.sender), ("orders/eu", 1, self.ann.id))
+
+    def test_a_reader_of_a_topic_learns_of_a_gap(self):
+        self.ann.topics.retain("small", bytes_max=2000)
+        for _ in range(3):
+            self.ann.publish("small", b"x" * 900)
+        with self.bob.topics.inbox("small", sender="ann", after=0) as inbox:
+            self.assertEqual(inbox.next(10).gap, myelin.Gap("dropped", 1))
+            self.assertIsNone(inbox.next(10).gap)
+
+    def test_a_topic_that_is_not_retained_raises(self):
+        with self.assertRaises(myelin.MyelinError) as raised:
+            self.bob.topics.inbox("nothing", sender="ann").next(10)
+        self.assertEqual(raised.exception.code, "TOPIC_UNKNOWN")
