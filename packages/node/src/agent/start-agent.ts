@@ -11,6 +11,7 @@ import { learnAddress, rememberPeers } from './agent-peers.ts'
 import type { Belongings, Creation } from './belongings.ts'
 import type { NodeAgent } from './node-agent.ts'
 import { listenOnAll } from './own-listeners.ts'
+import { returnToPeers } from './peer-return.ts'
 import { tellServices } from './services.ts'
 import { TcpFallback, usesBbr } from './tcp-fallback.ts'
 import { tellLinks } from './topology.ts'
@@ -74,6 +75,7 @@ export async function startAgent(parts: StartParts): Promise<void> {
   await agent.discovery.start(introductions)
   const others = options.discoveries ?? []
   for (const way of waysOf({ ...state, agent, others })) await agent.discovery.start(way)
+  agent.use(returnToPeers(named, { agent, clock, random }))
   const { mailbox } = agent.fabric
   if (mailbox.stats.outbox.length === 0) return
   const resuming = clock.setTimer(mailResumeMs, () => mailbox.pathsChanged())

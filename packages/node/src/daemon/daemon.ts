@@ -14,6 +14,7 @@ import { startOf } from '../agent/agent-options.ts'
 import { addTrust, learnAddress, peersOf } from '../agent/agent-peers.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import { stopReturningTo } from '../agent/peer-return.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { loadConfiguration } from '../configuration/configuration.ts'
 import { explicitValue } from '../configuration/defaults.ts'
@@ -202,7 +203,11 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
     const { pins } = agent.security.access.postQuantum
     await addTrust({ trust, pins, guard, clock, logger }, [], next.peers)
     for (const address of next.peers) learnAddress(agent, address)
-    for (const peer of before) if (!after.has(peer)) keeper.drop(peer)
+    for (const peer of before) {
+      if (after.has(peer)) continue
+      keeper.drop(peer)
+      stopReturningTo(agent, peer)
+    }
     for (const peer of after) if (peer !== agent.id) keeper.keep(peer)
     configuration = next
     logger.log('info', 'settings-changed', { ...outcome })
