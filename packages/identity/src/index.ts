@@ -131,6 +131,7 @@ export { MeshKey, type MeshKeyFault } from './trust/mesh-key.ts'
 export type { MeshMembership, MeshPassFault } from './trust/mesh-pass.ts'
 export { decodeTokenText, encodeTokenText, type TokenTextFault } from './trust/token-text.ts'
 export {
+  isOnlyRelay,
   type TrustChange,
   type TrustEntry,
   TrustStore,

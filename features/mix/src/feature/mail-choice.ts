@@ -1,6 +1,6 @@
 // Which mail goes through mixes without naming that path. The setting `mix.mode` follows Betanet 1.1 §7.
 
-import type { AgentId, TrustStore } from '@myelin/identity'
+import { type AgentId, isOnlyRelay, type TrustStore } from '@myelin/identity'
 import { offerBy, type RelayHost } from '@myelin/onion/routes'
 
 export interface MailChoice {
@@ -13,5 +13,10 @@ export function takesMixes({ agent, mode, trust }: MailChoice, to: AgentId): boo
   if (mode === 'strict' || offerBy(agent, to)?.isStrict === true) return true
   if (mode === 'performance') return false
   const entry = trust.get(to)
-  return entry === undefined || entry.source === 'mesh' || entry.introducedBy !== undefined
+  return (
+    entry === undefined ||
+    isOnlyRelay(entry) ||
+    entry.source === 'mesh' ||
+    entry.introducedBy !== undefined
+  )
 }

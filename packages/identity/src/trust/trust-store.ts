@@ -32,6 +32,11 @@ export interface TrustEntry {
   readonly expiresMs?: number
 }
 
+/** Whether an agent has its entry only because it is named as a relay. Any other reason for trust replaces that. */
+export function isOnlyRelay(entry: TrustEntry | undefined): boolean {
+  return entry?.source === 'configuration' && entry.roles.join() === 'relay'
+}
+
 /** `removed`: the agent was removed on purpose. `lapsed`: the reason for the trust has ended. */
 export type TrustChange = 'added' | 'removed' | 'lapsed'
 

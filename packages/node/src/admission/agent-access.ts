@@ -18,6 +18,7 @@ import {
 import type { AgentId, PeerRecord, TrustChange, TrustEntry } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { restoreConfirmation, restoreHold } from '@myelin/storage'
+import { splitPeer } from '@myelin/transport'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
@@ -117,6 +118,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     clock,
     log,
     meshTrust,
+    relays: new Set(configuration.relay.use.map((address) => splitPeer(address).peer)),
     certificates,
     known,
     recordOf: (agent) => parts.recordOf(agent),
@@ -219,6 +221,7 @@ export class AgentAccess {
         else this.guard.refresh()
       }),
     )
+    if (parts.meshTrust) this.#watching.push(parts.meshTrust.watch(() => guard.refresh()))
     // Revocation lists, authorities and distrust change the validity of every certificate.
     if (verifier !== undefined) this.#watching.push(verifier.watch(() => guard.refresh()))
     this.responder = new Responder({

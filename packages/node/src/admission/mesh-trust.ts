@@ -53,6 +53,9 @@ const lookEvery = 256
 export class MeshTrust implements Disposable {
   readonly key: MeshKey
   readonly #parts: MeshTrustParts
+  /** The passes of agents whose stored entry comes from the settings. It takes none of their roles. */
+  readonly #passes = new Map<AgentId, { roles: readonly string[]; expiresMs: number }>()
+  readonly #watchers = new Set<() => void>()
   #timer: Timer | undefined
   #dueMs = Number.POSITIVE_INFINITY
   #lookAtSize = lookEvery
@@ -81,6 +84,10 @@ export class MeshTrust implements Disposable {
     if (!membership.ok) return
     const { roles, expiresMs } = membership.value
     const before = trust.get(agent)
+    if (before?.source === 'configuration') {
+      this.#notePass(agent, membership.value)
+      return
+    }
     // Two sessions of one agent may show different passes. Each change makes all sessions be judged again.
     if ((before?.expiresMs ?? 0) >= expiresMs) return
     if (before === undefined) this.#makeRoom()
@@ -90,9 +97,28 @@ export class MeshTrust implements Disposable {
     this.#plan(expiresMs)
   }
 
+  /** The roles that its pass adds to those of an agent that the settings name. */
+  addedRoles(agent: AgentId): readonly string[] {
+    const pass = this.#passes.get(agent)
+    return pass !== undefined && pass.expiresMs > this.#parts.clock.wallMs() ? pass.roles : []
+  }
+
+  /** Calls `changed` when `addedRoles` may return something else. */
+  watch(changed: () => void): Disposable {
+    this.#watchers.add(changed)
+    return { [Symbol.dispose]: () => void this.#watchers.delete(changed) }
+  }
+
   [Symbol.dispose](): void {
     this.#timer?.cancel()
     this.key[Symbol.dispose]()
+  }
+
+  #notePass(agent: AgentId, pass: { roles: readonly string[]; expiresMs: number }): void {
+    if ((this.#passes.get(agent)?.expiresMs ?? 0) >= pass.expiresMs) return
+    this.#passes.set(agent, pass)
+    this.#plan(pass.expiresMs)
+    for (const changed of this.#watchers) changed()
   }
 
   /** Those that were admitted first show their pass again when they come back. */
@@ -121,6 +147,10 @@ export class MeshTrust implements Disposable {
       if (expiresMs === undefined) continue
       if (expiresMs <= clock.wallMs()) void trust.lapse(agent)
       else this.#plan(expiresMs)
+    }
+    for (const [agent, { expiresMs }] of this.#passes) {
+      if (expiresMs > clock.wallMs()) this.#plan(expiresMs)
+      else if (this.#passes.delete(agent)) for (const changed of this.#watchers) changed()
     }
   }
 }

@@ -35,7 +35,9 @@ export interface FactParts {
   readonly trust: TrustStore
   readonly clock: Clock
   /** Trusts members of the same mesh. */
-  readonly meshTrust?: Pick<MeshTrust, 'admit'> | undefined
+  readonly meshTrust?: Pick<MeshTrust, 'admit' | 'addedRoles'> | undefined
+  /** The agents in `relay.use`. */
+  readonly relays?: ReadonlySet<string | undefined> | undefined
   /** Undefined if certificates are ignored. */
   readonly certificates?: CertificateRule | undefined
   /** Supports agents that nothing else supports. */
@@ -65,10 +67,13 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
   const block = blockOf(guard, agent)
   // The mesh pass of a blocked agent does not create an entry in the trust store.
   if (block === undefined && record !== undefined) meshTrust?.admit(record)
-  const trusted = trustOf(parts, agent) ?? vouch?.(agent)
   const found = block === undefined ? certificateOf(parts, shown) : undefined
   const certificate: CertificateFinding =
     found === undefined || isExcused(parts, agent, found) ? { state: 'unneeded' } : found
+  const stored = trustOf(parts, agent)
+  const trusted = stored
+    ? { by: stored.by, roles: allRoles(parts, agent, stored.roles, () => certificate) }
+    : vouch?.(agent)
   return {
     isSelf: agent === self,
     block,
@@ -107,9 +112,11 @@ export function withheldRoles({ certificates }: FactParts, finding: CertificateF
 
 /** The roles of a peer in the trust store, without those that it would have to be attested for. */
 export function storedRoles(parts: FactParts, agent: AgentId): readonly string[] | undefined {
-  const roles = parts.trust.get(agent)?.roles
+  const stored = parts.trust.get(agent)?.roles
+  const certificate = () => certificateOf(parts, { agent, isPresent: false })
+  const roles = stored && allRoles(parts, agent, stored, certificate)
   if (!roles?.some((role) => parts.certificates?.attestedRoles?.includes(role))) return roles
-  const withheld = withheldRoles(parts, certificateOf(parts, { agent, isPresent: false }))
+  const withheld = withheldRoles(parts, certificate())
   return roles.filter((role) => !withheld?.includes(role))
 }
 
@@ -121,6 +128,26 @@ export function isAddressedOnly(parts: FactParts, agent: AgentId): boolean {
   if (trustOf(parts, agent) !== undefined) return false
   if (parts.vouch?.(agent) !== undefined) return true
   return parts.certificates === undefined || parts.known?.get(agent) === undefined
+}
+
+/**
+ * Naming an agent in the settings adds a role to those that it has for other reasons, and takes none.
+ * Only an entry that an operator has made by hand is the whole list.
+ */
+function allRoles(
+  { trust, relays, meshTrust, certificates }: FactParts,
+  agent: AgentId,
+  stored: readonly string[],
+  certificate: () => CertificateFinding,
+): readonly string[] {
+  const source = trust.get(agent)?.source
+  const named =
+    source !== 'manual' && relays?.has(agent) ? [...new Set([...stored, 'relay'])] : stored
+  if (source !== 'configuration') return named
+  const byPass = meshTrust?.addedRoles(agent) ?? []
+  // A pass comes before a certificate, as it does for an agent that is not named.
+  const isCertified = byPass.length === 0 && certificate().state === 'valid'
+  return [...new Set([...named, ...(isCertified ? (certificates?.roles ?? []) : byPass)])]
 }
 
 function trustOf(parts: FactParts, agent: AgentId): PeerFacts['trusted'] {

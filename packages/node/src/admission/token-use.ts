@@ -2,7 +2,13 @@
 
 import type { Clock, Result } from '@myelin/base'
 import type { Guard, SecurityLog } from '@myelin/guard'
-import type { AgentId, JoinTokenBook, Redeemed, TrustStore } from '@myelin/identity'
+import {
+  type AgentId,
+  isOnlyRelay,
+  type JoinTokenBook,
+  type Redeemed,
+  type TrustStore,
+} from '@myelin/identity'
 
 interface TokenParts {
   readonly guard: Guard
@@ -63,7 +69,7 @@ async function enter(
   if (guard.isBlocked(agent)) return
   const swarm = isSwarm ? ({ swarm: 'member' } as const) : {}
   const before = trust.get(agent)
-  if (before !== undefined) {
+  if (before !== undefined && !isOnlyRelay(before)) {
     if (isSwarm && before.swarm === undefined) await trust.add({ ...before, ...swarm })
     return
   }

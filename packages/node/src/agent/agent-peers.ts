@@ -5,7 +5,7 @@ import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import type { Guard } from '@myelin/guard'
 import { blockOf } from '@myelin/guard'
-import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
+import { type AgentId, isOnlyRelay, parseAgentId, type TrustStore } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { withoutOnions } from '@myelin/transport/hidden-address'
 import { isChosen, peerRoomOf } from '../admission/peer-room.ts'
@@ -43,8 +43,10 @@ export async function addTrust(
   }
   for (const address of peers) {
     const parsed = parseAgentId(splitPeer(address).peer ?? '')
-    if (!parsed.ok || trust.get(parsed.value) !== undefined || isOut(parsed.value)) continue
+    if (!parsed.ok) continue
     const agent = parsed.value
+    const before = trust.get(agent)
+    if ((before !== undefined && !isOnlyRelay(before)) || isOut(agent)) continue
     await trust.add({ agent, roles: ['member'], source: 'configuration', addedMs })
   }
 }

@@ -9,6 +9,7 @@ import { blockOf } from '@myelin/guard'
 import {
   type AgentId,
   decodeJoinToken,
+  isOnlyRelay,
   type JoinTokenFault,
   type TrustEntry,
 } from '@myelin/identity'
@@ -117,7 +118,8 @@ export async function join(
   access.refresh()
   requireNotRemoved(parts, issuer)
   const before = home.trust.get(issuer)
-  const entry = entryAfter(before, { issuer, roles, isSwarm, nowMs: clock.wallMs() })
+  const standing = isOnlyRelay(before) ? undefined : before
+  const entry = entryAfter(standing, { issuer, roles, isSwarm, nowMs: clock.wallMs() })
   if (entry !== before) await access.trustByToken(entry)
   try {
     fabric.learn({ agent: issuer, addresses, staticKey })

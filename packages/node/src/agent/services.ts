@@ -153,7 +153,7 @@ function candidatesOf(agent: ServingAgent, topic: string | undefined): AgentId[]
       ? [...connected.map(idOf), ...absent]
       : (mesh?.callable(topic) ?? []).map(idOf)
   const mayBeAsked = (id: AgentId) => {
-    const roles = trust.get(id)?.roles
+    const roles = access.judge.storedRoles(id)
     const forecast =
       roles === undefined || allows(access.guard.rules.policy, roles, 'receives', typeName)
     return fabric.audience.includes(id, { type: typeName }) ?? forecast

@@ -11,6 +11,7 @@ import {
   agentIdOf,
   checkPeerRecordTime,
   decodePeerRecord,
+  isOnlyRelay,
   type PeerRecord,
   publicKeyOf,
   type TrustEntry,
@@ -129,7 +130,8 @@ export class Introductions implements Discovery {
     const { agent: id, addresses, staticKey } = record
     if (id === agent.fabric.id || isBlocked(id)) return
     agent.fabric.learn({ agent: id, addresses, staticKey, record, heardFrom: by })
-    if (agent.trust.get(id) === undefined) {
+    const before = agent.trust.get(id)
+    if (before === undefined || isOnlyRelay(before)) {
       const addedMs = clock.wallMs()
       await agent.trust.add({ agent: id, roles, source: 'token', introducedBy: by, addedMs })
     }

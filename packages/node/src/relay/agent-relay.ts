@@ -133,6 +133,12 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     agent.fabric.learn({ agent: relay, addresses: [address] })
     opened.use(agent.fabric.keep(relay))
   }
+  opened.use(
+    agent.trust.watch((id, _before, change) => {
+      // The other reason for its trust has ended. The next start tries again if this fails.
+      if (change === 'lapsed' && ids.includes(id)) trustRelay(agent, id, clock).catch(() => {})
+    }),
+  )
   const { judge } = agent.access
   const recordOf = (id: AgentId) => (judge.isHeld || judge.isShut(id) ? undefined : records.get(id))
   const recipients = (search: (id: AgentId) => Promise<unknown>): RecipientCheck => {
@@ -236,7 +242,7 @@ function readRelay(metrics: Metrics, relay: MailRelay): void {
   metrics.read('gauge', bytes, () => [[[], relay.use.bytes]])
 }
 
-/** The relay may keep and deliver mail for this agent, and do nothing else. */
+/** The relay may keep and deliver mail for this agent. Other rights need another reason, such as a mesh pass. */
 async function trustRelay(
   { trust, access }: RelayHost,
   relay: AgentId,

@@ -3,7 +3,7 @@
 // connected to every machine of the team.
 
 import { tunnelTransportName } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+import { type AgentId, isOnlyRelay } from '@myelin/identity'
 import { colleagueRole, isByInvitation } from '../colleague-role.ts'
 import type { TeamParts } from './team-parts.ts'
 import type { KeptNote } from './team-state.ts'
@@ -113,7 +113,8 @@ export class TeamLinks implements Disposable {
     if (side === undefined || this.#isClosed) return
     if (side === 'colleague') this.#welcomed.add(host)
     // `sideOf` leaves out a machine that was removed here, which a new entry would let in again.
-    if (side === 'colleague' && trust.get(host) === undefined)
+    const entry = trust.get(host)
+    if (side === 'colleague' && (entry === undefined || isOnlyRelay(entry)))
       await trust.add({
         agent: host,
         roles: [colleagueRole],
