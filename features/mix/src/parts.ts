@@ -26,6 +26,11 @@ export function partsFor(messageBytes: number, dataBytes: number): number {
   return Math.max(1, Math.ceil(messageBytes / (dataBytes - headBytes)))
 }
 
+/** The size of the longest message, if `dataBytes` fit in each packet. */
+export function messageBytesMax(dataBytes: number): number {
+  return mixPartsMax * (dataBytes - headBytes)
+}
+
 /** `dataBytes` is what fits in a packet. Returns undefined if the message is too long. */
 export function splitMessage(
   message: Uint8Array,

@@ -8,8 +8,10 @@ import {
   parcelIdOf,
   type RecordBook,
   RecordSearch,
+  tooLargeForPath,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { EngineError } from './errors.ts'
 import type { MailEngine } from './mail-engine.ts'
 
 /**
@@ -23,7 +25,12 @@ export function engineKeepers(engine: MailEngine, book: RecordBook, clock: Clock
     async keep(to: AgentId, { entries, sealed }: Parcel): Promise<undefined> {
       // Each sealing of the same mails gives another envelope, so the id is made of the mails and
       // not of the envelope.
-      await engine.keep(to, hexEncode(parcelIdOf(entries)), sealed)
+      await engine.keep(to, hexEncode(parcelIdOf(entries)), sealed).catch((error: unknown) => {
+        const isFull = error instanceof EngineError && error.code === 'ENGINE_FULL'
+        throw isFull && /max_payload|max_msg_size/.test(error.message)
+          ? tooLargeForPath(error.message)
+          : error
+      })
     },
   }
   const search = new RecordSearch({

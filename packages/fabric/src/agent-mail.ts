@@ -72,6 +72,7 @@ export function agentMailbox(parts: AgentMailParts): Mailbox {
       clock,
       link: (agent) => connections().links.get(agent),
       hasAddress: (agent) => connections().mayFind(agent),
+      isListening: () => connections().isCallable,
       keep: (agent) => connections().keeper.keep(agent),
     }),
   )

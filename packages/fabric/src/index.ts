@@ -103,6 +103,7 @@ export {
   scoreOf,
 } from './mailbox/navigator.ts'
 export type { PathExplanation, PathWish } from './mailbox/path-choice.ts'
+export { tooLargeForPath } from './mailbox/path-faults.ts'
 export {
   type DeadLetter,
   type InboxMail,

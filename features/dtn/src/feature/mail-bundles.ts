@@ -5,11 +5,14 @@
 
 import type { Clock, Random } from '@myelin/base'
 import type { Fabric, RouteCost } from '@myelin/fabric'
-import { type MailKeeper, type SealedPathParts, sealedPath } from '@myelin/fabric'
+import { type MailKeeper, type SealedPathParts, sealedPath, tooLargeForPath } from '@myelin/fabric'
 import { type AgentId, inspectSealedMail } from '@myelin/identity'
 import type { Endpoint } from '../bundle/endpoint.ts'
 import type { BundleNode } from '../node/bundle-node.ts'
 import { nodeOfAgent } from './contacts/session-contacts.ts'
+
+/** An upper bound for the blocks around the payload of a mail's bundle. */
+const bundleHeadBytes = 512
 
 export interface MailBundlesParts {
   readonly agent: Pick<Fabric, 'mailbox'>
@@ -34,6 +37,10 @@ export function mailByBundles(parts: MailBundlesParts): Disposable {
   const keeper: MailKeeper = {
     name: 'the bundle network',
     async keep(to, { sealed }) {
+      if (sealed.length + bundleHeadBytes > node.bundleBytesMax)
+        throw tooLargeForPath(
+          `it has ${sealed.length} bytes when encrypted, and a bundle at most ${node.bundleBytesMax} (half of dtn.bytesMax)`,
+        )
       const head = inspectSealedMail(sealed, clock.wallMs())
       if (!head.ok) throw new Error(`the mail is sealed wrongly: ${head.fault}`)
       const lifetimeMs = Math.ceil(head.value.expiresMs - clock.wallMs())
@@ -44,6 +51,9 @@ export function mailByBundles(parts: MailBundlesParts): Disposable {
   }
   const path = agent.mailbox.addPath({
     ...(cost && { cost }),
+    payloadBytesMax: node.bundleBytesMax,
+    caveat: () =>
+      node.neighbours.length > 0 ? undefined : 'bundles wait here, because there is no neighbour',
     ...sealedPath({
       name: 'bundle',
       signer,

@@ -18,7 +18,13 @@ import { type Endpoint, isNode, nodeOf } from '../bundle/endpoint.ts'
 import { bundleFlags } from '../bundle/primary-block.ts'
 import { decodeStatusReport, type ReportEvent, type ReportReason } from '../bundle/status-report.ts'
 import { DtnError, nodeError } from '../errors.ts'
-import { contactsMax, expiryCheckMs, refusedChecks, storeDefaults } from '../limits.ts'
+import {
+  bundleBytesMax,
+  contactsMax,
+  expiryCheckMs,
+  refusedChecks,
+  storeDefaults,
+} from '../limits.ts'
 import { noticeEndpoint } from '../routing/notice.ts'
 import type { Share } from '../routing/router.ts'
 import { BundleTable, type StoreLimits } from './bundle-table.ts'
@@ -120,6 +126,12 @@ export class BundleNode implements AsyncDisposable {
   /** The number of stored bundles, and their bytes. */
   get usage(): Readonly<{ bundles: number; bytes: number }> {
     return this.#table.usage
+  }
+
+  /** The size of the largest bundle that fits into an empty store. */
+  get bundleBytesMax(): number {
+    const { bytesMax, neighbourShareMax } = this.#limits
+    return Math.min(bundleBytesMax, Math.floor(bytesMax * neighbourShareMax))
   }
 
   /** Why the store accepts nothing at present. */

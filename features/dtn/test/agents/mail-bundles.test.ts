@@ -63,3 +63,17 @@ test('mail that no session and no relay can carry arrives once, and its receipt 
   assert.equal(receipt.level, 'read')
   assert.deepEqual(got, ['the first mail', 'the second mail'])
 })
+
+test('mail that does not fit a bundle fails, and explain says that bundles have no neighbour', async () => {
+  await using alice = await createAgent({ dtn: { isOn: true, bytesMax: 2 ** 20 } })
+  await using bob = await createAgent({})
+  await alice.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
+  alice.relay?.records.learn(bob.record())
+  for (const path of ['bundle', 'auto'] as const)
+    await assert.rejects(alice.mail.send(bob.id, 'data', new Uint8Array(600_000), { path }), {
+      code: 'FABRIC_MAIL_FAILED',
+      message: /too large/,
+    })
+  await alice.mail.send(bob.id, 'json', 'a note')
+  assert.match(alice.mail.explain(bob.id).reason, /there is no neighbour/)
+})

@@ -1,10 +1,11 @@
 // Mail through mixes. It is encrypted and signed as for a relay, and sent again until its recipient answers.
 
 import type { Clock, Logger, Random } from '@myelin/base'
-import { type MailKeeper, type SealedPathParts, sealedPath } from '@myelin/fabric'
+import { type MailKeeper, type SealedPathParts, sealedPath, tooLargeForPath } from '@myelin/fabric'
 import { type AgentId, agentIdOf, inspectSealedMail } from '@myelin/identity'
 import { offerBy, type RelayHost } from '@myelin/onion/routes'
-import { type MixMessage, mixMessageIdBytes, splitMessage } from '../parts.ts'
+import { curvePackets, hybridPackets } from '../packet-kind.ts'
+import { type MixMessage, messageBytesMax, mixMessageIdBytes, splitMessage } from '../parts.ts'
 import type { MixArrivals } from './mix-arrivals.ts'
 import { attemptsMax, growth, type MixOutbox } from './mix-outbox.ts'
 import type { MixPaths } from './mix-paths.ts'
@@ -52,9 +53,14 @@ export class MixMail implements Disposable {
     const seekRecord = (to: AgentId) => void this.#seek(to).catch(() => {})
     const receiptMs = () => 2 * growth ** attemptsMax * outbox.answerMs
     const common = { signer, recordOf, refusalOf, clock, random, receiptMs }
-    this.#path = agent.fabric.mailbox.addPath(
-      sealedPath({ ...common, name: 'mix', keepers: { of, seekRecord } }),
-    )
+    this.#path = agent.fabric.mailbox.addPath({
+      ...sealedPath({ ...common, name: 'mix', keepers: { of, seekRecord } }),
+      payloadBytesMax: messageBytesMax(Math.max(hybridPackets.dataBytes, curvePackets.dataBytes)),
+      caveat: (to) =>
+        parts.paths.present().includes(to) || providers.of(to).length > 0
+          ? undefined
+          : 'neither the recipient nor a relay of it is among the mixes that are there',
+    })
     // Mail for this path has waited since the agent began to listen.
     agent.fabric.mailbox.pathsChanged()
   }
@@ -94,9 +100,13 @@ export class MixMail implements Disposable {
   async #post(to: AgentId, sealed: Uint8Array): Promise<void> {
     const { random, paths, outbox, arrivals, providers } = this.#parts
     const first = await paths.endAt(to)
-    const split = first && splitMessage(sealed, random, paths.kindFor(first).dataBytes)
-    if (first === undefined || split === undefined)
-      throw new Error('the mail is too long for mixes, or the recipient has no key')
+    if (first === undefined) throw new Error('the recipient has no key')
+    const { dataBytes } = paths.kindFor(first)
+    const split = splitMessage(sealed, random, dataBytes)
+    if (split === undefined)
+      throw tooLargeForPath(
+        `it has ${sealed.length} bytes when encrypted, and mixes carry at most ${messageBytesMax(dataBytes)}`,
+      )
     // The recipient keeps the parts that have arrived.
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const passed: AgentId[] = []

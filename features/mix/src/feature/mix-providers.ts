@@ -14,6 +14,7 @@ import {
   type Parcel,
   parseRelayAddress,
   Refusal,
+  tooLargeForPath,
   wrapMail,
 } from '@myelin/fabric'
 import type { AgentId, PeerRecord } from '@myelin/identity'
@@ -73,6 +74,8 @@ export class MixProviders {
     if (wrapped === undefined) throw new Error('the mail has expired, or its recipient has no key')
     const payload = encodeParcel(wrapped)
     const reason = await requests.deposit({ peer: relay, service, payload }, signal)
+    if (utf8Decode(reason) === 'relay_mail_too_large')
+      throw tooLargeForPath(`relay ${relay} does not take ${payload.length} bytes`)
     if (reason.length > 0) throw new Error(`a relay has refused the mail: ${utf8Decode(reason)}`)
     for (const key of keys) {
       this.#kept.delete(key)

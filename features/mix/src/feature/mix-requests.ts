@@ -17,10 +17,11 @@ import {
   utf8Encode,
   withDeadline,
 } from '@myelin/base'
+import { tooLargeForPath } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { curvePackets, hybridPackets, type PacketKind } from '../packet-kind.ts'
-import { MessageParts, partsFor, splitMessage } from '../parts.ts'
+import { MessageParts, messageBytesMax, partsFor, splitMessage } from '../parts.ts'
 import type { ReplyBlock } from '../reply-block.ts'
 import { sphinxPackets } from '../sphinx-packets.ts'
 import { attemptsMax, type MixOutbox } from './mix-outbox.ts'
@@ -215,7 +216,10 @@ export class MixRequests implements Disposable {
       const passed: AgentId[] = []
       const encoded = await this.#encode(question, format, passed)
       const split = splitMessage(encoded, random, format.dataBytes)
-      if (split === undefined) throw new NodeError('NODE_PEER', 'the mail is too long for mixes')
+      if (split === undefined)
+        throw tooLargeForPath(
+          `mixes carry at most ${messageBytesMax(format.dataBytes)} bytes, with the reply blocks`,
+        )
       for (const part of split.parts)
         passed.push(...(await outbox.send(paths.renewed(question.to), part)))
       const timeoutMs = outbox.attemptMs(attempt, split.parts.length + question.blocks, passed)

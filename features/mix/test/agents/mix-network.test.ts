@@ -211,3 +211,21 @@ test('the mode of the sender, or a strict recipient, decides which mail takes mi
   await complete(agent('cem').trust.add({ ...introduced, agent: id, introducedBy }))
   assert.equal(await isMixed('cem', 'dia'), true)
 })
+
+for (const [keyExchange, bytes] of [
+  [undefined, 5_000_000],
+  ['x25519', 3_600_000],
+] as const)
+  test(`mail of ${bytes} bytes that is too large for its packets fails, and blocks nothing`, {
+    tags: ['slow'],
+  }, async () => {
+    const { simulation, agent, complete, write } = await swarm(4, () =>
+      keyExchange ? { mix: { keyExchange } } : {},
+    )
+    const large = agent('ann').mail.send(agent('fay').id, 'data', new Uint8Array(bytes), {
+      path: 'mix',
+    })
+    await assert.rejects(complete(large), { code: 'FABRIC_MAIL_FAILED', message: /too large/ })
+    await write()
+    assert.ok(await simulation.until(() => agent('ann').mail.box.stats.outbox.length === 0, 60_000))
+  })

@@ -221,6 +221,11 @@ export class Connections {
     return (this.book.get(agent)?.addresses.length ?? 0) > 0
   }
 
+  /** Whether this agent has an address. */
+  get isCallable(): boolean {
+    return this.#parts.ownAddresses().length > 0
+  }
+
   /** Whether an address is known, or can be looked for. */
   mayFind(agent: AgentId): boolean {
     return this.book.locate !== undefined || this.hasAddress(agent)

@@ -65,7 +65,12 @@ export class BatchChoice {
       // A call to the recipient or its relays would show what the path hides.
       if (!hides(wish)) recipient.needs ??= paths.need(agent)
       const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
-      const path = paths.choose(agent, wish, bytes)
+      const path = paths.choose(
+        agent,
+        wish,
+        bytes,
+        lane.oversize?.faultsOf((mails[0] as Mail).sequence),
+      )
       if (path === undefined && wish !== undefined) paths.seek(agent, wish)
       if (typeof path !== 'object') continue
       if (this.#giveUpRefused(lane, mails)) return 'given up'
@@ -112,6 +117,7 @@ export class BatchChoice {
       this.#parts.giveUp(lane, first.sequence, tooLarge(message, bytesMax))
       return []
     }
+    if (first.sequence <= (lane.oversize?.aloneUpTo ?? 0)) return [first]
     // Sealed mail is longer, and an intermediary hands it over as one message.
     const together = isSession(path)
       ? bytesMax

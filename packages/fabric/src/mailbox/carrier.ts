@@ -9,6 +9,7 @@ import { BatchChoice, type BatchChoiceParts, isSession } from './batch-choice.ts
 import { type Flight, roomOf, withoutFlying } from './flights.ts'
 import * as limits from './limits.ts'
 import { expectReceipts } from './overdue-mail.ts'
+import { isTooLargeForPath, OversizeMails } from './path-faults.ts'
 import type { Mail, MailBatch } from './ports.ts'
 import type { ReceiptIntake } from './receipt-intake.ts'
 import { entryOf, type ReceiptSigner, signReceipts } from './receipts.ts'
@@ -133,6 +134,7 @@ export class MailCarrier {
         for (const mark of marks) mark.digest()
       })
       const receipts = await carrying
+      recipient.faults?.delete(path)
       if (recipient.syncing !== undefined) await recipient.syncing
       await this.#left(lane, batch)
       if (receipts === undefined || this.#takeAnswer(receipts)) recipient.failures = 0
@@ -143,11 +145,32 @@ export class MailCarrier {
       }
     } catch (error) {
       lane.cursor = Math.min(lane.cursor, first.sequence)
-      this.#pause(recipient, describeError(error))
+      if (!this.#takeOversize(lane, flight, error)) {
+        recipient.faults ??= new Map()
+        recipient.faults.set(path, `the last attempt has failed: ${describeError(error)}`)
+        this.#pause(recipient, describeError(error))
+      }
     } finally {
       recipient.flights.splice(recipient.flights.indexOf(flight), 1)
     }
     this.pump(recipient)
+  }
+
+  /**
+   * A mail that is too large for a path takes another one, and is given up if there is none. Returns
+   * false for any other failure.
+   */
+  #takeOversize(lane: Lane, { mails, path }: Flight, error: unknown): boolean {
+    const { clock, paths, giveUp } = this.#parts
+    const { sequence, type } = mails.at(-1) as Mail
+    if (!isTooLargeForPath(error) || (mails.length === 1 && type === '')) return false
+    lane.oversize ??= new OversizeMails(clock)
+    lane.oversize.aloneUpTo = Math.max(lane.oversize.aloneUpTo, sequence)
+    // Another path may have delivered it meanwhile.
+    if (mails.length > 1 || lane.marks.get(sequence)?.isConfirmed !== false) return true
+    const faults = lane.oversize.add(sequence, path, error.message)
+    if (!paths.hasOther(lane.to, lane.wishes.get(sequence), faults)) giveUp(lane, sequence, error)
+    return true
   }
 
   /** Returns false if some mails have to be sent again later. */
@@ -222,6 +245,7 @@ export class MailCarrier {
   #rest(recipient: Recipient): void {
     const isIdle = () =>
       recipient.messages <= 0 && recipient.lanes.every(({ waiters }) => waiters.size === 0)
+    if (recipient.messages <= 0) recipient.faults = undefined
     if (recipient.needs === undefined || !isIdle()) return
     recipient.rest ??= this.#parts.clock.setTimer(limits.mailLingerMs, () => {
       recipient.rest = undefined

@@ -16,6 +16,8 @@ export interface DirectPathParts {
   link(agent: AgentId): Link | undefined
   /** Whether an address of the agent is known. */
   hasAddress(agent: AgentId): boolean
+  /** Whether this agent has an address at which others can call it. */
+  isListening?(): boolean
   /** Keeps the agent connected until disposed. */
   keep(agent: AgentId): Disposable
 }
@@ -44,6 +46,7 @@ export function directPath(parts: DirectPathParts): MailPath {
         reason: 'no session is open; the agent is trying to connect',
       }
     },
+    mayOpen: (agent) => parts.hasAddress(agent) || parts.isListening?.() !== false,
     ...sessionCarriage(parts.link),
     need(agent) {
       const need = { sinceMs: parts.clock.monotonicMs() }

@@ -41,6 +41,8 @@ export const mailLingerMs = 50
  * missing.
  */
 export const mailAgainMs = 600_000
+/** How long a path is left out for a mail that was too large for it. */
+export const mailOversizeMs = 60_000
 /** The sender cannot see the last hop, so that gets a minute more for each whole MiB, up to an hour. */
 export function mailHandoverMs(bytes: number): number {
   return 60_000 * Math.min(60, Math.floor(bytes / mib))

@@ -25,7 +25,7 @@ import type {
 import { MailReader, type ReaderOptions } from './reader.ts'
 import type { Receipt } from './receipt.ts'
 import type { ReceiptFault } from './receipts.ts'
-import { type Recipient, waitingMails } from './recipient.ts'
+import { faultsOf, type Recipient, waitingMails } from './recipient.ts'
 import { keepAnswerPath, keptAnswerPaths } from './wishes.ts'
 
 export type { MailboxOptions, MailboxParts } from './contents.ts'
@@ -151,16 +151,19 @@ export class Mailbox {
 
   /** Tells which path mail to an agent takes at the moment, and why. */
   explain(agent: AgentId): PathExplanation {
-    const best = this.#paths.explain(agent)
-    const recipient = this.#contents.outgoing.recipients.find((one) => one.agent === agent)
-    const usual = this.usualPath(agent)
-    for (const wish of [...(recipient ? this.#wishesOf(recipient) : []), usual]) {
-      const obstacle = wish && this.#paths.obstacle(agent, wish)
-      if (obstacle === undefined) continue
-      return { ...best, path: undefined, reason: `mail waits for the path ${wish}: ${obstacle}` }
-    }
-    if (usual === undefined) return best
-    return { ...best, path: usual, reason: 'mail to this agent takes no other path' }
+    const recipient = this.#contents.outgoing.recipient(agent)
+    const faults = recipient && faultsOf(recipient)
+    const asked = [
+      ...(recipient ? this.#wishesOf(recipient) : []),
+      // Mail that is in flight counts too.
+      ...(recipient?.lanes.map((lane) => lane.wishes.from(0)) ?? []),
+      this.usualPath(agent),
+    ].filter((path) => path !== undefined)
+    const closed = asked.find((path) => this.#paths.obstacle(agent, path, faults) !== undefined)
+    const explained = this.#paths.explain(agent, closed ?? asked[0], faults)
+    const isCrowded = recipient?.messages && recipient.lanes.some((lane) => lane.isCrowded)
+    if (!isCrowded || explained.path === undefined) return explained
+    return { ...explained, reason: `${explained.reason}; the recipient has no room for more mail` }
   }
 
   /** For each recipient whose mail waits for this path while it is closed: why it is. */
@@ -185,10 +188,11 @@ export class Mailbox {
   oldestFor(
     agent: AgentId,
   ): { readonly createdMs: number; readonly obstacle: string | undefined } | undefined {
-    const oldest = this.#contents.outgoing.oldestFor(agent)
-    return (
-      oldest && { createdMs: oldest.createdMs, obstacle: this.#paths.obstacle(agent, oldest.wish) }
-    )
+    const { outgoing } = this.#contents
+    const [oldest, recipient] = [outgoing.oldestFor(agent), outgoing.recipient(agent)]
+    if (oldest === undefined || recipient === undefined) return undefined
+    const obstacle = this.#paths.obstacle(agent, oldest.wish, faultsOf(recipient))
+    return { createdMs: oldest.createdMs, obstacle }
   }
 
   // ── Reading ────────────────────────────────────────────────────────────────────────────────────────────

@@ -126,6 +126,11 @@ export class OutgoingMail {
     return firsts.sort((a, b) => a.createdMs - b.createdMs)[0]
   }
 
+  /** Undefined if no mail was sent to the agent lately. */
+  recipient(agent: AgentId): Recipient | undefined {
+    return this.#recipients.get(agent)
+  }
+
   /** The agents to which mail was sent lately, and how much they have not confirmed. */
   get recipients(): readonly Pick<Recipient, 'agent' | 'messages' | 'bytes' | 'lanes'>[] {
     return [...this.#recipients.values()]
@@ -218,6 +223,8 @@ export class OutgoingMail {
     const { ttlMs = this.#options.ttlMs, path, retries, idempotencyKey: key } = options
     requireOptions(ttlMs, retries, payload)
     const { agent: to } = recipient
+    if (path !== undefined && path !== 'auto')
+      this.#parts.paths.requireFit(to, path, payload.length)
     this.requireRoom(to, payload, type)
     const createdMs = clock.wallMs()
     const sequence = lane.next

@@ -4,6 +4,7 @@
 import type { AgentId } from '@myelin/identity'
 import { type RouteCost, type RoutePreference, scoreOf } from './navigator.ts'
 import type { OwnMail } from './own-mail.ts'
+import { type PathFaults, tooLargeForPath } from './path-faults.ts'
 import type { MailPath, MailPathName, PathState } from './ports.ts'
 import { usualCostOf } from './usual-costs.ts'
 
@@ -55,13 +56,17 @@ export class PathChoice {
   /** Returns `wait` if a path is about to open that is better than all open ones. */
   choose(
     agent: AgentId,
-    wish: PathWish = 'auto',
+    wanted: PathWish = 'auto',
     bytes = usualMailBytes,
+    leftOut?: PathFaults,
   ): MailPath | 'wait' | undefined {
     if (agent === this.#own?.agent) return this.#own.path
     const paths =
-      wish === 'auto' ? this.#ranked(agent, bytes) : this.#paths.filter(({ name }) => name === wish)
+      wanted === 'auto'
+        ? this.#ranked(agent, bytes)
+        : this.#paths.filter(({ name }) => name === wanted)
     for (const path of paths) {
+      if (leftOut?.has(path)) continue
       const { isOpen, isOpening } = path.reaches(agent)
       if (isOpen) return path
       if (isOpening === true) return 'wait'
@@ -69,15 +74,30 @@ export class PathChoice {
     return undefined
   }
 
-  /** Why none of the paths that a wish allows is open. Undefined if one is. */
-  obstacle(agent: AgentId, wish: PathWish): string | undefined {
+  /** Whether `wanted` allows a path besides these that is open, or may open later. */
+  hasOther(agent: AgentId, wanted: PathWish | undefined, leftOut: PathFaults): boolean {
+    return this.#allowed(wanted ?? 'auto').some(
+      (path) =>
+        !leftOut.has(path) && (path.reaches(agent).isOpen || path.mayOpen?.(agent) !== false),
+    )
+  }
+
+  /** Throws if a payload is too large for the path that it asks for, open or not. */
+  requireFit(agent: AgentId, wanted: MailPathName, bytes: number): void {
+    const paths = agent === this.#own?.agent ? [] : this.#allowed(wanted)
+    const bytesMax = Math.max(...paths.map((path) => path.payloadBytesMax ?? Infinity))
+    if (paths.length > 0 && bytes > bytesMax)
+      throw tooLargeForPath(
+        `it has ${bytes} bytes, and the path ${wanted} carries at most ${bytesMax}`,
+      )
+  }
+
+  /** Why none of the paths that `wanted` allows is open. Undefined if one is. */
+  obstacle(agent: AgentId, wanted: PathWish, faults?: PathFaults): string | undefined {
     if (agent === this.#own?.agent) return undefined
-    const allowed = wish === 'auto' ? automatic : [wish]
-    const states = this.#paths
-      .filter(({ name }) => allowed.includes(name))
-      .map((path) => ({ name: path.name, ...path.reaches(agent) }))
+    const states = this.#allowed(wanted).map((path) => stateOf(path, agent, faults))
     if (states.some(({ isOpen }) => isOpen)) return undefined
-    if (wish !== 'auto') return states[0]?.reason ?? `this agent has no path "${wish}"`
+    if (wanted !== 'auto') return states[0]?.reason ?? `this agent has no path "${wanted}"`
     const reasons = new Set(states.map(({ name, reason }) => `${name}: ${reason}`))
     return [...reasons].join('; ') || 'this agent has no path for mail'
   }
@@ -90,8 +110,8 @@ export class PathChoice {
   }
 
   /** Tells the paths of a name that mail waits for them. */
-  seek(agent: AgentId, wish: PathWish): void {
-    for (const path of this.#paths) if (path.name === wish) path.seek?.(agent)
+  seek(agent: AgentId, wanted: PathWish): void {
+    for (const path of this.#paths) if (path.name === wanted) path.seek?.(agent)
   }
 
   /** Tells all paths that there is mail for the agent, until disposed. */
@@ -104,30 +124,39 @@ export class PathChoice {
     }
   }
 
-  explain(agent: AgentId): PathExplanation {
+  /** A path that has failed for the waiting mail is not called open. */
+  explain(agent: AgentId, wanted: PathWish = 'auto', faults?: PathFaults): PathExplanation {
     const ranked = this.#ranked(agent, usualMailBytes)
     const paths = [...new Set([...ranked, ...this.#paths])].map((path) => {
-      const state = { name: path.name, ...path.reaches(agent) }
+      const state = stateOf(path, agent, faults)
       const hasCost = state.isOpen && ranked.includes(path)
       return hasCost ? { ...state, cost: costOf(path, agent, usualMailBytes) } : state
     })
-    const chosen = this.choose(agent)
-    if (chosen === undefined) {
-      const reason = 'no path reaches the agent now; mail waits in the outbox'
-      return { agent, path: undefined, reason, paths }
-    }
-    if (chosen === 'wait') {
-      const reason = 'a path is about to open; mail waits for it'
-      return { agent, path: undefined, reason, paths }
-    }
+    const waits = (reason: string): PathExplanation => ({ agent, path: undefined, reason, paths })
+    const obstacle = wanted === 'auto' ? undefined : this.obstacle(agent, wanted, faults)
+    if (obstacle !== undefined) return waits(`mail waits for the path ${wanted}: ${obstacle}`)
+    const chosen = this.choose(agent, wanted)
+    if (chosen === undefined)
+      return waits('no path reaches the agent now; mail waits in the outbox')
+    if (chosen === 'wait') return waits('a path is about to open; mail waits for it')
     const { name } = chosen
+    const fault = faults?.get(chosen)
+    if (fault !== undefined) return waits(`mail waits for the path ${name}: ${fault}`)
     const better = ranked.slice(0, ranked.indexOf(chosen)).filter((path) => path.name !== name)
     const names = [...new Set(better.map((path) => path.name))].join(' and ')
-    const reason =
+    const best =
       names === ''
         ? 'it is the best path'
         : `it is the best open path; the reasons against ${names} are listed`
-    return { agent, path: name, reason, paths }
+    const why = wanted === 'auto' ? best : 'mail to this agent takes no other path'
+    const caveat = chosen.caveat?.(agent)
+    return { agent, path: name, reason: caveat === undefined ? why : `${why}; ${caveat}`, paths }
+  }
+
+  #allowed(wanted: PathWish): MailPath[] {
+    return this.#paths.filter(({ name }) =>
+      wanted === 'auto' ? automatic.includes(name) : name === wanted,
+    )
   }
 
   /** The paths that `auto` uses, the cheapest first. */
@@ -138,6 +167,19 @@ export class PathChoice {
       .sort((a, b) => a.score - b.score)
       .map(({ path }) => path)
   }
+}
+
+function stateOf(
+  path: MailPath,
+  agent: AgentId,
+  faults: PathFaults | undefined,
+): PathState & { readonly name: MailPathName } {
+  const state = path.reaches(agent)
+  const { name } = path
+  if (!state.isOpen) return { name, ...state }
+  const fault = faults?.get(path)
+  if (fault !== undefined) return { name, isOpen: false, reason: fault }
+  return { name, ...state, reason: path.caveat?.(agent) ?? state.reason }
 }
 
 function costOf(path: MailPath, agent: AgentId, bytes: number): RouteCost {

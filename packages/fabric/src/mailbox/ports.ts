@@ -121,9 +121,15 @@ export interface MailPath {
    * They have to come from the recipient, or from an agent that keeps the mail and for which the
    * path vouches. Otherwise it resolves with undefined when the path has taken the batch, and the
    * recipient's receipts arrive as mail. Rejects if the batch may not have arrived; then it is sent
-   * again.
+   * again. Rejects with `FABRIC_MAIL_FAILED` if the batch is too large for the path.
    */
   carry(batch: MailBatch, signal: AbortSignal): Promise<Uint8Array | undefined>
+  /** No larger payload fits, whatever its recipient. A smaller one may still be too large. */
+  readonly payloadBytesMax?: number
+  /** False if nothing is set up by which the closed path could reach the agent. The default is true. */
+  mayOpen?(agent: AgentId): boolean
+  /** Why mail that the open path takes may not arrive for now. */
+  caveat?(agent: AgentId): string | undefined
   /** Whether the path is far, and would be idle without further batches in flight. */
   hasRoom?(agent: AgentId): boolean
   /** How long the recipient's receipts take at most, if that is less than `mailAgainMs`. */

@@ -5,9 +5,11 @@ import { equalBytes, type Timer, TransientMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Flight } from './flights.ts'
 import { mailIdBytes } from './mail-codec.ts'
+import type { OversizeMails, PathFaults } from './path-faults.ts'
 import {
   type LaneName,
   type Mail,
+  type MailPath,
   type MailPathName,
   type MailStore,
   mailPriorities,
@@ -77,6 +79,7 @@ export interface Lane extends LaneName {
   standIns?: Set<number>
   /** Mails that were given up before the store could show them, with the reason. */
   withdrawn?: Map<number, Error>
+  oversize?: OversizeMails
 }
 
 export interface Recipient {
@@ -91,6 +94,8 @@ export interface Recipient {
   /** The path that took the last mail. */
   path: MailPathName | undefined
   failures: number
+  /** The paths whose last attempt has failed, with the reason. */
+  faults?: Map<MailPath, string> | undefined
   /** Nothing is sent until this timer ends. */
   pause: Timer | undefined
   /** When this timer ends, mail with overdue receipts is sent again. */
@@ -153,6 +158,12 @@ export function waitingMails({ messages, lanes }: Pick<Recipient, 'messages' | '
   return lanes.reduce((count, { standIns }) => count - (standIns?.size ?? 0), messages)
 }
 
+/** The paths that have failed for the mail that waits. */
+export function faultsOf({ faults, lanes, messages }: Recipient): PathFaults {
+  const oversize = lanes.flatMap((lane) => [...(lane.oversize?.faults() ?? [])])
+  return new Map(messages > 0 ? [...(faults ?? []), ...oversize] : [])
+}
+
 /** Ends the timers and connections that are kept for a recipient. */
 export function releaseRecipient(recipient: Recipient): void {
   recipient.pause?.cancel()
@@ -176,4 +187,5 @@ export function forgetMail(lane: Lane, sequence: number): void {
   lane.retries.delete(sequence)
   lane.standIns?.delete(sequence)
   lane.withdrawn?.delete(sequence)
+  lane.oversize?.delete(sequence)
 }

@@ -13,6 +13,7 @@ import type { KnownPeer } from '../connections/address-book.ts'
 import { parseRelayAddress, type RelayAddress } from '../connections/relay-address.ts'
 import { FabricError, isTooLarge, Refusal } from '../errors.ts'
 import { isUnderused } from '../mailbox/direct-path.ts'
+import { tooLargeForPath } from '../mailbox/path-faults.ts'
 import { relayAnswerMs } from './limits.ts'
 import type { MailRelay } from './mail-relay.ts'
 import { decodeParcel, encodeParcel, type MailKeeper, type MailKeepers } from './parcel.ts'
@@ -130,8 +131,15 @@ export function relayKeepers({ agent, book, relays, clock }: RelayKeepersParts):
       hasRoom: () => isUnderused(agent.sessionsWith?.(relay)[0]),
     },
     async keep(_to, parcel, signal) {
-      const { payload } = await agent.request(relay, keepTypeName, encodeParcel(parcel), { signal })
-      return (payload as Uint8Array).slice()
+      try {
+        const answer = await agent.request(relay, keepTypeName, encodeParcel(parcel), { signal })
+        return (answer.payload as Uint8Array).slice()
+      } catch (error) {
+        const fact = `relay ${relay} does not take ${parcel.sealed.length} bytes`
+        if (isTooLarge(error)) throw tooLargeForPath(`${fact} (its limits.messageBytesMax)`)
+        if (!describeError(error).includes('relay_mail_too_large')) throw error
+        throw tooLargeForPath(`${fact} (its limits under relay)`)
+      }
     },
   })
   const search = new RecordSearch({
@@ -158,6 +166,7 @@ export function relayKeepers({ agent, book, relays, clock }: RelayKeepersParts):
       const reason = known.length === 0 ? 'no relay is known' : 'no relay of the agent is connected'
       return { open, reason }
     },
+    hasAny: (to) => relaysOf(to).some(({ relay }) => relay !== to),
     seekRecord: (to) => search.look(to),
     need(to) {
       const kept = relaysOf(to).flatMap(({ relay, address }) => {

@@ -29,7 +29,7 @@ export interface MailKeeper {
   readonly name: string
   /**
    * Resolves when the parcel is durable there, with signed receipts if the keeper has a key to sign
-   * them. A parcel that comes twice is kept once.
+   * them. A parcel that comes twice is kept once. Rejects with `tooLargeForPath` if it never has room for this one.
    */
   keep(to: AgentId, parcel: Parcel, signal: AbortSignal): Promise<Uint8Array | undefined>
   /** The connection to the keeper, if its progress can be seen. */
@@ -49,6 +49,8 @@ export interface MailKeepers {
    * empty list.
    */
   of(agent: AgentId): { readonly open: readonly MailKeeper[]; readonly reason: string }
+  /** False if the agent has no keeper, not even one that is away. */
+  hasAny?(agent: AgentId): boolean
   /** Starts to look for the newest record of an agent. `watch` reports when it was found. */
   seekRecord?(agent: AgentId): void
   /** Called when there is mail for the agent, until the result is disposed. */

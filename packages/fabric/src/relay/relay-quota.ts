@@ -22,7 +22,11 @@ export interface RelayLimits {
 }
 
 /** Why a relay has no room. The sender gets this reason. */
-export type QuotaFault = 'relay_full' | 'relay_sender_quota' | 'relay_recipient_quota'
+export type QuotaFault =
+  | 'relay_mail_too_large'
+  | 'relay_full'
+  | 'relay_sender_quota'
+  | 'relay_recipient_quota'
 
 export class RelayQuota {
   readonly #limits: Required<{ [Name in keyof RelayLimits]: number }>
@@ -43,6 +47,7 @@ export class RelayQuota {
   /** Returns undefined if there is room for `bytes` more. */
   objection(from: AgentId, to: AgentId, bytes: number): QuotaFault | undefined {
     const { parcelsMax, bytesMax, senderBytesMax, recipientBytesMax } = this.#limits
+    if (bytes > Math.min(bytesMax, senderBytesMax, recipientBytesMax)) return 'relay_mail_too_large'
     if (this.parcels >= parcelsMax || this.bytes + bytes > bytesMax) return 'relay_full'
     if ((this.#bySender.get(from) ?? 0) + bytes > senderBytesMax) return 'relay_sender_quota'
     if ((this.#byRecipient.get(to) ?? 0) + bytes > recipientBytesMax) return 'relay_recipient_quota'

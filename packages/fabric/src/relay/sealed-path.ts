@@ -17,6 +17,7 @@ import { messageLimitOf } from '../connections/message-limit.ts'
 import { keeperPatienceMs, keeperSlowMs } from '../limits.ts'
 import { mailTtlMsMax } from '../mailbox/limits.ts'
 import { encodeMailBatch, mailIdBytes } from '../mailbox/mail-codec.ts'
+import { isTooLargeForPath } from '../mailbox/path-faults.ts'
 import type { Mail, MailBatch, MailPath, MailPathName } from '../mailbox/ports.ts'
 import { entryOf, type ReceiptSigner, signReceipts } from '../mailbox/receipts.ts'
 import { GivenMails } from './given-mails.ts'
@@ -63,6 +64,7 @@ export function sealedPath(parts: SealedPathParts): MailPath {
         ? closed(refusal)
         : { isOpen: true, reason: `${open[0].name} keeps it` }
     },
+    mayOpen: (agent) => keepers.hasAny?.(agent) !== false,
     batchBytesMax(agent) {
       const record = recordOf(agent)
       return record && messageLimitOf(record)
@@ -96,7 +98,7 @@ export function sealedPath(parts: SealedPathParts): MailPath {
       // Every keeper that can take the mail has it.
       if (hasAll) return undefined
       return await Promise.any(attempts).catch(({ errors }: AggregateError) => {
-        throw errors[0]
+        throw errors.find((error) => !isTooLargeForPath(error)) ?? errors[0]
       })
     },
     ...(parts.receiptMs && { receiptMs: parts.receiptMs.bind(parts) }),
