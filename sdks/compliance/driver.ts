@@ -9,13 +9,19 @@ import { createInterface } from 'node:readline'
 const answerMsMax = 25_000
 
 export class Driver implements AsyncDisposable {
+  /** What the program has written to its standard error. */
+  errors = ''
   readonly #process: ChildProcess
   #answer: (line: string) => void = () => {}
 
   constructor([program = '', ...words]: readonly string[], environment: NodeJS.ProcessEnv) {
     this.#process = spawn(program, words, {
       env: { ...process.env, ...environment },
-      stdio: ['pipe', 'pipe', 'inherit'],
+      stdio: ['pipe', 'pipe', 'pipe'],
+    })
+    this.#process.stderr?.on('data', (chunk: Buffer) => {
+      this.errors += chunk
+      process.stderr.write(chunk)
     })
     const lines = createInterface({ input: this.#process.stdout as NodeJS.ReadableStream })
     lines.on('line', (line) => this.#answer(line))

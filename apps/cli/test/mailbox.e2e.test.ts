@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { attachAgent } from '@myelin/node'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-mail-'))
 after(() => rmSync(root, { recursive: true }))
@@ -71,4 +72,27 @@ test('mail waits for an agent that is away, is read later, and its receipt convi
   assert.equal((await alice.run('inbox')).unread.messages, 0)
   assert.equal((await alice.run('inbox', '--all')).mails.length, 1)
   assert.deepEqual(await alice.run('dead-letters'), { code: 0, letters: [], count: 0 })
+})
+
+test('other content under a used key warns the command and an attached program, or fails', {
+  tags: ['slow'],
+}, async (t) => {
+  const [carol, dave] = [home('carol'), home('dave')]
+  await carol.run('init', '--name', 'carol')
+  const { agent } = await dave.run('init', '--name', 'dave')
+  await carol.run('trust', 'add', agent)
+  const { running } = await carol.up()
+  await using _running = running
+  const send = (text: string, ...flags: string[]) =>
+    runMyelin(['send', agent, 'data', text, '--receipt', 'none', '--key', 'order', ...flags], carol)
+  assert.doesNotMatch((await send('tea')).stderr, /MAIL_KEY_REUSED/)
+  const warned = await send('ale')
+  assert.deepEqual([warned.code, /MAIL_KEY_REUSED/.test(warned.stderr)], [0, true])
+  const failed = await send('ale', '--if-key-reused', 'fail')
+  assert.deepEqual([failed.code === 0, /other content/.test(failed.stderr)], [false, true])
+
+  const warn = t.mock.method(process, 'emitWarning', () => {})
+  await using attached = await attachAgent({ home: join(carol.cwd, '.myelin') })
+  await attached.mail.send(agent, 'json', 'rum', { receipt: 'none', idempotencyKey: 'order' })
+  assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /MAIL_KEY_REUSED/)
 })

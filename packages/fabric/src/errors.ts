@@ -46,6 +46,8 @@ export type FabricErrorCode =
   | 'FABRIC_MAIL_FAILED'
   /** A taken mail has ended in another way than the call asks for. */
   | 'FABRIC_MAIL_ENDED'
+  /** Other content was sent under this idempotency key. */
+  | 'FABRIC_KEY_REUSED'
   | 'FABRIC_TOPIC'
   /** No connected peer subscribes to the topic. */
   | 'FABRIC_NO_SUBSCRIBER'

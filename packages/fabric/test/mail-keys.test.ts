@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MailWorld } from '@myelin/fixtures/mail/mail-world'
+import { MailWorld, type Resident } from '@myelin/fixtures/mail/mail-world'
 import type { WantedReceipt } from '../src/mailbox/ports.ts'
 import { entryOf, signReceipts } from '../src/mailbox/receipts.ts'
 
@@ -104,6 +104,32 @@ test('other content under a known key is not sent, and causes a warning', async 
   assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /MAIL_KEY_REUSED/)
   assert.equal(bob.mailbox.stats.accepted, 1)
 })
+
+for (const memory of ['the sender', 'only the recipient'] as const)
+  test(`other content under a key that ${memory} knows can be an error, also after a restart`, async () => {
+    const world = new MailWorld()
+    const send = async (from: Resident, to: Resident, byte: number) => {
+      const options = { idempotencyKey: 'order', ifKeyReused: 'fail' } as const
+      const sending = from.mailbox.send(to.keys.agent, 'data', Uint8Array.of(byte), options)
+      return await sending.then((receipt) => receipt?.level).catch((error) => error.code)
+    }
+    world.way(world.alice, world.bob)
+    await send(world.alice, world.bob, 1)
+    const bob = world.resident({}, world.bob.store, world.bob.keys)
+    for (const [byte, outcome] of [
+      [2, 'FABRIC_KEY_REUSED'],
+      [1, 'stored'],
+    ] as const) {
+      const store = memory === 'the sender' ? world.alice.store : undefined
+      const alice = world.resident({}, store, world.alice.keys)
+      world.way(alice, bob)
+      assert.deepEqual(
+        [await send(alice, bob, byte), await send(alice, bob, byte)],
+        [outcome, outcome],
+      )
+    }
+    assert.equal(bob.mailbox.stats.unread.messages, 1)
+  })
 
 test('a call that raises the level and gives up leaves the mail in the outbox', async () => {
   const { world, alice, bob, way, send } = scene(false)

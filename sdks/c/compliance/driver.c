@@ -240,6 +240,11 @@ static int run_operation(const char *name, char **w, text payload) {
     sprintf(options, "{\"receipt\":\"%s\"}", w[2]);
     return ask(MYELIN_MESSAGE, w[0], w[1], options, payload);
   }
+  if (strcmp(name, "keyed") == 0) {
+    char keyed[160];
+    snprintf(keyed, sizeof keyed, "{\"receipt\":\"stored\",\"idempotencyKey\":\"%.40s\",\"ifKeyReused\":\"%.8s\"}", w[1], w[2]);
+    return myelin_operate(agent, MYELIN_MESSAGE, w[0], "note", keyed, payload.bytes, payload.size, NULL);
+  }
   if (strcmp(name, "request") == 0) {
     if (atoi(w[2]) > 0) sprintf(options, "{\"timeoutMs\":%d}", atoi(w[2]));
     return ask(MYELIN_REQUEST, w[0], w[1], options, payload);
@@ -288,7 +293,7 @@ static int run(const char *name, char **w, char *rest) {
 
 /* How many words stand before the text, which may contain spaces. */
 static int words_of(const char *name) {
-  static const char *const three[] = {"connect", "burst", "mail", "request", "reconnect", NULL};
+  static const char *const three[] = {"connect", "burst", "mail", "keyed", "request", "reconnect", NULL};
   static const char *const two[] = {"send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job",
                                     "work", NULL};
   static const char *const none[] = {"start", "write", "end", "abandon", "read", "next", "release", "close", NULL};

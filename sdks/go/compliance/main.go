@@ -82,6 +82,10 @@ var commands = map[string]command{
 		}
 		return receipt.Level, err
 	}},
+	"keyed": {3, func(d *driver, ctx context.Context, w []string, text []byte) (string, error) {
+		_, err := d.Mail(ctx, w[0], "note", text, "stored", myelin.With("idempotencyKey", w[1]), myelin.With("ifKeyReused", w[2]))
+		return "", err
+	}},
 	"request": {3, func(d *driver, ctx context.Context, w []string, text []byte) (string, error) {
 		var options []myelin.Option
 		if limit, _ := strconv.Atoi(w[2]); limit > 0 {

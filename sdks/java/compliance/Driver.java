@@ -41,7 +41,7 @@ public final class Driver {
                 "job-result", "job-status", "job-cancel", "event", "typed")) WORDS.put(name, 0);
         for (String name : List.of("send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job", "work"))
             WORDS.put(name, 2);
-        for (String name : List.of("connect", "burst", "mail", "request", "reconnect")) WORDS.put(name, 3);
+        for (String name : List.of("connect", "burst", "mail", "keyed", "request", "reconnect")) WORDS.put(name, 3);
         LOG.setFilter(record -> {
             Map<String, String> events = Map.of("reconnecting", "lost", "is back", "back", "refuses to restore", "refused");
             for (String text : events.keySet()) if (record.getMessage().contains(text)) return !EVENTS.add(events.get(text));
@@ -112,6 +112,10 @@ public final class Driver {
             case "mail" -> {
                 Object level = wait(agent.mail(words[0], words[1], payload, words[2])).get("level");
                 return level == null ? "" : level.toString();
+            }
+            case "keyed" -> {
+                wait(agent.mail(words[0], "note", payload, "stored", Map.of("idempotencyKey", words[1], "ifKeyReused", words[2])));
+                return "";
             }
             case "request" -> {
                 Map<String, Object> options = words[2].equals("0") ? Map.of() : Map.of("timeoutMs", Integer.valueOf(words[2]));

@@ -54,6 +54,9 @@ class Driver:
         found = await self.agent.mail(peer, type, payload(text), receipt=receipt)
         return found and found["level"]
 
+    async def keyed(self, peer, key, how, text):
+        await self.agent.mail(peer, "note", payload(text), key=key, if_key_reused=how)
+
     async def request(self, peer, type, ms, text):
         return tell(await self.agent.request(peer, type, payload(text), timeout=int(ms) / 1000 or None))
 
@@ -291,7 +294,7 @@ def describe(data):
     return f"*{len(data)}" if len(data) > 100 and data.count(b"x") == len(data) else data.decode()
 
 
-ARGUMENTS = {"connect": 3, "burst": 4, "mail": 4, "request": 4, "send": 3, "deliver": 3}
+ARGUMENTS = {"connect": 3, "burst": 4, "mail": 4, "keyed": 4, "request": 4, "send": 3, "deliver": 3}
 ARGUMENTS |= dict.fromkeys(("ask", "ask-stream", "anycast", "submit"), 3)
 ARGUMENTS |= dict.fromkeys(("publish", "stream", "call", "follow", "serve", "job", "work"), 2)
 ARGUMENTS |= dict.fromkeys(("close", "next", "release", "end", "read", "cancel", "part", "stop"), 0)

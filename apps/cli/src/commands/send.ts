@@ -63,6 +63,12 @@ export const send = defineCommand({
       value: 'KEY',
       describes: 'For mail: repeated mail with the same key is delivered once.',
     },
+    'if-key-reused': {
+      kind: 'text',
+      value: 'WHAT',
+      values: ['warn', 'fail'],
+      describes: 'If other content has used the --key: warn (default) or fail.',
+    },
     ...timeoutOption,
     ...customOption,
     ...agentOptions,
@@ -123,8 +129,17 @@ export const send = defineCommand({
         )
         throw error
       })
-    const { agent, name, bytes, receipt, isInInbox = false } = sent
-    const document = { agent, name, type, bytes, isInInbox, ...(receipt && { receipt }) }
+    const { agent, name, bytes, receipt, isInInbox = false, warning } = sent
+    if (warning !== undefined) output.note(`warning: ${printable(warning)}`)
+    const document = {
+      agent,
+      name,
+      type,
+      bytes,
+      isInInbox,
+      ...(receipt && { receipt }),
+      ...(warning && { warning }),
+    }
     output.result(document, function* () {
       const done = receipt?.level ?? (mail === undefined ? 'sent' : 'kept')
       yield `${done} ${bytes} bytes of ${type} to ${agentText(output, { agent, name })}`
@@ -162,11 +177,15 @@ interface MailFlags {
   readonly path: string | undefined
   readonly ttl: string | undefined
   readonly key: string | undefined
+  readonly 'if-key-reused': string | undefined
 }
 
 /** Returns undefined if the message is not mail. The daemon checks the values. */
 function mailOptions(flags: MailFlags): object | undefined {
   const { priority, path, ttl, key, receipt = path === 'mix' ? 'stored' : undefined } = flags
+  const ifKeyReused = flags['if-key-reused']
+  if (ifKeyReused !== undefined && key === undefined)
+    throw usageError('--if-key-reused is for mail with a key; add --key')
   if (receipt === undefined) {
     if (
       [priority, path === 'circuit' ? undefined : path, ttl, key].some(
@@ -185,5 +204,6 @@ function mailOptions(flags: MailFlags): object | undefined {
     ...(path && { path }),
     ...(ttlMs && { ttlMs }),
     ...(key && { idempotencyKey: key }),
+    ...(ifKeyReused && { ifKeyReused }),
   }
 }

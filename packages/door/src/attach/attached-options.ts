@@ -35,6 +35,7 @@ export const sendRules: OptionRules<Sending & Mailing> = {
   ttlMs: number,
   receipt: is.oneOf('none', 'sent', 'stored', 'delivered', 'read'),
   idempotencyKey: text,
+  ifKeyReused: is.oneOf('warn', 'fail'),
   retries: number,
   isRepeatable: flag,
   signal,

@@ -1,6 +1,7 @@
 // What an attached program sends: messages, mail, requests, streams and publications.
 
 import { base64urlDecode, emptyBytes } from '@myelin/base'
+import { warnOnce } from '@myelin/base/options'
 import { encodePayload, openReceipt, type PublishOutcome, type Receipt } from '@myelin/fabric'
 import { doorTimeMs } from '@myelin/feature/attached'
 import { controlTimeoutMsMax } from '@myelin/feature/methods'
@@ -34,9 +35,11 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
   /** An earlier agent would go on after the abort. */
   const deliver = async (frame: FrameParts, { signal }: Abortable): Promise<Buffer> => {
     const link = await attachment.reach(signal)
-    if (signal === undefined) return (await link.ask(frame)).payload
-    link.requireExact()
-    return (await link.ask({ ...frame, flags: cancellableFlag }, { signal })).payload
+    if (signal !== undefined) link.requireExact()
+    const sent = signal === undefined ? frame : { ...frame, flags: cancellableFlag }
+    const { options, payload } = await link.ask(sent, { signal })
+    if (options !== '') warnOf(options)
+    return payload
   }
   const ask = async (to: string, type: string, value: unknown, options: Request) => {
     const { signal, timeoutMs } = options
@@ -132,6 +135,11 @@ function limitMs(timeMs: number | undefined): number | undefined {
 function optionsOf({ signal: _, ...options }: Abortable): string {
   const text = JSON.stringify(options)
   return text === '{}' ? '' : text
+}
+
+function warnOf(options: string): void {
+  const [, code, message] = /^(\w+): (.*)$/s.exec(JSON.parse(options).warning ?? '') ?? []
+  if (code !== undefined && message !== undefined) warnOnce(code, message)
 }
 
 function receiptOf(encoded: string): Receipt {

@@ -53,7 +53,9 @@ export interface DoorOptions {
     readonly peers?: string[] | undefined
   }
   message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs' | 'isRepeatable'> &
-    Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey' | 'retries'>>
+    Partial<
+      Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey' | 'ifKeyReused' | 'retries'>
+    >
   request: Pick<SendOptions, 'priority'> &
     PoolOptions &
     PathOptions &
@@ -121,6 +123,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     receipt: optional(oneOf('none', 'sent', 'stored', 'delivered', 'read')),
     path: optional(oneOf('auto', ...mailPathNames)),
     idempotencyKey: optional(shortText),
+    ifKeyReused: optional(oneOf('warn', 'fail')),
     retries: optional(count),
     isRepeatable: option,
   },

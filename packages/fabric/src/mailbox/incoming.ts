@@ -94,9 +94,11 @@ export class IncomingMail {
   ): Promise<Uint8Array> {
     const { store, signer, clock } = this.#parts
     await store.syncBegun?.()
-    const entries = mails.map((mail, i) =>
-      entryOf(mail, reasons[i] === 'none' ? 'stored' : 'failed', reasons[i]),
-    )
+    const entries = mails.map((mail, i) => {
+      if (reasons[i] !== 'none') return entryOf(mail, 'failed', reasons[i])
+      const isOther = mail.isKeyed && mail.type !== '' && this.#keys.hasOtherContent(from, mail)
+      return entryOf(mail, 'stored', isOther ? 'duplicate' : 'none')
+    })
     return await signReceipts(signer, { from, to, atMs: clock.wallMs() }, entries)
   }
 

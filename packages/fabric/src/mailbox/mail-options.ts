@@ -29,6 +29,13 @@ export interface MailOptions {
    * process they are sent.
    */
   readonly idempotencyKey?: string | undefined
+  /**
+   * What happens if the `idempotencyKey` was used for another type or payload, so that this content
+   * is not delivered: `warn` (default), or `fail` with `FABRIC_KEY_REUSED`.
+   */
+  readonly ifKeyReused?: 'warn' | 'fail' | undefined
+  /** Passes a warning on to a caller in another process. @internal */
+  readonly onWarning?: ((warning: { code: string; message: string }) => void) | undefined
   /** Gives up the mail when aborted. It may have been handled already. */
   readonly signal?: AbortSignal | undefined
 }
@@ -40,6 +47,8 @@ export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown 
   ttlMs: is.number,
   retries: is.number,
   idempotencyKey: { ...is.text, guarantee: true },
+  ifKeyReused: guarantee(is.oneOf('warn', 'fail')),
+  onWarning: is.callback,
   signal: is.signal,
   // Mail gives this guarantee whether it is asked for or not.
   delivery: is.oneOf('at-least-once'),

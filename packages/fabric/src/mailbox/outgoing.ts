@@ -10,6 +10,7 @@ import { checkOptions, FabricError } from '../errors.ts'
 import type { MailRefusal } from './batch-choice.ts'
 import { MailCarrier } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
+import { isOfOtherContent, reportKeyReuse } from './key-reuse.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
@@ -21,7 +22,7 @@ import { ReceiptWaits } from './receipt-waits.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
 import { type Lane, laneOf, type Recipient, releaseRecipient, waitingMails } from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
-import { SentKeys, warnOfOtherContent } from './sent-keys.ts'
+import { fingerprintOf, SentKeys } from './sent-keys.ts'
 import { Withdrawal } from './withdrawal.ts'
 
 export interface OutgoingParts {
@@ -148,14 +149,21 @@ export class OutgoingMail {
   ): Promise<Receipt | undefined> {
     // There is no `async` here, so the only promise of a mail is that of its receipt.
     try {
-      return this.#send(to, { type, payload, options, posted })
+      const sending = this.#send(to, { type, payload, options, posted })
+      const { idempotencyKey: key } = options
+      if (key === undefined) return sending
+      return sending.then((receipt) => {
+        if (receipt !== undefined && isOfOtherContent(receipt))
+          reportKeyReuse({ id: keyedId(to, key), type }, options)
+        return receipt
+      })
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
   #send(to: AgentId, draft: Draft): Promise<Receipt | undefined> {
-    const { type, payload, options } = draft
+    const { type, options } = draft
     checkOptions('mail.send', options, mailRules)
     const { receipt = 'stored', priority = 'normal', idempotencyKey: key, signal } = options
     this.#closing.signal.throwIfAborted()
@@ -163,7 +171,8 @@ export class OutgoingMail {
     this.requireRecipient(to)
     const recipient = this.#recipients.take(to)
     const known = key === undefined ? undefined : this.#keys.get(to, keyedId(to, key))
-    if (known !== undefined) warnOfOtherContent(known, { type, payload })
+    if (key !== undefined && known?.fingerprint && known.fingerprint !== fingerprintOf(draft))
+      reportKeyReuse({ id: keyedId(to, key), type }, options)
     if (known?.receipt?.level === 'failed') throw failure(known.receipt.reason)
     if (known?.receipt !== undefined && reaches(known.receipt.level, receipt))
       return Promise.resolve(known.receipt)

@@ -5,6 +5,7 @@ import { type Clock, equalBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
 import type { DeadLetters } from './dead-letters.ts'
+import { isOfOtherContent, reportKeyReuse } from './key-reuse.ts'
 import type { MailStore } from './ports.ts'
 import { reaches, receiptAt } from './receipt.ts'
 import {
@@ -73,6 +74,8 @@ export class ReceiptIntake {
       }
       if (isRecipient) confirmed[recipient.lanes.indexOf(lane)]?.push(entry.sequence)
       if (isKeyed) this.#parts.keys.answered(batch.to, entry.id, receiptAt(batch, index))
+      // A caller that still waits reports it itself.
+      if (isOfOtherContent(entry) && !lane.waiters.has(entry.sequence)) reportKeyReuse(entry, {})
       this.#tell(lane, batch, index)
     }
     if (known === 0) return 'receipt_replayed'

@@ -48,7 +48,7 @@ export const receiptReasons = [
   'removed',
   /**
    * The recipient has received the mail before, from another store of its sender, and reported the
-   * outcome then.
+   * outcome then. With the level `stored`, that mail had other content.
    */
   'duplicate',
 ] as const

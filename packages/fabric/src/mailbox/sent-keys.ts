@@ -3,7 +3,6 @@
 // the outbox.
 
 import { base64Decode, base64Encode, type Clock, hexEncode } from '@myelin/base'
-import { warnOnce } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
 import { mailKeysMax, mailTtlMsMax } from './limits.ts'
@@ -133,22 +132,14 @@ export class SentKeys {
   }
 }
 
-/** This is no error, because the payload of a repeated call may differ in a timestamp. */
-export function warnOfOtherContent({ fingerprint }: SentMail, content: Content): void {
-  if (fingerprint === undefined || fingerprint === fingerprintOf(content)) return
-  warnOnce(
-    'MAIL_KEY_REUSED',
-    `a mail "${content.type}" was not sent, because an earlier mail with other content has its idempotency key; give each mail its own key`,
-  )
-}
-
 /** Any receipt replaces `sent`, and the recipient's refusal replaces what a relay has signed. */
 function replaces({ level, signer }: Receipt, note: SentNote, to: AgentId): boolean {
   if (level === 'failed') return signer === to && receiptOf(note)?.signer !== to
   return !reaches(note.l, 'stored') && receiptOf(note)?.level === 'sent'
 }
 
-function fingerprintOf(content: Content): string {
+/** Identifies type and payload. */
+export function fingerprintOf(content: Content): string {
   return base64Encode(mailDigest(content).subarray(0, fingerprintBytes))
 }
 

@@ -39,10 +39,17 @@ export async function send(
   // Mixes carry only mail.
   const receipt = wanted ?? (path === 'mix' ? 'stored' : undefined)
   if (receipt !== undefined) {
-    const { priority, ttlMs, idempotencyKey } = message
-    const options = { receipt, priority, path, ttlMs, idempotencyKey }
+    const { priority, ttlMs, idempotencyKey, ifKeyReused } = message
     const name = knownName(agent, target)
-    const sent = { agent: target, name, bytes: payload.bytes.length }
+    let sent: ControlMethods['send']['result'] = {
+      agent: target,
+      name,
+      bytes: payload.bytes.length,
+    }
+    const onWarning = (warning: { code: string; message: string }): void => {
+      sent = { ...sent, warning: `${warning.code}: ${warning.message}` }
+    }
+    const options = { receipt, priority, path, ttlMs, idempotencyKey, ifKeyReused, onWarning }
     const limit = { timeoutMs: timeoutMs ?? ttlMs, progress, what: `the receipt of ${target}` }
     // A caller that stops waiting has still sent the mail.
     const answer = await within(parts, limit, () =>

@@ -278,6 +278,7 @@ export const ownMethods = {
       path: optional(oneOf('auto', ...mailPathNames)),
       ttlMs: optional(milliseconds(mailTtlMsMax)),
       idempotencyKey: someText,
+      ifKeyReused: optional(oneOf('warn', 'fail')),
     },
     result: objectOf<{
       readonly agent: AgentId
@@ -285,6 +286,7 @@ export const ownMethods = {
       readonly bytes: number
       readonly receipt?: ControlReceipt
       readonly isInInbox?: boolean
+      readonly warning?: string
     }>(),
   },
   publish: {

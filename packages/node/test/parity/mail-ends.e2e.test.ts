@@ -62,3 +62,15 @@ bothWays(
   'FABRIC_MAIL_ENDED',
   { mailbox: { handlerMs: 1000, attemptsMax: 1 } },
 )
+
+bothWays(
+  'other content under a used key fails if the caller asks for that',
+  async ({ agent, peer }) => {
+    const options = { idempotencyKey: 'order', ifKeyReused: 'fail' } as const
+    const codes: string[] = []
+    for (const text of ['tea', 'tea', 'ale'])
+      codes.push(await codeOf(() => agent.mail.send(peer.id, 'json', text, options)))
+    return codes
+  },
+  ['ok', 'ok', 'FABRIC_KEY_REUSED'],
+)

@@ -173,7 +173,7 @@ class Mail(Message):
             self._report_end()
 
     def release(self) -> bool:
-        """Lets the mail be delivered again. Returns False and changes nothing if you do not hold it any more."""
+        """Lets the mail be delivered again. Returns False if you do not hold it any more."""
         if self._state in ("acknowledged", "refused"):
             warn_once("MAIL_ENDED")
         if self._state is not None:

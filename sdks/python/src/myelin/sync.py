@@ -64,9 +64,9 @@ class Mail(messages.Mail):
         self._bridge.call(self._inner.ack)
 
     def release(self) -> bool:
-        """Lets the mail be delivered again. Returns False and changes nothing if you do not hold it any more."""
+        """Lets the mail be delivered again. Returns False if you do not hold it any more."""
         self.is_done = True
-        return self._bridge.call(self._inner.release)
+        return bool(self._bridge.call(self._inner.release))
 
     def refuse(self) -> None:
         """Refuses the mail: it becomes a dead letter, and its sender is notified."""

@@ -195,6 +195,14 @@ impl Driver {
                 let receipt = agent.mail(three[0], three[1], &payload(three[3]), three[2])?;
                 return Ok(field(&receipt, "level").unwrap_or_default());
             }
+            "keyed" => {
+                let (key, how) = (three[1], three[2]);
+                let options = format!(
+                    r#"{{"receipt":"stored","idempotencyKey":"{key}","ifKeyReused":"{how}"}}"#
+                );
+                let text = payload(three[3]);
+                agent.operate(Operation::Message, three[0], "note", &options, &text)?;
+            }
             "request" => {
                 let timeout = Some(three[2].parse().expect("a number"))
                     .filter(|ms| *ms > 0)
