@@ -247,6 +247,23 @@ const ofSecondBuild: readonly Difference[] = [
 
 const ofBothBuilds: readonly Difference[] = [
   {
+    ...corrected,
+    from: releases,
+    programs: ['ack-after-release.mjs'],
+    program: 'ends a mail twice, in different ways',
+    now: 'The [second call](../guides/mail.md#acknowledge-release-or-refuse) fails. A late `release` warns instead.',
+    error: /FABRIC_MAIL_ENDED/,
+    remedy: 'End each mail once.',
+  },
+  {
+    ...corrected,
+    from: releases,
+    programs: ['expired-in-inbox.mjs'],
+    program: 'reads a mail after its `ttlMs`, which is a day by default',
+    now: 'The mail is a dead letter.',
+    remedy: 'Raise `ttlMs` at the sender, or revive the mail.',
+  },
+  {
     ...legacy,
     from: releases,
     programs: ['unawaited-step.mjs', 'steps-in-for-each.mjs', 'unawaited_step.py'],

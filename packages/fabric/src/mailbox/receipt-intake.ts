@@ -72,10 +72,10 @@ export class ReceiptIntake {
         isRoom = false
         continue
       }
-      if (isRecipient) confirmed[recipient.lanes.indexOf(lane)]?.push(entry.sequence)
-      if (isKeyed) this.#parts.keys.answered(batch.to, entry.id, receiptAt(batch, index))
       // A caller that still waits reports it itself.
       if (isOfOtherContent(entry) && !lane.waiters.has(entry.sequence)) reportKeyReuse(entry, {})
+      if (isRecipient) confirmed[recipient.lanes.indexOf(lane)]?.push(entry.sequence)
+      if (isKeyed) this.#parts.keys.answered(batch.to, entry.id, receiptAt(batch, index))
       this.#tell(lane, batch, index)
     }
     if (known === 0) return 'receipt_replayed'

@@ -118,8 +118,7 @@ export async function join(
   access.refresh()
   requireNotRemoved(parts, issuer)
   const before = home.trust.get(issuer)
-  const standing = isOnlyRelay(before) ? undefined : before
-  const entry = entryAfter(standing, { issuer, roles, isSwarm, nowMs: clock.wallMs() })
+  const entry = entryAfter(before, { issuer, roles, isSwarm, nowMs: clock.wallMs() })
   if (entry !== before) await access.trustByToken(entry)
   try {
     fabric.learn({ agent: issuer, addresses, staticKey })
@@ -147,11 +146,12 @@ function requireNotRemoved({ access }: JoiningParts, issuer: AgentId): void {
   })
 }
 
-/** A token takes nothing from what the operator has decided. Returns `before` if nothing changes. */
+/** A token takes nothing from what the operator has decided. Returns `known` if nothing changes. */
 function entryAfter(
-  before: TrustEntry | undefined,
+  known: TrustEntry | undefined,
   joined: Pick<JoinOptions, 'roles'> & { issuer: AgentId; isSwarm: boolean; nowMs: number },
 ): TrustEntry {
+  const before = isOnlyRelay(known) ? undefined : known
   const { issuer: agent, roles = before?.roles ?? ['member'], isSwarm, nowMs: addedMs } = joined
   const swarm = isSwarm ? ({ swarm: 'host' } as const) : {}
   // Trust by a pass or an introduction ends with its reason, and that by a token does not.

@@ -42,9 +42,15 @@ for (const [title, options, suffix] of [
     const ann = await world.start({ peers })
     await hub.trust.add({ agent: ann.id, roles: ['member'], source: 'manual', addedMs: 0 })
     await ann.connect(hub.id)
+    const isMember = ({ mesh }: NodeAgent, { id }: NodeAgent) =>
+      mesh === undefined ||
+      mesh.members().some(({ agent, state }) => agent === id && state === 'alive')
+    await eventually(() => isMember(ann, hub) && isMember(hub, ann))
+    await sleep(500)
     await hub.close()
     await sleep(2000)
-    await eventually(isConnected(await world.startHub()))
+    const again = await world.startHub()
+    await eventually(() => isConnected(again)() && isMember(ann, again) && isMember(again, ann))
   })
 
 test('a member finds a hub that was away when it started', async () => {
