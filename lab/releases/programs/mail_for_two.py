@@ -13,5 +13,6 @@ with myelin.sync.Agent(name="office", listen=LOOPBACK) as office, myelin.sync.Ag
         first.release()
     time.sleep(0.5)
     second = office.inbox("task").next(1)
-    first.ack()
+    if not first.is_done:
+        first.ack()
     print([mail.value for mail in (first, second) if mail])
