@@ -52,7 +52,12 @@ export class Sharing {
   async permit(agent: AgentId, given: readonly VaultRule[]): Promise<void> {
     this.#requireOwner()
     requireGrant(agent, given)
-    const rules = structuredClone(given)
+    // The caller may change its lists while the permit waits.
+    const rules = given.map(({ may, except, ...rule }) => ({
+      ...rule,
+      may: [...may],
+      ...(except && { except: [...except] }),
+    }))
     await this.#write(async () => {
       if (isOwning({ rules })) this.#requireSecondFormat('have a further owner')
       // The permit keeps what this copy has of the agent's work, so that should be all.

@@ -61,7 +61,7 @@ const ownCalls = {
 /** Those that programs have at any agent, and two by which a class that has only `call` sends and hears. */
 const groupNames = 'create list invite accept decline remove leave propose vote votes send next'
 const vaultNames = `list create join decline keys permit consents check prove forget clean open get updates
-  set delete add append transaction commit history changes ask`
+  set delete add append transaction commit history changes ask conflicts recover owners hand-over sync version has`
 
 const methods = new Map([
   ...Object.entries<Method>(ownCalls).map(
