@@ -30,6 +30,12 @@ class Readers(unittest.TestCase):
                     break
         self.assertEqual(seen, [("bad", 0), ("bad", 1), ("good", 0)])
 
+    def test_a_mail_comes_again_and_then_is_a_dead_letter(self):
+        for value in ("bad", "good"):
+            self.ann.mail("bob", "json", value)
+        self.assert_bounded(lambda: self.bob.inbox(attempts_max=2))
+        self.assertEqual([letter["reason"] for letter in self.bob.dead_letters.list()], ["handler-failed"])
+
     def test_a_publication_comes_again_and_then_is_a_dead_letter(self):
         self.ann.topics.retain("orders/*")
         for value in ("bad", "good"):

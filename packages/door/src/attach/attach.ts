@@ -86,7 +86,8 @@ export async function attach(
       inbox: (terms = {}) => {
         checkOptions('mail.inbox', terms, rules.inboxRules)
         const payloadOf = (frame: DoorFrame) => receivedOf(types, frame).payload
-        const request = { op: op.inbox, options: { types: terms.types }, payloadOf }
+        const options = { types: terms.types, attemptsMax: terms.attemptsMax }
+        const request = { op: op.inbox, options, payloadOf }
         return new Reader(new DoorInbox<TakenMail>(attachment, request))
       },
     },

@@ -66,7 +66,7 @@ export interface AttachedInbox extends MessageReader<TakenMail> {}
 
 export interface CommonMail extends Pick<AgentMail, 'send'> {
   /** Reads mail that no handler takes. */
-  inbox(options?: Pick<ReaderOptions, 'types'>): AttachedInbox
+  inbox(options?: Pick<ReaderOptions, 'types' | 'attemptsMax'>): AttachedInbox
   readonly box: Pick<AgentMail['box'], 'revive' | 'forget'> & {
     /** Returns the dead letters after a number, the oldest first. Await the result. */
     deadLetters(

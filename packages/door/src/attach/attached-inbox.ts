@@ -2,14 +2,19 @@
 // rest stays for other readers. What is not acknowledged when the connection ends is delivered again.
 
 import { systemClock as clock } from '@myelin/base/system'
-import { FabricError, mailTtlMsMax, type Subscription } from '@myelin/fabric'
+import {
+  FabricError,
+  mailTtlMsMax,
+  type QueueReaderOptions,
+  type Subscription,
+} from '@myelin/fabric'
 import { type MessageEnds, messageEnds, type ReaderSource } from '@myelin/fabric/reading'
 import { type DoorFrame, type FrameParts, json, op } from '../protocol/door-frame.ts'
 import { type Attachment, isClosing } from './attachment.ts'
 import { type DoorLink, errorOf, notTaken } from './door-link.ts'
 
 export interface InboxRequest extends Pick<FrameParts, 'op' | 'flags' | 'type'> {
-  readonly options: object
+  readonly options: object & Pick<QueueReaderOptions, 'attemptsMax'>
   /** Returns the payload of a message, and throws to refuse it. */
   payloadOf(frame: DoorFrame): unknown
 }
@@ -42,7 +47,8 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
   constructor(attachment: Attachment, request: InboxRequest) {
     this.#attachment = attachment
     this.#request = request
-    this.outlivesLoop = this.#isMail
+    // Released programs go on with the reader of their mail after a loop.
+    this.outlivesLoop = request.op === op.inbox && request.options.attemptsMax === undefined
     this.#kept = attachment.keep('the inbox', async (link, signal) => {
       // A group or a topic that the agent has forgotten does not come back.
       const isFinal = () => request.op === op.read && link.isOpen && !signal.aborted
@@ -56,10 +62,6 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
     this.ready = this.#kept.ready
     this.ready.catch((failure: unknown) => this.#close({ failure }))
     attachment.closeSignal.addEventListener('abort', this.close)
-  }
-
-  get #isMail(): boolean {
-    return this.#request.op === op.inbox
   }
 
   isOver(): boolean {
@@ -100,7 +102,7 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
     for (const { number } of arrived.splice(0))
       if (open.delete(number)) link?.fail(number, notTaken)
     this.#kept[Symbol.dispose]()
-    if (this.#isMail) for (const number of open) link?.fail(number, notTaken)
+    if (this.outlivesLoop) for (const number of open) link?.fail(number, notTaken)
     open.clear()
     this.#wake()
   }

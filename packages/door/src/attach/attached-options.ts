@@ -68,6 +68,9 @@ export const publishRules: OptionRules<Publishing> = {
   signal,
 }
 
-export const inboxRules = { types: custom('a list of types', Array.isArray) }
+export const inboxRules = {
+  types: custom('a list of types', Array.isArray),
+  attemptsMax: is.number,
+}
 export const handleRules = { isShared: is.flag }
 export const closeRules = { drainMs: span }

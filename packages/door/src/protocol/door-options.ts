@@ -73,7 +73,8 @@ export interface DoorOptions {
   confirm: { readonly isBestEffort?: boolean | undefined }
   /** A channel that a feature declares. */
   channel: Credit
-  inbox: Credit & { readonly types?: string[] | undefined }
+  inbox: Credit &
+    Pick<QueueReaderOptions, 'attemptsMax'> & { readonly types?: string[] | undefined }
   /** A reader of a group or a retained topic. Its feature checks which of them apply. */
   read: Credit &
     QueueReaderOptions & {
@@ -154,7 +155,11 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     name: optional(shortText),
     after: optional(either(count, oneOf('now'))),
   },
-  inbox: { ...credit, types: optional(listOf(shortText, listenedTypesMax)) },
+  inbox: {
+    ...credit,
+    types: optional(listOf(shortText, listenedTypesMax)),
+    attemptsMax: optional(count),
+  },
   mailEnd: { delayMs: optional(whole(0, mailTtlMsMax)) },
 }
 

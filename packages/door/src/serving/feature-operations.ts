@@ -56,15 +56,23 @@ async function feed(
     const stop = new AbortController()
     const inflow = new Inflow(credit, parts.write)
     openChannel(id, inflow, parts, { ...permitted, [Symbol.dispose]: () => stop.abort() })
-    let close = (): void => {}
-    // An answer that has come right before the end counts.
-    stop.signal.addEventListener('abort', () => setImmediate(() => close()))
     const give = async ({ peer, type, payload, options }: DoorMessage) => {
-      const message = { op: op.message, id, peer, type, options: JSON.stringify(options), payload }
-      const closing = Promise.withResolvers<boolean>()
-      close = () => (parts.signal.aborted ? closing.reject(programGone()) : closing.resolve(false))
-      const asking = parts.questions.ask(message, inflow, permitted).then(() => true)
-      return await Promise.race([closing.promise, asking])
+      stop.signal.throwIfAborted()
+      const { promise, resolve, reject } = Promise.withResolvers<boolean>()
+      const close = () => (parts.signal.aborted ? reject(programGone()) : resolve(false))
+      const number = parts.questions.nextNumber()
+      const message = { op: op.message, id, number, peer, type, options: JSON.stringify(options) }
+      stop.signal.addEventListener('abort', close)
+      // An answer takes effect before the next frame, which may close the channel.
+      parts.questions.expect(number, { resolve: () => resolve(true), reject })
+      try {
+        await inflow.deliver({ ...message, payload }, permitted)
+        return await promise
+      } finally {
+        promise.catch(() => {})
+        stop.signal.removeEventListener('abort', close)
+        parts.questions.forget(number)
+      }
     }
     const signal = AbortSignal.any([parts.signal, stop.signal])
     void endWith(read({ signal, give }), id, inflow, parts)

@@ -44,8 +44,8 @@ export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<
 
 /** Gives the program mail that has no handler. It acknowledges each, in any order. */
 export function inbox(frame: DoorFrame, parts: ProgramParts): void {
-  const { credit, types } = readOptions('inbox', frame.options)
-  const reader = parts.agent.inbox(types)
+  const { credit, types, attemptsMax } = readOptions('inbox', frame.options)
+  const reader = parts.agent.inbox(types, attemptsMax)
   const next = async (signal: AbortSignal): Promise<Handed | undefined> => {
     const arrived = await reader.next(signal)
     if (arrived === undefined) return undefined

@@ -297,13 +297,14 @@ export class NarrowedAgent {
   /** Mail of other peers stays in the inbox, and nothing is said to its senders. */
   inbox(
     types: readonly string[] | undefined,
+    attemptsMax?: number,
   ): Channel & { next(signal?: AbortSignal): Promise<ArrivedMail | undefined> } {
     const check = () => {
       if (types === undefined) this.#checks.requireWhole('read mail of all types; name some')
       else for (const type of types) this.#checks.useType(type)
     }
     check()
-    const reader = this.#agent.mail.inbox({ types, from: this.#rights.allowsPeer })
+    const reader = this.#agent.mail.inbox({ types, attemptsMax, from: this.#rights.allowsPeer })
     const next = async (signal?: AbortSignal): Promise<ArrivedMail | undefined> => {
       let mail = await reader.next({ signal })
       // Mail for a feature that is not loaded is not confirmed, so it returns to the inbox.

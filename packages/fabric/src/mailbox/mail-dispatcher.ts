@@ -247,6 +247,12 @@ export class MailDispatcher {
     return true
   }
 
+  /** Stores how often an unread mail was delivered without success. */
+  count(cursor: number, attempts: number): void {
+    this.#attempts.set(cursor, attempts)
+    this.#parts.store.note(`tries/${cursor}`, String(attempts))
+  }
+
   /** Whether the mail with this cursor has left the inbox as a dead letter. */
   hasFailed(cursor: number): boolean {
     return this.#failed.peek(cursor) === true
@@ -318,8 +324,7 @@ export class MailDispatcher {
       this.#close(mail, reason)
       return
     }
-    this.#attempts.set(cursor, attempts)
-    this.#parts.store.note(`tries/${cursor}`, String(attempts))
+    this.count(cursor, attempts)
     this.#return(shelf, mail, delayMs ?? backoffMs(attempts, this.#parts.random, retryWaits))
   }
 

@@ -199,7 +199,8 @@ export class Mailbox {
 
   /** Reads mail at the pace of the program. */
   reader(options: ReaderOptions = {}): MailReader {
-    checkOptions('mail.inbox', options, { types: is.list, from: guarantee(is.callback) })
+    const rules = { types: is.list, from: guarantee(is.callback), attemptsMax: is.number }
+    checkOptions('mail.inbox', options, rules)
     const { store, clock, decode } = this.#parts
     const state = {
       mailDispatcher: () => this.#contents.mailDispatcher,

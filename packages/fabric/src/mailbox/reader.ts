@@ -12,7 +12,7 @@ import {
   messageEnded,
   messageEnds,
 } from '../reading/ends.ts'
-import { Reader, type ReaderSource } from '../reading/reader.ts'
+import { checkedAttempts, Reader, type ReaderSource } from '../reading/reader.ts'
 import type { GivenMail, MailDispatcher } from './mail-dispatcher.ts'
 import type { InboxMail, MailStore } from './ports.ts'
 import { unreadAt } from './shelf.ts'
@@ -26,6 +26,11 @@ export interface ReaderOptions {
    * of it lies in front, `next` needs a moment to find the first wanted mail.
    */
   readonly from?: ((sender: AgentId) => boolean) | undefined
+  /**
+   * After so many readers with this option have closed or died with a mail, it is a dead letter. Each
+   * delivery is then written to the disk first. There is no limit by default.
+   */
+  readonly attemptsMax?: number | undefined
 }
 
 /** A mail that a reader has taken. End it with `ack`, `release` or `refuse`; the first of these calls counts. */
@@ -77,17 +82,26 @@ class MailSource implements ReaderSource<TakenMail> {
   readonly #options: ReaderOptions
   readonly #taken = new Map<number, GivenMail>()
 
-  constructor(parts: MailReaderParts, { types, from }: ReaderOptions) {
+  constructor(parts: MailReaderParts, { types, from, attemptsMax }: ReaderOptions) {
     this.clock = parts.clock
     this.#parts = parts
-    this.#options = { types, from }
+    this.#options = { types, from, attemptsMax: checkedAttempts(attemptsMax) }
   }
 
-  claim(): TakenMail | undefined {
+  claim(): TakenMail | Promise<TakenMail | undefined> | undefined {
+    const { types, from, attemptsMax } = this.#options
+    const mailDispatcher = this.#parts.mailDispatcher()
     for (;;) {
-      const given = this.#parts.mailDispatcher().claim(this.#options.types, this.#options.from)
-      const taken = given && this.#taking(given)
-      if (given === undefined || taken !== undefined) return taken
+      const given = mailDispatcher.claim(types, from)
+      if (given === undefined) return undefined
+      const { cursor } = given.mail
+      const isSpent = given.attempts >= (attemptsMax ?? Number.POSITIVE_INFINITY)
+      if (isSpent) mailDispatcher.end(cursor, 'handler-failed')
+      const taken = isSpent ? undefined : this.#taking(given)
+      if (taken === undefined) continue
+      if (attemptsMax === undefined) return taken
+      mailDispatcher.count(cursor, given.attempts + 1)
+      return this.#parts.store.settled().then(() => (this.#holds(given) ? taken : undefined))
     }
   }
 
@@ -102,6 +116,12 @@ class MailSource implements ReaderSource<TakenMail> {
   close(): void {
     for (const given of [...this.#taken.values()]) given.end('full', 0)
     this.#taken.clear()
+  }
+
+  #holds(given: GivenMail): boolean {
+    const { cursor } = given.mail
+    const isUnread = !this.isOver() && unreadAt(this.#parts.store, cursor) !== undefined
+    return isUnread && this.#taken.get(cursor) === given
   }
 
   /** Ends a mail that has returned to the inbox, because its reader closed or its time ran out. */
@@ -139,7 +159,11 @@ class MailSource implements ReaderSource<TakenMail> {
         if (!end(reasons[outcome])) this.#finishLate(mail, outcome)
         await this.#parts.store.settled()
       },
-      release: (delayMs) => end('full', delayMs),
+      release: (delayMs) => {
+        const isCounted = this.#options.attemptsMax !== undefined && this.#holds(given)
+        if (isCounted) this.#parts.mailDispatcher().count(cursor, attempts)
+        return end('full', delayMs)
+      },
     })
     return {
       id: hexEncode(id),

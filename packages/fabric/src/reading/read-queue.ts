@@ -6,7 +6,7 @@ import { is, type OptionRules } from '@myelin/base/options'
 import { FabricError } from '../errors.ts'
 import { readAttemptsMax } from '../limits.ts'
 import { type MessageEnds, type MessageOutcome, messageEnded, messageEnds } from './ends.ts'
-import { Reader } from './reader.ts'
+import { checkedAttempts, Reader } from './reader.ts'
 
 /** Messages that a reader will never get. */
 export interface ReaderGap {
@@ -134,9 +134,7 @@ export class ReadQueue<Entry extends QueueEntry> {
   }
 
   reader<Message extends object>(reading: QueueReading<Entry, Message>): Reader<Message & Taken> {
-    const { attemptsMax = readAttemptsMax } = reading
-    if (!(attemptsMax >= 1))
-      throw new FabricError('FABRIC_OPTION', 'attemptsMax must be 1 or more', { kind: 'usage' })
+    const attemptsMax = checkedAttempts(reading.attemptsMax) ?? readAttemptsMax
     /** What this reader has, by the message that it got. */
     const held = new Map<object, Slot<Entry>>()
     return new Reader({

@@ -3,7 +3,7 @@
 
 import { type Clock, withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
-import { checkOptions } from '../errors.ts'
+import { checkOptions, FabricError } from '../errors.ts'
 import { ignoreEnded, type MessageEnds } from './ends.ts'
 
 /** Options for one call of `next`. */
@@ -110,4 +110,10 @@ export class Reader<Item extends MessageEnds> implements MessageReader<Item> {
       timer?.cancel()
     }
   }
+}
+
+/** Checks the option `attemptsMax`. Throws `FABRIC_OPTION`. */
+export function checkedAttempts(attemptsMax: number | undefined): number | undefined {
+  if ((attemptsMax ?? 1) >= 1) return attemptsMax ?? undefined
+  throw new FabricError('FABRIC_OPTION', 'attemptsMax must be 1 or more', { kind: 'usage' })
 }

@@ -74,3 +74,20 @@ bothWays(
   },
   ['ok', 'ok', 'FABRIC_KEY_REUSED'],
 )
+
+bothWays(
+  'with attemptsMax, a mail whose readers fail becomes a dead letter, and a release does not count',
+  async ({ agent, owner, peer }) => {
+    for (const text of ['bad', 'good']) await peer.mail.send(owner.id, 'json', text)
+    const seen: string[] = []
+    while (seen.at(-1) !== 'good 0')
+      await codeOf(async () => {
+        for await (const mail of agent.mail.inbox({ attemptsMax: 2 })) {
+          if (seen.push(`${mail.payload} ${mail.attempts}`) === 1) mail.release()
+          else throw new Error('no')
+        }
+      })
+    return [...seen, owner.mail.box.deadLetters().map(({ reason }) => reason)]
+  },
+  ['bad 0', 'bad 0', 'bad 1', 'good 0', ['handler-failed']],
+)

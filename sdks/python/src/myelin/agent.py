@@ -21,7 +21,7 @@ from ._piece_server import PieceServer
 from ._requests import Messages, open_listener, read_parts
 from ._transfers import TENSOR_BYTES_MAX
 from .accepting import Accepting
-from .channels import Handler, Inbox, Reader, Stream, Topic
+from .channels import Handler, Inbox, Reader, Stream, Topic, open_queue
 from .claims import Claims
 from .clusters import Cluster
 from .dead_letters import DeadLetters
@@ -321,9 +321,12 @@ class Agent:
         """Reads messages of a type: ``async for message in await agent.messages("news")``."""
         return await self._life.reader(Messages, lambda link, one: open_listener(link, type, shared, one))
 
-    async def inbox(self, *types: str) -> Inbox:
-        """Reads mail that has no handler. Each is acknowledged when you ask for the next one."""
+    async def inbox(self, *types: str, attempts_max: int | None = None) -> Inbox:
+        """Reads mail that has no handler. Each is acknowledged when you ask for the next one. After
+        ``attempts_max`` readers have failed or died with a mail, it is a dead letter."""
         options = {"types": [payloads.type_name(type) for type in types]} if types else None
+        if attempts_max is not None:
+            return await open_queue(self, f.INBOX, {**(options or {}), "attemptsMax": attempts_max})
         reader = await self._life.reader(
             Inbox, lambda link, one: link.call(f.INBOX, options=options, channel=one)
         )

@@ -303,9 +303,9 @@ class _Queue(Inbox):
         Reader.ended(self, error)
 
 
-async def open_queue(agent: Agent, flag: int, subject: str, options: dict[str, Any]) -> Inbox:
-    """Opens the reader of a group or a retained topic."""
+async def open_queue(agent: Agent, op: int, options: dict[str, Any], subject: str = "", flag: int = 0) -> Inbox:
+    """Opens a reader that counts attempts."""
     terms = {**options, "credit": 1}
     return await agent._life.reader(
-        _Queue, lambda link, one: link.call(f.READ, type=subject, options=terms, flags=flag, channel=one)
+        _Queue, lambda link, one: link.call(op, type=subject, options=terms, flags=flag, channel=one)
     )

@@ -39,7 +39,8 @@ class Topics:
         """Reads what ``sender`` has retained, from the cursor that is stored under ``name``. Each
         publication is acknowledged when you ask for the next one."""
         options = given(name=name, after=after, attemptsMax=attempts_max, **{"from": sender})
-        return await open_queue(self._agent, f.TOPIC_FLAG, topic, {**options, "deadLetters": dead_letters})
+        options["deadLetters"] = dead_letters
+        return await open_queue(self._agent, f.READ, options, topic, f.TOPIC_FLAG)
 
     async def retained(self) -> t.TopicListResult:
         """Lists the topics that this agent retains, and its readers."""
