@@ -342,7 +342,7 @@ type GroupGap struct {
 	To    string `json:"to"`
 	ID    string `json:"id,omitempty"`
 	Epoch *int64 `json:"epoch,omitempty"`
-	// It is one of discarded, refused, unconfirmed, unread, unreadable.
+	// It is one of discarded, refused, unconfirmed, unread, unreadable, missing.
 	Reason string `json:"reason"`
 	AtMs   int64  `json:"atMs"`
 }

@@ -8,6 +8,7 @@ import type { WelcomeOrigin } from './branches/second-welcome.ts'
 import type { GroupGap } from './delivery/gaps.ts'
 import type { Change } from './epochs/change.ts'
 import type { Charter } from './epochs/charter.ts'
+import type { Epoch } from './epochs/epoch.ts'
 import { checkOptions, GroupError } from './errors.ts'
 import type { InviteOptions } from './joining/invitation-book.ts'
 import { messageBytesMax, messageTypeBytesMax, removedMax } from './limits.ts'
@@ -16,11 +17,11 @@ import type { GroupMember } from './member.ts'
 import type { Epochs } from './membership/epochs.ts'
 import type { GroupEvent, GroupFault, WelcomeFault } from './membership/group-event.ts'
 import { Membership } from './membership/membership.ts'
-import type { MembershipState, OpenedLetter } from './membership/membership-parts.ts'
+import type { MembershipState } from './membership/membership-parts.ts'
 import { type AlertLevel, alertType, encodeAlert } from './messages/alert.ts'
 import type { GroupFrame } from './messages/frame.ts'
 import { type GroupMessage, Inbox, randomId } from './messages/inbox.ts'
-import { decodeLetter, encodeLetter } from './messages/letter.ts'
+import { encodeLetter } from './messages/letter.ts'
 import { amendRules, inviteRules, signalRules } from './options.ts'
 import type { GroupParts } from './ports.ts'
 import type { Changes, GroupRecords } from './storage/group-records.ts'
@@ -45,6 +46,9 @@ export type LetterHandler = (
 
 /** The properties of a group that change without an event, at one moment. */
 export type GroupStatus = Pick<Group, 'unread' | 'unconfirmed' | 'outOfStep' | 'rivals'>
+
+/** The key under which the other parts of this package reach the membership of a group. */
+export const membership: unique symbol = Symbol('membership')
 
 /** A group with end-to-end encrypted messages. */
 export class Group {
@@ -73,12 +77,18 @@ export class Group {
     this.#inbox = new Inbox(records, loaded)
     this.#membership = new Membership(parts, state, {
       tell: (event) => this.#listeners.tell(event),
-      opened: (letter, changes) => this.#opened(letter, changes),
+      isHandled: (type) => this.#handlers.has(type),
+      deliver: (message, epoch, changes) => this.#deliver(message, epoch, changes),
       saved: () => this.#inbox.announce(),
     })
     this.ballots = new Ballots({ group: this, ...parts }, (decode) =>
       records.decoded(loaded, 'ballots', decode),
     )
+  }
+
+  /** Not for programs. */
+  get [membership](): Membership {
+    return this.#membership
   }
 
   /** The number of the group's cipher suite. */
@@ -312,31 +322,19 @@ export class Group {
     this.#inbox.interrupt()
   }
 
-  #opened({ from, plaintext, epoch }: OpenedLetter, changes: Changes): GroupFault | undefined {
-    const letter = decodeLetter(plaintext)
-    if (!letter.ok) return letter.fault
-    const message = { ...letter.value, from }
-    const { id } = message
-    const { confirmer, gaps } = this.#membership.delivery
-    const to = this.#parts.self.agent
-    if (confirmer.has(from, id)) return 'group_letter_known'
+  #deliver(message: GroupMessage, epoch: Epoch, changes: Changes): void {
     const handler = this.#handlers.get(message.type)
-    const type = handler === undefined ? message.type : undefined
-    const verdict = this.#parts.hears?.(from, type, plaintext.length) ?? true
-    if (verdict === 'later' && this.#membership.delivery.resender.confirms(from))
-      return 'group_letter_forbidden'
-    confirmer.confirm(message, verdict === true ? 'stored' : 'refused', changes)
-    if (verdict !== true) {
-      gaps.add({ from, to, id, reason: 'refused' })
-      return 'group_letter_forbidden'
-    }
-    if (handler === undefined) {
-      const old = this.#inbox.add(message, changes)
-      if (old !== undefined) gaps.add({ from: old.from, to, id: old.id, reason: 'unread' })
-    } else
+    if (handler === undefined) this.#store(message, changes)
+    else
       shielded(this.#parts.logger, () =>
         handler(message, (agents) => this.#epochs.isRoster(agents, epoch)),
       )
-    return undefined
+  }
+
+  #store(message: GroupMessage, changes: Changes): void {
+    const old = this.#inbox.add(message, changes)
+    if (old === undefined) return
+    const to = this.#parts.self.agent
+    this.#membership.delivery.gaps.add({ from: old.from, to, id: old.id, reason: 'unread' })
   }
 }

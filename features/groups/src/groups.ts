@@ -20,7 +20,7 @@ import { type CreateGroupOptions, encodeCharter } from './epochs/charter.ts'
 import { clientConfig } from './epochs/client-config.ts'
 import { checkOptions, GroupError } from './errors.ts'
 import { FrameDispatcher, type PendingEntry } from './frame-dispatcher.ts'
-import type { Group } from './group.ts'
+import { type Group, membership } from './group.ts'
 import { type Book, readBook, writeBook } from './group-book.ts'
 import { defaultSuite, GroupShelf } from './group-shelf.ts'
 import type { GroupsEvent, GroupsFault } from './groups-event.ts'
@@ -267,6 +267,14 @@ export class Groups implements AsyncDisposable {
     bytes: Uint8Array,
   ): Promise<Result<'done' | 'waiting', GroupsFault>> {
     return await this.#dispatcher.receive(from, bytes)
+  }
+
+  /**
+   * Call this when an agent has become reachable. If it is a member, it is asked for the messages
+   * that it keeps for this one.
+   */
+  async contact(agent: AgentId): Promise<void> {
+    await Promise.all(this.list().map((group) => group[membership].contact(agent)))
   }
 
   /**

@@ -83,6 +83,25 @@ export const unconfirmedMs = 30 * 24 * 60 * 60_000
 export const unconfirmableMs = 24 * 60 * 60_000
 /** Messages that are resent to single members before their sender begins another epoch. */
 export const resentPerEpochMax = 2_048
+/** Messages of others whose ids are kept for their other readers, and the sum of those readers. */
+export const forwardedMax = 4_096
+export const forwardedReadersMax = 128 * membersMax
+/** How long their sender has to deliver them by itself, in ms. Then they are offered. */
+export const forwardDelayMs = 2_000
+/** Readers that get an offer at one time, and the bytes that one answer gets forwarded. */
+export const offersMax = 16
+export const forwardBatchBytesMax = 4 * mib
+/** A sender names the readers that it still waits for if they are so few, after this delay in ms. */
+export const awaitedReadersMax = 16
+export const awaitedDelayMs = 250
+/** Senders whose last messages a message names as its predecessors. */
+export const predecessorsMax = 16
+/** Messages that wait for their predecessors, their bytes, and for how long without progress, in ms. */
+export const heldMax = 1_024
+export const heldBytesMax = 32 * mib
+export const heldMs = 15_000
+/** How long a predecessor may take before it is requested, in ms. */
+export const heldRequestMs = 250
 /** Undelivered messages that a group lists, and how long its health shows one, in ms. */
 export const gapsMax = 256
 export const gapShownMs = 24 * 60 * 60_000
@@ -118,6 +137,7 @@ export const voteSkewMs = 10_000
 assert(messageBytesMax < frameBytesMax, 'a message must fit a frame')
 assert(commitWaitMs < strayMs, 'a member asks for commits before it skips their epochs')
 assert(receiptDelayMs < inquiryMs, 'a receipt leaves before it is asked for')
+assert(receiptDelayMs + awaitedDelayMs < forwardDelayMs, 'a delivered message is not offered')
 assert(2 * resentPerEpochMax < ratchetStepsMax, 'members can skip what is resent to others')
 assert(adminsMax <= membersMax, 'there are no more admins than members')
 assert(lineageLengthMax * (18 + rankBytesMax) <= lineageBytesMax, 'a lineage must fit its field')

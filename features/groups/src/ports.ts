@@ -51,10 +51,15 @@ export interface GroupParts {
   /**
    * Whether a member may send messages of this type to this agent, as in a session. Without a type,
    * it is about votes and proposals. By default everything is allowed. After `later`, the member
-   * sends the message again.
+   * sends the message again. `forwarding` is set if another member has brought the message.
    */
   readonly hears?:
-    | ((member: AgentId, type: string | undefined, bytes: number) => boolean | 'later')
+    | ((
+        member: AgentId,
+        type: string | undefined,
+        bytes: number,
+        forwarding?: { readonly by: AgentId; readonly sender: GroupMember },
+      ) => boolean | 'later')
     | undefined
   /** The default is `deterministicOrder`. */
   readonly order?: CommitOrder | undefined

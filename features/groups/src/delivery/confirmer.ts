@@ -29,6 +29,21 @@ export class Confirmer {
     return this.#seen.verdictOn(from, id) !== undefined
   }
 
+  /** Whether a message is known not to have arrived. */
+  lacks(from: AgentId, { id, sentMs }: { readonly id: string; readonly sentMs: number }): boolean {
+    return !this.has(from, id) && !this.#seen.mayBeForgotten(from, sentMs)
+  }
+
+  /** Answers the questions among `receipts`, which are about messages of `from`. */
+  answer(from: AgentId, receipts: readonly Receipt[]): Receipt[] {
+    return receipts
+      .filter(({ status }) => status === 'asked')
+      .map(({ id, sentMs = 0 }) => {
+        const absence = this.#seen.mayBeForgotten(from, sentMs) ? 'forgotten' : 'missing'
+        return { status: this.#seen.verdictOn(from, id) ?? absence, id }
+      })
+  }
+
   confirm(message: GroupMessage, status: Verdict, changes: Changes): void {
     const { from, id } = message
     const receipt = { status, id }
@@ -40,13 +55,10 @@ export class Confirmer {
   /** Takes what a member says about its own messages. */
   take(from: AgentId, receipts: readonly Receipt[], changes: Changes): void {
     const { gaps, self, post } = this.#work
-    const answers: Receipt[] = []
-    for (const { status, id, sentMs = 0 } of receipts) {
-      const verdict = this.#seen.verdictOn(from, id)
-      const absence = this.#seen.mayBeForgotten(from, sentMs) ? 'forgotten' : 'missing'
-      if (status === 'asked') answers.push({ status: verdict ?? absence, id })
-      if (status === 'discarded' && !verdict) gaps.add({ from, to: self, id, reason: status })
-    }
+    for (const { status, id } of receipts)
+      if (status === 'discarded' && !this.has(from, id))
+        gaps.add({ from, to: self, id, reason: status })
+    const answers = this.answer(from, receipts)
     if (answers.length === 0) return
     this.#send(from, changes)
     post([from], { kind: 'receipts', body: encodeReceipts(answers) }, changes)

@@ -1,11 +1,11 @@
-// This member's messages that some of their readers have not confirmed. Beyond the limits, the
+// Messages that some of their readers have not confirmed. Beyond the limits, the
 // oldest loses its content first and keeps its id, so that a gap can still be named.
 //
 //   unconfirmed/ID   u64 order · u64 sent, ms · readers (32 each)        copy/ID   the plaintext
 
 import { ByteReader, ByteWriter } from '@myelin/base'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
-import { copiesMax, copyBytesMax, unconfirmedMax, unconfirmedReadersMax } from '../limits.ts'
+import { copiesMax, copyBytesMax } from '../limits.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 
 export interface Unconfirmed {
@@ -15,11 +15,23 @@ export interface Unconfirmed {
   readonly readers: Set<AgentId>
 }
 
+export interface CopiesParts {
+  /** Stands before the names of the records. */
+  readonly folder: string
+  /** The limits for the ids, and for the sum of their readers. */
+  readonly messagesMax: number
+  readonly readersMax: number
+  /** Called when the content of a message is deleted. */
+  released(id: string, changes: Changes): void
+  /** Called when a message has lost a reader. */
+  narrowed?(message: Unconfirmed): void
+}
+
 const prefix = 'unconfirmed/'
 
 export class Copies {
-  readonly #records: GroupRecords
-  readonly #released: (id: string, changes: Changes) => void
+  readonly #records: Pick<GroupRecords, 'bytes'>
+  readonly #parts: CopiesParts
   /** Both have the oldest first. */
   readonly #messages = new Map<string, Unconfirmed>()
   readonly #plaintexts = new Map<string, Uint8Array>()
@@ -29,19 +41,17 @@ export class Copies {
   #bytes = 0
   #readerCount = 0
 
-  /** `released` is called when the content of a message is deleted. */
-  constructor(
-    records: GroupRecords,
-    loaded: ReadonlyMap<string, Uint8Array>,
-    released: (id: string, changes: Changes) => void,
-  ) {
-    this.#records = records
-    this.#released = released
+  constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>, parts: CopiesParts) {
+    const { folder } = parts
+    this.#records = { bytes: (name, ...rest) => records.bytes(`${folder}${name}`, ...rest) }
+    this.#parts = parts
+    const read = (name: string) =>
+      records.decoded(loaded, name, (bytes) => decode(name.slice(folder.length), bytes)) ?? []
     const found = [...loaded.keys()]
-      .filter((name) => name.startsWith(prefix))
-      .flatMap((name) => records.decoded(loaded, name, (bytes) => decode(name, bytes)) ?? [])
+      .filter((name) => name.startsWith(folder + prefix))
+      .flatMap(read)
     for (const message of found.sort((a, b) => a.order - b.order))
-      this.#adopt(message, loaded.get(`copy/${message.id}`))
+      this.#adopt(message, loaded.get(`${folder}copy/${message.id}`))
   }
 
   get all(): ReadonlyMap<string, Unconfirmed> {
@@ -50,7 +60,8 @@ export class Copies {
 
   /** The oldest message, if there are too many. */
   get surplus(): Unconfirmed | undefined {
-    const isFull = this.#messages.size > unconfirmedMax || this.#readerCount > unconfirmedReadersMax
+    const { messagesMax, readersMax } = this.#parts
+    const isFull = this.#messages.size > messagesMax || this.#readerCount > readersMax
     return isFull ? this.#messages.values().next().value : undefined
   }
 
@@ -81,6 +92,7 @@ export class Copies {
     const message = this.#messages.get(id)
     if (message === undefined || !message.readers.delete(reader)) return false
     this.#readerCount -= 1
+    this.#parts.narrowed?.(message)
     if (message.readers.size === 0) this.#delete(message, changes)
     else this.#stale.add(message)
     return true
@@ -112,7 +124,7 @@ export class Copies {
     this.#bytes -= this.#plaintexts.get(id)?.length ?? 0
     this.#plaintexts.delete(id)
     this.#records.bytes(`copy/${id}`, undefined, changes)
-    this.#released(id, changes)
+    this.#parts.released(id, changes)
   }
 }
 

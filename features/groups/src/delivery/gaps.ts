@@ -12,7 +12,7 @@ export interface GroupGap {
   /** What `send` returned. An `unreadable` message has the number of its `epoch` instead. */
   readonly id?: string
   readonly epoch?: number
-  readonly reason: 'discarded' | 'refused' | 'unconfirmed' | 'unread' | 'unreadable'
+  readonly reason: 'discarded' | 'missing' | 'refused' | 'unconfirmed' | 'unread' | 'unreadable'
   /** When this agent learned of it, in Unix ms. */
   readonly atMs: number
 }
@@ -44,10 +44,25 @@ export class Gaps {
     return this.#all
   }
 
+  /** Whether a message of another member is listed. */
+  has(from: AgentId, id: string): boolean {
+    return this.#all.some((gap) => gap.id === id && gap.from === from)
+  }
+
+  /** Call this when a message has arrived after all. */
+  close(from: AgentId, id: string): void {
+    if (this.has(from, id))
+      this.#all = this.#all.filter((gap) => gap.id !== id || gap.from !== from)
+  }
+
   add(found: Omit<GroupGap, 'atMs'>): void {
     const isSame = ({ id, from, to }: GroupGap): boolean =>
       id !== undefined && id === found.id && from === found.from && to === found.to
-    if (this.#all.some(isSame)) return
+    const known = this.#all.find(isSame)
+    // The cause may become known later.
+    if (known?.reason === 'missing' && found.reason !== 'missing')
+      this.#all = this.#all.map((gap) => (gap === known ? { ...gap, reason: found.reason } : gap))
+    if (known !== undefined) return
     const gap = { ...found, atMs: this.#parts.clock.wallMs() }
     this.#all = [...this.#all, gap].slice(-gapsMax)
     const level = gap.reason === 'refused' ? 'debug' : 'warn'

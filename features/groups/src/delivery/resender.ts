@@ -11,10 +11,11 @@ import type { Epoch } from '../epochs/epoch.ts'
 import * as limits from '../limits.ts'
 import { agentsOf, memberOf } from '../member.ts'
 import { sentMsOf } from '../messages/letter.ts'
-import { sealLetter } from '../messages/sealing.ts'
+import { sealLetter, type Unsealed } from '../messages/sealing.ts'
 import { type Changes, documentOf } from '../storage/group-records.ts'
 import { Copies } from './copies.ts'
 import type { MemberWork } from './member-work.ts'
+import { OwnProvenances } from './own-provenances.ts'
 import { confirmsMessages, encodeReceipts, type Receipt } from './receipts.ts'
 
 export interface ResenderParts {
@@ -41,6 +42,7 @@ interface Inquiry {
 }
 
 export class Resender {
+  readonly provenances: OwnProvenances
   readonly #work: MemberWork
   readonly #parts: ResenderParts
   readonly #copies: Copies
@@ -55,7 +57,17 @@ export class Resender {
   constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>, parts: ResenderParts) {
     this.#work = work
     this.#parts = parts
-    this.#copies = new Copies(work.records, loaded, parts.released)
+    this.provenances = new OwnProvenances(work, loaded, parts.epochs)
+    this.#copies = new Copies(work.records, loaded, {
+      folder: '',
+      messagesMax: limits.unconfirmedMax,
+      readersMax: limits.unconfirmedReadersMax,
+      released: (id, changes) => {
+        this.provenances.set(id, undefined, changes)
+        parts.released(id, changes)
+      },
+      narrowed: (message) => this.provenances.narrowed(message),
+    })
     const read = (name: string) =>
       work.records.decoded(loaded, name, () => documentOf<AgentId[]>(loaded, name)?.filter(Boolean))
     this.#upgraded = read('upgraded') ?? []
@@ -91,13 +103,27 @@ export class Resender {
     { epoch, receipts }: { readonly epoch: string; readonly receipts: readonly Receipt[] },
     changes: Changes,
   ): Promise<void> {
-    const { self, gaps, clock, plan, records } = this.#work
+    const { clock, records } = this.#work
     const { epochs, differs } = this.#parts
     if (!this.confirms(from)) {
       const { agents } = epochs
       this.#upgraded = [...this.#upgraded, from].filter((agent) => agents.has(agent))
       records.document('upgraded', this.#upgraded, changes)
     }
+    const missing = this.settle(from, receipts, changes)
+    const inquiry = this.#inquiries.get(from)
+    if (inquiry === undefined) return
+    inquiry.waitMs = limits.inquiryMs
+    inquiry.dueMs = Math.min(inquiry.dueMs, clock.monotonicMs())
+    if (missing.size === 0 || !inquiry.isOpen || !epochs.isMember) return
+    inquiry.isOpen = false
+    if (epoch === epochs.current.id) await this.#resend(from, missing, changes)
+    else differs(from, epoch, changes)
+  }
+
+  /** Ends the wait for what a reader has confirmed, and returns the ids that it lacks. */
+  settle(from: AgentId, receipts: readonly Receipt[], changes: Changes): Set<string> {
+    const { self, gaps, plan } = this.#work
     const missing = new Set<string>()
     for (const { status, id } of receipts) {
       if (!this.#copies.all.get(id)?.readers.has(from)) continue
@@ -107,14 +133,20 @@ export class Resender {
       if (status === 'stored' || status === 'refused') this.#copies.settle(id, from, changes)
     }
     plan('readers', limits.receiptDelayMs, (later) => this.#copies.save(later))
-    const inquiry = this.#inquiries.get(from)
-    if (inquiry === undefined) return
-    inquiry.waitMs = limits.inquiryMs
-    inquiry.dueMs = Math.min(inquiry.dueMs, clock.monotonicMs())
-    if (missing.size === 0 || !inquiry.isOpen || !epochs.isMember) return
-    inquiry.isOpen = false
-    if (epoch === epochs.current.id) await this.#resend(from, missing, changes)
-    else differs(from, epoch, changes)
+    return missing
+  }
+
+  /** Encrypts for one member in the present epoch, and sends. */
+  async sendTo(reader: AgentId, letter: Unsealed, changes: Changes): Promise<void> {
+    const { epochs, suite, update } = this.#parts
+    const readers = new Set([reader])
+    for (const { to, body } of await sealLetter(epochs.current, { ...letter, readers }, suite))
+      this.#work.post(to, { kind: 'message', body }, changes)
+    // The other members have to skip a step of the ratchet for each of these messages.
+    this.#resentCount += 1
+    if (this.#resentCount < limits.resentPerEpochMax) return
+    this.#resentCount = 0
+    this.#work.plan('update', 0, update)
   }
 
   /** Call this when an agent has joined or returned. */
@@ -201,8 +233,7 @@ export class Resender {
   }
 
   async #resend(reader: AgentId, ids: Iterable<string>, changes: Changes): Promise<void> {
-    const { self, gaps, post, plan } = this.#work
-    const { epochs, suite, update } = this.#parts
+    const { self, gaps } = this.#work
     const discarded: Receipt[] = []
     for (const id of ids) {
       const plaintext = this.#copies.plaintextOf(id)
@@ -212,16 +243,10 @@ export class Resender {
         gaps.add({ from: self, to: reader, id, reason: 'discarded' })
         continue
       }
-      const letter = { plaintext, readers: new Set([reader]) }
-      for (const { to, body } of await sealLetter(epochs.current, letter, suite))
-        post(to, { kind: 'message', body }, changes)
-      this.#resentCount += 1
+      const header = this.provenances.headerOf(id, this.#copies.all.get(id)?.readers)
+      await this.sendTo(reader, { plaintext, header }, changes)
     }
     this.#tell(reader, discarded, changes)
-    // The other members have to skip a step of the ratchet for each of these messages.
-    if (this.#resentCount < limits.resentPerEpochMax) return
-    this.#resentCount = 0
-    plan('update', 0, update)
   }
 
   #tell(reader: AgentId, receipts: readonly Receipt[], changes: Changes): void {

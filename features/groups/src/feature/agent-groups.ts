@@ -3,7 +3,6 @@
 
 import { type Clock, describeError } from '@myelin/base'
 import type { FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
-import { isLapse } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { CreateGroupOptions } from '../epochs/charter.ts'
 import { GroupError } from '../errors.ts'
@@ -11,12 +10,15 @@ import type { Group } from '../group.ts'
 import { Groups } from '../groups.ts'
 import type { GroupsEvent } from '../groups-event.ts'
 import type { Invitation } from '../joining/invitation.ts'
+import type { GroupMember } from '../member.ts'
 import type { GroupStore } from '../ports.ts'
 import { type GroupsCore, objection, ownChain } from './certificates.ts'
 import { groupLines } from './group-health.ts'
 import { GroupListFile } from './group-list-file.ts'
 import { leaveAll, removeFromGroups } from './group-removal.ts'
+import { memberPolicy } from './member-policy.ts'
 import { groupFrameType } from './names.ts'
+import { watchSessions } from './session-contacts.ts'
 
 /** A member that is away for longer asks the others for the current state when it returns. */
 const frameTtlMs = 30 * 86_400_000
@@ -182,6 +184,7 @@ export async function openGroups(
 ): Promise<RunningGroups> {
   const { fabric, home, judge, guard, clock, random, logger } = host
   const { certificates } = host.core
+  const objects = (member: GroupMember) => objection(member, judge, certificates)
   await using opened = new AsyncDisposableStack()
   const groups = await Groups.open({
     self: {
@@ -196,18 +199,9 @@ export async function openGroups(
     clock,
     random,
     logger,
-    objects: (newcomer) => objection(newcomer, judge, certificates),
+    objects,
     isShut: (peer) => judge.isShut(peer),
-    hears: (member, type, bytes) => {
-      const verdict = judge.gateOf(member)?.incoming(type ?? groupFrameType, bytes)
-      if (verdict === 'rate-limited' || verdict === 'expired') return 'later'
-      if (verdict !== undefined) return verdict === 'allowed'
-      const judgement = judge.of(member)
-      if (judgement.isAdmitted || judgement.step === 'certificate' || isLapse(judgement.reason))
-        return 'later'
-      // The member was trusted when its frame came. A command may lack the settings that vouch for it.
-      return judgement.reason === 'not_trusted' && 'later'
-    },
+    hears: memberPolicy(host, objects),
     post: async (to, frame) => {
       await fabric.send(to, groupFrameType, frame, { receipt: 'none', ttlMs: frameTtlMs })
     },
@@ -223,6 +217,7 @@ export async function openGroups(
       })
     }),
   )
+  opened.use(watchSessions(host, groups))
   life.isEnded = false
   opened.defer(() => {
     if (!life.isEnded) life.closing.abort(new Error('the agent is closed'))

@@ -53,7 +53,7 @@ export const gap = recordFor<GroupGap>(
     to: agentId,
     id: optional(anyText),
     epoch: optional(count),
-    reason: oneOf('discarded', 'refused', 'unconfirmed', 'unread', 'unreadable'),
+    reason: oneOf('discarded', 'refused', 'unconfirmed', 'unread', 'unreadable', 'missing'),
     atMs: count,
   },
   'GroupGap',

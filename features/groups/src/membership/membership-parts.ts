@@ -1,11 +1,11 @@
 // What a membership begins with, and what it tells its group.
 
-import type { AgentId } from '@myelin/identity'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import type { Epoch } from '../epochs/epoch.ts'
+import type { GroupMessage } from '../messages/inbox.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 import type { Epochs } from './epochs.ts'
-import type { GroupEvent, GroupFault } from './group-event.ts'
+import type { GroupEvent } from './group-event.ts'
 
 export interface MembershipState {
   readonly id: string
@@ -16,17 +16,13 @@ export interface MembershipState {
   readonly loaded: ReadonlyMap<string, Uint8Array>
 }
 
-export interface OpenedLetter {
-  readonly from: AgentId
-  readonly plaintext: Uint8Array
-  readonly epoch: Epoch
-}
-
 /** The events of a membership. */
 export interface MembershipEvents {
   tell(event: GroupEvent): void
-  /** Called when a message was decrypted. Its content is written together with `changes`. */
-  opened(letter: OpenedLetter, changes: Changes): GroupFault | undefined
+  /** Whether messages of this type go to a handler instead of the readers. */
+  isHandled(type: string): boolean
+  /** Hands over a message that was written in `epoch`. It is stored together with `changes`. */
+  deliver(message: GroupMessage, epoch: Epoch, changes: Changes): void
   /** Called when the decrypted messages are in the store. */
   saved(): void
 }

@@ -21,11 +21,12 @@ import { GroupError } from '../errors.ts'
 import { epochKeptMs, strayMs } from '../limits.ts'
 import { encodeFrame, type GroupFrame } from '../messages/frame.ts'
 import { Postbag } from '../messages/postbag.ts'
+import { encodeHeader } from '../messages/provenance.ts'
 import { openLetter, sealLetter } from '../messages/sealing.ts'
 import type { GroupParts } from '../ports.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 import { WorkLine } from '../work-line.ts'
-import { Delivery } from './delivery.ts'
+import { Delivery, deliveryKinds } from './delivery.ts'
 import type { Advance, Epochs } from './epochs.ts'
 import type { GroupFault, WelcomeFault } from './group-event.ts'
 import type { MembershipEvents, MembershipState } from './membership-parts.ts'
@@ -110,6 +111,15 @@ export class Membership {
     }, true)
   }
 
+  /** Asks a member what this one has missed. */
+  async contact(agent: AgentId): Promise<void> {
+    const { isMember, agents } = this.#epochs
+    if (!isMember || !agents.has(agent)) return
+    await this.#write((changes) =>
+      this.#post([agent], { kind: 'contact', body: emptyBytes }, changes),
+    )
+  }
+
   /** Tells a member that has lost the group how to return with its own commit. */
   async help(agent: AgentId): Promise<void> {
     await this.#write(async (changes) =>
@@ -130,6 +140,7 @@ export class Membership {
       this.#own.undo(dropped, changes)
       this.delivery.resender.undone(dropped, changes)
       if (!isMember) this.#own.clear(changes)
+      this.delivery.tenures.joined(this.#epochs.current, !isMember)
       this.#history.enter(undefined, [{ id: this.#epochs.current.id, rank: emptyBytes }])
       await this.#settleAndSave(changes)
       return ok('done')
@@ -140,8 +151,7 @@ export class Membership {
     const { kind, body } = frame
     if (kind === 'commit') return await this.#takeCommit(from, frame, changes)
     if (kind === 'message') return await this.#takeMessage(from, frame, changes)
-    if (kind === 'receipts' || kind === 'commit-request')
-      return await this.delivery.take(from, frame, changes)
+    if (deliveryKinds.includes(kind)) return await this.delivery.take(from, frame, changes)
     const { agents, charter, isMember } = this.#epochs
     // Any agent may join an open group or return to it, unless an admin has removed it.
     const isStranger = !agents.has(from)
@@ -174,17 +184,13 @@ export class Membership {
   }
 
   async #takeMessage(from: AgentId, frame: GroupFrame, changes: Changes): Promise<Taken> {
-    const { all, current, charter, parts } = this.#epochs
+    const { all, parts } = this.#epochs
     const epoch = all.find(({ id }) => id === frame.epoch)
     if (epoch === undefined) return this.#wait({ from, frame }, changes)
     const opened = await openLetter(epoch, frame.body, parts.suite)
     if (!opened.ok) return opened
     this.delivery.catchUp.strayed.delete(from)
-    // A removed agent still has the keys of the epochs before its removal.
-    const { from: sender } = opened.value
-    if (epoch !== current && charter.removed.includes(sender) && !this.#epochs.agents.has(sender))
-      return err('group_not_a_member')
-    const refused = this.#events.opened({ ...opened.value, epoch }, changes)
+    const refused = this.delivery.intake.take(opened.value, epoch, changes)
     return refused === undefined ? ok('done') : err(refused)
   }
 
@@ -217,7 +223,6 @@ export class Membership {
       if (!result.ok) this.#report(from, result.fault)
     }
     await this.#save(changes)
-    this.#events.saved()
     await this.#makeAgain()
   }
 
@@ -263,11 +268,17 @@ export class Membership {
   async #seal(id: string, letter: Omit<SentLetter, 'epoch'>): Promise<void> {
     this.#requireMembership()
     const { current, parts } = this.#epochs
-    const sealed = await sealLetter(current, letter, parts.suite)
     const changes: Changes = new Map()
+    const { readers } = letter
+    const signed = readers === undefined ? await this.delivery.sign(letter.plaintext) : undefined
+    const { provenances } = this.delivery.resender
+    const header = signed ? encodeHeader(signed) : provenances.headerOf(id, readers)
+    const sealed = await sealLetter(current, { ...letter, header }, parts.suite)
     this.#own.sent(id, { ...letter, epoch: current.id }, changes)
-    if (letter.readers === undefined)
+    if (readers === undefined) {
+      provenances.set(id, signed, changes)
       this.delivery.resender.sent({ id, ...letter }, sealed[0]?.to ?? [], changes)
+    }
     for (const { to, body } of sealed) this.#post(to, { kind: 'message', body }, changes)
     await this.#save(changes)
   }
@@ -348,13 +359,13 @@ export class Membership {
     this.#postbag.sweep(changes)
     this.#records.epochs(this.#epochs.all, changes)
     this.#history.save(changes)
-    if (changes.size === 0) return
     try {
-      await this.#parts.store.write(changes)
+      if (changes.size > 0) await this.#parts.store.write(changes)
     } catch (error) {
       if (this.#parts.store.watchRecovery === undefined) this.line.fail(error)
       throw error
     }
+    this.#events.saved()
   }
 
   #others(): AgentId[] {

@@ -39,6 +39,12 @@ export const frameKinds = {
   'commit-request': 11,
   /** Takes an invitation back. */
   withdrawal: 12,
+  /** Offers and receipts about the messages of a third member. Body: `encodeSections`. */
+  forwarding: 13,
+  /** Asks for an offer of the messages that are kept for the sender. */
+  contact: 14,
+  /** For which readers the sender's messages still have to be kept. Body: `encodeAwaited`. */
+  awaited: 15,
 } as const
 
 export type FrameKind = keyof typeof frameKinds

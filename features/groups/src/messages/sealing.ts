@@ -25,37 +25,51 @@ export interface Sealed {
   readonly body: Uint8Array
 }
 
+export interface Opened {
+  readonly from: AgentId
+  readonly plaintext: Uint8Array
+  /** Authenticated, but not encrypted. */
+  readonly header: Uint8Array
+}
+
+export interface Unsealed {
+  readonly plaintext: Uint8Array
+  readonly header?: Uint8Array | undefined
+  readonly readers?: ReadonlySet<AgentId> | undefined
+}
+
 /** Encrypts for the other members of the epoch, or for those of them that are among `readers`. */
 export async function sealLetter(
   epoch: Epoch,
-  letter: { readonly plaintext: Uint8Array; readonly readers?: ReadonlySet<AgentId> | undefined },
+  letter: Unsealed,
   suite: CiphersuiteImpl,
 ): Promise<Sealed[]> {
-  const { plaintext, readers } = letter
+  const { plaintext, header, readers } = letter
   const { state } = epoch
   const others = [...membersOf(state.ratchetTree)].filter(
     ([leaf]) => leaf !== state.privatePath.leafIndex,
   )
   const entitled = others.filter(([, { agent }]) => readers?.has(agent) ?? true)
   if (entitled.length === others.length)
-    return [{ to: others.map(([, { agent }]) => agent), body: await seal(epoch, plaintext, suite) }]
+    return [{ to: others.map(([, { agent }]) => agent), body: await seal(epoch, letter, suite) }]
   const sealed: Sealed[] = []
   for (const [leaf, { agent }] of entitled) {
     const reader = leafAt(state.ratchetTree, leaf)
     // A member whose leaf holds no usable key gets nothing.
     const personal =
       reader && (await sealPersonal(plaintext, { reader, state }, suite).catch(() => {}))
-    if (personal) sealed.push({ to: [agent], body: await seal(epoch, personal, suite) })
+    if (personal)
+      sealed.push({ to: [agent], body: await seal(epoch, { plaintext: personal, header }, suite) })
   }
   return sealed
 }
 
 async function seal(
   epoch: Epoch,
-  plaintext: Uint8Array,
+  { plaintext, header }: Unsealed,
   suite: CiphersuiteImpl,
 ): Promise<Uint8Array> {
-  const made = await createApplicationMessage(epoch.state, plaintext, suite)
+  const made = await createApplicationMessage(epoch.state, plaintext, suite, header?.slice())
   epoch.state = made.newState
   for (const secret of made.consumed) wipe(secret)
   const { privateMessage } = made
@@ -66,7 +80,7 @@ export async function openLetter(
   epoch: Epoch,
   sealed: Uint8Array,
   suite: CiphersuiteImpl,
-): Promise<Result<{ from: AgentId; plaintext: Uint8Array }, MessageFault>> {
+): Promise<Result<Opened, MessageFault>> {
   const message = readMessage(sealed)
   if (message?.wireformat !== 'mls_private_message') return err('group_message_malformed')
   const { privateMessage } = message
@@ -85,7 +99,7 @@ export async function openLetter(
     const plaintext = await openPersonal(opened.message, state, suite)
     epoch.state = opened.newState
     for (const secret of opened.consumed) wipe(secret)
-    return ok({ from: memberOf(leaf).agent, plaintext })
+    return ok({ from: memberOf(leaf).agent, plaintext, header: privateMessage.authenticatedData })
   } catch {
     return err('group_message_invalid')
   }

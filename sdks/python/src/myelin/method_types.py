@@ -356,7 +356,7 @@ GroupGap = TypedDict(
         "to": str,
         "id": "NotRequired[str]",
         "epoch": "NotRequired[int]",
-        "reason": Literal["discarded", "refused", "unconfirmed", "unread", "unreadable"],
+        "reason": str,
         "atMs": int,
     },
 )

@@ -620,7 +620,7 @@ pub struct GroupGap {
     pub to: String,
     pub id: Option<String>,
     pub epoch: Option<u64>,
-    /// It is one of `discarded`, `refused`, `unconfirmed`, `unread`, `unreadable`.
+    /// It is one of `discarded`, `refused`, `unconfirmed`, `unread`, `unreadable`, `missing`.
     pub reason: String,
     pub at_ms: u64,
 }

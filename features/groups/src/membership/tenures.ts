@@ -1,0 +1,89 @@
+// In which epochs memberships have begun and ended: this agent's own, and those of former members.
+
+import type { AgentId } from '@myelin/identity'
+import { charterOf } from '../epochs/charter.ts'
+import type { Epoch } from '../epochs/epoch.ts'
+import { removedMax } from '../limits.ts'
+import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
+
+interface Stored {
+  readonly since: number
+  readonly former: readonly (readonly [AgentId, number])[]
+  readonly isLeaving?: boolean
+}
+
+export class Tenures {
+  readonly #records: GroupRecords
+  #since: number
+  /** The number of the first epoch without each, the latest last. */
+  readonly #former: Map<AgentId, number>
+  #isLeaving: boolean
+  #isDirty: boolean
+
+  constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>, current: Epoch) {
+    this.#records = records
+    const stored = records.decoded(loaded, 'tenures', () => {
+      const { since, former, isLeaving } = documentOf<Stored>(loaded, 'tenures') as Stored
+      return Number.isSafeInteger(since) ? { since, former: new Map(former), isLeaving } : undefined
+    })
+    this.#isDirty = !loaded.has('epochs')
+    this.#since = stored?.since ?? (this.#isDirty ? firstEpochOf(current) : 0)
+    this.#former = stored?.former ?? new Map()
+    this.#isLeaving = stored?.isLeaving === true
+  }
+
+  /** The number of the first epoch whose messages are for this agent; 0 if it is not known. */
+  get since(): number {
+    return this.#since
+  }
+
+  /** Whether this agent has asked to leave. */
+  get isLeaving(): boolean {
+    return this.#isLeaving
+  }
+
+  endOf(agent: AgentId): number | undefined {
+    return this.#former.get(agent)
+  }
+
+  /** Call this for each further Welcome. `isNew` says that an earlier membership has ended. */
+  joined(epoch: Epoch, isNew: boolean): void {
+    const first = firstEpochOf(epoch)
+    this.#since = isNew ? first : Math.min(this.#since, first)
+    this.#isLeaving = false
+    this.#isDirty = true
+  }
+
+  leaving(): void {
+    this.#isLeaving = true
+    this.#isDirty = true
+  }
+
+  left(agent: AgentId, epoch: number): void {
+    this.#former.delete(agent)
+    this.#former.set(agent, epoch)
+    const [oldest] = this.#former.keys()
+    if (oldest !== undefined && this.#former.size > removedMax) this.#former.delete(oldest)
+    this.#isDirty = true
+  }
+
+  /** Adds what has changed since the last call. */
+  save(changes: Changes): void {
+    if (!this.#isDirty) return
+    const stored = { since: this.#since, former: [...this.#former], isLeaving: this.#isLeaving }
+    this.#records.document('tenures', stored satisfies Stored, changes)
+    this.#isDirty = false
+  }
+}
+
+export function numberOf({ state }: Epoch): number {
+  return Number(state.groupContext.epoch)
+}
+
+/** Only a member that has lost its keys enters a closed group by its own commit. */
+function firstEpochOf(epoch: Epoch): number {
+  const { ratchetTree, privatePath } = epoch.state
+  const own = ratchetTree[2 * privatePath.leafIndex]
+  const isByCommit = own?.nodeType === 'leaf' && own.leaf.leafNodeSource === 'commit'
+  return isByCommit && !charterOf(epoch.state).isOpen ? 0 : numberOf(epoch)
+}
