@@ -1,6 +1,7 @@
 // Members of an encrypted group send messages while their clocks jump, links stall and lose frames,
 // processes restart, and members are added, removed and restored without their keys. In the end each
-// member has read exactly once what was sent while it was a member, and no agent has read more.
+// member has read exactly once what was sent while it was a member, and no agent has read more. A
+// removed agent knows it, although the admin could not tell it.
 
 import { lineageOf } from '@myelin/fixtures/groups/liar'
 import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
@@ -70,6 +71,7 @@ class GroupRun {
     }
     await this.#heal(() => this.#missing().length === 0)
     this.#must(this.#missing().length === 0, `not delivered: ${this.#missing().join(', ')}`)
+    for (const guest of this.#removed) await this.#checkRemoval(guest)
     for (const { groups } of this.#room.guests.values()) await groups.close()
     const [events, simulatedMs] = [this.#trace.count, this.#nowMs]
     return { traceHash: this.#trace.digest(), events, simulatedMs, facts: this.#facts }
@@ -119,6 +121,8 @@ class GroupRun {
 
   async #remove(guest: Guest): Promise<void> {
     if (guest === this.#members[0] || this.#members.length < 3) return
+    // The admin has also ended its trust.
+    this.#room.forbidden.add(`${this.#members[0]?.agent} ${guest.agent}`)
     await groupOf(this.#members[0], this.#id).remove(guest.agent)
     this.#members = this.#members.filter((other) => other !== guest)
     this.#removed.push(guest)
@@ -137,10 +141,16 @@ class GroupRun {
   async #invite(guest: Guest): Promise<void> {
     const [room, admin] = [this.#room, this.#members[0] as Guest]
     await guest.groups.close()
+    // Messages that wait for an earlier one are unread, and are lost with the machine.
+    for (const [key, value] of guest.records) {
+      const [text = ''] = /message \d+$/.exec(Buffer.from(value).toString('latin1')) ?? []
+      if (key.includes('/held/')) this.#sent.get(text)?.owed.delete(guest)
+    }
     guest.records.clear()
     await room.restart(guest)
     for (const { heard, forgotten } of this.#sent.values())
       if (heard.has(guest)) forgotten.add(guest)
+    room.forbidden.delete(`${admin.agent} ${guest.agent}`)
     room.stalled.delete(`${admin.agent} ${guest.agent}`)
     room.stalled.delete(`${guest.agent} ${admin.agent}`)
     await room.add(admin, guest, this.#id)
@@ -152,6 +162,16 @@ class GroupRun {
       await this.#room.reunite()
       await this.#listen()
     }
+  }
+
+  async #checkRemoval(removed: Guest): Promise<void> {
+    this.#room.forbidden.clear()
+    // The admin's last notice could not leave, and it sends none for a while.
+    await this.#room.pass(11_000)
+    for (const { agent } of this.#members) await removed.groups.contact(agent)
+    await this.#room.settle()
+    const { isMember } = groupOf(removed, this.#id)
+    this.#must(!isMember, `${this.#nameOf(removed)} has not learned of its removal`)
   }
 
   async #listen(): Promise<void> {

@@ -7,6 +7,7 @@ import { crowdScenario } from './crowd/crowd.ts'
 import { dagScenario } from './dag.ts'
 import { deliveryScenario } from './delivery.ts'
 import { gossipScenario } from './gossip.ts'
+import { groupAbsencesScenario } from './group-absences.ts'
 import { groupsScenario } from './groups.ts'
 import { jobsScenario } from './jobs.ts'
 import { joiningScenario } from './joining.ts'
@@ -28,6 +29,7 @@ export const scenarios: readonly Scenario[] = [
   deliveryScenario,
   mailboxScenario,
   groupsScenario,
+  groupAbsencesScenario,
   bundlesScenario,
   jobsScenario,
   workflowsScenario,

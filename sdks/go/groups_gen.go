@@ -268,6 +268,31 @@ type GroupRemoveParams struct {
 	Agent string `json:"agent"`
 }
 
+// Promote makes a member another admin of a group. Only admins can do this.
+func (s Groups) Promote(ctx context.Context, params GroupPromoteParams) (GroupAgent, error) {
+	return call[GroupAgent](ctx, s.agent, "group-promote", params)
+}
+
+// GroupPromoteParams are the parameters of [Groups.Promote].
+type GroupPromoteParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+	Agent string `json:"agent"`
+}
+
+// Elect votes for a member to replace the lost admins of a group. With enough votes, its own among
+// them, it renews the group as its admin.
+func (s Groups) Elect(ctx context.Context, params GroupElectParams) (GroupElection, error) {
+	return call[GroupElection](ctx, s.agent, "group-elect", params)
+}
+
+// GroupElectParams are the parameters of [Groups.Elect].
+type GroupElectParams struct {
+	// The id of the group, or its name if no other has it.
+	Group string `json:"group"`
+	Agent string `json:"agent"`
+}
+
 // Leave leaves a group. One that has no other member, or has removed this agent, is deleted.
 func (s Groups) Leave(ctx context.Context, params GroupLeaveParams) error {
 	return do(ctx, s.agent, "group-leave", params)
@@ -360,6 +385,8 @@ type GroupState struct {
 	Members       []GroupCredential `json:"members"`
 	IsMember      bool              `json:"isMember"`
 	IsAdmin       bool              `json:"isAdmin"`
+	// The id of the group that has renewed this one.
+	Successor string `json:"successor,omitempty"`
 	// The latest messages that were not delivered.
 	Gaps        []GroupGap `json:"gaps"`
 	Unread      int64      `json:"unread"`
@@ -431,12 +458,14 @@ type GroupMember struct {
 
 // GroupInfo is a result, or a part of one.
 type GroupInfo struct {
-	ID          string `json:"id"`
-	Name        string `json:"name"`
-	Suite       int64  `json:"suite"`
-	Epoch       int64  `json:"epoch"`
-	IsMember    bool   `json:"isMember"`
-	IsAdmin     bool   `json:"isAdmin"`
+	ID       string `json:"id"`
+	Name     string `json:"name"`
+	Suite    int64  `json:"suite"`
+	Epoch    int64  `json:"epoch"`
+	IsMember bool   `json:"isMember"`
+	IsAdmin  bool   `json:"isAdmin"`
+	// The id of the group that has renewed this one.
+	Successor   string `json:"successor,omitempty"`
 	Unread      int64  `json:"unread"`
 	Unconfirmed int64  `json:"unconfirmed"`
 	// The latest messages that were not delivered.
@@ -463,6 +492,15 @@ type GroupListResult struct {
 // GroupAgent is a result, or a part of one.
 type GroupAgent struct {
 	Agent string `json:"agent"`
+}
+
+// GroupElection is a result, or a part of one.
+type GroupElection struct {
+	Candidate string `json:"candidate"`
+	// The members that are known to have voted for it.
+	Voters []string `json:"voters"`
+	// True if their votes suffice.
+	HasQuorum bool `json:"hasQuorum"`
 }
 
 // GroupBallot is a result, or a part of one.

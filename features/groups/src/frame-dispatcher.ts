@@ -5,7 +5,9 @@ import { err, KeyedMutex, ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Entrance } from './admission/entrance.ts'
 import type { Host } from './admission/host.ts'
+import type { Succession } from './admission/succession.ts'
 import { GroupError } from './errors.ts'
+import { type Group, internals } from './group.ts'
 import { agentSuites, type GroupShelf } from './group-shelf.ts'
 import type { GroupsEvent, GroupsFault } from './groups-event.ts'
 import { decodeInvitation } from './joining/invitation.ts'
@@ -28,6 +30,7 @@ interface DispatcherParts {
   readonly openKeys: OpenKeysBook
   readonly entrance: Entrance
   readonly host: Host
+  readonly succession: Succession
   /** By the id of the group. */
   readonly entering: ReadonlyMap<string, PendingEntry>
   readonly listeners: Listeners<GroupsEvent>
@@ -77,23 +80,46 @@ export class FrameDispatcher {
       return ok('done')
     }
     const group = this.#parts.shelf.get(id)
+    const { inviter, joinedMs } = this.#parts.openKeys.get(id) ?? {}
+    // An invited agent gets a state if it is a member already and has lost the group.
+    const isAsked = entering?.via === from || (inviter === from && !(group && joinedMs))
+    if (kind === 'state' && isAsked && !group?.isMember)
+      return await this.#parts.entrance.enter(id, body)
     if (group === undefined) {
-      const inviter = this.#parts.openKeys.get(id)?.inviter
-      // An invited agent gets a state if it is a member already and has lost the group.
-      if (kind === 'state' && entering?.via !== from && inviter !== from)
-        return err('group_state_unasked')
-      if (kind === 'state') return await this.#parts.entrance.enter(id, body)
+      if (kind === 'state') return err('group_state_unasked')
       // Frames of members may arrive before the Welcome.
       const isEarly = inviter !== undefined && ['commit', 'message', 'departure'].includes(kind)
       return isEarly ? await this.#parts.shelf.keepEarly(from, frame) : err('group_unknown')
     }
     if (kind === 'acceptance') return await this.#parts.host.accepted(from, group, body)
-    if (kind !== 'refusal') return await group.receive(from, frame)
+    if (kind !== 'refusal') return await this.#pass(from, frame, group)
     const answered = this.#parts.invitations.answered(id, from)
     if (!answered.ok) return answered
     await this.#parts.save()
     this.#parts.listeners.tell({ kind: 'refused', group: id, by: from })
     return ok('done')
+  }
+
+  /** Passes a frame to its group. It may show whether an invitation to that group was needed. */
+  async #pass(
+    from: AgentId,
+    frame: GroupFrame,
+    group: Group,
+  ): Promise<Result<'done' | 'waiting', GroupsFault>> {
+    const { invitations, listeners, succession, save } = this.#parts
+    const { membership } = group[internals]
+    const before = new Set(invitations.open)
+    const result = await group.receive(from, frame)
+    if (frame.kind === 'contact' && result.ok) await succession.remind(group, from)
+    else if (frame.kind === 'contact' && invitations.isAsked(group.id, from))
+      await membership.write((changes) => membership.delivery.notices.answer(from, changes))
+    // A member sends these only to members.
+    const isForMember = result.ok && ['forwarding', 'receipts'].includes(frame.kind)
+    if (isForMember && group.isMember && invitations.close(group.id, from)) await save()
+    for (const invitation of invitations.open)
+      if (invitation.group === group.id && !before.has(invitation))
+        listeners.tell({ kind: 'invited', invitation })
+    return result
   }
 
   /** The keys stay, because the inviter may take the acceptance for a later invitation. */
@@ -112,12 +138,14 @@ export class FrameDispatcher {
     const terms = decodeInvitation(body)
     if (!terms.ok) return terms
     if (!agentSuites.includes(terms.value.suite)) return err('group_suite_unknown')
-    // The inviting agent does not know whether this one still has the group.
-    if (this.#parts.shelf.get(group)?.isMember) return ok('done')
     const added = this.#parts.invitations.add({ ...terms.value, group, from })
     if (!added.ok) return added
     await this.#parts.save()
-    this.#parts.listeners.tell({ kind: 'invited', invitation: added.value })
+    const own = this.#parts.shelf.get(group)?.[internals].membership
+    if (this.#parts.invitations.open.includes(added.value))
+      this.#parts.listeners.tell({ kind: 'invited', invitation: added.value })
+    // Either the inviter does not know that this agent still has the group, or it is no member any more.
+    else await own?.write((changes) => own.delivery.notices.inquire([from], changes))
     return ok('done')
   }
 }

@@ -13,6 +13,7 @@ import { type EpochParts, Epochs } from './membership/epochs.ts'
 import { WaitingFrames } from './membership/waiting-frames.ts'
 import type { GroupFrame } from './messages/frame.ts'
 import type { GroupParts } from './ports.ts'
+import type { RenewalRegistry } from './renewal/renewal-registry.ts'
 import { type Changes, GroupRecords } from './storage/group-records.ts'
 import { cipherSuite } from './suite/cipher-suite.ts'
 
@@ -28,16 +29,27 @@ export class GroupShelf {
   readonly #host: GroupState['host']
   /** Called with each group before it is used. */
   readonly #prepare: (group: Group) => void
+  readonly #registry: RenewalRegistry
   readonly #groups = new Map<string, Group>()
   /** Frames of groups that this agent is about to join. */
   readonly #early = new Map<string, WaitingFrames>()
 
   constructor(
     parts: GroupParts,
-    { prepare, ...host }: GroupState['host'] & { prepare(group: Group): void },
+    registry: RenewalRegistry,
+    {
+      prepare,
+      ...host
+    }: Pick<GroupState['host'], 'invite' | 'withdraw' | 'elect'> & { prepare(group: Group): void },
   ) {
     this.#parts = parts
-    this.#host = host
+    this.#registry = registry
+    this.#host = {
+      ...host,
+      generationsOf: (group) => this.generationsOf(group),
+      isAnnouncer: ({ id }, agent) =>
+        registry.renewalsOf(id).some(({ by, isJoined }) => by === agent && !isJoined),
+    }
     this.#prepare = prepare
   }
 
@@ -47,6 +59,14 @@ export class GroupShelf {
 
   get(id: string): Group | undefined {
     return this.#groups.get(id)
+  }
+
+  /** A group with those that it renews and that renew it, the oldest first. */
+  generationsOf(group: Group): readonly Group[] {
+    const chain = this.#registry.chainOf(group.id)
+    // A group that is being opened is not listed yet.
+    const all = chain.flatMap((id) => (id === group.id ? group : (this.#groups.get(id) ?? [])))
+    return all.includes(group) ? all : [group]
   }
 
   /** Adds a new group, with the frames that have arrived for it before. */
@@ -70,7 +90,7 @@ export class GroupShelf {
     return group
   }
 
-  /** Opens a stored group. One whose keys are damaged is set aside, so that the others open. */
+  /** Opens a stored group, which `keep` then starts. One whose keys are damaged is set aside, so that the others open. */
   async load(id: string): Promise<void> {
     const { store, logger } = this.#parts
     const records = new GroupRecords(id, logger)
@@ -91,7 +111,6 @@ export class GroupShelf {
     }
     this.#prepare(group)
     this.#groups.set(id, group)
-    await group.keep()
   }
 
   /** Deletes a group with its keys. */
@@ -99,6 +118,7 @@ export class GroupShelf {
     await group.close()
     this.#groups.delete(group.id)
     await new GroupRecords(group.id, this.#parts.logger).remove(this.#parts.store)
+    await this.#registry.forget(group.id, (id) => this.#groups.has(id))
   }
 
   /** Keeps a frame for a group that this agent is about to join. */

@@ -17,44 +17,46 @@ import type { GroupMember } from './member.ts'
 import type { Epochs } from './membership/epochs.ts'
 import type { GroupEvent, GroupFault, WelcomeFault } from './membership/group-event.ts'
 import { Membership } from './membership/membership.ts'
-import type { MembershipState } from './membership/membership-parts.ts'
+import type { LetterHandler, MembershipState } from './membership/membership-parts.ts'
 import { type AlertLevel, alertType, encodeAlert } from './messages/alert.ts'
 import type { GroupFrame } from './messages/frame.ts'
 import { type GroupMessage, Inbox, randomId } from './messages/inbox.ts'
 import { encodeLetter } from './messages/letter.ts'
 import { amendRules, inviteRules, signalRules } from './options.ts'
 import type { GroupParts } from './ports.ts'
+import type { Election } from './renewal/election.ts'
+import type { Generation } from './renewal/generation.ts'
+import { Generations } from './renewal/generations.ts'
 import type { Changes, GroupRecords } from './storage/group-records.ts'
-import { Ballots } from './votes/ballots.ts'
+import { type BallotGroup, Ballots } from './votes/ballots.ts'
 
 export interface GroupState extends MembershipState {
   /** Invitations are stored for all groups together. */
   readonly host: {
     invite(group: Group, agent: AgentId, options: InviteOptions | undefined): Promise<void>
     withdraw(group: Group, agent: AgentId): Promise<void>
+    elect(group: Group, candidate: AgentId): Promise<Election>
+    /** The group with those that it renews and that renew it, the oldest first. */
+    generationsOf(group: Group): readonly Group[]
+    isAnnouncer(group: Group, agent: AgentId): boolean
   }
 }
-
-/**
- * Handles messages of its types before they reach the inbox. `isRoster` says whether a list names
- * exactly the members to whom the message was written.
- */
-export type LetterHandler = (
-  message: GroupMessage,
-  isRoster: (agents: readonly AgentId[]) => boolean,
-) => void
 
 /** The properties of a group that change without an event, at one moment. */
 export type GroupStatus = Pick<Group, 'unread' | 'unconfirmed' | 'outOfStep' | 'rivals'>
 
-/** The key under which the other parts of this package reach the membership of a group. */
-export const membership: unique symbol = Symbol('membership')
+/** The key under which the other parts of this package reach those of a group. */
+export const internals: unique symbol = Symbol('internals')
+
+type Internals = Generation & { readonly generations: Generations }
 
 /** A group with end-to-end encrypted messages. */
 export class Group {
   readonly id: string
   /** Proposals and votes. */
   readonly ballots: Ballots
+  readonly #internals: Internals
+  readonly #generations: Generations
   readonly #parts: GroupParts
   readonly #suite: CiphersuiteImpl
   readonly #epochs: Epochs
@@ -63,7 +65,6 @@ export class Group {
   readonly #membership: Membership
   readonly #host: GroupState['host']
   readonly #listeners: Listeners<GroupEvent>
-  readonly #handlers = new Map<string, LetterHandler>()
 
   constructor(parts: GroupParts, state: GroupState) {
     const { id, suite, epochs, records, loaded } = state
@@ -75,20 +76,59 @@ export class Group {
     this.#records = records
     this.#listeners = new Listeners(parts.logger)
     this.#inbox = new Inbox(records, loaded)
-    this.#membership = new Membership(parts, state, {
-      tell: (event) => this.#listeners.tell(event),
-      isHandled: (type) => this.#handlers.has(type),
-      deliver: (message, epoch, changes) => this.#deliver(message, epoch, changes),
-      saved: () => this.#inbox.announce(),
+    this.#generations = new Generations({
+      self: parts.self.agent,
+      logger: parts.logger,
+      own: () => this.#internals,
+      all: () => this.#all().map((group) => group.#internals),
+      isAnnouncer: (agent) => this.#host.isAnnouncer(this, agent),
     })
-    this.ballots = new Ballots({ group: this, ...parts }, (decode) =>
+    this.#membership = new Membership(parts, state, {
+      relatives: this.#generations,
+      tell: (event) => this.#generations.tell(event),
+      isHandled: (type) => this.#generations.handlerOf(type) !== undefined,
+      deliver: (message, epoch, changes) => this.#deliver(message, epoch, changes),
+      saved: () => {
+        this.#inbox.announce()
+        this.#generations.gather()
+      },
+    })
+    this.#inbox.readerChanged = () => this.#generations.gather()
+    this.#internals = {
+      id,
+      epochs,
+      membership: this.#membership,
+      inbox: this.#inbox,
+      generations: this.#generations,
+      handlers: new Map(),
+      readerNumber: 0,
+      isEnding: false,
+      store: (message, changes) => this.#store(message, changes),
+      tell: (event) => this.#listeners.tell(event),
+    }
+    // The voters of a ballot are the members of one generation.
+    const group: BallotGroup = {
+      id,
+      get members() {
+        return epochs.members
+      },
+      handle: (type, handler) => this.handle(type, handler),
+      send: (type, payload) => this.#send(type, payload, 'sendOwn'),
+    }
+    this.ballots = new Ballots({ group, ...parts }, (decode) =>
       records.decoded(loaded, 'ballots', decode),
     )
   }
 
   /** Not for programs. */
-  get [membership](): Membership {
-    return this.#membership
+  get [internals](): Internals {
+    return this.#internals
+  }
+
+  /** The id of the newest group that renews this one, once this agent has moved to it. */
+  get successor(): string | undefined {
+    const newest = this.#newest()
+    return newest === this ? undefined : newest.id
   }
 
   /** The number of the group's cipher suite. */
@@ -142,17 +182,17 @@ export class Group {
 
   /** The latest messages from or to this agent that were not delivered. */
   get gaps(): readonly GroupGap[] {
-    return this.#membership.delivery.gaps.all
+    return this.#all().flatMap((group) => group.#membership.delivery.gaps.all)
   }
 
   /** The number of this agent's messages that some member has not confirmed yet. */
   get unconfirmed(): number {
-    return this.#membership.delivery.resender.unconfirmed
+    return Math.max(...this.#all().map((one) => one.#membership.delivery.resender.unconfirmed))
   }
 
   /** Messages that wait for a reader. */
   get unread(): number {
-    return this.#inbox.size
+    return this.#generations.unread
   }
 
   /** Returns the properties that change without an event. An attached program can read them only this way. */
@@ -171,6 +211,10 @@ export class Group {
 
   /** Sends a message to all members. Resolves with its id when it is on its way to each of them. */
   async send(type: string, payload: Uint8Array): Promise<string> {
+    return await this.#send(type, payload, 'send')
+  }
+
+  async #send(type: string, payload: Uint8Array, how: 'send' | 'sendOwn'): Promise<string> {
     if (!ArrayBuffer.isView(payload)) {
       const message = 'the payload must be a Uint8Array; use utf8Encode for text'
       throw new GroupError('GROUP_INPUT', message, { kind: 'usage' })
@@ -182,7 +226,7 @@ export class Group {
     }
     const id = randomId(this.#parts.random)
     const sentMs = this.#parts.clock.wallMs()
-    await this.#membership.send(id, encodeLetter({ id, sentMs, type, payload }))
+    await this.#generations[how](id, encodeLetter({ id, sentMs, type, payload }))
     return id
   }
 
@@ -220,18 +264,26 @@ export class Group {
 
   /** Handles messages of a type before readers get them. */
   handle(type: string, handler: LetterHandler): void {
-    this.#handlers.set(type, handler)
+    this.#internals.handlers.set(type, handler)
   }
 
   /** Invites an agent, or a member that has lost the group. It is added when it has accepted. */
   async invite(agent: AgentId, options?: InviteOptions): Promise<void> {
     checkOptions('group.invite', options, inviteRules)
-    await this.#host.invite(this, agent, options)
+    await this.#host.invite(this.#newest(), agent, options)
   }
 
   /** Withdraws this agent's invitation to another. Throws `GROUP_UNKNOWN` if none is open. */
   async withdraw(agent: AgentId): Promise<void> {
-    await this.#host.withdraw(this, agent)
+    await this.#host.withdraw(this.#newest(), agent)
+  }
+
+  /**
+   * Votes for a member to replace the admins, instead of this agent's earlier vote. When it has enough
+   * votes, its own among them, it renews the group as its admin.
+   */
+  async elect(candidate: AgentId): Promise<Election> {
+    return await this.#host.elect(this, candidate)
   }
 
   /** Makes a change. Throws `GROUP_FORBIDDEN` if the charter does not allow it. */
@@ -245,10 +297,17 @@ export class Group {
    */
   async remove(agent: AgentId): Promise<void> {
     if (agent === this.#parts.self.agent) return await this.leave()
-    if (!this.members.some((member) => member.agent === agent))
+    const having = this.#all().filter((group) => group.#epochs.agents.has(agent))
+    if (having.length === 0)
       throw new GroupError('GROUP_UNKNOWN', `${agent} is not a member of this group`, {
         kind: 'usage',
       })
+    // The newest comes first, and refuses if this agent is no admin.
+    for (const group of new Set([this.#newest(), ...having.filter(({ isAdmin }) => isAdmin)]))
+      await group.#remove(agent)
+  }
+
+  async #remove(agent: AgentId): Promise<void> {
     // The charter is changed first, so that the member cannot join again at any moment. This takes
     // two commits: the MLS library encrypts the keys of a commit that does both in a way that
     // members cannot decrypt.
@@ -263,7 +322,7 @@ export class Group {
 
   /** Replaces this agent's keys, so that an attacker who has the old ones cannot read any more. */
   async update(): Promise<void> {
-    await this.change({ kind: 'update' })
+    for (const group of new Set([this.#newest(), this])) await group.change({ kind: 'update' })
   }
 
   /**
@@ -288,11 +347,13 @@ export class Group {
     const { self } = this.#parts
     const { admins } = this.charter
     const others = this.members.filter(({ agent }) => agent !== self.agent)
-    if (others.length > 0 && !others.some(({ agent }) => admins.includes(agent))) {
+    const isNewest = this.#newest() === this
+    if (isNewest && others.length > 0 && !others.some(({ agent }) => admins.includes(agent))) {
       const message = 'the last admin cannot leave; make another member an admin first'
       throw new GroupError('GROUP_FORBIDDEN', message, { kind: 'usage' })
     }
-    await this.#membership.leave()
+    for (const group of isNewest ? this.#all() : [this])
+      if (group === this || group.isMember) await group.#membership.leave()
   }
 
   /** Takes a frame from another agent. When this resolves, its content is stored. */
@@ -312,6 +373,7 @@ export class Group {
 
   /** Stops the group. It stays in the store. */
   async close(): Promise<void> {
+    this.#internals.isEnding = true
     this.#inbox.close()
     this.ballots[Symbol.dispose]()
     await this.#membership.line.close()
@@ -322,8 +384,16 @@ export class Group {
     this.#inbox.interrupt()
   }
 
+  #all(): readonly Group[] {
+    return this.#host.generationsOf(this)
+  }
+
+  #newest(): Group {
+    return this.#all().at(-1) as Group
+  }
+
   #deliver(message: GroupMessage, epoch: Epoch, changes: Changes): void {
-    const handler = this.#handlers.get(message.type)
+    const handler = this.#generations.handlerOf(message.type)
     if (handler === undefined) this.#store(message, changes)
     else
       shielded(this.#parts.logger, () =>

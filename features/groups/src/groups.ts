@@ -14,13 +14,14 @@ import type { AgentId } from '@myelin/identity'
 import { type ClientState, createGroup } from 'ts-mls/clientState.js'
 import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { awaitJoin } from './admission/awaited-join.ts'
-import { Entrance, successorType } from './admission/entrance.ts'
+import { Entrance } from './admission/entrance.ts'
 import { Host } from './admission/host.ts'
+import { Succession } from './admission/succession.ts'
 import { type CreateGroupOptions, encodeCharter } from './epochs/charter.ts'
 import { clientConfig } from './epochs/client-config.ts'
 import { checkOptions, GroupError } from './errors.ts'
 import { FrameDispatcher, type PendingEntry } from './frame-dispatcher.ts'
-import { type Group, membership } from './group.ts'
+import { type Group, internals } from './group.ts'
 import { type Book, readBook, writeBook } from './group-book.ts'
 import { defaultSuite, GroupShelf } from './group-shelf.ts'
 import type { GroupsEvent, GroupsFault } from './groups-event.ts'
@@ -33,6 +34,7 @@ import { Listeners } from './listeners.ts'
 import { encodeFrame, type FrameKind, noEpoch } from './messages/frame.ts'
 import { createGroupRules, joinRules, signalRules } from './options.ts'
 import type { GroupParts } from './ports.ts'
+import { RenewalRegistry } from './renewal/renewal-registry.ts'
 
 /** The groups of an agent. */
 export class Groups implements AsyncDisposable {
@@ -42,6 +44,7 @@ export class Groups implements AsyncDisposable {
   readonly #openKeys: OpenKeysBook
   readonly #entrance: Entrance
   readonly #host: Host
+  readonly #succession: Succession
   readonly #dispatcher: FrameDispatcher
   /**
    * Open groups that this agent wants to join: the member that was asked, and what to do if it
@@ -54,15 +57,25 @@ export class Groups implements AsyncDisposable {
   #isLoaded = false
   #isDirty = false
 
-  private constructor(parts: GroupParts, { keys, ...invitations }: Omit<Book, 'groups'>) {
+  private constructor(
+    parts: GroupParts,
+    { keys, ...invitations }: Omit<Book, 'groups'>,
+    registry: RenewalRegistry,
+  ) {
     this.#parts = parts
     this.#listeners = new Listeners(parts.logger)
-    this.#shelf = new GroupShelf(parts, {
+    this.#shelf = new GroupShelf(parts, registry, {
       invite: (group, agent, options) => this.#host.invite(group, agent, options),
       withdraw: (group, agent) => this.#host.withdraw(group, agent),
-      prepare: (group) => this.#entrance.watchSuccessor(group),
+      elect: (group, candidate) => this.#succession.elections.vote(group, candidate),
+      prepare: (group) => this.#succession.watch(group),
     })
-    this.#invitations = new InvitationBook(parts, invitations)
+    const isNeedless = ({ group: id, from }: Invitation): boolean => {
+      const group = this.#shelf.get(id)
+      if (!group?.isMember) return false
+      return !group[internals].membership.delivery.notices.claimants.includes(from)
+    }
+    this.#invitations = new InvitationBook({ ...parts, isNeedless }, invitations)
     this.#openKeys = new OpenKeysBook(parts.clock, keys, (number) => this.#shelf.suite(number))
     this.#host = new Host(parts, this.#invitations, () => this.#save())
     this.#entrance = new Entrance(parts, {
@@ -70,13 +83,25 @@ export class Groups implements AsyncDisposable {
       openKeys: this.#openKeys,
       begin: (id, suite, state) => this.#begin(id, suite, state),
       save: () => this.#save(),
+      welcomed: (id, from) => this.#succession.joined(id, from),
       joined: async (group) => {
         this.#invitations.close(group.id)
         await this.#save()
+        await group[internals].generations.joined()
         this.#listeners.tell({ kind: 'joined', group })
       },
     })
+    this.#succession = new Succession(parts, {
+      store: this.#shelf,
+      registry,
+      invitations: this.#invitations,
+      openKeys: this.#openKeys,
+      create: (name, options) => this.create(name, options),
+      offerKeys: (group, suite, inviter) => this.#entrance.offerKeys(group, suite, inviter),
+      save: () => this.#save(),
+    })
     this.#dispatcher = new FrameDispatcher({
+      succession: this.#succession,
       store: parts.store,
       shelf: this.#shelf,
       invitations: this.#invitations,
@@ -92,9 +117,11 @@ export class Groups implements AsyncDisposable {
   /** Opens all groups of a store. */
   static async open(parts: GroupParts): Promise<Groups> {
     const book = await readBook(parts.store, parts.logger)
-    const groups = new Groups(parts, book)
+    const groups = new Groups(parts, book, await RenewalRegistry.open(parts.store, parts.logger))
     for (const [id] of book.groups) await groups.#shelf.load(id)
     groups.#isLoaded = true
+    for (const group of groups.list()) await group.keep()
+    for (const group of groups.list()) groups.#succession.resume(group)
     if (groups.#isDirty || groups.#invitations.sweep()) await groups.#save()
     parts.store.watchRecovery?.(() => groups.#resume())
     return groups
@@ -105,10 +132,20 @@ export class Groups implements AsyncDisposable {
     return this.#shelf.list()
   }
 
-  /** Finds a group by id, or by name if only one group has it. */
+  /** Finds a group by id, or by name if only one group has it. A renewed group leaves its name to its successor. */
   get(idOrName: string): Group | undefined {
-    const named = this.list().filter(({ name }) => name === idOrName)
-    return this.#shelf.get(idOrName) ?? (named.length === 1 ? named[0] : undefined)
+    const found = this.#shelf.get(idOrName)
+    if (found !== undefined) return found
+    const isNamed = ({ name }: Group): boolean => name === idOrName
+    const named = this.list().filter(
+      (group) => isNamed(group) && this.#shelf.generationsOf(group).findLast(isNamed) === group,
+    )
+    return named.length === 1 ? named[0] : undefined
+  }
+
+  /** Returns a group with those that it renews and that renew it, the oldest first. */
+  generationsOf(group: Group): readonly Group[] {
+    return this.#shelf.generationsOf(group)
   }
 
   /** Why the store cannot be written, and the ids of groups that could not be loaded. */
@@ -154,20 +191,12 @@ export class Groups implements AsyncDisposable {
 
   /**
    * Creates a new group for the same members with another cipher suite or charter. They need no
-   * invitation and move when they hear about it. Only admins can do this. The old group stays until
-   * you leave it.
+   * invitation and move when they hear about it. Only admins can do this. The new group takes over
+   * the name and the readers. The old one stays until you leave it.
    */
   async renew(group: Group, options: CreateGroupOptions = {}): Promise<Group> {
     checkOptions('groups.renew', options, createGroupRules)
-    if (!group.isAdmin)
-      throw new GroupError('GROUP_FORBIDDEN', 'only admins of the group may renew it')
-    const { name, ...charter } = group.charter
-    const next = await this.create(name, { ...charter, ...options })
-    for (const { agent } of group.members) this.#invitations.ask(next.id, agent)
-    await this.#save()
-    const successor = { group: next.id, suite: next.suite }
-    await group.send(successorType, utf8Encode(JSON.stringify(successor)))
-    return next
+    return await this.#succession.renew(group, options)
   }
 
   /** Invitations that this agent has not answered. */
@@ -198,7 +227,7 @@ export class Groups implements AsyncDisposable {
     if (
       id !== group &&
       inviter === undefined &&
-      this.list().some((own) => own.isMember && own.name === name)
+      this.list().some((own) => own.isMember && own.name === name && own.id !== group)
     ) {
       const message = `this agent is in a group of that name already; to join the one of ${from} as well, use its id ${group}`
       throw new GroupError('GROUP_INPUT', message, { kind: 'usage' })
@@ -274,7 +303,7 @@ export class Groups implements AsyncDisposable {
    * that it keeps for this one.
    */
   async contact(agent: AgentId): Promise<void> {
-    await Promise.all(this.list().map((group) => group[membership].contact(agent)))
+    await Promise.all(this.list().map((group) => group[internals].membership.contact(agent)))
   }
 
   /**
@@ -282,11 +311,13 @@ export class Groups implements AsyncDisposable {
    */
   async forget(group: Group): Promise<void> {
     this.#openKeys.delete(group.id)
+    await group[internals].generations.forget()
     await this.#shelf.remove(group)
     await this.#save()
   }
 
   async close(): Promise<void> {
+    await this.#succession.settled()
     for (const group of this.list()) await group.close()
   }
 

@@ -42,6 +42,7 @@ export {
 } from './messages/alert.ts'
 export type { GroupMessage } from './messages/inbox.ts'
 export type { GroupParts, GroupPost, GroupStore } from './ports.ts'
+export type { Election } from './renewal/election.ts'
 export { memoryGroupStore } from './storage/memory-store.ts'
 export { sealedGroupStore } from './storage/sealed-store.ts'
 export { cipherSuite, type SuiteParts, type SuiteSigner } from './suite/cipher-suite.ts'

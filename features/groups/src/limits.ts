@@ -106,6 +106,17 @@ export const heldRequestMs = 250
 export const gapsMax = 256
 export const gapShownMs = 24 * 60 * 60_000
 
+/** Older amendments of the charter that a group keeps to prove a removal, in bytes. */
+export const amendmentsBytesMax = 1 * mib
+/** The latest amendments that a new member gets for the same purpose, in bytes. */
+export const inheritedBytesMax = 48 * kib
+/** How often an agent is notified at most that it was removed, or that its group was renewed, in ms. */
+export const noticeMs = 10_000
+/** Up to this size, members that have moved to a renewed group keep messages for those that have not. */
+export const repeatedMembersMax = 64
+/** How long a vote for a new admin counts, in ms. */
+export const adminVoteMs = 7 * 24 * 60 * 60_000
+
 /** How long a member warns that its group may have split, in ms. */
 export const rivalShownMs = 7 * 24 * 60 * 60_000
 

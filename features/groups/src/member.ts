@@ -67,3 +67,15 @@ export function membersOf(tree: RatchetTree): Map<number, GroupMember> {
 export function agentsOf(tree: RatchetTree): Set<AgentId> {
   return new Set([...membersOf(tree).values()].map(({ agent }) => agent))
 }
+
+/** Returns the members whose leaves list this extension among their capabilities (RFC 9420 §7.2). */
+export function agentsWith(
+  state: { readonly ratchetTree: RatchetTree },
+  capability: number,
+): AgentId[] {
+  return state.ratchetTree.flatMap((node) =>
+    node?.nodeType === 'leaf' && node.leaf.capabilities.extensions.includes(capability)
+      ? memberOf(node.leaf).agent
+      : [],
+  )
+}

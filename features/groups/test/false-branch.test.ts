@@ -21,7 +21,8 @@ test('a member cannot move another into a group of its own with the same id', as
   await groupOf(alice, id).remove(mallory.agent)
   await room.settle()
   await groupOf(bob, id).send('note', bytes('before'))
-  await room.settle()
+  // The notices of the removal leave first.
+  await room.reunite()
   const view = viewOf(bob, id)
   const liar = await room.impostor(dave, id, { isOpen: true })
   const keyPackages = [await keyPackageOf(mallory)]

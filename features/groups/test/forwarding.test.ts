@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { encodeSections } from '../src/delivery/forwarding-frames.ts'
-import { membership } from '../src/group.ts'
+import { internals } from '../src/group.ts'
 import { copiesMax, unconfirmedMs } from '../src/limits.ts'
 import { encodeFrame, noEpoch } from '../src/messages/frame.ts'
 import { encodeLetter } from '../src/messages/letter.ts'
@@ -30,7 +30,7 @@ async function team(count = 3) {
   const gapsOf = (guest: Guest) => groupOf(guest, id).gaps.map((gap) => [gap.id, gap.reason])
   /** Sends any plaintext as a member would forward it. */
   const forward = async (by: Guest, message: Forwarded) => {
-    await groupOf(by, id)[membership].send('ab'.repeat(16), encodeForwarded(message))
+    await groupOf(by, id)[internals].membership.send('ab'.repeat(16), encodeForwarded(message))
     await room.settle()
   }
   return { room, id, ann, bob, dia, eve, say, gapsOf, forward }

@@ -20,6 +20,7 @@ export {
   decodeTally,
   defaultSuite,
   deterministicOrder,
+  type Election,
   encodeBallot,
   Group,
   GroupError,

@@ -128,6 +128,21 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         self.assertEqual((message.text, message.sender), ("hi all", self.alice.id))
         self.assertEqual(len(await team.members()), 2)
 
+    async def test_a_reader_goes_on_in_a_renewed_group(self):
+        team = await self.bob.groups.create("crew")
+        await team.invite("alice")
+        while not await self.alice.groups.invitations():
+            await asyncio.sleep(0.05)
+        joined = await self.alice.groups.join("crew")
+        reader = await joined.messages()
+        await self.bob.call("door/group-renew", group="crew")
+        while len(await team.members()) < 2:
+            await asyncio.sleep(0.05)
+        await team.send("note", "renewed")
+        self.assertEqual((await reader.next(timeout=10)).text, "renewed")
+        self.assertTrue((await joined.elect(self.alice.id))["hasQuorum"])
+        self.assertEqual([one["isAdmin"] for one in await joined.members()], [True])
+
     async def test_two_programs_share_an_agent(self):
         async with myelin.Agent(self.folder / "bob") as second:
             self.assertEqual(second.id, self.bob.id)

@@ -1,15 +1,7 @@
 // The side of an agent that joins: it makes keys for one group and one inviting agent, and takes a
 // Welcome or a public state only from the agent that it has asked.
 
-import {
-  describeError,
-  err,
-  hexEncode,
-  ok,
-  parseBoundedJson,
-  type Result,
-  utf8Decode,
-} from '@myelin/base'
+import { describeError, err, hexEncode, ok, type Result } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
@@ -23,14 +15,10 @@ import type { GroupsFault } from '../groups-event.ts'
 import { joinByCommit, joinByWelcome } from '../joining/joining.ts'
 import type { OpenKeysBook } from '../joining/open-keys.ts'
 import { makeOwnKeys } from '../joining/own-keys.ts'
-import { epochKeptMs, invitationsPerAgentMax, welcomesMax } from '../limits.ts'
+import { epochKeptMs, welcomesMax } from '../limits.ts'
 import { decodeState } from '../membership/reunion.ts'
-import { encodeFrame, noEpoch } from '../messages/frame.ts'
-import type { GroupMessage } from '../messages/inbox.ts'
+import { encodeFrame } from '../messages/frame.ts'
 import type { GroupParts } from '../ports.ts'
-
-/** Sent in a group whose members continue in another one. */
-export const successorType = 'group-successor'
 
 /** What joining needs from the groups of the agent. */
 export interface EntranceParts {
@@ -39,6 +27,8 @@ export interface EntranceParts {
   /** Adds a new group and stores the book. */
   begin(id: string, suite: CiphersuiteImpl, state: ClientState): Promise<Group>
   save(): Promise<void>
+  /** Called with a sound Welcome, before its group is used. */
+  welcomed(id: string, from: AgentId): Promise<void>
   joined(group: Group): Promise<void>
 }
 
@@ -61,44 +51,6 @@ export class Entrance {
     return encodeKeyPackage(keys.keyPackage)
   }
 
-  /** Lets this agent follow when an admin of the group creates a new one for its members. */
-  watchSuccessor(group: Group): void {
-    group.handle(successorType, (message) => {
-      this.#succeed(group, message).catch((error) => {
-        const reason = describeError(error)
-        this.#parts.logger.log('warn', 'group-successor-refused', { from: message.from, reason })
-      })
-    })
-  }
-
-  async #succeed(old: Group, message: GroupMessage): Promise<void> {
-    const next = this.#successorOf(old, message)
-    if (next === undefined) return
-    const body = await this.offerKeys(next.group, next.suite, message.from)
-    await this.#groups.save()
-    const frame = encodeFrame({ kind: 'acceptance', group: next.group, epoch: noEpoch, body })
-    await this.#parts.post(message.from, frame)
-  }
-
-  /** Reads the message in which an admin names a new group for the members of `old`. */
-  #successorOf(
-    old: Group,
-    { from, payload }: GroupMessage,
-  ): { group: string; suite: number } | undefined {
-    const { shelf, openKeys } = this.#groups
-    const parsed = parseBoundedJson(utf8Decode(payload) ?? '')
-    const { group, suite } = Object(parsed.ok ? parsed.value : undefined)
-    const isSound =
-      typeof group === 'string' &&
-      /^[0-9a-f]{32}$/.test(group) &&
-      agentSuites.includes(suite) &&
-      old.charter.admins.includes(from)
-    // It must not take the place of a group that this agent has, or has agreed to join.
-    if (!isSound || shelf.get(group) !== undefined || openKeys.get(group) !== undefined)
-      return undefined
-    return openKeys.countOf(from) < invitationsPerAgentMax ? { group, suite } : undefined
-  }
-
   /** Joins by this agent's own commit on the public state that it has asked for. */
   async enter(id: string, body: Uint8Array): Promise<Result<'done', GroupsFault>> {
     const { self, clock, post, logger } = this.#parts
@@ -117,7 +69,11 @@ export class Entrance {
       suite,
     )
     if (!made.ok) return made
-    const group = await begin(id, suite, made.value.state)
+    const known = shelf.get(id)
+    if (known !== undefined && known.suite !== number) return err('group_welcome_suite')
+    const restarted = await known?.restart(made.value.state)
+    if (restarted?.ok === false) return restarted
+    const group = known ?? (await begin(id, suite, made.value.state))
     openKeys.delete(id)
     const commit = encodeMlsMessage(made.value.commit)
     const frame = encodeFrame({
@@ -159,10 +115,12 @@ export class Entrance {
       const restarted = await known.restart(state, isAgain ? { from, extensions } : undefined)
       if (!restarted.ok) return restarted
     }
+    await this.#groups.welcomed(id, from)
     const group = known ?? (await begin(id, suite, state))
     openKeys.joined(id, epochId(state))
-    await (isAgain ? save() : joined(group))
-    if (!isAgain) this.#parts.clock.setTimer(epochKeptMs + 1, () => void save().catch(() => {}))
+    const isFirst = open.joinedMs === undefined
+    await (isFirst ? joined(group) : save())
+    if (isFirst) this.#parts.clock.setTimer(epochKeptMs + 1, () => void save().catch(() => {}))
     return ok('done')
   }
 }

@@ -6,7 +6,7 @@ import { ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
 import type { KeyPackage } from 'ts-mls/keyPackage.js'
 import { readMessage } from '../epochs/mls-message.ts'
 import { GroupError } from '../errors.ts'
-import type { Group } from '../group.ts'
+import { type Group, internals } from '../group.ts'
 import type { GroupsFault } from '../groups-event.ts'
 import { encodeInvitation } from '../joining/invitation.ts'
 import type { InvitationBook, InviteOptions } from '../joining/invitation-book.ts'
@@ -37,6 +37,10 @@ export class Host {
     const { id, name, suite, members } = group
     const terms = { name, suite, members: members.length, expiresMs, text: options.text ?? '' }
     const body = encodeInvitation(terms)
+    // An agent that has missed its removal would take the invitation for needless.
+    const { membership } = group[internals]
+    const { notices } = membership.delivery
+    if (notices.isFormer(agent)) await membership.write((changes) => notices.notify(agent, changes))
     await this.#parts.post(
       agent,
       encodeFrame({ kind: 'invitation', group: id, epoch: noEpoch, body }),

@@ -6,10 +6,16 @@ import { ByteReader, ByteWriter, emptyBytes, hexDecode, hexEncode } from '@myeli
 import type { AgentId } from '@myelin/identity'
 import { decodeCharter } from '../epochs/charter.ts'
 import type { Ancestor } from '../epochs/lineage.ts'
-import { proposalsIn } from '../epochs/signed-commit.ts'
-import { epochsKeptMax, historyBytesMax, lineageLengthMax } from '../limits.ts'
+import { amendmentsBytesMax, epochsKeptMax, historyBytesMax, lineageLengthMax } from '../limits.ts'
 import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
-import { decodeLink } from './link.ts'
+import {
+  amendedCharter,
+  decodeLink,
+  decodeLinks,
+  encodeLink,
+  encodeLinks,
+  type Link,
+} from './link.ts'
 import type { Step } from './step.ts'
 
 /** An epoch, with the commit that began it if that is known. */
@@ -22,10 +28,14 @@ export class History {
   #passages: readonly Passage[] = []
   /** What the store contains. */
   #written: readonly Passage[] | undefined
+  /** The links of amendments whose passages have made room, the oldest first. */
+  #older: readonly Uint8Array[]
+  #isOlderWritten = true
 
   /** `current` is the present epoch, with which the history has to end. */
   constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>, current: string) {
     this.#records = records
+    this.#older = records.decoded(loaded, 'amendments', decodeLinks)?.map(encodeLink) ?? []
     const passages = records.decoded(loaded, 'lineage', () =>
       (documentOf<[string, string][]>(loaded, 'lineage') ?? []).map(([id, rank]) => {
         const step = records.decoded(loaded, `step/${id}`, decodeStep)
@@ -42,6 +52,11 @@ export class History {
     return this.#passages
   }
 
+  /** The number of known epochs. */
+  get length(): number {
+    return this.#passages.length
+  }
+
   has(id: string): boolean {
     return this.#passages.some((passage) => passage.id === id)
   }
@@ -49,7 +64,8 @@ export class History {
   /** Replaces what came after the epoch `parent`, or everything. */
   enter(parent: string | undefined, next: readonly Passage[]): void {
     const kept = this.#passages.slice(0, this.#passages.findIndex(({ id }) => id === parent) + 1)
-    const passages = [...kept, ...next.filter(isNamed)].slice(-lineageLengthMax)
+    const all = [...kept, ...next.filter(isNamed)]
+    const passages = all.slice(-lineageLengthMax)
     let bytes = 0
     for (let i = passages.length - 1; i >= 0; i -= 1) {
       const { id, rank, step } = passages[i] as Passage
@@ -57,6 +73,28 @@ export class History {
       if (bytes > historyBytesMax) passages[i] = { id, rank }
     }
     this.#passages = passages
+    const known = passages.filter(({ step }) => step !== undefined).length
+    const steps = all.flatMap(({ step }) => step ?? [])
+    const gone = steps.slice(0, steps.length - known).filter(isAmendment)
+    if (gone.length === 0) return
+    const older = [...this.#older, ...gone.map(({ link }) => link)].slice(-lineageLengthMax)
+    while (older.reduce((sum, link) => sum + link.length, 0) > amendmentsBytesMax) older.shift()
+    this.#older = older
+    this.#isOlderWritten = false
+  }
+
+  /** Takes amendments from before the first known epoch, unless there are some. They are not verified. */
+  inherit(links: readonly Link[]): void {
+    if (this.#older.length > 0) return
+    const sound = links.filter(({ groupContext }) => decodeCharter(groupContext.extensions).ok)
+    this.#older = sound.map(encodeLink)
+    this.#isOlderWritten = sound.length === 0
+  }
+
+  /** The links of the known changes of the charter, the oldest first. */
+  amendments(): Uint8Array[] {
+    const recent = this.#passages.flatMap(({ step }) => (isAmendment(step) ? step.link : []))
+    return [...this.#older, ...recent]
   }
 
   /** The commits since an epoch; undefined if one of them is not known. */
@@ -68,11 +106,8 @@ export class History {
 
   /** The link of the last change of the charter, if it is recent. */
   lastAmendment(): Uint8Array | undefined {
-    return this.#passages.slice(-epochsKeptMax).findLast(({ step }) => {
-      const link = step && decodeLink(step.link)
-      const proposals = link === undefined ? [] : proposalsIn(link.commit)
-      return proposals.some(({ proposalType }) => proposalType === 'group_context_extensions')
-    })?.step?.link
+    return this.#passages.slice(-epochsKeptMax).findLast(({ step }) => isAmendment(step))?.step
+      ?.link
   }
 
   /** Whether the agent was an admin before one of the known commits. */
@@ -86,6 +121,8 @@ export class History {
 
   /** Adds what has changed since the last call. */
   save(changes: Changes): void {
+    if (!this.#isOlderWritten) this.#records.bytes('amendments', encodeLinks(this.#older), changes)
+    this.#isOlderWritten = true
     if (this.#written === this.#passages) return
     const before = new Map(this.#written?.map(({ id, step }) => [id, step]))
     for (const { id, step } of this.#passages) {
@@ -103,6 +140,11 @@ export class History {
 /** A removed member does not learn the name of the next epoch. */
 function isNamed({ id }: Passage): boolean {
   return hexDecode(id)?.length === 16
+}
+
+function isAmendment(step: Step | undefined): step is Step {
+  const link = step && decodeLink(step.link)
+  return link !== undefined && amendedCharter(link) !== undefined
 }
 
 function encodeStep({ link, replaced }: Step): Uint8Array {

@@ -15,7 +15,8 @@ import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import type { Extension } from 'ts-mls/extension.js'
 import { verifyFramedContentSignature } from 'ts-mls/framedContent.js'
 import { decodeGroupContext, encodeGroupContext, type GroupContext } from 'ts-mls/groupContext.js'
-import type { SignedCommit } from '../epochs/signed-commit.ts'
+import { type Charter, decodeCharter } from '../epochs/charter.ts'
+import { proposalsIn, type SignedCommit } from '../epochs/signed-commit.ts'
 import { historyBytesMax, lineageLengthMax } from '../limits.ts'
 
 /** RFC 9420 §17.3: for private use. */
@@ -51,16 +52,24 @@ export function decodeLink(bytes: Uint8Array): Link | undefined {
 /** Returns the extensions of a GroupInfo that carry these encoded links. */
 export function encodeProof(links: readonly Uint8Array[]): Extension[] {
   if (links.length === 0) return []
+  return [{ extensionType: proofExtension, extensionData: encodeLinks(links) }]
+}
+
+export function encodeLinks(links: readonly Uint8Array[]): Uint8Array {
   const writer = new ByteWriter()
   for (const link of links) writer.bytes32(link)
-  return [{ extensionType: proofExtension, extensionData: writer.finish() }]
+  return writer.finish()
 }
 
 /** Returns no links if there is no proof, or a malformed one. */
 export function decodeProof(extensions: readonly Extension[]): Link[] {
   const found = extensions.find(({ extensionType }) => extensionType === proofExtension)
-  if (found === undefined) return []
-  const reader = new ByteReader(found.extensionData)
+  return found === undefined ? [] : decodeLinks(found.extensionData)
+}
+
+/** Returns no links if one is malformed. */
+export function decodeLinks(bytes: Uint8Array): Link[] {
+  const reader = new ByteReader(bytes)
   const links: Link[] = []
   while (reader.remaining > 0) {
     const link = decodeLink(reader.bytes32(historyBytesMax))
@@ -68,6 +77,16 @@ export function decodeProof(extensions: readonly Extension[]): Link[] {
     links.push(link)
   }
   return links
+}
+
+/** Returns the charter that a commit sets, if it sets one. */
+export function amendedCharter({ commit }: Link): Charter | undefined {
+  const last = proposalsIn(commit).findLast(
+    (one) => one.proposalType === 'group_context_extensions',
+  )
+  if (last?.proposalType !== 'group_context_extensions') return undefined
+  const charter = decodeCharter(last.groupContextExtensions.extensions)
+  return charter.ok ? charter.value : undefined
 }
 
 export function isSignedBy(

@@ -9,12 +9,17 @@ import type { MemberWork } from './member-work.ts'
 import { decodeReceipts, encodeReceipts, type Receipt } from './receipts.ts'
 import { SeenMessages, type Verdict } from './seen-messages.ts'
 
+type VerdictLookup = (from: AgentId, id: string) => Verdict | undefined
+
 export class Confirmer {
   readonly #work: MemberWork
   readonly #seen: SeenMessages
+  readonly #elsewhere: VerdictLookup
   readonly #owed = new Map<AgentId, Receipt[]>()
 
-  constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>) {
+  /** `elsewhere` knows the messages that have arrived in another generation of the group. */
+  constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>, elsewhere: VerdictLookup) {
+    this.#elsewhere = elsewhere
     this.#work = work
     this.#seen = new SeenMessages(work, loaded)
     for (const name of loaded.keys()) {
@@ -26,7 +31,15 @@ export class Confirmer {
 
   /** Whether a message is known to have arrived. */
   has(from: AgentId, id: string): boolean {
-    return this.#seen.verdictOn(from, id) !== undefined
+    return this.verdictOn(from, id) !== undefined
+  }
+
+  verdictOn(from: AgentId, id: string): Verdict | undefined {
+    return this.ownVerdictOn(from, id) ?? this.#elsewhere(from, id)
+  }
+
+  ownVerdictOn(from: AgentId, id: string): Verdict | undefined {
+    return this.#seen.verdictOn(from, id)
   }
 
   /** Whether a message is known not to have arrived. */
@@ -40,14 +53,15 @@ export class Confirmer {
       .filter(({ status }) => status === 'asked')
       .map(({ id, sentMs = 0 }) => {
         const absence = this.#seen.mayBeForgotten(from, sentMs) ? 'forgotten' : 'missing'
-        return { status: this.#seen.verdictOn(from, id) ?? absence, id }
+        return { status: this.verdictOn(from, id) ?? absence, id }
       })
   }
 
   confirm(message: GroupMessage, status: Verdict, changes: Changes): void {
     const { from, id } = message
     const receipt = { status, id }
-    this.#seen.add(message, status, changes)
+    // Only the generation that stores a message remembers it, in the same write.
+    if (!this.has(from, id)) this.#seen.add(message, status, changes)
     this.#work.records.bytes(`receipt/${from}/${id}`, encodeReceipts([receipt]), changes)
     if (this.#owedTo(from).push(receipt) >= receiptsMax) this.#send(from, changes)
   }

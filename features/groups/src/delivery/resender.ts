@@ -9,7 +9,7 @@ import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { charterOf } from '../epochs/charter.ts'
 import type { Epoch } from '../epochs/epoch.ts'
 import * as limits from '../limits.ts'
-import { agentsOf, memberOf } from '../member.ts'
+import { agentsOf, agentsWith } from '../member.ts'
 import { sentMsOf } from '../messages/letter.ts'
 import { sealLetter, type Unsealed } from '../messages/sealing.ts'
 import { type Changes, documentOf } from '../storage/group-records.ts'
@@ -264,9 +264,5 @@ export class Resender {
 }
 
 function capableIn({ state }: Epoch): AgentId[] {
-  return state.ratchetTree.flatMap((node) =>
-    node?.nodeType === 'leaf' && node.leaf.capabilities.extensions.includes(confirmsMessages)
-      ? memberOf(node.leaf).agent
-      : [],
-  )
+  return agentsWith(state, confirmsMessages)
 }

@@ -54,7 +54,7 @@ export interface AgentGroups {
    * Only admins can do this.
    */
   renew(group: string, options?: CreateGroupOptions): Promise<Group>
-  /** Deletes a group and its keys on this agent. Call `leave` first. */
+  /** Deletes a group and its keys on this agent; by its name, also those that it has renewed. Call `leave` first. */
   forget(group: string): Promise<void>
   watch(listener: (event: GroupsEvent) => void): Promise<Disposable>
 }
@@ -140,7 +140,10 @@ export class RunningGroups implements AgentGroups {
   }
 
   async forget(group: string): Promise<void> {
-    await this.#listed(this.#groups.forget(this.get(group)))
+    const found = this.get(group)
+    const all = found.id === group ? [found] : this.#groups.generationsOf(found)
+    for (const one of all.slice(0, all.indexOf(found) + 1))
+      await this.#listed(this.#groups.forget(one))
   }
 
   async watch(listener: (event: GroupsEvent) => void): Promise<Disposable> {
@@ -157,16 +160,21 @@ export class RunningGroups implements AgentGroups {
   }
 
   forgetPeer(peer: AgentId, { mayEnd }: { readonly mayEnd: boolean }): Promise<RemainingParts> {
-    return removeFromGroups(peer, this.#groups.list(), { self: this.#self, mayEnd })
+    return removeFromGroups(peer, this.#newest(), { self: this.#self, mayEnd })
   }
 
   async end(): Promise<void> {
-    await leaveAll(this.#groups.list(), this.#self)
+    await leaveAll(this.#newest(), this.#self)
     this.#life.isEnded = true
   }
 
   close(): Promise<void> {
     return this.#opened.disposeAsync()
+  }
+
+  /** What is done to these is also done to the groups that they have renewed. */
+  #newest(): Group[] {
+    return this.#groups.list().filter(({ successor }) => successor === undefined)
   }
 
   async #listed<Value>(change: Promise<Value>): Promise<Value> {

@@ -5,7 +5,8 @@ import { timeoutSignal } from '@myelin/base/system'
 import { type FeatureCall, type MethodCalls, withOpen } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
-import type { Group } from '../group.ts'
+import { GroupError } from '../errors.ts'
+import { type Group, internals } from '../group.ts'
 import type { Ballot } from '../votes/ballots.ts'
 import type { RunningGroups } from './agent-groups.ts'
 import { doorCalls, given } from './door-calls.ts'
@@ -65,16 +66,29 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
   },
   'group-remove': async ({ group, agent: named, isExact }, call) => {
     const opened = await call.running.open(group)
-    // A member need not be in the trust store.
-    const member = opened.members.find(({ agent: id }) => id === named)?.agent
-    const gone = member ?? (isExact ? (named as AgentId) : call.peers.target(named))
+    const gone = isExact ? (named as AgentId) : memberNamed(named, opened, call)
     await opened.remove(gone)
     return { agent: gone }
+  },
+  'group-promote': async ({ group, agent: named }, call) => {
+    const { id, successor } = call.running.get(group)
+    const opened = call.running.get(successor ?? id)
+    const agent = memberNamed(named, opened, call)
+    if (!opened.members.some((member) => member.agent === agent))
+      throw new GroupError('GROUP_UNKNOWN', `${agent} is not a member of this group`, {
+        kind: 'usage',
+      })
+    await opened.amend({ admins: [...opened.charter.admins, agent] })
+    return { agent }
+  },
+  'group-elect': async ({ group, agent: named, isExact }, call) => {
+    const opened = await call.running.open(group)
+    return await opened.elect(isExact ? (named as AgentId) : memberNamed(named, opened, call))
   },
   'group-leave': async ({ group, isExact }, call) => {
     const opened = await call.running.open(group)
     if (isExact || (opened.isMember && opened.members.length > 1)) await opened.leave()
-    else await call.running.forget(opened.id)
+    else await call.running.forget(group)
     return {}
   },
   'group-forget': async ({ group }, call) => {
@@ -100,6 +114,13 @@ export const groupControl = controlOf<typeof groupMethods, Call>(
   withOpen<GroupMethods, RunningGroups, Call>(calls),
 )
 
+/** A member need not be in the trust store, and may be this agent. */
+function memberNamed(named: string, group: Group, call: Call): AgentId {
+  const { id, name } = call.host.fabric
+  const member = [...group[internals].generations.members].find((agent) => agent === named)
+  return member ?? (named === name ? id : call.peers.target(named))
+}
+
 function describe(group: Group, call: Call): ControlGroup {
   const { id, name, suite, epoch, isMember, isAdmin, unread, unconfirmed, gaps, charter } = group
   const members = group.members.map((member) => ({
@@ -107,7 +128,12 @@ function describe(group: Group, call: Call): ControlGroup {
     name: nameOf(member.agent, call),
     isAdmin: charter.admins.includes(member.agent),
   }))
-  const messages = { unread, unconfirmed, gaps }
+  const messages = {
+    unread,
+    unconfirmed,
+    gaps,
+    ...(group.successor && { successor: group.successor }),
+  }
   return { id, name, suite, epoch: Number(epoch), isMember, isAdmin, ...messages, members }
 }
 

@@ -24,7 +24,14 @@ export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
     const group = await running.open(name)
     const status = await group.status()
     const { id, suite, epoch, authenticator, charter, members, isMember, isAdmin, gaps } = group
-    const roster = { agent: host.fabric.id, charter, members, isMember, isAdmin }
+    const roster = {
+      agent: host.fabric.id,
+      charter,
+      members,
+      isMember,
+      isAdmin,
+      successor: group.successor,
+    }
     return { id, suite, epoch: Number(epoch), authenticator, gaps, ...roster, ...status }
   },
   'door/group-invitations': async (_params, { running }) => ({
@@ -57,7 +64,13 @@ export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
     return readMessages(opened, call)
   },
   'door/group-confirm': async ({ group, isLast = false }, call) => {
-    const confirm = confirmationsOf(call).get(call.running.get(group))
+    // The name may have passed to a successor since the reader began.
+    const named = call.running.get(group)
+    const reading = confirmationsOf(call)
+    const earlier = [...reading.keys()].find(
+      (one) => one.name === group && one.successor === named.id,
+    )
+    const confirm = reading.get(named) ?? (earlier && reading.get(earlier))
     if (confirm === undefined)
       throw parameterFault('no message of this group awaits a confirmation')
     await confirm(isLast)

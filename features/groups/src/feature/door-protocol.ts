@@ -58,6 +58,7 @@ export const gap = recordFor<GroupGap>(
   },
   'GroupGap',
 )
+export const successor = about('The id of the group that has renewed this one.', optional(anyText))
 const agents = listOf(agentId)
 const terms = {
   admins: about('The agents that can remove members and change the charter.', agents),
@@ -96,6 +97,7 @@ const state = record(
     ),
     isMember: flag,
     isAdmin: flag,
+    successor,
     gaps: about('The latest messages that were not delivered.', listOf(gap)),
     unread: count,
     unconfirmed: count,

@@ -3,19 +3,18 @@
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { Group } from '../group.ts'
+import { type Group, internals } from '../group.ts'
 import type { Groups } from '../groups.ts'
 import { gapShownMs } from '../limits.ts'
 
 export function groupLines(groups: Groups, self: AgentId, nowMs: number): readonly HealthLine[] {
   const { failure, damaged } = groups.troubles()
-  const lines = groups
-    .list()
-    .flatMap((group) =>
-      group.isMember
-        ? [...linesOf(group, self), ...splitLines(group), ...gapLines(group, nowMs)]
-        : [],
-    )
+  const lines = groups.list().flatMap((group) => {
+    if (group.successor !== undefined) return []
+    if (!group.isMember) return removalLines(group, self)
+    const troubles = [...claimLines(group, self), ...splitLines(group), ...gapLines(group, nowMs)]
+    return [stepLine(group, self), ...adminLines(group), ...renewalLines(group), ...troubles]
+  })
   for (const id of damaged) {
     const says = `the records of the group ${id} are damaged, and were set aside`
     const mend = `let a member run: myelin group invite ${id} ${self}`
@@ -24,6 +23,41 @@ export function groupLines(groups: Groups, self: AgentId, nowMs: number): readon
   if (failure === undefined) return lines
   const mend = 'make room on the disk; the groups then go on by themselves'
   return [{ check: 'store', state: 'fault', says: describeError(failure), mend }, ...lines]
+}
+
+function removalLines({ id, name, charter }: Group, self: AgentId): HealthLine[] {
+  if (!charter.removed.includes(self)) return []
+  const says = `this agent was removed from the group ${JSON.stringify(name)}, and can neither send nor receive there`
+  const mend = `let an admin run "myelin group invite GROUP ${self}", or delete the group here: myelin group forget ${id}`
+  return [{ check: 'removed', state: 'warning', says, mend }]
+}
+
+function claimLines(group: Group, self: AgentId): HealthLine[] {
+  const { claimants } = group[internals].membership.delivery.notices
+  if (claimants.length === 0) return []
+  const says = `this agent may have been removed from the group ${JSON.stringify(group.name)}: ${claimants.join(', ')} says so, without a proof`
+  const hint = `bring an admin online; if it is true, that admin can run: myelin group invite ${group.id} ${self}`
+  return [{ check: 'removed', state: 'warning', says, mend: hint }]
+}
+
+function adminLines({ id, name, members, charter }: Group): HealthLine[] {
+  const admins = members.filter(({ agent }) => charter.admins.includes(agent))
+  const [group, elect] = [`the group ${JSON.stringify(name)}`, `myelin group elect ${id} AGENT`]
+  if (admins.length === 0) {
+    const says = `${group} has no admin, so no member can be removed`
+    return [{ check: 'admin', state: 'warning', says, mend: `let most members run: ${elect}` }]
+  }
+  if (admins.length > 1 || members.length === 1) return []
+  const says = `${group} has one admin, ${admins[0]?.agent}; it can add another with "myelin group promote ${id} AGENT", and if it is lost, most members have to run "${elect}"`
+  return [{ check: 'admin', state: 'ok', says }]
+}
+
+function renewalLines(group: Group): HealthLine[] {
+  const { generations, epochs } = group[internals]
+  const count = generations.members.size - epochs.agents.size
+  if (count <= 0) return []
+  const says = `the group ${JSON.stringify(group.name)} was renewed, and ${count} of its members still get their messages with the old keys; they move when they reach its admin`
+  return [{ check: 'renewal', state: 'ok', says, figures: { members_not_moved: count } }]
 }
 
 function splitLines({ id, name, rivals }: Group): HealthLine[] {
@@ -42,28 +76,18 @@ function gapLines({ name, gaps }: Group, nowMs: number): HealthLine[] {
   return [{ check: 'gaps', state: 'warning', says, mend }]
 }
 
-function linesOf(
-  { id, name, members, charter, outOfStep, unread }: Group,
-  self: AgentId,
-): HealthLine[] {
+function stepLine({ id, name, members, outOfStep, unread }: Group, self: AgentId): HealthLine {
   const group = `the group ${JSON.stringify(name)}`
   const figures = { members_out_of_step: outOfStep.length, unread_messages: unread }
   const line = { check: 'step', figures }
-  const step: HealthLine =
-    outOfStep.length === 0
-      ? {
-          ...line,
-          state: 'ok',
-          says: `${group} has ${members.length} member${members.length === 1 ? '' : 's'}`,
-        }
-      : {
-          ...line,
-          state: 'warning',
-          says: `${group} cannot read ${outOfStep.join(', ')}, because a change of keys is missing here`,
-          mend: `bring that member and an admin online; if it lasts, run "myelin group forget ${id}", and let a member run "myelin group invite ${id} ${self}"`,
-        }
-  if (members.some(({ agent }) => charter.admins.includes(agent))) return [step]
-  const says = `${group} has no admin, so no member can be removed`
-  const mend = 'move to a new group: myelin group create NAME'
-  return [step, { check: 'admin', state: 'warning', says, mend }]
+  if (outOfStep.length === 0) {
+    const says = `${group} has ${members.length} member${members.length === 1 ? '' : 's'}`
+    return { ...line, state: 'ok', says }
+  }
+  return {
+    ...line,
+    state: 'warning',
+    says: `${group} cannot read ${outOfStep.join(', ')}, because a change of keys is missing here`,
+    mend: `bring that member and an admin online; if it lasts, run "myelin group forget ${id}", and let a member run "myelin group invite ${id} ${self}"`,
+  }
 }

@@ -52,7 +52,7 @@ export class GroupListFile {
       const { id, name, isMember, members, charter } = group
       const others = members.map(({ agent }) => agent).filter((agent) => agent !== keys.agent)
       const inviter = others.find((agent) => charter.admins.includes(agent)) ?? others[0]
-      return isMember
+      return isMember && group.successor === undefined
         ? [{ id, ...(passphrase === undefined && { name }), ...(inviter && { inviter }) }]
         : []
     })

@@ -4,15 +4,16 @@ import { describeError } from '@myelin/base'
 import type { RemainingPart, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { GroupError } from '../errors.ts'
-import type { Group } from '../group.ts'
+import { type Group, internals } from '../group.ts'
 
 function partsOf(
   removed: AgentId,
   groups: readonly Group[],
   self: AgentId,
 ): readonly RemainingPart[] {
-  return groups.flatMap(({ id, name, isMember, members, charter }) => {
-    const all = members.map((member) => member.agent)
+  return groups.flatMap((group) => {
+    const { id, name, isMember, charter } = group
+    const all = [...group[internals].generations.members]
     if (!isMember || !all.includes(removed)) return []
     const part = { kind: 'group', id, name } as const
     const admins = charter.admins.filter((admin) => admin !== removed && all.includes(admin))

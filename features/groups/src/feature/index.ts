@@ -86,7 +86,8 @@ export const groups: Feature<RunningGroups, Record<never, never>, Shape> = {
       placeholder: 'GROUP',
       names: async (agent) => {
         const { groups: joined, invitations } = await agent.call('group-list', {})
-        return [...joined, ...invitations].map(({ name }) => name)
+        const current = joined.filter(({ successor }) => successor === undefined)
+        return [...current, ...invitations].map(({ name }) => name)
       },
     },
   },
@@ -103,6 +104,8 @@ export const groups: Feature<RunningGroups, Record<never, never>, Shape> = {
     'group send': async () => (await import('./commands/send.ts')).groupSend,
     'group listen': async () => (await import('./commands/listen.ts')).groupListen,
     'group remove': async () => (await import('./commands/remove.ts')).groupRemove,
+    'group promote': async () => (await import('./commands/promote.ts')).groupPromote,
+    'group elect': async () => (await import('./commands/elect.ts')).groupElect,
     'group leave': async () => (await import('./commands/leave.ts')).groupLeave,
     'group forget': async () => (await import('./commands/forget.ts')).groupForget,
     'group propose': async () => (await import('./commands/propose.ts')).groupPropose,

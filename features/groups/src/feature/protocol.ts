@@ -23,7 +23,7 @@ import {
   shortText,
   timeLimit,
 } from '@myelin/feature/methods'
-import { charterTerms, gap, groupDoorMethods, named } from './door-protocol.ts'
+import { charterTerms, gap, groupDoorMethods, named, successor } from './door-protocol.ts'
 
 const ofAgent = { ...named, agent: shortText }
 /** With it, a method does only what the member of `Group` with its name does. */
@@ -38,6 +38,7 @@ const group = record(
     epoch: count,
     isMember: flag,
     isAdmin: flag,
+    successor,
     unread: count,
     unconfirmed: count,
     gaps: about('The latest messages that were not delivered.', listOf(gap)),
@@ -118,6 +119,26 @@ export const groupMethods = {
     ...forPrograms,
     params: { ...ofAgent, ...exact },
     result: agent,
+  },
+  'group-promote': {
+    describes: 'Makes a member another admin of a group. Only admins can do this.',
+    ...forPrograms,
+    params: ofAgent,
+    result: agent,
+  },
+  'group-elect': {
+    describes:
+      'Votes for a member to replace the lost admins of a group. With enough votes, its own among them, it renews the group as its admin.',
+    ...forPrograms,
+    params: { ...ofAgent, ...exact },
+    result: record(
+      {
+        candidate: agentId,
+        voters: about('The members that are known to have voted for it.', listOf(agentId)),
+        hasQuorum: about('True if their votes suffice.', flag),
+      },
+      'GroupElection',
+    ),
   },
   'group-leave': {
     describes:

@@ -31,17 +31,19 @@ export interface InvitationRecords {
 
 export type AnswerFault = 'group_invitation_unknown' | 'group_invitation_expired'
 
+interface InvitationParts extends Pick<GroupParts, 'clock' | 'isShut'> {
+  /** Whether this agent takes itself for a member. The invitation shows if it learns otherwise. */
+  isNeedless?(invitation: Invitation): boolean
+}
+
 export class InvitationBook {
-  readonly #parts: Pick<GroupParts, 'clock' | 'isShut'>
+  readonly #parts: InvitationParts
   /** By `group agent`, the oldest first. */
   readonly #toUs = new Map<string, Invitation>()
   /** By `group agent`. `isPardon` says that an admin has invited an agent that was removed. */
   readonly #ours = new Map<string, { readonly endMs: number; readonly isPardon: boolean }>()
 
-  constructor(
-    parts: Pick<GroupParts, 'clock' | 'isShut'>,
-    { invitations, invited }: InvitationRecords,
-  ) {
+  constructor(parts: InvitationParts, { invitations, invited }: InvitationRecords) {
     this.#parts = parts
     for (const invitation of invitations) this.#put(invitation)
     for (const [key, endMs, isPardon = false] of invited) this.#ours.set(key, { endMs, isPardon })
@@ -56,7 +58,14 @@ export class InvitationBook {
 
   /** Invitations that wait for this agent's answer. */
   get open(): readonly Invitation[] {
-    return [...this.#toUs.values()].filter((invitation) => this.#isOpen(invitation))
+    return [...this.#toUs.values()].filter(
+      (invitation) => this.#isOpen(invitation) && this.#parts.isNeedless?.(invitation) !== true,
+    )
+  }
+
+  /** Whether this agent waits for the answer of another. */
+  isAsked(group: string, agent: AgentId): boolean {
+    return (this.#ours.get(`${group} ${agent}`)?.endMs ?? 0) > this.#parts.clock.wallMs()
   }
 
   /** Deletes invitations that have expired or whose sender is shut out. True if there were any. */
@@ -75,7 +84,9 @@ export class InvitationBook {
     const { group, from } = invitation
     if (!this.#isOpen(invitation)) return err('group_invitation_expired')
     this.sweep()
-    const others = this.open.filter((other) => other.group !== group || other.from !== from)
+    const others = [...this.#toUs.values()].filter(
+      (other) => other.group !== group || other.from !== from,
+    )
     const countOf = (agent: AgentId): number =>
       others.filter((other) => other.from === agent).length
     const count = countOf(from)

@@ -11,9 +11,12 @@ import { credentialOf, type GroupIdentity } from '../member.ts'
 import { personalLetters } from '../messages/personal-letter.ts'
 import type { OwnKeys } from './joining.ts'
 
+/** Among the capabilities of a leaf whose agent reads a renewed group and its successor as one. */
+export const followsRenewals = 0xf0a5
+
 const capabilities: Omit<Capabilities, 'ciphersuites'> = {
   versions: ['mls10'],
-  extensions: [charterExtension, personalLetters, confirmsMessages],
+  extensions: [charterExtension, personalLetters, confirmsMessages, followsRenewals],
   proposals: [],
   credentials: ['basic', 'x509'],
 }

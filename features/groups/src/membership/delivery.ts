@@ -15,7 +15,6 @@ import { decodeReceipts } from '../delivery/receipts.ts'
 import { Resender, type ResenderParts } from '../delivery/resender.ts'
 import { charterOf } from '../epochs/charter.ts'
 import type { FrameKind, GroupFrame } from '../messages/frame.ts'
-import { signProvenance } from '../messages/provenance.ts'
 import type { GroupParts } from '../ports.ts'
 import type { Changes } from '../storage/group-records.ts'
 import { CatchUp, type CatchUpParts } from './catch-up.ts'
@@ -23,6 +22,8 @@ import type { Advance, Epochs } from './epochs.ts'
 import type { GroupFault } from './group-event.ts'
 import type { MembershipEvents, MembershipState } from './membership-parts.ts'
 import { MessageIntake } from './message-intake.ts'
+import { MessageSender } from './message-sender.ts'
+import { RemovalNotices } from './removal-notices.ts'
 import type { Return } from './reunion.ts'
 import { Rivals } from './rivals.ts'
 import { numberOf, Tenures } from './tenures.ts'
@@ -42,11 +43,14 @@ export const deliveryKinds: readonly FrameKind[] = [
   'forwarding',
   'contact',
   'awaited',
+  'amendments',
 ]
 
 export class Delivery {
+  readonly sender: MessageSender
   readonly intake: MessageIntake
   readonly tenures: Tenures
+  readonly notices: RemovalNotices
   readonly gaps: Gaps
   readonly catchUp: CatchUp
   readonly confirmer: Confirmer
@@ -76,13 +80,22 @@ export class Delivery {
       post,
       plan,
     }
-    this.confirmer = new Confirmer(work, loaded)
+    const { relatives } = events
+    this.notices = new RemovalNotices(work, { ...member, epochs, relatives, tenures: this.tenures })
+    this.confirmer = new Confirmer(work, loaded, (from, id) => relatives.verdictOn(from, id))
     const differs: ResenderParts['differs'] = (...lagging) => this.catchUp.reconcile(...lagging)
     this.resender = new Resender(work, loaded, { ...member, suite, epochs, differs })
     this.#forwarder = new Forwarder(work, loaded, {
       epochs,
       differs,
       sendTo: (reader, plaintext, changes) => this.resender.sendTo(reader, { plaintext }, changes),
+    })
+    this.sender = new MessageSender(work, {
+      group: state.id,
+      identity: parts.self,
+      epochs,
+      resender: this.resender,
+      forwarder: this.#forwarder,
     })
     const shared = { group: state.id, confirmer: this.confirmer }
     this.#responder = new OfferResponder(work, { ...shared, identity: parts.self })
@@ -105,14 +118,6 @@ export class Delivery {
     })
   }
 
-  /** Returns the signed provenance of a new message, unless no member can have a use for it. */
-  async sign(letter: Uint8Array): Promise<Uint8Array | undefined> {
-    const { current, agents } = this.#epochs
-    const provenance = { epoch: numberOf(current), after: this.#forwarder.predecessors }
-    if (agents.size <= 2 && provenance.after.length === 0) return undefined
-    return await signProvenance(this.#self, provenance, { group: this.#id, letter })
-  }
-
   /** Takes a frame of one of the `deliveryKinds`. */
   async take(
     from: AgentId,
@@ -121,9 +126,11 @@ export class Delivery {
   ): Promise<Result<'done', GroupFault>> {
     const { kind, epoch, body } = frame
     const { agents, isMember, current } = this.#epochs
-    if (!agents.has(from)) return err('group_not_a_member')
+    if (!agents.has(from) || this.notices.isFormer(from)) return err('group_not_a_member')
+    this.notices.withdraw(from)
     if (kind !== 'receipts') {
       if (isMember && kind === 'commit-request') this.catchUp.serve(from, epoch, changes)
+      if (isMember && kind === 'amendments') this.notices.inherit(body)
       if (isMember && kind === 'contact') this.#forwarder.offer(from, changes)
       if (isMember && kind === 'forwarding') return await this.#forward(from, frame, changes)
       const awaited = kind === 'awaited' ? decodeAwaited(body) : []
@@ -164,6 +171,13 @@ export class Delivery {
     for (const [i, move] of made.moves.entries()) this.#dropReaders(move, first + i, changes)
   }
 
+  /** An agent that an admin has removed gets nothing of what it lacks. */
+  exclude(agent: AgentId, changes: Changes): void {
+    this.#forwarder.drop(agent, changes)
+    this.resender.removed(agent, changes)
+    this.#removed(agent, changes)
+  }
+
   /** Call this before each write. It also plans what remains to be done. */
   save(changes: Changes): void {
     this.catchUp.save(changes)
@@ -200,13 +214,15 @@ export class Delivery {
 
   /** The present charter is not enough, because a new invitation takes an agent off its list. */
   #dropReaders({ facts, after }: Omit<Move, 'before'>, epoch: number, changes: Changes): void {
+    for (const agent of facts.added)
+      this.tenures.added(agent, !facts.isJoin && after.admins.includes(facts.by))
     for (const agent of facts.removed) {
       this.tenures.left(agent, epoch)
       this.#forwarder.drop(agent, changes)
       this.resender.left(agent, changes)
       if (![after, this.#epochs.charter].some(({ removed }) => removed.includes(agent))) continue
-      this.resender.removed(agent, changes)
-      this.#removed(agent, changes)
+      this.exclude(agent, changes)
+      this.notices.removed(agent, facts.by)
     }
   }
 }

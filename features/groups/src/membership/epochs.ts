@@ -10,7 +10,7 @@
 //
 // Only one call may run at a time. The owner has to make sure of that.
 
-import { type Clock, compareBytes, err, ok, type Result } from '@myelin/base'
+import { type Clock, compareBytes, emptyBytes, err, ok, type Result } from '@myelin/base'
 import { sha256, wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
@@ -216,6 +216,12 @@ export class Epochs {
     this.#epochs = [epochOf(state, origin, this.#parts.clock.wallMs())]
     this.#wipe(dropped)
     return dropped
+  }
+
+  /** Ends the membership without a commit. No commit on the present epoch outranks that. */
+  end(state: ClientState, facts: CommitFacts): void {
+    const origin = { rank: emptyBytes, hash: emptyBytes, facts }
+    this.#epochs.push(epochOf(state, origin, this.#parts.clock.wallMs()))
   }
 
   /** Wipes expired past epochs and returns them. */

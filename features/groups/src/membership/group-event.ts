@@ -38,6 +38,8 @@ export type GroupEvent =
     }
   /** This agent is not a member any more. */
   | { readonly kind: 'left'; readonly by: AgentId }
+  /** This agent has moved to a group that renews this one. `successor` is its id. */
+  | { readonly kind: 'renewed'; readonly successor: string }
   /** This agent had lost the others and is back. */
   | { readonly kind: 'returned' }
   /** A removed admin has gone on with a branch of its own, which other members may follow. */

@@ -21,16 +21,17 @@ import { GroupError } from '../errors.ts'
 import { epochKeptMs, strayMs } from '../limits.ts'
 import { encodeFrame, type GroupFrame } from '../messages/frame.ts'
 import { Postbag } from '../messages/postbag.ts'
-import { encodeHeader } from '../messages/provenance.ts'
-import { openLetter, sealLetter } from '../messages/sealing.ts'
+import { openLetter } from '../messages/sealing.ts'
 import type { GroupParts } from '../ports.ts'
 import type { Changes, GroupRecords } from '../storage/group-records.ts'
 import { WorkLine } from '../work-line.ts'
 import { Delivery, deliveryKinds } from './delivery.ts'
 import type { Advance, Epochs } from './epochs.ts'
 import type { GroupFault, WelcomeFault } from './group-event.ts'
+import { stateWithout } from './leaving-state.ts'
 import type { MembershipEvents, MembershipState } from './membership-parts.ts'
-import { OwnWork, type SentLetter } from './own-work.ts'
+import { OwnWork } from './own-work.ts'
+import type { Ending } from './removal-notices.ts'
 import { Reunion } from './reunion.ts'
 import type { WaitingFrame } from './waiting-frames.ts'
 
@@ -69,7 +70,7 @@ export class Membership {
       reunion: this.#reunion,
       post: (to, frame, changes) => this.#post(to, frame, changes),
       plan: (name, delayMs, task) => {
-        if (!this.line.isPlanned(name)) this.line.plan(name, delayMs, () => this.#write(task))
+        if (!this.line.isPlanned(name)) this.line.plan(name, delayMs, () => this.write(task))
       },
       released: (letter, changes) => this.#own.drop(letter, changes),
       removed: (agent, changes) => this.#own.exclude(agent, epochs.all, changes),
@@ -86,8 +87,15 @@ export class Membership {
     await this.#act(() => this.#settleAndSave(new Map()), true)
   }
 
-  async send(id: string, plaintext: Uint8Array): Promise<void> {
-    await this.#act(() => this.#seal(id, { plaintext }))
+  /** Sends to all other members, or to those that are not in `except`. */
+  async send(id: string, plaintext: Uint8Array, except?: ReadonlySet<AgentId>): Promise<void> {
+    await this.write(async (changes) => {
+      this.#requireMembership()
+      const to = except?.size ? this.#others().filter((agent) => !except.has(agent)) : undefined
+      const letter = { plaintext, readers: to && new Set(to), epoch: this.#epochs.current.id }
+      const readers = await this.delivery.sender.send(id, letter, changes)
+      if (readers.length > 0) this.#own.sent(id, letter, changes)
+    })
   }
 
   async change(change: Change): Promise<void> {
@@ -95,7 +103,8 @@ export class Membership {
   }
 
   async leave(): Promise<void> {
-    await this.#write(async (changes) => {
+    await this.write(async (changes) => {
+      this.delivery.tenures.leaving()
       const body = await this.#departures.sign(this.#epochs.current.state)
       this.#post(this.#others(), { kind: 'departure', body }, changes)
     })
@@ -106,23 +115,45 @@ export class Membership {
     return this.#act(async () => {
       const changes: Changes = new Map()
       const result = await this.#take(from, frame, changes)
+      const { notices } = this.delivery
+      if (frame.kind !== 'removal' && notices.isFormer(from)) notices.answer(from, changes)
       await this.#settleAndSave(changes)
       return result
     }, true)
   }
 
-  /** Asks a member what this one has missed. */
+  /** Asks a member what this one has missed, or notifies a removed agent. */
   async contact(agent: AgentId): Promise<void> {
     const { isMember, agents } = this.#epochs
+    const { notices } = this.delivery
+    if (isMember && notices.isDue(agent))
+      await this.write((changes) => notices.answer(agent, changes))
     if (!isMember || !agents.has(agent)) return
-    await this.#write((changes) =>
+    await this.write((changes) =>
       this.#post([agent], { kind: 'contact', body: emptyBytes }, changes),
     )
   }
 
+  /** Ends this agent's membership, for a reason that lies outside this group. */
+  async end(ending: Ending): Promise<void> {
+    await this.write(() => this.#end(ending))
+  }
+
+  /** Runs a task in turn, stores its changes, and sends its frames. */
+  write(task: (changes: Changes) => void | Promise<void>): Promise<void> {
+    return this.#act(() => this.persist(task))
+  }
+
+  /** Stores the changes of a task. The caller has to be running in `line`. */
+  async persist(task: (changes: Changes) => void | Promise<void>): Promise<void> {
+    const changes: Changes = new Map()
+    await task(changes)
+    await this.#save(changes)
+  }
+
   /** Tells a member that has lost the group how to return with its own commit. */
   async help(agent: AgentId): Promise<void> {
-    await this.#write(async (changes) =>
+    await this.write(async (changes) =>
       this.#post([agent], await this.#reunion.help(agent), changes),
     )
   }
@@ -152,6 +183,11 @@ export class Membership {
     if (kind === 'commit') return await this.#takeCommit(from, frame, changes)
     if (kind === 'message') return await this.#takeMessage(from, frame, changes)
     if (deliveryKinds.includes(kind)) return await this.delivery.take(from, frame, changes)
+    if (kind === 'removal') {
+      const ending = await this.delivery.notices.take(from, body, changes)
+      if (ending !== undefined) this.#end(ending)
+      return ok('done')
+    }
     const { agents, charter, isMember } = this.#epochs
     // Any agent may join an open group or return to it, unless an admin has removed it.
     const isStranger = !agents.has(from)
@@ -247,6 +283,15 @@ export class Membership {
     this.line.plan('forget', epochKeptMs + 1, () => this.#act(() => this.#save()))
   }
 
+  #end({ by, isRemoved }: Ending): void {
+    if (!this.#epochs.isMember) return
+    const { agent: self } = this.#parts.self
+    const facts = { by, added: [], removed: [self], isJoin: false }
+    this.#epochs.end(stateWithout(self, this.#epochs.current.state, isRemoved), facts)
+    this.#events.tell({ kind: 'left', by })
+    this.line.plan('forget', epochKeptMs + 1, () => this.#act(() => this.#save()))
+  }
+
   /** Repeats this agent's changes and messages from epochs that are not valid any more. */
   async #makeAgain(): Promise<void> {
     while (this.#epochs.isMember) {
@@ -259,28 +304,13 @@ export class Membership {
       }
     }
     while (this.#epochs.isMember) {
-      const letter = this.#own.nextLetter()
-      if (letter === undefined) break
-      await this.#seal(...letter)
+      const [id, letter] = this.#own.nextLetter() ?? []
+      if (id === undefined || letter === undefined) break
+      await this.persist(async (changes) => {
+        await this.delivery.sender.repeat(id, letter, changes)
+        this.#own.sent(id, { ...letter, epoch: this.#epochs.current.id }, changes)
+      })
     }
-  }
-
-  async #seal(id: string, letter: Omit<SentLetter, 'epoch'>): Promise<void> {
-    this.#requireMembership()
-    const { current, parts } = this.#epochs
-    const changes: Changes = new Map()
-    const { readers } = letter
-    const signed = readers === undefined ? await this.delivery.sign(letter.plaintext) : undefined
-    const { provenances } = this.delivery.resender
-    const header = signed ? encodeHeader(signed) : provenances.headerOf(id, readers)
-    const sealed = await sealLetter(current, { ...letter, header }, parts.suite)
-    this.#own.sent(id, { ...letter, epoch: current.id }, changes)
-    if (readers === undefined) {
-      provenances.set(id, signed, changes)
-      this.delivery.resender.sent({ id, ...letter }, sealed[0]?.to ?? [], changes)
-    }
-    for (const { to, body } of sealed) this.#post(to, { kind: 'message', body }, changes)
-    await this.#save(changes)
   }
 
   async #commit(change: Change, isRepeated = false): Promise<void> {
@@ -309,6 +339,7 @@ export class Membership {
       const message = { version: 'mls10' as const, wireformat: 'mls_welcome' as const, welcome }
       const added = epoch.origin?.facts.added ?? []
       this.#post(added, { kind: 'welcome', body: encodeMlsMessage(message) }, changes)
+      this.delivery.notices.added(added, changes)
     }
     await this.#save(changes)
   }
@@ -343,14 +374,6 @@ export class Membership {
     this.delivery.returned(returned.value, changes)
     this.#events.tell({ kind: 'returned' })
     return ok('done')
-  }
-
-  #write(task: (changes: Changes) => void | Promise<void>): Promise<void> {
-    return this.#act(async () => {
-      const changes: Changes = new Map()
-      await task(changes)
-      await this.#save(changes)
-    })
   }
 
   async #save(changes: Changes = new Map()): Promise<void> {

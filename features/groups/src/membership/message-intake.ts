@@ -61,30 +61,38 @@ export class MessageIntake {
   }
 
   take(opened: Opened, epoch: Epoch, changes: Changes): GroupFault | undefined {
-    const { group, epochs, confirmer, forwarder } = this.#parts
+    const { group, confirmer, forwarder } = this.#parts
     const { from: via, plaintext } = opened
     // A removed agent still has the keys of the epochs before its removal.
-    if (epoch !== epochs.current && this.#isRemoved(via)) return 'group_not_a_member'
+    if (this.#isRemoved(via)) return 'group_not_a_member'
     const forwarded = isForwarded(plaintext) ? decodeForwarded(plaintext) : undefined
     const own = { from: via, header: decodeHeader(opened.header), letter: plaintext }
     const { from, header, letter } = forwarded ?? own
     const decoded = decodeLetter(letter)
     if (!decoded.ok) return decoded.fault
     const message = { ...decoded.value, from }
-    if (confirmer.has(from, message.id)) return 'group_letter_known'
+    const known = confirmer.verdictOn(from, message.id)
+    // A copy for the members that have not moved to a renewed group has to be kept for them.
+    const isRepeated =
+      known !== undefined && !forwarded && !confirmer.ownVerdictOn(from, message.id)
+    if (known !== undefined && !isRepeated) return 'group_letter_known'
     if (forwarded === undefined) this.#epochOf.set(message, epoch)
     else if (!verifyForwarded(group, forwarded)) return 'group_message_invalid'
     else if (!this.#mayBeForwarded(message, forwarded.header)) {
       this.#parts.responder.decline(via, message, changes)
       return 'group_letter_forbidden'
     }
-    const fault = this.#authorize(message, { via, bytes: letter.length }, changes)
+    if (isRepeated) confirmer.confirm(message, known, changes)
+    if (known === 'refused') return 'group_letter_forbidden'
+    const fault = known
+      ? undefined
+      : this.#authorize(message, { via, bytes: letter.length }, changes)
     if (fault !== undefined) return fault
     if (header !== undefined) {
       const readers = this.#otherReaders(from, header, epoch).filter((one) => one !== via)
       forwarder.keep({ from, header: { ...header, readers }, letter }, message, changes)
     }
-    this.queue.add({ message, via, header }, changes)
+    if (!isRepeated) this.queue.add({ message, via, header }, changes)
     return undefined
   }
 
@@ -94,8 +102,8 @@ export class MessageIntake {
     const { self, gaps } = this.#work
     const { from, id } = message
     if (from === self || epoch < tenures.since || !confirmer.lacks(from, message)) return false
-    const wasMember = epoch < (tenures.endOf(from) ?? 0) && !this.#isRemoved(from)
-    if (epochs.agents.has(from) || wasMember) return true
+    const wasMember = epochs.agents.has(from) || epoch < (tenures.endOf(from) ?? 0)
+    if (wasMember && !this.#isRemoved(from)) return true
     gaps.add({ from, to: self, id, reason: 'refused' })
     return false
   }
@@ -128,11 +136,14 @@ export class MessageIntake {
     const members = epoch === epochs.current ? epochs.agents : agentsOf(epoch.state.ratchetTree)
     const isReader = (agent: AgentId): boolean =>
       agent !== from && agent !== this.#work.self && (tenures.endOf(agent) ?? 0) <= header.epoch
-    return [...(header.readers.length > 0 ? header.readers : members)].filter(isReader)
+    return [...(header.readers.length > 0 ? header.readers : members)]
+      .filter(isReader)
+      .filter((agent) => !this.#parts.events.relatives.isBarred(agent))
   }
 
   #isRemoved(agent: AgentId): boolean {
     const { agents, charter } = this.#parts.epochs
-    return !agents.has(agent) && charter.removed.includes(agent)
+    if (!agents.has(agent) && charter.removed.includes(agent)) return true
+    return this.#parts.events.relatives.isBarred(agent)
   }
 }

@@ -76,6 +76,7 @@ export class OwnWork {
     this.#letters.set(id, letter)
     const record = concatBytes(hexDecode(letter.epoch) as Uint8Array, letter.plaintext)
     this.#records.bytes(`sent/${id}`, record, changes)
+    if (letter.readers !== undefined) this.#address(id, letter.readers, changes)
   }
 
   /** Call this when epochs were dropped. The changes in those for which `isValid` holds stay made. */

@@ -1,4 +1,4 @@
-// In which epochs memberships have begun and ended: this agent's own, and those of former members.
+// How memberships have begun and ended, as far as this member has seen: its own, and those of others.
 
 import type { AgentId } from '@myelin/identity'
 import { charterOf } from '../epochs/charter.ts'
@@ -9,6 +9,7 @@ import { type Changes, documentOf, type GroupRecords } from '../storage/group-re
 interface Stored {
   readonly since: number
   readonly former: readonly (readonly [AgentId, number])[]
+  readonly unvetted: readonly AgentId[]
   readonly isLeaving?: boolean
 }
 
@@ -17,18 +18,21 @@ export class Tenures {
   #since: number
   /** The number of the first epoch without each, the latest last. */
   readonly #former: Map<AgentId, number>
+  readonly #unvetted: Set<AgentId>
   #isLeaving: boolean
   #isDirty: boolean
 
   constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>, current: Epoch) {
     this.#records = records
     const stored = records.decoded(loaded, 'tenures', () => {
-      const { since, former, isLeaving } = documentOf<Stored>(loaded, 'tenures') as Stored
-      return Number.isSafeInteger(since) ? { since, former: new Map(former), isLeaving } : undefined
+      const found = documentOf<Stored>(loaded, 'tenures') as Stored
+      const lists = { former: new Map(found.former), unvetted: new Set(found.unvetted) }
+      return Number.isSafeInteger(found.since) ? { ...found, ...lists } : undefined
     })
     this.#isDirty = !loaded.has('epochs')
     this.#since = stored?.since ?? (this.#isDirty ? firstEpochOf(current) : 0)
     this.#former = stored?.former ?? new Map()
+    this.#unvetted = stored?.unvetted ?? new Set()
     this.#isLeaving = stored?.isLeaving === true
   }
 
@@ -40,6 +44,11 @@ export class Tenures {
   /** Whether this agent has asked to leave. */
   get isLeaving(): boolean {
     return this.#isLeaving
+  }
+
+  /** Members that a plain member has added, or that have entered by themselves. */
+  get unvetted(): ReadonlySet<AgentId> {
+    return this.#unvetted
   }
 
   endOf(agent: AgentId): number | undefined {
@@ -59,7 +68,14 @@ export class Tenures {
     this.#isDirty = true
   }
 
+  added(agent: AgentId, isByAdmin: boolean): void {
+    if (isByAdmin) this.#unvetted.delete(agent)
+    else this.#unvetted.add(agent)
+    this.#isDirty = true
+  }
+
   left(agent: AgentId, epoch: number): void {
+    this.#unvetted.delete(agent)
     this.#former.delete(agent)
     this.#former.set(agent, epoch)
     const [oldest] = this.#former.keys()
@@ -70,7 +86,8 @@ export class Tenures {
   /** Adds what has changed since the last call. */
   save(changes: Changes): void {
     if (!this.#isDirty) return
-    const stored = { since: this.#since, former: [...this.#former], isLeaving: this.#isLeaving }
+    const lists = { former: [...this.#former], unvetted: [...this.#unvetted] }
+    const stored = { since: this.#since, isLeaving: this.#isLeaving, ...lists }
     this.#records.document('tenures', stored satisfies Stored, changes)
     this.#isDirty = false
   }

@@ -41,10 +41,14 @@ export const frameKinds = {
   withdrawal: 12,
   /** Offers and receipts about the messages of a third member. Body: `encodeSections`. */
   forwarding: 13,
-  /** Asks for an offer of the messages that are kept for the sender. */
+  /** Asks for an offer of the messages that are kept for the sender, or else for its removal. */
   contact: 14,
   /** For which readers the sender's messages still have to be kept. Body: `encodeAwaited`. */
   awaited: 15,
+  /** The receiver is not a member any more. Body: see `RemovalNotices`. */
+  removal: 16,
+  /** With which a new member can prove earlier removals. Body: `encodeLinks`. */
+  amendments: 17,
 } as const
 
 export type FrameKind = keyof typeof frameKinds

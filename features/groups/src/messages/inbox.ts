@@ -23,6 +23,8 @@ interface Unread {
 export const keepUnread = Symbol('keep unread')
 
 export class Inbox {
+  /** Called when `hasReader` has changed. */
+  readerChanged: (() => void) | undefined
   readonly #records: GroupRecords
   #unread: Unread[] = []
   #sequence = 0
@@ -60,6 +62,16 @@ export class Inbox {
     return oldest?.message
   }
 
+  get hasReader(): boolean {
+    return this.#isRead
+  }
+
+  /** Removes all messages, so that they can be added to the inbox of a renewed group. */
+  takeAll(changes: Changes): GroupMessage[] {
+    for (const { key } of this.#unread) this.#records.bytes(key, undefined, changes)
+    return this.#unread.splice(0).map(({ message }) => message)
+  }
+
   /** Wakes the reader. Called when new messages are in the store. */
   announce(): void {
     this.#wake?.()
@@ -85,6 +97,7 @@ export class Inbox {
       throw new GroupError('GROUP_STATE', message, { kind: 'usage' })
     }
     this.#isRead = true
+    this.readerChanged?.()
     const interrupt = new AbortController()
     this.#interrupt = interrupt
     const ends = AbortSignal.any([interrupt.signal, ...(signal ? [signal] : [])])
@@ -110,6 +123,7 @@ export class Inbox {
       }
     } finally {
       this.#isRead = false
+      this.readerChanged?.()
     }
   }
 }

@@ -38,7 +38,10 @@ test('an admin removes a removed peer, a restore names the group, and the end le
   const lines = (await bob.features.health()).filter(({ about }) => about === 'groups')
   assert.deepEqual(
     lines.map(({ check, state }) => [check, state]),
-    [['step', 'ok']],
+    [
+      ['step', 'ok'],
+      ['admin', 'ok'],
+    ],
   )
 
   await saveFolder({ folder: home, target: join(root, 'saved') })

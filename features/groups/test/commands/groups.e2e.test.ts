@@ -97,4 +97,16 @@ test('agents in three processes talk in a group; one is killed and catches up, o
   const heard = await b.run('group', 'listen', group, '--count', '1')
   assert.deepEqual([heard.payload, heard.from], ['just us', ids[0]])
   assert.equal((await carol.call('group-list', {})).groups[0]?.unread, 0)
+
+  await a.run('group', 'promote', group, ids[1] ?? '')
+  await eventually(async () => (await again.call('group-list', {})).groups[0]?.isAdmin)
+  await again.call('door/group-amend', { group, admins: ids.slice(0, 1) })
+  a.running?.kill('SIGKILL')
+  const { hasQuorum } = await b.run('group', 'elect', group, ids[1] ?? '')
+  const { members: left } = await b.run('group', 'members', group)
+  const admins = (left as { agent: string; isAdmin: boolean }[]).map((one) => [
+    one.agent,
+    one.isAdmin,
+  ])
+  assert.deepEqual([hasQuorum, admins], [true, [[ids[1], true]]])
 })

@@ -159,3 +159,36 @@ bothWays(
   },
   [...Array(5).fill('GROUP_UNKNOWN'), ...Array(5).fill('GROUP_INPUT')],
 )
+
+bothWays(
+  'a reader and the name go on after a renewal, and after the election of a new admin',
+  async ({ agent, peer }) => {
+    const theirs = await peer.groups.create('team', { suite: 1 })
+    await theirs.invite(agent.id)
+    await eventually(async () => (await agent.groups.invitations()).length > 0)
+    const group = await agent.groups.join('team')
+    const types: string[] = []
+    const reading = (async () => {
+      for await (const { type } of group.messages()) if (types.push(type) === 2) break
+    })()
+    const next = await peer.groups.renew('team', { suite: 3 })
+    await next.send('early', bytes(1))
+    await eventually(() => group.successor === next.id)
+    await next.send('late', bytes(2))
+    await reading
+    const isNamed = (await agent.groups.open('team')).id === next.id
+    const { hasQuorum, voters } = await group.elect(agent.id)
+    const last = await agent.groups.open('team')
+    const elected = [
+      hasQuorum,
+      voters.length,
+      last.isAdmin,
+      last.suite,
+      last.id === group.successor,
+    ]
+    await eventually(() => !theirs.isMember && !next.isMember)
+    await agent.groups.forget('team')
+    return { types, isNamed, elected, left: (await agent.groups.list()).length }
+  },
+  { types: ['early', 'late'], isNamed: true, elected: [true, 1, true, 3, true], left: 0 },
+)

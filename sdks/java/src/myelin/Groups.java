@@ -125,6 +125,19 @@ public final class Groups {
         return links.call("group-remove", params.fields, GroupAgent::read);
     }
 
+    /** Makes a member another admin of a group. Only admins can do this. */
+    public CompletableFuture<GroupAgent> promote(GroupPromoteParams params) {
+        return links.call("group-promote", params.fields, GroupAgent::read);
+    }
+
+    /**
+     * Votes for a member to replace the lost admins of a group. With enough votes, its own among them, it renews
+     * the group as its admin.
+     */
+    public CompletableFuture<GroupElection> elect(GroupElectParams params) {
+        return links.call("group-elect", params.fields, GroupElection::read);
+    }
+
     /** Leaves a group. One that has no other member, or has removed this agent, is deleted. */
     public CompletableFuture<Void> leave(GroupLeaveParams params) {
         return links.call("group-leave", params.fields, result -> null);
@@ -509,6 +522,34 @@ public final class Groups {
         }
     }
 
+    /** The parameters of {@link #promote}. */
+    public static final class GroupPromoteParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupPromoteParams(String group, String agent) {
+            fields.put("group", group);
+            fields.put("agent", agent);
+        }
+    }
+
+    /** The parameters of {@link #elect}. */
+    public static final class GroupElectParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param group The id of the group, or its name if no other has it.
+         */
+        public GroupElectParams(String group, String agent) {
+            fields.put("group", group);
+            fields.put("agent", agent);
+        }
+    }
+
     /** The parameters of {@link #leave}. */
     public static final class GroupLeaveParams {
         private final Map<String, Object> fields = Json.object();
@@ -633,8 +674,10 @@ public final class Groups {
     }
 
     /**
+     * A field that is missing is null or false.
      * @param agent The id of this agent.
      * @param authenticator It is equal for members in the same epoch with the same history.
+     * @param successor The id of the group that has renewed this one.
      * @param gaps The latest messages that were not delivered.
      * @param outOfStep The members whose last frames were of an unknown epoch.
      * @param rivals The removed admins that have gone on with a branch of their own.
@@ -649,6 +692,7 @@ public final class Groups {
             List<GroupCredential> members,
             boolean isMember,
             boolean isAdmin,
+            String successor,
             List<GroupGap> gaps,
             long unread,
             long unconfirmed,
@@ -666,6 +710,7 @@ public final class Groups {
                     Fields.list(fields.get("members"), GroupCredential::read),
                     Fields.flag(fields.get("isMember")),
                     Fields.flag(fields.get("isAdmin")),
+                    Fields.optional(fields.get("successor"), Fields::text),
                     Fields.list(fields.get("gaps"), GroupGap::read),
                     Fields.integer(fields.get("unread")),
                     Fields.integer(fields.get("unconfirmed")),
@@ -784,7 +829,11 @@ public final class Groups {
         }
     }
 
-    /** @param gaps The latest messages that were not delivered. */
+    /**
+     * A field that is missing is null or false.
+     * @param successor The id of the group that has renewed this one.
+     * @param gaps The latest messages that were not delivered.
+     */
     public record GroupInfo(
             String id,
             String name,
@@ -792,6 +841,7 @@ public final class Groups {
             long epoch,
             boolean isMember,
             boolean isAdmin,
+            String successor,
             long unread,
             long unconfirmed,
             List<GroupGap> gaps,
@@ -805,6 +855,7 @@ public final class Groups {
                     Fields.integer(fields.get("epoch")),
                     Fields.flag(fields.get("isMember")),
                     Fields.flag(fields.get("isAdmin")),
+                    Fields.optional(fields.get("successor"), Fields::text),
                     Fields.integer(fields.get("unread")),
                     Fields.integer(fields.get("unconfirmed")),
                     Fields.list(fields.get("gaps"), GroupGap::read),
@@ -848,6 +899,23 @@ public final class Groups {
             Map<String, Object> fields = Fields.object(json);
             return new GroupAgent(
                     Fields.text(fields.get("agent")));
+        }
+    }
+
+    /**
+     * @param voters The members that are known to have voted for it.
+     * @param hasQuorum True if their votes suffice.
+     */
+    public record GroupElection(
+            String candidate,
+            List<String> voters,
+            boolean hasQuorum) {
+        static GroupElection read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new GroupElection(
+                    Fields.text(fields.get("candidate")),
+                    Fields.list(fields.get("voters"), Fields::text),
+                    Fields.flag(fields.get("hasQuorum")));
         }
     }
 

@@ -46,8 +46,9 @@ class Group:
         )
 
     async def members(self) -> list[dict[str, Any]]:
-        groups = (await self._agent.call("group-list"))["groups"]
-        return next(list(group["members"]) for group in groups if group["id"] == self.id)
+        """The members; those of its successor if the group was renewed."""
+        groups = {group["id"]: group for group in (await self._agent.call("group-list"))["groups"]}
+        return list(groups[groups[self.id].get("successor", self.id)]["members"])
 
     async def gaps(self) -> list[dict[str, Any]]:
         """The latest messages from or to this agent that were not delivered."""
@@ -63,6 +64,10 @@ class Group:
 
     async def remove(self, agent: str) -> None:
         await self._agent.call("group-remove", group=self.id, agent=agent)
+
+    async def elect(self, agent: str) -> Any:
+        """Votes for a member to replace the lost admins, and returns the votes for it so far."""
+        return await self._agent.call("group-elect", group=self.id, agent=agent)
 
     async def leave(self) -> None:
         await self._agent.call("group-leave", group=self.id)

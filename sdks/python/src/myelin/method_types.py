@@ -374,6 +374,8 @@ class GroupState(TypedDict):
     members: list[GroupCredential]
     isMember: bool
     isAdmin: bool
+    # The id of the group that has renewed this one.
+    successor: NotRequired[str]
     # The latest messages that were not delivered.
     gaps: list[GroupGap]
     unread: int
@@ -449,6 +451,8 @@ class GroupInfo(TypedDict):
     epoch: int
     isMember: bool
     isAdmin: bool
+    # The id of the group that has renewed this one.
+    successor: NotRequired[str]
     unread: int
     unconfirmed: int
     # The latest messages that were not delivered.
@@ -476,6 +480,14 @@ class GroupListResult(TypedDict):
 
 class GroupAgent(TypedDict):
     agent: str
+
+
+class GroupElection(TypedDict):
+    candidate: str
+    # The members that are known to have voted for it.
+    voters: list[str]
+    # True if their votes suffice.
+    hasQuorum: bool
 
 
 class GroupBallot(TypedDict):

@@ -1235,6 +1235,41 @@ class Methods(Caller):
         )
         return result
 
+    async def group_promote(
+        self,
+        *,
+        group: str,
+        agent: str,
+    ) -> t.GroupAgent:
+        """Makes a member another admin of a group. Only admins can do this.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: t.GroupAgent = await self._call(
+            "group-promote",
+            group=group,
+            agent=agent,
+        )
+        return result
+
+    async def group_elect(
+        self,
+        *,
+        group: str,
+        agent: str,
+    ) -> t.GroupElection:
+        """Votes for a member to replace the lost admins of a group. With enough votes, its own among
+        them, it renews the group as its admin.
+
+        :param group: The id of the group, or its name if no other has it.
+        """
+        result: t.GroupElection = await self._call(
+            "group-elect",
+            group=group,
+            agent=agent,
+        )
+        return result
+
     async def group_leave(
         self,
         *,

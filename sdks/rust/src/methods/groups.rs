@@ -133,6 +133,17 @@ impl<'a> Groups<'a> {
         self.0.call("group-remove", params)
     }
 
+    /// Makes a member another admin of a group. Only admins can do this.
+    pub fn promote(&self, params: &GroupPromoteParams) -> Result<GroupAgent, Error> {
+        self.0.call("group-promote", params)
+    }
+
+    /// Votes for a member to replace the lost admins of a group. With enough votes, its own among
+    /// them, it renews the group as its admin.
+    pub fn elect(&self, params: &GroupElectParams) -> Result<GroupElection, Error> {
+        self.0.call("group-elect", params)
+    }
+
     /// Leaves a group. One that has no other member, or has removed this agent, is deleted.
     pub fn leave(&self, params: &GroupLeaveParams) -> Result<(), Error> {
         self.0.call("group-leave", params)
@@ -498,6 +509,40 @@ impl Encode for GroupRemoveParams {
 
 /// Parameters. Fill in the optional ones with `..Default::default()`.
 #[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupPromoteParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub agent: String,
+}
+
+impl Encode for GroupPromoteParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("agent", &self.agent)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct GroupElectParams {
+    /// The id of the group, or its name if no other has it.
+    pub group: String,
+    pub agent: String,
+}
+
+impl Encode for GroupElectParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("group", &self.group)
+            .with("agent", &self.agent)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct GroupLeaveParams {
     /// The id of the group, or its name if no other has it.
     pub group: String,
@@ -654,6 +699,8 @@ pub struct GroupState {
     pub members: Vec<GroupCredential>,
     pub is_member: bool,
     pub is_admin: bool,
+    /// The id of the group that has renewed this one.
+    pub successor: Option<String>,
     /// The latest messages that were not delivered.
     pub gaps: Vec<GroupGap>,
     pub unread: u64,
@@ -677,6 +724,7 @@ impl Decode for GroupState {
             members: fields.get("members"),
             is_member: fields.get("isMember"),
             is_admin: fields.get("isAdmin"),
+            successor: fields.get("successor"),
             gaps: fields.get("gaps"),
             unread: fields.get("unread"),
             unconfirmed: fields.get("unconfirmed"),
@@ -859,6 +907,8 @@ pub struct GroupInfo {
     pub epoch: u64,
     pub is_member: bool,
     pub is_admin: bool,
+    /// The id of the group that has renewed this one.
+    pub successor: Option<String>,
     pub unread: u64,
     pub unconfirmed: u64,
     /// The latest messages that were not delivered.
@@ -876,6 +926,7 @@ impl Decode for GroupInfo {
             epoch: fields.get("epoch"),
             is_member: fields.get("isMember"),
             is_admin: fields.get("isAdmin"),
+            successor: fields.get("successor"),
             unread: fields.get("unread"),
             unconfirmed: fields.get("unconfirmed"),
             gaps: fields.get("gaps"),
@@ -940,6 +991,28 @@ impl Decode for GroupAgent {
         let fields = Fields::of(json);
         Self {
             agent: fields.get("agent"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct GroupElection {
+    pub candidate: String,
+    /// The members that are known to have voted for it.
+    pub voters: Vec<String>,
+    /// True if their votes suffice.
+    pub has_quorum: bool,
+}
+
+impl Decode for GroupElection {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            candidate: fields.get("candidate"),
+            voters: fields.get("voters"),
+            has_quorum: fields.get("hasQuorum"),
         }
     }
 }

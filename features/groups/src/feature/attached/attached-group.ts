@@ -13,6 +13,7 @@ import type { GroupEvent } from '../../membership/group-event.ts'
 import { type AlertLevel, alertType, encodeAlert } from '../../messages/alert.ts'
 import type { GroupMessage } from '../../messages/inbox.ts'
 import { amendRules, inviteRules, proposeRules, signalRules } from '../../options.ts'
+import type { Election } from '../../renewal/election.ts'
 import type { DoorBallots, DoorGroup } from './door-group.ts'
 import { charterParams, type GroupClient } from './group-client.ts'
 import { type GroupMirror, wholeBallot } from './group-mirror.ts'
@@ -75,6 +76,10 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
     return this.#mirror.state.isAdmin
   }
 
+  get successor(): string | undefined {
+    return this.#mirror.state.successor
+  }
+
   get gaps(): readonly GroupGap[] {
     return this.#mirror.state.gaps
   }
@@ -120,6 +125,11 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
     await this.#change(this.#client.call('group-remove', { group: this.id, agent, isExact: true }))
   }
 
+  async elect(candidate: AgentId): Promise<Election> {
+    const params = { group: this.id, agent: candidate, isExact: true }
+    return await this.#change(this.#client.call('group-elect', params))
+  }
+
   async update(): Promise<void> {
     await this.#change(this.#client.call('door/group-update', { group: this.id }))
   }
@@ -140,9 +150,10 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
   }
 
   /** A change that was made has succeeded, even if the agent goes away before the state is read. */
-  async #change(call: Promise<unknown>): Promise<void> {
-    await call
+  async #change<Value>(call: Promise<Value>): Promise<Value> {
+    const value = await call
     await this.#mirror.refresh().catch(() => {})
+    return value
   }
 }
 

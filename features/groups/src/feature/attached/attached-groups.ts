@@ -44,7 +44,9 @@ export function attachedGroups(door: ProgramDoor<GroupMethods>): DoorGroups<Asyn
     renew: async (group, options = {}) => {
       checkOptions('groups.renew', options, createGroupRules)
       const params = { group, suite: options.suite, ...charterParams(options) }
-      return await handleOf(await client.call('door/group-renew', params))
+      const next = await handleOf(await client.call('door/group-renew', params))
+      for (const { mirror } of handles.values()) await mirror.refresh().catch(() => {})
+      return next
     },
     open: async (group) => await handleOf(await client.call('door/group-state', { group })),
     list: async () => await Promise.all((await client.call('group-list', {})).groups.map(handleOf)),
@@ -52,8 +54,11 @@ export function attachedGroups(door: ProgramDoor<GroupMethods>): DoorGroups<Asyn
     decline: async (group) => void (await client.call('group-decline', { group })),
     forget: async (group) => {
       const { id } = await client.call('door/group-state', { group })
-      await client.call('door/group-forget', { group: id })
+      await client.call('door/group-forget', { group })
       handles.get(id)?.mirror.close()
+      // The name also stands for the groups that this one has renewed.
+      for (const { mirror } of id === group ? [] : handles.values())
+        await mirror.refresh().catch((error) => error.code === 'GROUP_UNKNOWN' && mirror.close())
     },
     watch: (listener) => watchGroups(client, handleOf, listener),
   }

@@ -7,9 +7,17 @@ import type { Ballot, Ballots } from '../../votes/ballots.ts'
 import type { AgentGroups } from '../agent-groups.ts'
 
 type Identity = 'id' | 'name' | 'suite'
-type State = 'charter' | 'epoch' | 'authenticator' | 'members' | 'isMember' | 'isAdmin' | 'gaps'
+type State =
+  | 'charter'
+  | 'epoch'
+  | 'authenticator'
+  | 'members'
+  | 'isMember'
+  | 'isAdmin'
+  | 'gaps'
+  | 'successor'
 type Messages = 'send' | 'alert' | 'messages'
-type Changes = 'invite' | 'withdraw' | 'remove' | 'amend' | 'update' | 'leave'
+type Changes = 'invite' | 'withdraw' | 'remove' | 'amend' | 'update' | 'leave' | 'elect'
 type Opening = 'create' | 'join' | 'enter' | 'open' | 'renew'
 
 /** The proposals and votes of a group. */

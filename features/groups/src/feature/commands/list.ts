@@ -16,17 +16,17 @@ export const groupList = defineCommand({
         yield 'this agent is in no group; create one with "myelin group create NAME"'
         return
       }
-      const rows = groups.map(({ name, id, members, epoch, unread, isMember }) => [
+      const rows = groups.map(({ name, id, members, epoch, unread, isMember, successor }) => [
         printable(name),
         id,
-        isMember ? String(members.length) : 'left',
+        !isMember ? 'left' : successor === undefined ? String(members.length) : 'renewed',
         String(epoch),
         String(unread),
       ])
       yield* output.table([['NAME', 'GROUP', 'MEMBERS', 'EPOCH', 'UNREAD'], ...rows])
       // The running agent may have an earlier version.
-      for (const { name, gaps = [] } of groups)
-        if (gaps.length > 0)
+      for (const { name, gaps = [], successor } of groups)
+        if (gaps.length > 0 && successor === undefined)
           yield `undelivered messages in ${printable(name)}: ${gaps.length}; --json lists them as "gaps"`
     })
     return 0

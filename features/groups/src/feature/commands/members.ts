@@ -12,7 +12,8 @@ export const groupMembers = defineCommand({
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<GroupMethods>(options)
     const { groups } = await control.call('group-list', {}, signal)
-    const found = groups.filter(({ id, name }) => [id, name].includes(operands.group))
+    const named = groups.filter(({ id, name }) => [id, name].includes(operands.group))
+    const found = named.filter(({ successor }) => !named.some(({ id }) => id === successor))
     const [group] = found
     if (group === undefined || found.length > 1)
       throw usageError(
