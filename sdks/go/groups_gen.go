@@ -113,30 +113,6 @@ type GroupPublishParams struct {
 	Payload Bytes  `json:"payload"`
 }
 
-// Messages gives the messages of a group, each after the group-confirm of the one before. A message
-// that is not confirmed stays for the next reader.
-func (s Groups) Messages(ctx context.Context, params GroupMessagesParams) (*Items[GroupDelivery], error) {
-	return follow[GroupDelivery](ctx, s.agent, "group-messages", params)
-}
-
-// GroupMessagesParams are the parameters of [Groups.Messages].
-type GroupMessagesParams struct {
-	// The id of the group, or its name if no other has it.
-	Group string `json:"group"`
-}
-
-// Confirm deletes the message that group-messages has given last. With isLast, that reader ends.
-func (s Groups) Confirm(ctx context.Context, params GroupConfirmParams) error {
-	return do(ctx, s.agent, "group-confirm", params)
-}
-
-// GroupConfirmParams are the parameters of [Groups.Confirm].
-type GroupConfirmParams struct {
-	// The id of the group, or its name if no other has it.
-	Group  string `json:"group"`
-	IsLast bool   `json:"isLast,omitempty"`
-}
-
 // Watch watches the events of one group and of its ballots from now on.
 func (s Groups) Watch(ctx context.Context, params GroupWatchParams) (*Items[map[string]any], error) {
 	return follow[map[string]any](ctx, s.agent, "group-watch", params)
@@ -367,7 +343,7 @@ type GroupGap struct {
 	To    string `json:"to"`
 	ID    string `json:"id,omitempty"`
 	Epoch *int64 `json:"epoch,omitempty"`
-	// It is one of discarded, refused, unconfirmed, unread, unreadable, missing.
+	// It is one of discarded, refused, unconfirmed, unread, unreadable, missing, abandoned.
 	Reason string `json:"reason"`
 	AtMs   int64  `json:"atMs"`
 }
@@ -421,17 +397,6 @@ type GroupReference struct {
 // GroupPublication is a result, or a part of one.
 type GroupPublication struct {
 	ID string `json:"id"`
-}
-
-// GroupDelivery is a result, or a part of one.
-type GroupDelivery struct {
-	ID      string `json:"id"`
-	From    string `json:"from"`
-	Type    string `json:"type"`
-	SentMs  int64  `json:"sentMs"`
-	Payload Bytes  `json:"payload"`
-	// The present epoch of the group.
-	Epoch int64 `json:"epoch"`
 }
 
 // GroupsEvent is a result, or a part of one.

@@ -1,6 +1,11 @@
 // One group, as the program of a member uses it.
 
 import { hexEncode, type Result, utf8Encode } from '@myelin/base'
+import {
+  type MessageReader,
+  type QueueReaderOptions,
+  queueReaderRules,
+} from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
@@ -20,8 +25,15 @@ import { Membership } from './membership/membership.ts'
 import type { LetterHandler, MembershipState } from './membership/membership-parts.ts'
 import { type AlertLevel, alertType, encodeAlert } from './messages/alert.ts'
 import type { GroupFrame } from './messages/frame.ts'
-import { type GroupMessage, Inbox, randomId } from './messages/inbox.ts'
+import {
+  type GroupMessage,
+  Inbox,
+  type InboxParts,
+  randomId,
+  type TakenGroupMessage,
+} from './messages/inbox.ts'
 import { encodeLetter } from './messages/letter.ts'
+import { messageLoop } from './messages/message-loop.ts'
 import { amendRules, inviteRules, signalRules } from './options.ts'
 import type { GroupParts } from './ports.ts'
 import type { Election } from './renewal/election.ts'
@@ -75,7 +87,7 @@ export class Group {
     this.#epochs = epochs
     this.#records = records
     this.#listeners = new Listeners(parts.logger)
-    this.#inbox = new Inbox(records, loaded)
+    this.#inbox = new Inbox(this.#inboxParts(), loaded)
     this.#generations = new Generations({
       self: parts.self.agent,
       logger: parts.logger,
@@ -85,7 +97,10 @@ export class Group {
     })
     this.#membership = new Membership(parts, state, {
       relatives: this.#generations,
-      tell: (event) => this.#generations.tell(event),
+      tell: (event) => {
+        if (event.kind === 'gap' && event.gap.to === parts.self.agent) this.#noteGap(event.gap)
+        this.#generations.tell(event)
+      },
       isHandled: (type) => this.#generations.handlerOf(type) !== undefined,
       deliver: (message, epoch, changes) => this.#deliver(message, epoch, changes),
       saved: () => {
@@ -93,7 +108,6 @@ export class Group {
         this.#generations.gather()
       },
     })
-    this.#inbox.readerChanged = () => this.#generations.gather()
     this.#internals = {
       id,
       epochs,
@@ -235,26 +249,21 @@ export class Group {
     return await this.send(alertType, encodeAlert({ level, text }))
   }
 
+  /** Reads the messages of other members. Each waits in the store until you end it (docs/guides/readers.md). */
+  inbox(options: QueueReaderOptions = {}): MessageReader<TakenGroupMessage> {
+    checkOptions('group.inbox', options, queueReaderRules)
+    return this.#inbox.reader(options)
+  }
+
   /**
-   * Reads the messages of other members, with one reader at a time. They wait in the store. Each is
-   * deleted when you ask for the next one or leave the loop.
+   * Reads the messages with one loop at a time. Each is deleted when you ask for the next one or leave the
+   * loop, also by an exception. Use `inbox` if such a message has to come again.
    */
   messages(
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<GroupMessage, void, void> {
     checkOptions('group.messages', options, signalRules)
-    const { signal } = options
-    const done = (key: string) =>
-      this.#membership.line.run(async () => {
-        const changes: Changes = new Map()
-        this.#records.bytes(key, undefined, changes)
-        const { store } = this.#parts
-        await store.write(changes).catch((error) => {
-          // Readers need not know about a failure from which the store recovers.
-          if (store.watchRecovery === undefined) throw error
-        })
-      })
-    return this.#inbox.read(done, signal)
+    return messageLoop(() => this.#inbox.soleReader(), options.signal)
   }
 
   /** Calls `listener` for each event of the group. */
@@ -374,12 +383,12 @@ export class Group {
   /** Stops the group. It stays in the store. */
   async close(): Promise<void> {
     this.#internals.isEnding = true
-    this.#inbox.close()
     this.ballots[Symbol.dispose]()
+    await this.#inbox.close()
     await this.#membership.line.close()
   }
 
-  /** Ends the loop over the messages, if there is one. The agent remains a member; see `leave`. */
+  /** Closes the readers. The agent remains a member; see `leave`. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#inbox.interrupt()
   }
@@ -399,6 +408,35 @@ export class Group {
       shielded(this.#parts.logger, () =>
         handler(message, (agents) => this.#epochs.isRoster(agents, epoch)),
       )
+  }
+
+  #inboxParts(): InboxParts {
+    const { clock, store, self } = this.#parts
+    return {
+      clock,
+      records: this.#records,
+      write: (collect) =>
+        this.#membership.line.run(async () => {
+          const changes: Changes = new Map()
+          collect(changes)
+          this.#membership.delivery.gaps.save(changes)
+          await store.write(changes).catch((error) => {
+            // Readers need not know about a failure from which the store recovers.
+            if (store.watchRecovery === undefined) throw error
+          })
+        }),
+      readerChanged: () => this.#generations.gather(),
+      abandoned: ({ from, id }) =>
+        this.#membership.delivery.gaps.addAbandoned({ from, to: self.agent, id }),
+    }
+  }
+
+  /** The inbox notes by itself what it drops. */
+  #noteGap({ reason }: GroupGap): void {
+    if (reason === 'unread') return
+    this.#inbox.noteGap(
+      reason === 'refused' ? 'forbidden' : reason === 'unreadable' ? reason : 'dropped',
+    )
   }
 
   #store(message: GroupMessage, changes: Changes): void {

@@ -40,7 +40,7 @@ export {
   alertType,
   decodeAlert,
 } from './messages/alert.ts'
-export type { GroupMessage } from './messages/inbox.ts'
+export type { GroupMessage, TakenGroupMessage } from './messages/inbox.ts'
 export type { GroupParts, GroupPost, GroupStore } from './ports.ts'
 export type { Election } from './renewal/election.ts'
 export { memoryGroupStore } from './storage/memory-store.ts'

@@ -153,3 +153,7 @@ assert(2 * resentPerEpochMax < ratchetStepsMax, 'members can skip what is resent
 assert(adminsMax <= membersMax, 'there are no more admins than members')
 assert(lineageLengthMax * (18 + rankBytesMax) <= lineageBytesMax, 'a lineage must fit its field')
 assert(2 * historyBytesMax < frameBytesMax, 'a proof must leave room for the tree in a frame')
+/** Dead letters of a group. Beyond that, the oldest is deleted. */
+export const deadLettersMax = 256
+/** Gaps with the reason `abandoned` that are listed, so that they push out no others. */
+export const abandonedGapsMax = 16

@@ -38,10 +38,7 @@ export interface ChannelOperation<Running> extends OperationBasics {
 export interface DoorChannel {
   /** Aborts when the program closes the channel, loses the right to it or leaves. */
   readonly signal: AbortSignal
-  /**
-   * Resolves with true when the program has answered the message, and with false if it closes the
-   * channel before. Rejects if it leaves.
-   */
+  /** Resolves with true at the program's `answer`, and with false at its `fail`. Rejects if the channel ends before. */
   give(message: DoorMessage): Promise<boolean>
 }
 

@@ -59,6 +59,7 @@ export type {
 } from './dashboard-view.ts'
 export type {
   ChannelOperation,
+  DoorChannel,
   DoorMessage,
   DoorOperation,
   DoorTaken,

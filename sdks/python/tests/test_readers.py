@@ -2,6 +2,7 @@
 
 import contextlib
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -35,6 +36,27 @@ class Readers(unittest.TestCase):
             self.ann.mail("bob", "json", value)
         self.assert_bounded(lambda: self.bob.inbox(attempts_max=2))
         self.assertEqual([letter["reason"] for letter in self.bob.dead_letters.list()], ["handler-failed"])
+
+    def group(self, name):
+        ours = self.ann.groups.create(name)
+        ours.invite("bob")
+        while not self.bob.groups.invitations():
+            time.sleep(0.05)
+        return ours, self.bob.groups.join(name)
+
+    def test_a_message_of_a_group_comes_again_and_then_is_a_dead_letter(self):
+        ours, theirs = self.group("bounded")
+        ids = [ours.send("json", value) for value in ("bad", "good")]
+        self.assert_bounded(lambda: theirs.inbox(attempts_max=2))
+        with theirs.inbox(dead_letters=True) as dead:
+            self.assertEqual(dead.next(10).id, ids[0])
+
+    def test_a_second_loop_over_a_group_gets_the_rest(self):
+        ours, theirs = self.group("twice")
+        ids = [ours.send("note", text) for text in ("first", "second")]
+        for id in ids:
+            with theirs.messages() as reader:
+                self.assertEqual(reader.next(10).id, id)
 
     def test_a_publication_comes_again_and_then_is_a_dead_letter(self):
         self.ann.topics.retain("orders/*")

@@ -1,7 +1,7 @@
 // The latest messages from or to this member that were not delivered.
 
 import type { AgentId } from '@myelin/identity'
-import { gapsMax } from '../limits.ts'
+import { abandonedGapsMax, gapsMax } from '../limits.ts'
 import type { GroupParts } from '../ports.ts'
 import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
 
@@ -12,7 +12,14 @@ export interface GroupGap {
   /** What `send` returned. An `unreadable` message has the number of its `epoch` instead. */
   readonly id?: string
   readonly epoch?: number
-  readonly reason: 'discarded' | 'missing' | 'refused' | 'unconfirmed' | 'unread' | 'unreadable'
+  readonly reason:
+    | 'abandoned'
+    | 'discarded'
+    | 'missing'
+    | 'refused'
+    | 'unconfirmed'
+    | 'unread'
+    | 'unreadable'
   /** When this agent learned of it, in Unix ms. */
   readonly atMs: number
 }
@@ -53,6 +60,14 @@ export class Gaps {
   close(from: AgentId, id: string): void {
     if (this.has(from, id))
       this.#all = this.#all.filter((gap) => gap.id !== id || gap.from !== from)
+  }
+
+  /** Every `break` of a loop causes one, so no listener is called. */
+  addAbandoned(message: Pick<GroupGap, 'from' | 'to'> & { readonly id: string }): void {
+    const earlier = this.#all.filter(({ reason }) => reason === 'abandoned')
+    const oldest = earlier.length >= abandonedGapsMax ? earlier[0] : undefined
+    const gap: GroupGap = { ...message, reason: 'abandoned', atMs: this.#parts.clock.wallMs() }
+    this.#all = [...this.#all.filter((one) => one !== oldest), gap].slice(-gapsMax)
   }
 
   add(found: Omit<GroupGap, 'atMs'>): void {

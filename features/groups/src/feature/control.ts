@@ -60,9 +60,14 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
   'group-next': async ({ group: name, timeoutMs }, call) => {
     const group = await call.running.open(name)
     const limit = AbortSignal.any([call.signal, timeoutSignal(timeoutMs)])
-    for await (const { id, from, type, sentMs, payload } of group.messages({ signal: limit }))
-      return { message: { id, from, type, sentMs, payload: base64urlEncode(payload) } }
-    return {}
+    using reader = group[internals].inbox.soleReader()
+    const taken = await reader.next({ signal: limit }).catch((error: unknown) => {
+      if (!limit.aborted) throw error
+    })
+    if (!taken) return {}
+    await taken.ack()
+    const { id, from, type, sentMs, payload } = taken
+    return { message: { id, from, type, sentMs, payload: base64urlEncode(payload) } }
   },
   'group-remove': async ({ group, agent: named, isExact }, call) => {
     const opened = await call.running.open(group)

@@ -1,11 +1,9 @@
 // The implementation of the methods in door-protocol.ts.
 
-import { type CallBasics, type MethodCalls, parameterFault, perConnection } from '@myelin/feature'
+import type { CallBasics, MethodCalls } from '@myelin/feature'
 import { eventFlow } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
-import { GroupError } from '../errors.ts'
 import type { Group } from '../group.ts'
-import { keepUnread } from '../messages/inbox.ts'
 import type { RunningGroups } from './agent-groups.ts'
 import type { DoorGroupEvent, DoorGroupsEvent, GroupDoorMethods } from './door-protocol.ts'
 
@@ -13,11 +11,6 @@ type Call = CallBasics & {
   readonly running: RunningGroups
   readonly host: { readonly fabric: { readonly id: AgentId } }
 }
-
-/** For each group whose reader has a message, the function that confirms it. */
-const confirmationsOf = perConnection(() => new Map<Group, (isLast: boolean) => Promise<unknown>>())
-/** Resolves when the last reader of a group that was closed has ended. */
-const endings = new WeakMap<Group, Promise<unknown>>()
 
 export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
   'door/group-state': async ({ group: name }, { running, host }) => {
@@ -58,24 +51,6 @@ export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
   'door/group-publish': async ({ group, type, payload }, { running }) => ({
     id: await (await running.open(group)).send(type, payload),
   }),
-  'door/group-messages': async ({ group }, call) => {
-    const opened = await call.running.open(group)
-    await endings.get(opened)
-    return readMessages(opened, call)
-  },
-  'door/group-confirm': async ({ group, isLast = false }, call) => {
-    // The name may have passed to a successor since the reader began.
-    const named = call.running.get(group)
-    const reading = confirmationsOf(call)
-    const earlier = [...reading.keys()].find(
-      (one) => one.name === group && one.successor === named.id,
-    )
-    const confirm = reading.get(named) ?? (earlier && reading.get(earlier))
-    if (confirm === undefined)
-      throw parameterFault('no message of this group awaits a confirmation')
-    await confirm(isLast)
-    return {}
-  },
   'door/group-watch': ({ group }, { running, signal }) =>
     eventFlow(signal, (emit) => watchGroup(running, running.get(group), emit)),
   'door/group-events': (_params, { running, signal }) =>
@@ -95,36 +70,6 @@ export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
 /** The parameters of a call have no field that is undefined, although their type permits it. */
 export function given<Params>(params: Params) {
   return params as { [Name in keyof Params]: Exclude<Params[Name], undefined> }
-}
-
-function readMessages(group: Group, call: Call) {
-  const { signal } = call
-  signal.throwIfAborted()
-  const confirmations = confirmationsOf(call)
-  const messages = group.messages({ signal })
-  let step = messages.next()
-  let confirmed: PromiseWithResolvers<boolean> | undefined
-  const confirm = async (isLast: boolean) => {
-    confirmations.delete(group)
-    step = isLast ? messages.return() : messages.next()
-    step.catch(() => {})
-    confirmed?.resolve(isLast)
-    if (isLast) await step
-  }
-  signal.addEventListener('abort', () => {
-    if (confirmations.get(group) === confirm) confirmations.delete(group)
-    confirmed?.resolve(true)
-    endings.set(group, Promise.allSettled([step, messages.throw(keepUnread)]))
-  })
-  return (async function* () {
-    for (let isLast = false; !isLast; isLast = await confirmed.promise) {
-      const { done, value } = await step
-      if (done || signal.aborted) throw new GroupError('GROUP_STATE', 'the group was closed')
-      confirmed = Promise.withResolvers()
-      confirmations.set(group, confirm)
-      yield { ...value, epoch: Number(group.epoch) }
-    }
-  })()
 }
 
 /** An agent that forgets a group and joins it again has a new `Group` with the same id. */

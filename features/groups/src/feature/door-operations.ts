@@ -1,7 +1,8 @@
-// How programs at the door send to a group and hear it. The peer of their frame is the group.
+// How programs at the door send to a group and read it.
 
 import type { DoorOperation } from '@myelin/feature'
 import type { RunningGroups } from './agent-groups.ts'
+import { readFlag } from './names.ts'
 
 const purpose = 'take part in groups'
 
@@ -22,10 +23,15 @@ export const doorOperations: readonly DoorOperation<RunningGroups>[] = [
     purpose,
     channel: ({ peer }, running) => {
       const group = running.get(peer)
-      return async ({ signal, give }) => {
-        for await (const { from, type, id, sentMs, payload } of group.messages({ signal }))
-          await give({ peer: from, type, payload, options: { id, sentMs } })
-      }
+      return async (channel) => await (await import('./door-readers.ts')).hear(group, channel)
     },
+  },
+  {
+    name: 'read',
+    op: 23,
+    flag: readFlag,
+    purpose,
+    reader: async (name, options, running) =>
+      (await import('./door-readers.ts')).read(running.get(name), options),
   },
 ]

@@ -53,7 +53,15 @@ export const gap = recordFor<GroupGap>(
     to: agentId,
     id: optional(anyText),
     epoch: optional(count),
-    reason: oneOf('discarded', 'refused', 'unconfirmed', 'unread', 'unreadable', 'missing'),
+    reason: oneOf(
+      'discarded',
+      'refused',
+      'unconfirmed',
+      'unread',
+      'unreadable',
+      'missing',
+      'abandoned',
+    ),
     atMs: count,
   },
   'GroupGap',
@@ -155,29 +163,6 @@ export const groupDoorMethods = {
     caller: 'whole',
     params: { ...named, type: anyText, payload: anyBytes },
     result: record({ id: anyText }, 'GroupPublication'),
-  },
-  'door/group-messages': {
-    describes:
-      'Gives the messages of a group, each after the `group-confirm` of the one before. A message that is not confirmed stays for the next reader.',
-    caller: 'whole',
-    params: named,
-    yields: record(
-      {
-        id: anyText,
-        from: agentId,
-        type: anyText,
-        sentMs: count,
-        payload: anyBytes,
-        epoch: about('The present epoch of the group.', count),
-      },
-      'GroupDelivery',
-    ),
-  },
-  'door/group-confirm': {
-    describes:
-      'Deletes the message that `group-messages` has given last. With `isLast`, that reader ends.',
-    caller: 'whole',
-    params: { ...named, isLast: optional(flag, false) },
   },
   'door/group-watch': {
     describes: 'Watches the events of one group and of its ballots from now on.',

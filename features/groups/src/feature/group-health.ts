@@ -13,7 +13,13 @@ export function groupLines(groups: Groups, self: AgentId, nowMs: number): readon
     if (group.successor !== undefined) return []
     if (!group.isMember) return removalLines(group, self)
     const troubles = [...claimLines(group, self), ...splitLines(group), ...gapLines(group, nowMs)]
-    return [stepLine(group, self), ...adminLines(group), ...renewalLines(group), ...troubles]
+    return [
+      stepLine(group, self),
+      ...adminLines(group),
+      ...renewalLines(group),
+      ...troubles,
+      ...deadLines(group),
+    ]
   })
   for (const id of damaged) {
     const says = `the records of the group ${id} are damaged, and were set aside`
@@ -67,9 +73,21 @@ function splitLines({ id, name, rivals }: Group): HealthLine[] {
   return [{ check: 'split', state: 'warning', says, mend }]
 }
 
-/** What a policy refuses is no trouble. */
+function deadLines(group: Group): HealthLine[] {
+  const { deadLetters } = group[internals].inbox
+  if (deadLetters === 0) return []
+  const says = `the group ${JSON.stringify(group.name)} has ${deadLetters} dead letters`
+  const hint = 'read them with the option deadLetters of group.inbox'
+  return [{ check: 'dead-letters', state: 'warning', says, mend: hint }]
+}
+
+/** What a policy refuses is no trouble, and every `break` of a loop abandons a message. */
+function isUsual({ reason }: Group['gaps'][number]): boolean {
+  return reason === 'refused' || reason === 'abandoned'
+}
+
 function gapLines({ name, gaps }: Group, nowMs: number): HealthLine[] {
-  const { length } = gaps.filter((gap) => gap.reason !== 'refused' && nowMs - gap.atMs < gapShownMs)
+  const { length } = gaps.filter((gap) => !isUsual(gap) && nowMs - gap.atMs < gapShownMs)
   if (length === 0) return []
   const says = `the group ${JSON.stringify(name)} has not delivered ${length} message${length === 1 ? '' : 's'} in the last day`
   const mend = 'find them under "gaps" in "myelin group list --json", and have them sent again'

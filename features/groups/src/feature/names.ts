@@ -7,3 +7,5 @@ export const databaseName = 'groups.sqlite'
 export const keyName = 'groups.key'
 /** The groups without their keys, in the store of the home. */
 export const listName = 'groups.json'
+/** The flag of the door's operation `read`. */
+export const readFlag = 1

@@ -1,11 +1,21 @@
-// Messages of a group that were not read yet. They are in the store from the moment at which their
-// key is deleted until a reader asks for the next one.
+// Messages of a group that were not read yet, and its dead letters. They are in the store from the
+// moment at which their key is deleted until a reader ends them.
 
-import { concatBytes, hexDecode, hexEncode } from '@myelin/base'
+import { type Clock, concatBytes, hexDecode, hexEncode } from '@myelin/base'
+import {
+  joinGaps,
+  type MessageReader,
+  type QueueEntry,
+  type QueueOutcome,
+  type QueueReaderOptions,
+  type ReaderGap,
+  ReadQueue,
+  type Taken,
+} from '@myelin/fabric/reading'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { GroupError } from '../errors.ts'
-import { unreadMessagesMax } from '../limits.ts'
-import type { Changes, GroupRecords } from '../storage/group-records.ts'
+import { deadLettersMax, unreadMessagesMax } from '../limits.ts'
+import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
 import { decodeLetter, encodeLetter, type Letter } from './letter.ts'
 
 /** A message of a group. */
@@ -14,118 +24,225 @@ export interface GroupMessage extends Letter {
   readonly from: AgentId
 }
 
-interface Unread {
-  readonly key: string
-  readonly message: GroupMessage
+/** A message of a group that a reader has taken. End it with `ack`, `release` or `refuse`. */
+export interface TakenGroupMessage extends GroupMessage, Taken {}
+
+export interface InboxParts {
+  readonly clock: Clock
+  readonly records: GroupRecords
+  /** Stores what `collect` adds, in turn with the group's other changes. */
+  write(collect: (changes: Changes) => void): Promise<void>
+  /** Called when `hasReader` may have changed. */
+  readerChanged(): void
+  /** Called when a reader opens, for the message that a loop of `messages` had when it was left. */
+  abandoned(message: Abandoned): void
 }
 
-/** Throw this into a reader to end it, and to keep its last message for the next one. */
-export const keepUnread = Symbol('keep unread')
+type Abandoned = Pick<GroupMessage, 'from' | 'id'>
+
+interface Entry extends QueueEntry {
+  readonly message: GroupMessage
+  /** Whether the last reader that had it is the sole one. */
+  isInLoop?: boolean
+}
+
+type Kind = 'inbox' | 'dead'
 
 export class Inbox {
-  /** Called when `hasReader` has changed. */
-  readerChanged: (() => void) | undefined
-  readonly #records: GroupRecords
-  #unread: Unread[] = []
-  #sequence = 0
-  #wake: (() => void) | undefined
-  #isRead = false
-  #interrupt: AbortController | undefined
-  #isClosed = false
+  readonly #parts: InboxParts
+  readonly #unread: ReadQueue<Entry>
+  readonly #dead: ReadQueue<Entry>
+  readonly #readers = new Set<Disposable>()
+  #sole: Disposable | undefined
+  #abandoned: Abandoned | undefined
+  #lastCursor: number
+  /** What is missing before the next message. */
+  #gap: ReaderGap | undefined
+  /** The changes of readers that wait for their write. */
+  #pending: Changes | undefined
+  #writing: Promise<void> = Promise.resolve()
 
-  constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>) {
-    this.#records = records
+  constructor(parts: InboxParts, loaded: ReadonlyMap<string, Uint8Array>) {
+    const { clock, records } = parts
+    const shared = { clock, settled: () => this.#writing }
+    this.#parts = parts
+    this.#unread = new ReadQueue({
+      ...shared,
+      count: (entry) => this.#change((changes) => this.#saveAttempts(entry, changes)),
+      finish: (entry, outcome) =>
+        void this.#change((changes) => this.#finish(entry, outcome, changes)),
+    })
+    this.#dead = new ReadQueue({
+      ...shared,
+      count: () => undefined,
+      finish: (entry) => void this.#change((changes) => this.#delete('dead', entry, changes)),
+    })
+    const documentAt = <Value>(name: string) =>
+      records.decoded(loaded, name, () => documentOf<Value>(loaded, name))
+    this.#lastCursor = Number(documentAt('last-cursor')) || 0
+    this.#abandoned = documentAt('abandoned')
     for (const name of [...loaded.keys()].sort()) {
-      if (!name.startsWith('inbox/')) continue
-      this.#sequence = Math.max(this.#sequence, Number.parseInt(name.slice(6), 10) + 1 || 0)
-      const message = records.decoded(loaded, name, (bytes) => {
-        const letter = decodeLetter(bytes.subarray(32))
-        return letter.ok ? { ...letter.value, from: agentIdOf(bytes.slice(0, 32)) } : undefined
-      })
-      if (message !== undefined) this.#unread.push({ key: name, message })
+      const [, kind, number] = /^(inbox|dead)\/(\d+)$/.exec(name) ?? []
+      if (number === undefined) continue
+      const cursor = Number(number) + 1
+      this.#lastCursor = Math.max(this.#lastCursor, cursor)
+      const message = records.decoded(loaded, name, decodeMessage)
+      const { attempts = 0, gap } = documentAt<Partial<Entry>>(keyOf('attempts', cursor)) ?? {}
+      const queue = kind === 'dead' ? this.#dead : this.#unread
+      if (message !== undefined) queue.add({ cursor, attempts, gap, message })
     }
   }
 
   get size(): number {
-    return this.#unread.length
+    return this.#unread.size
+  }
+
+  get deadLetters(): number {
+    return this.#dead.size
+  }
+
+  get hasReader(): boolean {
+    return this.#readers.size > 0
+  }
+
+  /** Removes all unread messages, so that they can be added to the inbox of a renewed group. */
+  takeAll(changes: Changes): GroupMessage[] {
+    const entries = this.#unread.clear()
+    for (const entry of entries) this.#delete('inbox', entry, changes)
+    return entries.map(({ message }) => message)
   }
 
   /** Returns the unread message that had to make room. */
   add(message: GroupMessage, changes: Changes): GroupMessage | undefined {
-    const key = `inbox/${String(this.#sequence).padStart(12, '0')}`
-    this.#sequence += 1
-    this.#unread.push({ key, message })
-    const value = concatBytes(publicKeyOf(message.from), encodeLetter(message))
-    this.#records.bytes(key, value, changes)
-    const oldest = this.#unread.length > unreadMessagesMax ? this.#unread.shift() : undefined
-    if (oldest !== undefined) this.#records.bytes(oldest.key, undefined, changes)
+    this.#lastCursor += 1
+    const entry = { cursor: this.#lastCursor, attempts: 0, gap: this.#gap, message }
+    this.#gap = undefined
+    this.#unread.add(entry)
+    this.#save('inbox', entry, changes)
+    this.#parts.records.document('last-cursor', this.#lastCursor, changes)
+    if (entry.gap !== undefined) this.#saveAttempts(entry, changes)
+    const [oldest, next] = this.size > unreadMessagesMax ? this.#unread.dropOldest() : []
+    if (oldest !== undefined) this.#delete('inbox', oldest, changes)
+    if (next !== undefined) this.#saveAttempts(next, changes)
     return oldest?.message
   }
 
-  get hasReader(): boolean {
-    return this.#isRead
+  /** Lets the next message say that one is missing before it. */
+  noteGap(reason: ReaderGap['reason']): void {
+    this.#gap = joinGaps(this.#gap, { reason, count: 1 })
   }
 
-  /** Removes all messages, so that they can be added to the inbox of a renewed group. */
-  takeAll(changes: Changes): GroupMessage[] {
-    for (const { key } of this.#unread) this.#records.bytes(key, undefined, changes)
-    return this.#unread.splice(0).map(({ message }) => message)
-  }
-
-  /** Wakes the reader. Called when new messages are in the store. */
+  /** Wakes the readers. Called when new messages are in the store. */
   announce(): void {
-    this.#wake?.()
+    this.#unread.wake()
   }
 
-  /** Ends the loop of the present reader. */
-  interrupt(): void {
-    this.#interrupt?.abort()
+  reader(options: QueueReaderOptions, isSole = false): MessageReader<TakenGroupMessage> {
+    const present = (entry: Entry): GroupMessage => {
+      entry.isInLoop = isSole
+      // The reader may change its payload, and a later one may get the same message.
+      return { ...entry.message, payload: entry.message.payload.slice() }
+    }
+    if (options.deadLetters === true) return this.#dead.reader({ attemptsMax: Infinity, present })
+    const closed = () => {
+      this.#readers.delete(reader)
+      if (this.#sole === reader) this.#sole = undefined
+      this.#parts.readerChanged()
+    }
+    const reader = this.#unread.reader({ attemptsMax: options.attemptsMax, present, closed })
+    this.#reportAbandoned()
+    this.#readers.add(reader)
+    this.#parts.readerChanged()
+    return reader
   }
 
-  close(): void {
-    this.#isClosed = true
-    this.#wake?.()
-  }
-
-  /** There is one reader at a time. `done` deletes the record of a message that was read. */
-  async *read(
-    done: (key: string) => Promise<void>,
-    signal: AbortSignal | undefined,
-  ): AsyncGenerator<GroupMessage, void, void> {
-    if (this.#isRead) {
+  /** The reader of `messages`, of which there is one at a time. What it refuses is abandoned. */
+  soleReader(): MessageReader<TakenGroupMessage> {
+    if (this.#sole !== undefined) {
       const message = 'the messages of this group have a reader already; end that loop first'
       throw new GroupError('GROUP_STATE', message, { kind: 'usage' })
     }
-    this.#isRead = true
-    this.readerChanged?.()
-    const interrupt = new AbortController()
-    this.#interrupt = interrupt
-    const ends = AbortSignal.any([interrupt.signal, ...(signal ? [signal] : [])])
-    ends.addEventListener('abort', () => this.#wake?.(), { once: true })
-    try {
-      while (!ends.aborted) {
-        const next = this.#unread[0]
-        if (next !== undefined) {
-          let isKept = false
-          try {
-            yield next.message
-          } catch (thrown) {
-            isKept = thrown === keepUnread
-            throw thrown
-          } finally {
-            if (!isKept) {
-              this.#unread = this.#unread.filter((other) => other !== next)
-              await done(next.key)
-            }
-          }
-        } else if (this.#isClosed) return
-        else await new Promise<void>((resolve) => (this.#wake = resolve))
-      }
-    } finally {
-      this.#isRead = false
-      this.readerChanged?.()
-    }
+    const reader = this.reader({}, true)
+    this.#sole = reader
+    return reader
   }
+
+  /** Closes the present readers. */
+  interrupt(): void {
+    for (const reader of this.#readers) reader[Symbol.dispose]()
+  }
+
+  /** Resolves when the last changes of the readers are stored. */
+  async close(): Promise<void> {
+    this.#unread.close()
+    this.#dead.close()
+    await this.#writing.catch(() => {})
+  }
+
+  #reportAbandoned(): void {
+    if (this.#abandoned === undefined) return
+    this.#parts.abandoned(this.#abandoned)
+    this.#abandoned = undefined
+    void this.#change((changes) => this.#parts.records.bytes('abandoned', undefined, changes))
+  }
+
+  #finish(entry: Entry, outcome: QueueOutcome, changes: Changes): void {
+    this.#delete('inbox', entry, changes)
+    if (outcome === 'acknowledged') return
+    if (outcome === 'refused' && entry.isInLoop === true) {
+      const { from, id } = entry.message
+      this.#abandoned = { from, id }
+      this.#parts.records.document('abandoned', this.#abandoned, changes)
+      return
+    }
+    const { cursor, message } = entry
+    this.#dead.add({ cursor, attempts: 0, message })
+    this.#save('dead', entry, changes)
+    const [oldest] = this.#dead.size > deadLettersMax ? this.#dead.dropOldest() : []
+    if (oldest !== undefined) this.#delete('dead', oldest, changes)
+    this.#dead.wake()
+  }
+
+  /** The end of one message and the attempt of the next share a write. */
+  #change(change: (changes: Changes) => void): Promise<void> {
+    if (this.#pending === undefined) {
+      const pending: Changes = new Map()
+      const collect = (changes: Changes) => {
+        this.#pending = undefined
+        for (const [key, value] of pending) changes.set(key, value)
+      }
+      this.#pending = pending
+      this.#writing = new Promise<void>((resolve) => this.#parts.clock.defer(resolve)).then(() =>
+        this.#parts.write(collect),
+      )
+      this.#writing.catch(() => {})
+    }
+    change(this.#pending)
+    return this.#writing
+  }
+
+  #save(kind: Kind, { cursor, message }: Entry, changes: Changes): void {
+    const value = concatBytes(publicKeyOf(message.from), encodeLetter(message))
+    this.#parts.records.bytes(keyOf(kind, cursor), value, changes)
+  }
+
+  #saveAttempts({ cursor, attempts, gap }: Entry, changes: Changes): void {
+    this.#parts.records.document(keyOf('attempts', cursor), { attempts, gap }, changes)
+  }
+
+  #delete(kind: Kind, { cursor }: Entry, changes: Changes): void {
+    for (const one of [kind, 'attempts'] as const)
+      this.#parts.records.bytes(keyOf(one, cursor), undefined, changes)
+  }
+}
+
+function keyOf(kind: Kind | 'attempts', cursor: number): string {
+  return `${kind}/${String(cursor - 1).padStart(12, '0')}`
+}
+
+function decodeMessage(bytes: Uint8Array): GroupMessage | undefined {
+  const letter = decodeLetter(bytes.subarray(32))
+  return letter.ok ? { ...letter.value, from: agentIdOf(bytes.slice(0, 32)) } : undefined
 }
 
 export function randomId(random: { fill(target: Uint8Array): Uint8Array }): string {

@@ -81,6 +81,8 @@ export interface DoorOptions {
       readonly from?: string | undefined
       readonly name?: string | undefined
       readonly after?: number | 'now' | undefined
+      /** For the loop of an attached `group.messages`. */
+      readonly isSole?: boolean | undefined
     }
   /** The `answer` or `fail` that ends a mail. */
   mailEnd: { readonly delayMs?: number | undefined }
@@ -151,6 +153,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     ...credit,
     attemptsMax: optional(count),
     deadLetters: option,
+    isSole: option,
     from: optional(shortText),
     name: optional(shortText),
     after: optional(either(count, oneOf('now'))),

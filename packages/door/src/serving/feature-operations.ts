@@ -59,12 +59,15 @@ async function feed(
     const give = async ({ peer, type, payload, options }: DoorMessage) => {
       stop.signal.throwIfAborted()
       const { promise, resolve, reject } = Promise.withResolvers<boolean>()
-      const close = () => (parts.signal.aborted ? reject(programGone()) : resolve(false))
+      const close = () => reject(programGone())
       const number = parts.questions.nextNumber()
       const message = { op: op.message, id, number, peer, type, options: JSON.stringify(options) }
       stop.signal.addEventListener('abort', close)
       // An answer takes effect before the next frame, which may close the channel.
-      parts.questions.expect(number, { resolve: () => resolve(true), reject })
+      parts.questions.expect(number, {
+        resolve: (answer) => resolve(answer.op === op.answer),
+        reject,
+      })
       try {
         await inflow.deliver({ ...message, payload }, permitted)
         return await promise

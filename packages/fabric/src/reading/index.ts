@@ -11,4 +11,10 @@ export {
   ReadQueue,
   type Taken,
 } from './read-queue.ts'
-export { type MessageReader, type NextOptions, Reader, type ReaderSource } from './reader.ts'
+export {
+  type MessageReader,
+  mapReader,
+  type NextOptions,
+  Reader,
+  type ReaderSource,
+} from './reader.ts'

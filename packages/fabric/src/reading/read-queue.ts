@@ -98,10 +98,6 @@ export class ReadQueue<Entry extends QueueEntry> {
     return this.#all.size
   }
 
-  get entries(): Entry[] {
-    return Array.from(this.#all, ({ entry }) => entry)
-  }
-
   /** Call `wake` afterwards. */
   add(entry: Entry): void {
     this.#serial += 1
@@ -127,6 +123,13 @@ export class ReadQueue<Entry extends QueueEntry> {
     const gap = joinGaps(slot.entry.gap, { reason: 'dropped', count: 1 })
     if (next !== undefined) next.entry.gap = joinGaps(gap, next.entry.gap)
     return [slot.entry, next?.entry]
+  }
+
+  /** Removes all entries, and returns them. */
+  clear(): Entry[] {
+    const slots = [...this.#all]
+    for (const slot of slots) this.#remove(slot, 'dropped')
+    return slots.map(({ entry }) => entry)
   }
 
   wake(): void {
@@ -186,7 +189,7 @@ export class ReadQueue<Entry extends QueueEntry> {
       const isSpent = entry.attempts >= attemptsMax
       const presented = isSpent ? undefined : reading.present(entry)
       if (presented === undefined) {
-        unseen = entry.gap
+        unseen = entry.attempts === 0 ? entry.gap : undefined
         this.#finish(slot, isSpent ? 'failed' : 'refused')
         continue
       }

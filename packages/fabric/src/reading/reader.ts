@@ -117,3 +117,27 @@ export function checkedAttempts(attemptsMax: number | undefined): number | undef
   if ((attemptsMax ?? 1) >= 1) return attemptsMax ?? undefined
   throw new FabricError('FABRIC_OPTION', 'attemptsMax must be 1 or more', { kind: 'usage' })
 }
+
+/** A reader that changes the messages of another, and may replace or drop its errors. */
+export function mapReader<Item, Mapped>(
+  reader: MessageReader<Item>,
+  map: (item: Item) => Promise<Mapped>,
+  recover = (error: unknown): undefined => {
+    throw error
+  },
+): MessageReader<Mapped> {
+  return {
+    next: async (options) => {
+      const item = await reader.next(options).catch(recover)
+      return item === undefined ? undefined : await map(item)
+    },
+    async *[Symbol.asyncIterator]() {
+      try {
+        for await (const item of reader) yield await map(item)
+      } catch (error) {
+        recover(error)
+      }
+    },
+    [Symbol.dispose]: () => reader[Symbol.dispose](),
+  }
+}

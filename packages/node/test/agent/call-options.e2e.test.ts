@@ -61,6 +61,7 @@ async function receivers(stack: AsyncDisposableStack): Promise<Record<string, un
     'myelin:attachAgent().vault.open()': await attached.vault.open('vault'),
     'myelin:createAgent()': agent,
     [at('mail.inbox()')]: agent.mail.inbox(),
+    [at('topics.inbox()')]: await agent.topics.inbox('news'),
     [at('jobs.work()')]: agent.jobs.work('idle', () => {}),
     [at('jobs.submit()')]: await agent.jobs.submit('queue', 1),
     [at('groups.create()')]: await agent.groups.create('group'),

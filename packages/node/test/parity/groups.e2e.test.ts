@@ -192,3 +192,44 @@ bothWays(
   },
   { types: ['early', 'late'], isNamed: true, elected: [true, 1, true, 3, true], left: 0 },
 )
+
+bothWays(
+  'a message comes again when its reader fails, and then is a dead letter',
+  async (scene) => {
+    const { group, theirs } = await team(scene)
+    for (const value of [1, 2]) await theirs.send('note', bytes(value))
+    const seen: unknown[] = []
+    for (let isDone = false; !isDone; )
+      await codeOf(async () => {
+        for await (const { payload, cursor, attempts, ack } of group.inbox({ attemptsMax: 2 })) {
+          seen.push([...payload, cursor, attempts])
+          if (payload[0] === 1) throw new Error('no')
+          isDone = true
+          return await ack()
+        }
+      })
+    const { lines } = await scene.agent.health()
+    using dead = group.inbox({ deadLetters: true })
+    return [
+      ...seen,
+      (await dead.next())?.payload,
+      lines.some(({ check }) => check === 'dead-letters'),
+    ]
+  },
+  [[1, 1, 0], [1, 1, 1], [2, 2, 0], bytes(1), true],
+)
+
+bothWays(
+  'the next reader learns of the message that a loop of messages was left with',
+  async (scene) => {
+    const { group, theirs } = await team(scene)
+    const [first] = [await theirs.send('note', bytes(1)), await theirs.send('note', bytes(2))]
+    await codeOf(async () => {
+      for await (const _ of group.messages()) throw new Error('no')
+    })
+    const { value } = await group.messages().next()
+    await group.update()
+    return [value?.payload, group.gaps.map(({ id, reason }) => [id === first, reason])]
+  },
+  [bytes(2), [[true, 'abandoned']]],
+)

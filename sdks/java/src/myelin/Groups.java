@@ -57,19 +57,6 @@ public final class Groups {
         return links.call("group-publish", params.fields, GroupPublication::read);
     }
 
-    /**
-     * Gives the messages of a group, each after the {@code group-confirm} of the one before. A message that is
-     * not confirmed stays for the next reader.
-     */
-    public CompletableFuture<Values<GroupDelivery>> messages(GroupMessagesParams params) {
-        return Fields.follow(links, "group-messages", params.fields, GroupDelivery::read);
-    }
-
-    /** Deletes the message that {@code group-messages} has given last. With {@code isLast}, that reader ends. */
-    public CompletableFuture<Void> confirm(GroupConfirmParams params) {
-        return links.call("group-confirm", params.fields, result -> null);
-    }
-
     /** Watches the events of one group and of its ballots from now on. */
     public CompletableFuture<Values<Map<String, Object>>> watch(GroupWatchParams params) {
         return Fields.follow(links, "group-watch", params.fields, Fields::object);
@@ -304,37 +291,6 @@ public final class Groups {
             fields.put("group", group);
             fields.put("type", type);
             fields.put("payload", payload);
-        }
-    }
-
-    /** The parameters of {@link #messages}. */
-    public static final class GroupMessagesParams {
-        private final Map<String, Object> fields = Json.object();
-
-        /**
-         * Takes the required parameters.
-         * @param group The id of the group, or its name if no other has it.
-         */
-        public GroupMessagesParams(String group) {
-            fields.put("group", group);
-        }
-    }
-
-    /** The parameters of {@link #confirm}. */
-    public static final class GroupConfirmParams {
-        private final Map<String, Object> fields = Json.object();
-
-        /**
-         * Takes the required parameters.
-         * @param group The id of the group, or its name if no other has it.
-         */
-        public GroupConfirmParams(String group) {
-            fields.put("group", group);
-        }
-
-        public GroupConfirmParams isLast(boolean isLast) {
-            fields.put("isLast", isLast);
-            return this;
         }
     }
 
@@ -652,7 +608,7 @@ public final class Groups {
     /**
      * A field that is missing is null or false.
      * @param reason It is one of {@code discarded}, {@code refused}, {@code unconfirmed}, {@code unread}, {@code
-     * unreadable}, {@code missing}.
+     * unreadable}, {@code missing}, {@code abandoned}.
      */
     public record GroupGap(
             String from,
@@ -764,26 +720,6 @@ public final class Groups {
             Map<String, Object> fields = Fields.object(json);
             return new GroupPublication(
                     Fields.text(fields.get("id")));
-        }
-    }
-
-    /** @param epoch The present epoch of the group. */
-    public record GroupDelivery(
-            String id,
-            String from,
-            String type,
-            long sentMs,
-            byte[] payload,
-            long epoch) {
-        static GroupDelivery read(Object json) {
-            Map<String, Object> fields = Fields.object(json);
-            return new GroupDelivery(
-                    Fields.text(fields.get("id")),
-                    Fields.text(fields.get("from")),
-                    Fields.text(fields.get("type")),
-                    Fields.integer(fields.get("sentMs")),
-                    Fields.bytes(fields.get("payload")),
-                    Fields.integer(fields.get("epoch")));
         }
     }
 

@@ -7,18 +7,35 @@ from typing import TYPE_CHECKING, Any
 
 from . import _frames as f
 from . import payloads
-from .channels import Reader
+from ._calls import given
+from .channels import Inbox, Reader, open_queue
 from .messages import Message
 
 if TYPE_CHECKING:
     from .agent import Agent
 
 
-class _Heard(Reader[Message]):
-    def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Message:
-        message = Message(peer, type, payload)
+class GroupMessage(Message):
+    """A message of a group."""
+
+    id: str
+    """What ``send`` has returned to its sender."""
+    sent_ms: int
+
+
+class _Heard(Reader[GroupMessage]):
+    def _item(
+        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer
+    ) -> GroupMessage:
+        message, about = GroupMessage(peer, type, payload), json.loads(options)
         message._is_raw = type != "json"
+        message.id, message.sent_ms = about["id"], about["sentMs"]
         return message
+
+    def _close(self) -> None:
+        while self._taken and self.link.is_open:
+            self.link.fail(self._taken.popleft()[1], "PROGRAM", "the loop was left", "protocol")
+        super()._close()
 
 
 class Group:
@@ -39,8 +56,15 @@ class Group:
         )
         return str(json.loads(bytes(answer))["id"])
 
-    async def messages(self) -> Reader[Message]:
-        """Reads what other members send. The next message arrives when you have read this one."""
+    async def inbox(self, *, attempts_max: int | None = None, dead_letters: bool = False) -> Inbox:
+        """Reads what other members send. Each message is acknowledged when you ask for the next one, and
+        comes again if you fail or die before."""
+        options = given(attemptsMax=attempts_max, deadLetters=dead_letters)
+        return await open_queue(self._agent, f.READ, options, self.id, f.GROUP_FLAG)
+
+    async def messages(self) -> Reader[GroupMessage]:
+        """Reads with one loop at a time. Each message is deleted when you ask for the next one or close
+        the reader, also after an exception. Use ``inbox`` if such a message has to come again."""
         return await self._agent._life.reader(
             _Heard, lambda link, one: link.call(f.HEAR, self.id, channel=one)
         )

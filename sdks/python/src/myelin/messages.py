@@ -145,6 +145,9 @@ class Mail(Message):
         self.id: str = about.get("id", "")
         """Stays the same when it is delivered again. A publication has only its cursor."""
         self.cursor: int = about.get("cursor", 0)
+        if "sentMs" in about:
+            # The payloads of groups are bytes in all languages.
+            self._is_raw = type != "json"
         self.topic: str | None = about.get("topic")
         self.gap = Gap(**about["gap"]) if "gap" in about else None
         """Set if messages are missing right before this one."""

@@ -412,20 +412,6 @@ class GroupPublication(TypedDict):
     id: str
 
 
-GroupDelivery = TypedDict(
-    "GroupDelivery",
-    {
-        "id": str,
-        "from": str,
-        "type": str,
-        "sentMs": int,
-        "payload": bytes,
-        # The present epoch of the group.
-        "epoch": int,
-    },
-)
-
-
 class GroupsEvent(TypedDict):
     kind: Literal["invited", "refused", "withdrawn", "joined"]
     invitation: NotRequired[GroupInvitationTerms]

@@ -1019,39 +1019,6 @@ class Methods(Caller):
         )
         return result
 
-    async def group_messages(
-        self,
-        *,
-        group: str,
-    ) -> Flow[t.GroupDelivery]:
-        """Gives the messages of a group, each after the ``group-confirm`` of the one before. A message
-        that is not confirmed stays for the next reader.
-
-        :param group: The id of the group, or its name if no other has it.
-        """
-        result: Flow[t.GroupDelivery] = await self._follow(
-            "group-messages",
-            group=group,
-        )
-        return result
-
-    async def group_confirm(
-        self,
-        *,
-        group: str,
-        is_last: bool | None = None,
-    ) -> None:
-        """Deletes the message that ``group-messages`` has given last. With ``isLast``, that reader
-        ends.
-
-        :param group: The id of the group, or its name if no other has it.
-        """
-        await self._call(
-            "group-confirm",
-            group=group,
-            isLast=is_last,
-        )
-
     async def group_watch(
         self,
         *,

@@ -66,17 +66,6 @@ impl<'a> Groups<'a> {
         self.0.call("group-publish", params)
     }
 
-    /// Gives the messages of a group, each after the `group-confirm` of the one before. A message
-    /// that is not confirmed stays for the next reader.
-    pub fn messages(&self, params: &GroupMessagesParams) -> Result<Items<GroupDelivery>, Error> {
-        self.0.follow("group-messages", params)
-    }
-
-    /// Deletes the message that `group-messages` has given last. With `isLast`, that reader ends.
-    pub fn confirm(&self, params: &GroupConfirmParams) -> Result<(), Error> {
-        self.0.call("group-confirm", params)
-    }
-
     /// Watches the events of one group and of its ballots from now on.
     pub fn watch(&self, params: &GroupWatchParams) -> Result<Items<Json>, Error> {
         self.0.follow("group-watch", params)
@@ -299,38 +288,6 @@ impl Encode for GroupPublishParams {
             .with("group", &self.group)
             .with("type", &self.r#type)
             .with("payload", &self.payload)
-            .end()
-    }
-}
-
-/// Parameters. Fill in the optional ones with `..Default::default()`.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct GroupMessagesParams {
-    /// The id of the group, or its name if no other has it.
-    pub group: String,
-}
-
-impl Encode for GroupMessagesParams {
-    fn encode(&self) -> Result<Option<String>, Error> {
-        Object::default()
-            .with("group", &self.group)
-            .end()
-    }
-}
-
-/// Parameters. Fill in the optional ones with `..Default::default()`.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct GroupConfirmParams {
-    /// The id of the group, or its name if no other has it.
-    pub group: String,
-    pub is_last: bool,
-}
-
-impl Encode for GroupConfirmParams {
-    fn encode(&self) -> Result<Option<String>, Error> {
-        Object::default()
-            .with("group", &self.group)
-            .flag("isLast", self.is_last)
             .end()
     }
 }
@@ -665,7 +622,8 @@ pub struct GroupGap {
     pub to: String,
     pub id: Option<String>,
     pub epoch: Option<u64>,
-    /// It is one of `discarded`, `refused`, `unconfirmed`, `unread`, `unreadable`, `missing`.
+    /// It is one of `discarded`, `refused`, `unconfirmed`, `unread`, `unreadable`, `missing`,
+    /// `abandoned`.
     pub reason: String,
     pub at_ms: u64,
 }
@@ -806,33 +764,6 @@ impl Decode for GroupPublication {
         let fields = Fields::of(json);
         Self {
             id: fields.get("id"),
-        }
-    }
-}
-
-/// A result, or a part of one.
-#[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
-pub struct GroupDelivery {
-    pub id: String,
-    pub from: String,
-    pub r#type: String,
-    pub sent_ms: u64,
-    pub payload: Vec<u8>,
-    /// The present epoch of the group.
-    pub epoch: u64,
-}
-
-impl Decode for GroupDelivery {
-    fn decode(json: &str) -> Self {
-        let fields = Fields::of(json);
-        Self {
-            id: fields.get("id"),
-            from: fields.get("from"),
-            r#type: fields.get("type"),
-            sent_ms: fields.get("sentMs"),
-            payload: fields.get("payload"),
-            epoch: fields.get("epoch"),
         }
     }
 }

@@ -1,5 +1,7 @@
 // The handle of a group in an attached program. Its members work like those of `Group`.
 
+import type { MessageReader, QueueReaderOptions } from '@myelin/fabric/reading'
+import { queueReaderRules } from '@myelin/fabric/reading'
 import type { AsyncReads } from '@myelin/feature/attached'
 import { refuseMembers } from '@myelin/feature/attached'
 import type { AgentId } from '@myelin/identity'
@@ -11,13 +13,14 @@ import type { InviteOptions } from '../../joining/invitation-book.ts'
 import type { GroupMember } from '../../member.ts'
 import type { GroupEvent } from '../../membership/group-event.ts'
 import { type AlertLevel, alertType, encodeAlert } from '../../messages/alert.ts'
-import type { GroupMessage } from '../../messages/inbox.ts'
+import type { GroupMessage, TakenGroupMessage } from '../../messages/inbox.ts'
+import { messageLoop } from '../../messages/message-loop.ts'
 import { amendRules, inviteRules, proposeRules, signalRules } from '../../options.ts'
 import type { Election } from '../../renewal/election.ts'
 import type { DoorBallots, DoorGroup } from './door-group.ts'
 import { charterParams, type GroupClient } from './group-client.ts'
 import { type GroupMirror, wholeBallot } from './group-mirror.ts'
-import { GroupReader } from './group-reader.ts'
+import { GroupReaders } from './group-reader.ts'
 
 const replaced = {
   unread: '(await group.status()).unread',
@@ -33,14 +36,14 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
   readonly ballots: DoorBallots<AsyncReads>
   readonly #client: GroupClient
   readonly #mirror: GroupMirror
-  readonly #reader: GroupReader
+  readonly #readers: GroupReaders
 
   constructor(client: GroupClient, mirror: GroupMirror) {
     this.id = mirror.id
     this.ballots = attachedBallots(client, mirror)
     this.#client = client
     this.#mirror = mirror
-    this.#reader = new GroupReader(client, mirror)
+    this.#readers = new GroupReaders(client, mirror)
     refuseMembers('group', this, { replaced, forOwner: { close: 'myelin down' } })
   }
 
@@ -102,7 +105,13 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<GroupMessage, void, void> {
     checkOptions('group.messages', options, signalRules)
-    return this.#reader.read(options.signal)
+    return messageLoop(() => this.#readers.open({ isSole: true }), options.signal)
+  }
+
+  inbox(options: QueueReaderOptions = {}): MessageReader<TakenGroupMessage> {
+    checkOptions('group.inbox', options, queueReaderRules)
+    const { attemptsMax, deadLetters } = options
+    return this.#readers.open({ attemptsMax, deadLetters })
   }
 
   watch(listener: (event: GroupEvent) => void): Disposable {
@@ -144,9 +153,9 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
     await this.#change(this.#client.call('group-leave', { group: this.id, isExact: true }))
   }
 
-  /** Ends the loop over the messages, if there is one. The agent remains a member. */
+  /** Closes the readers. The agent remains a member. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#reader.interrupt()
+    this.#readers.interrupt()
   }
 
   /** A change that was made has succeeded, even if the agent goes away before the state is read. */

@@ -16,7 +16,7 @@ type State =
   | 'isAdmin'
   | 'gaps'
   | 'successor'
-type Messages = 'send' | 'alert' | 'messages'
+type Messages = 'send' | 'alert' | 'messages' | 'inbox'
 type Changes = 'invite' | 'withdraw' | 'remove' | 'amend' | 'update' | 'leave' | 'elect'
 type Opening = 'create' | 'join' | 'enter' | 'open' | 'renew'
 

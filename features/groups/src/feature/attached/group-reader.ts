@@ -1,65 +1,54 @@
-// The loop over the messages of a group in an attached program. The agent deletes a message when the
-// program asks for the next one or leaves the loop, and keeps it if the program exits before that.
+// The readers of a group in an attached program. They go on after a restart of the agent.
 
-import type { GroupMessage } from '../../messages/inbox.ts'
+import { type MessageReader, mapReader, type QueueReaderOptions } from '@myelin/fabric/reading'
+import { GroupError } from '../../errors.ts'
+import type { TakenGroupMessage } from '../../messages/inbox.ts'
+import { readFlag } from '../names.ts'
 import type { GroupClient } from './group-client.ts'
 import type { GroupMirror } from './group-mirror.ts'
 
-export class GroupReader {
+type Delivery = TakenGroupMessage & { epoch?: number }
+
+export class GroupReaders {
   readonly #client: GroupClient
   readonly #mirror: GroupMirror
-  #interruption = new AbortController()
-  /** The sender and id of the last message, which comes again if the agent ends before deleting it. */
-  #last: string | undefined
+  readonly #open = new Set<Disposable>()
 
   constructor(client: GroupClient, mirror: GroupMirror) {
     this.#client = client
     this.#mirror = mirror
+    mirror.closeSignal.addEventListener('abort', () => this.interrupt())
   }
 
-  /** It goes on after a restart of the agent. */
-  async *read(signal: AbortSignal | undefined): AsyncGenerator<GroupMessage, void, void> {
-    const ends = [this.#interruption.signal, this.#mirror.closeSignal, ...(signal ? [signal] : [])]
-    const stop = AbortSignal.any([...ends, this.#client.door.closeSignal])
-    const channel = new AbortController()
-    // While the program has a message, the channel has to stay open for its confirmation.
-    let hasMessage = false
-    const close = () => hasMessage || channel.abort()
-    if (stop.aborted) return
-    stop.addEventListener('abort', close)
-    const group = this.#mirror.id
-    const deliveries = this.#client.resume(channel.signal, (open) =>
-      this.#client.follow('door/group-messages', { group }, open),
-    )
-    try {
-      for await (const { epoch, ...message } of deliveries) {
-        if (epoch !== this.#mirror.state.epoch) await this.#mirror.refresh().catch(() => {})
-        if (stop.aborted) return
-        const name = `${message.from} ${message.id}`
-        let isLast = true
-        hasMessage = true
-        try {
-          if (name !== this.#last) yield message
-          isLast = stop.aborted
-        } finally {
-          this.#last = name
-          // If the connection has ended, so has the channel, and the next one repeats the message.
-          await this.#client.call('door/group-confirm', { group, isLast }).catch(() => {})
-          hasMessage = false
-        }
-        if (stop.aborted) return
-      }
-    } catch (error) {
-      // As in an own agent, the loop ends with a group that is forgotten.
-      if (Object(error).code !== 'GROUP_UNKNOWN') throw error
-    } finally {
-      stop.removeEventListener('abort', close)
-      channel.abort()
+  open(options: QueueReaderOptions & { readonly isSole?: true }): MessageReader<TakenGroupMessage> {
+    const { door } = this.#client
+    const reading = { flag: readFlag, subject: this.#mirror.id, options, isTyped: false }
+    const { reader } = door.read<Delivery>(reading)
+    const close = () => {
+      this.#open.delete(reader)
+      reader[Symbol.dispose]()
     }
+    this.#open.add(reader)
+    if (this.#mirror.closeSignal.aborted) close()
+    const mapped = mapReader(reader, (delivery) => this.#refreshed(delivery), asGroupError)
+    return { ...mapped, [Symbol.dispose]: close }
   }
 
   interrupt(): void {
-    this.#interruption.abort()
-    this.#interruption = new AbortController()
+    for (const reader of this.#open) reader[Symbol.dispose]()
+    this.#open.clear()
   }
+
+  /** The properties of the group are as new as its last message. */
+  async #refreshed({ epoch, ...taken }: Delivery): Promise<TakenGroupMessage> {
+    if (epoch !== this.#mirror.state.epoch) await this.#mirror.refresh().catch(() => {})
+    return taken
+  }
+}
+
+/** As in an own agent, a reader ends with a group that is forgotten. */
+function asGroupError(error: unknown): undefined {
+  const { code = '', message, kind } = Object(error)
+  if (code === 'GROUP_UNKNOWN') return undefined
+  throw String(code).startsWith('GROUP_') ? new GroupError(code, message, { kind }) : error
 }
