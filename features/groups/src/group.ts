@@ -355,9 +355,9 @@ export class Group {
   async leave(): Promise<void> {
     const { self } = this.#parts
     const { admins } = this.charter
-    const others = this.members.filter(({ agent }) => agent !== self.agent)
+    const others = [...this.#generations.members].filter((agent) => agent !== self.agent)
     const isNewest = this.#newest() === this
-    if (isNewest && others.length > 0 && !others.some(({ agent }) => admins.includes(agent))) {
+    if (isNewest && others.length > 0 && !others.some((agent) => admins.includes(agent))) {
       const message = 'the last admin cannot leave; make another member an admin first'
       throw new GroupError('GROUP_FORBIDDEN', message, { kind: 'usage' })
     }

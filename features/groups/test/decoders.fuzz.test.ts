@@ -4,12 +4,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytes, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import fc from 'fast-check'
+import { decodeAwaited, decodeSections } from '../src/delivery/forwarding-frames.ts'
 import { decodeCharter } from '../src/epochs/charter.ts'
 import { decodeLineage } from '../src/epochs/lineage.ts'
 import { decodeAlert } from '../src/index.ts'
 import { decodeInvitation } from '../src/joining/invitation.ts'
 import { decodeFrame, encodeFrame, frameKinds } from '../src/messages/frame.ts'
 import { decodeLetter } from '../src/messages/letter.ts'
+import { decodeForwarded, decodeHeader } from '../src/messages/provenance.ts'
 import { decodeProposal, decodeTally, decodeVote } from '../src/votes/ballot.ts'
 
 test('decoders answer any bytes with a value or a fault', () => {
@@ -32,6 +34,17 @@ test('decoders answer any bytes with a value or a fault', () => {
         assert.equal(typeof decode(raw).ok, 'boolean')
         assert.equal(typeof decode(bytes(json)).ok, 'boolean')
       }
+    }),
+    { numRuns: 300 },
+  )
+})
+
+test('the decoders of forwarded messages throw for no bytes', () => {
+  const decoders = [decodeAwaited, decodeForwarded, decodeHeader, decodeSections]
+  const versioned = fc.tuple(fc.constantFrom(1, 3), fc.uint8Array({ maxLength: 300, size: 'max' }))
+  fc.assert(
+    fc.property(versioned, ([version, rest]) => {
+      for (const decode of decoders) decode(Uint8Array.of(version, ...rest))
     }),
     { numRuns: 300 },
   )

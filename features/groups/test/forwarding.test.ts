@@ -65,6 +65,20 @@ test('returning members read a conversation in its order while a sender is away'
   assert.deepEqual(copiesAt(ann), [])
 })
 
+test('a member that has to rejoin reads the question before the answer', async () => {
+  const { room, id, ann, bob, dia, say, gapsOf } = await team()
+  dia.isOnline = false
+  room.separate(bob, dia)
+  await groupOf(bob, id).update()
+  await say(bob, 'question')
+  await say(ann, 'answer')
+  bob.isOnline = false
+  await room.pass(3_600_000)
+  dia.isOnline = true
+  await room.run(40)
+  assert.deepEqual([await read(dia, id), gapsOf(dia)], [['question', 'answer'], []])
+})
+
 test('members that never reach each other talk through a third, with receipts', async () => {
   const { room, id, bob, dia, say } = await team()
   room.separate(bob, dia)

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { ByteWriter } from '@myelin/base'
 import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { groupLines } from '../src/feature/group-health.ts'
+import { internals } from '../src/group.ts'
 import { lineageLengthMax } from '../src/limits.ts'
 import { encodeFrame, frameKinds, noEpoch } from '../src/messages/frame.ts'
 
@@ -141,6 +142,20 @@ test('an old notice does not end a later membership', async () => {
   await dia.groups.receive(ann.agent, frame)
   // The epoch is a claim, so the proof has to be outdated by itself.
   await dia.groups.receive(bob.agent, frame.with(34 + 8, 99))
+  assert.equal(groupOf(dia, id).isMember, true)
+})
+
+test('a removal that no admin has signed is no proof', async () => {
+  const { room, id, bob, dia } = await team()
+  const fake = groupOf(await room.impostor(bob, id), id)
+  for (const _ of [1, 2, 3]) await fake.update()
+  await fake.amend({ removed: [dia.agent] })
+  const { membership } = fake[internals]
+  const notify = () =>
+    membership.write((changes) => membership.delivery.notices.notify(dia.agent, changes))
+  const [notice] = await room.intercept(notify)
+  assert.ok(notice && notice.frame.length > 200)
+  await dia.groups.receive(bob.agent, notice.frame)
   assert.equal(groupOf(dia, id).isMember, true)
 })
 

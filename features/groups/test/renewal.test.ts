@@ -59,6 +59,7 @@ test('a member that is away over two renewals misses nothing, and moves when it 
   // The MLS library compares keys with the system's clock, so the absence lies in the past.
   room.clock.skew(-10 * 86_400_000)
   await ann.groups.renew(groupOf(ann, id))
+  await assert.rejects(groupOf(ann, 'room').leave(), { code: 'GROUP_FORBIDDEN' })
   await say(room, ann, 'room', 'at once')
   const last = await ann.groups.renew(groupOf(ann, id))
   await moved(room, last.id, [bob])

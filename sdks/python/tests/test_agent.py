@@ -135,7 +135,7 @@ class Pair(unittest.IsolatedAsyncioTestCase):
             await asyncio.sleep(0.05)
         joined = await self.alice.groups.join("crew")
         reader = await joined.messages()
-        await self.bob.call("door/group-renew", group="crew")
+        await self.bob.call("group-renew", group="crew")
         while len(await team.members()) < 2:
             await asyncio.sleep(0.05)
         await team.send("note", "renewed")

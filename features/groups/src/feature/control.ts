@@ -92,7 +92,8 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
   },
   'group-leave': async ({ group, isExact }, call) => {
     const opened = await call.running.open(group)
-    if (isExact || (opened.isMember && opened.members.length > 1)) await opened.leave()
+    const { size } = opened[internals].generations.members
+    if (isExact || (opened.isMember && size > 1)) await opened.leave()
     else await call.running.forget(group)
     return {}
   },

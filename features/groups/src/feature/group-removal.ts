@@ -47,7 +47,9 @@ export async function removeFromGroups(
 
 /** Leaves all groups, or none if one would be left without an admin. */
 export async function leaveAll(groups: readonly Group[], self: AgentId): Promise<void> {
-  const joined = groups.filter(({ isMember, members }) => isMember && members.length > 1)
+  const joined = groups.filter(
+    (group) => group.isMember && group[internals].generations.members.size > 1,
+  )
   const hasOtherAdmin = ({ members, charter }: Group) =>
     members.some(({ agent }) => agent !== self && charter.admins.includes(agent))
   const needed = joined.find((group) => group.isAdmin && !hasOtherAdmin(group))

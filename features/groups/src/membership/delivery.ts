@@ -128,6 +128,7 @@ export class Delivery {
     const { agents, isMember, current } = this.#epochs
     if (!agents.has(from) || this.notices.isFormer(from)) return err('group_not_a_member')
     this.notices.withdraw(from)
+    if (epoch === current.id && kind !== 'commit-request') this.catchUp.agrees(from, changes)
     if (kind !== 'receipts') {
       if (isMember && kind === 'commit-request') this.catchUp.serve(from, epoch, changes)
       if (isMember && kind === 'amendments') this.notices.inherit(body)
@@ -140,7 +141,6 @@ export class Delivery {
     }
     const receipts = decodeReceipts(body)
     if (receipts === undefined) return err('group_message_malformed')
-    if (epoch === current.id) this.catchUp.agrees(from, changes)
     await this.resender.take(from, { epoch, receipts }, changes)
     if (isMember) this.confirmer.take(from, receipts, changes)
     return ok('done')
@@ -166,6 +166,7 @@ export class Delivery {
   returned(made: Return, changes: Changes): void {
     this.catchUp.commits.add(this.#epochs.current.id, made, changes)
     this.catchUp.strayed.clear()
+    this.#responder.askAgain(changes)
     this.resender.undone(made.dropped, changes)
     const first = numberOf(this.#epochs.current) - made.moves.length
     for (const [i, move] of made.moves.entries()) this.#dropReaders(move, first + i, changes)
