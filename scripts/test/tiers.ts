@@ -45,6 +45,8 @@ export const featurePaths: Readonly<Record<string, string>> = {
   onion: 'features/onion/test/agents/onion.test.ts',
   'python-style': 'sdks/python/test/lint.e2e.test.ts',
   quic: 'packages/node/test/connections/quic.e2e.test.ts',
+  readers: 'packages/node/test/reader-model.e2e.test.ts',
+  'retained-topics': 'features/topics/test/sqlite.e2e.test.ts',
   samples: 'apps/cli/test/samples.e2e.test.ts',
   sessions: 'packages/session/test/authentication.e2e.test.ts',
   shares: 'features/shares/test/tool-servers.e2e.test.ts',

@@ -31,6 +31,7 @@ import {
   type InboxParts,
   randomId,
   type TakenGroupMessage,
+  type Unread,
 } from './messages/inbox.ts'
 import { encodeLetter } from './messages/letter.ts'
 import { messageLoop } from './messages/message-loop.ts'
@@ -117,7 +118,7 @@ export class Group {
       handlers: new Map(),
       readerNumber: 0,
       isEnding: false,
-      store: (message, changes) => this.#store(message, changes),
+      store: (unread, changes) => this.#store(unread, changes),
       tell: (event) => this.#listeners.tell(event),
     }
     // The voters of a ballot are the members of one generation.
@@ -403,7 +404,7 @@ export class Group {
 
   #deliver(message: GroupMessage, epoch: Epoch, changes: Changes): void {
     const handler = this.#generations.handlerOf(message.type)
-    if (handler === undefined) this.#store(message, changes)
+    if (handler === undefined) this.#store({ message }, changes)
     else
       shielded(this.#parts.logger, () =>
         handler(message, (agents) => this.#epochs.isRoster(agents, epoch)),
@@ -439,8 +440,8 @@ export class Group {
     )
   }
 
-  #store(message: GroupMessage, changes: Changes): void {
-    const old = this.#inbox.add(message, changes)
+  #store(unread: Unread, changes: Changes): void {
+    const old = this.#inbox.add(unread, changes)
     if (old === undefined) return
     const to = this.#parts.self.agent
     this.#membership.delivery.gaps.add({ from: old.from, to, id: old.id, reason: 'unread' })

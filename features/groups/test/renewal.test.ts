@@ -149,3 +149,13 @@ test('a plain member cannot announce a successor, nor an admin one that another 
   await room.add(bob, dia, other.id)
   assert.equal(groupOf(dia, id).successor, undefined)
 })
+
+test('a message keeps its attempts when it moves to the successor', async () => {
+  const { room, id, ann, bob } = await renewable(2)
+  await say(room, ann, id, 'hard')
+  for await (const _ of groupOf(bob, id).inbox()) break
+  const next = await ann.groups.renew(groupOf(ann, id))
+  await moved(room, next.id, [bob])
+  using reader = groupOf(bob, next.id).inbox()
+  assert.equal((await reader.next())?.attempts, 1)
+})

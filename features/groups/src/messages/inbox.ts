@@ -38,6 +38,11 @@ export interface InboxParts {
   abandoned(message: Abandoned): void
 }
 
+/** A message for an inbox, with what another one has noted about it. */
+export interface Unread extends Partial<Omit<QueueEntry, 'cursor'>> {
+  readonly message: GroupMessage
+}
+
 type Abandoned = Pick<GroupMessage, 'from' | 'id'>
 
 interface Entry extends QueueEntry {
@@ -106,21 +111,21 @@ export class Inbox {
   }
 
   /** Removes all unread messages, so that they can be added to the inbox of a renewed group. */
-  takeAll(changes: Changes): GroupMessage[] {
+  takeAll(changes: Changes): readonly Unread[] {
     const entries = this.#unread.clear()
     for (const entry of entries) this.#delete('inbox', entry, changes)
-    return entries.map(({ message }) => message)
+    return entries
   }
 
   /** Returns the unread message that had to make room. */
-  add(message: GroupMessage, changes: Changes): GroupMessage | undefined {
+  add({ message, attempts = 0, gap }: Unread, changes: Changes): GroupMessage | undefined {
     this.#lastCursor += 1
-    const entry = { cursor: this.#lastCursor, attempts: 0, gap: this.#gap, message }
+    const entry = { cursor: this.#lastCursor, attempts, gap: joinGaps(this.#gap, gap), message }
     this.#gap = undefined
     this.#unread.add(entry)
     this.#save('inbox', entry, changes)
     this.#parts.records.document('last-cursor', this.#lastCursor, changes)
-    if (entry.gap !== undefined) this.#saveAttempts(entry, changes)
+    if (entry.gap !== undefined || attempts > 0) this.#saveAttempts(entry, changes)
     const [oldest, next] = this.size > unreadMessagesMax ? this.#unread.dropOldest() : []
     if (oldest !== undefined) this.#delete('inbox', oldest, changes)
     if (next !== undefined) this.#saveAttempts(next, changes)

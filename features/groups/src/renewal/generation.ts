@@ -4,7 +4,7 @@ import type { Epochs } from '../membership/epochs.ts'
 import type { GroupEvent } from '../membership/group-event.ts'
 import type { Membership } from '../membership/membership.ts'
 import type { LetterHandler } from '../membership/membership-parts.ts'
-import type { GroupMessage, Inbox } from '../messages/inbox.ts'
+import type { Inbox, Unread } from '../messages/inbox.ts'
 import type { Changes } from '../storage/group-records.ts'
 
 export interface Generation {
@@ -16,7 +16,7 @@ export interface Generation {
   /** Calls the listeners. */
   tell(event: GroupEvent): void
   /** Adds a message to the inbox. */
-  store(message: GroupMessage, changes: Changes): void
+  store(unread: Unread, changes: Changes): void
   /** Higher for a generation whose reader has begun later; 0 if none has. */
   readerNumber: number
   /** True from the moment at which it is closed, or about to be deleted. */

@@ -18,7 +18,7 @@ export async function gatherUnread(all: readonly Generation[]): Promise<void> {
     const move = async (): Promise<void> => {
       if (!isSource(source) || target.isEnding) return
       await target.membership.persist((changes) => {
-        for (const message of source.inbox.takeAll(changes)) target.store(message, changes)
+        for (const unread of source.inbox.takeAll(changes)) target.store(unread, changes)
       })
     }
     // Both have to be idle. The same order at all times prevents a deadlock.
