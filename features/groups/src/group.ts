@@ -264,7 +264,8 @@ export class Group {
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<GroupMessage, void, void> {
     checkOptions('group.messages', options, signalRules)
-    return messageLoop(() => this.#inbox.soleReader(), options.signal)
+    const recovers = this.#parts.store.watchRecovery !== undefined
+    return messageLoop(() => this.#inbox.soleReader(), options.signal, recovers)
   }
 
   /** Calls `listener` for each event of the group. */
@@ -416,15 +417,13 @@ export class Group {
     return {
       clock,
       records: this.#records,
+      recovers: store.watchRecovery !== undefined,
       write: (collect) =>
         this.#membership.line.run(async () => {
           const changes: Changes = new Map()
           collect(changes)
           this.#membership.delivery.gaps.save(changes)
-          await store.write(changes).catch((error) => {
-            // Readers need not know about a failure from which the store recovers.
-            if (store.watchRecovery === undefined) throw error
-          })
+          await store.write(changes)
         }),
       readerChanged: () => this.#generations.gather(),
       abandoned: ({ from, id }) =>

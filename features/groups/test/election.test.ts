@@ -119,3 +119,21 @@ test('the one remaining member of two becomes the admin', async () => {
   ann.isOnline = false
   assert.deepEqual([await elect(room, bob, [bob]), adminsAt(bob)], [true, [bob.agent]])
 })
+
+test('an admin that is there does not give way to the other member of two', async () => {
+  const { room, id, ann, bob } = await renewable(2)
+  await elect(room, bob, [bob])
+  await room.run(3)
+  assert.deepEqual([groupOf(ann, id).isMember, adminsAt(ann)], [true, [ann.agent]])
+})
+
+test('members that no admin has added decide nothing, also if there are no others', async () => {
+  const { room, id, ann, bob } = await renewable(2)
+  const puppets = [await room.enter(), await room.enter()]
+  for (const puppet of puppets) await room.add(bob, puppet, id)
+  await groupOf(ann, id).remove(bob.agent)
+  await room.run(1)
+  await elect(room, puppets[0] as Guest, puppets)
+  await room.run(3)
+  assert.deepEqual([groupOf(ann, id).isMember, hasFollowed(ann)], [true, false])
+})

@@ -74,7 +74,12 @@ export class Elections {
   /** Counts the votes in an announcement, which may have waited as long as mail does. */
   verify(group: Group, candidate: AgentId, listed: unknown): Election {
     const list = Array.isArray(listed) ? listed.slice(0, membersMax) : []
-    const votes = list.flatMap((one) => adminVoteOf(one) ?? [])
+    const known = new Map(this.#groups.registry.votesIn(group.id).map((one) => [one.by, one]))
+    const isWithdrawn = ({ by, atMs }: AdminVote): boolean => {
+      const last = known.get(by)
+      return last !== undefined && last.atMs > atMs && last.candidate !== candidate
+    }
+    const votes = list.flatMap((one) => adminVoteOf(one) ?? []).filter((one) => !isWithdrawn(one))
     const sinceMs = this.#parts.clock.wallMs() - adminVoteMs - unconfirmedMs
     return countAdminVotes(this.#electorateOf(group), votes, { candidate, sinceMs })
   }

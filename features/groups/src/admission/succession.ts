@@ -162,6 +162,8 @@ export class Succession {
       ? undefined
       : this.elections.verify(old, from, votes)
     if (election?.hasQuorum === false) return
+    // An admin that reads this is not lost, and does not give way to one member.
+    if (election?.voters.length === 1 && old.isAdmin) return
     // It must not replace a group that this agent has, or has agreed to join.
     const [known, open] = [registry.get(group), openKeys.get(group)]
     const isRepeated = known?.by === from && (open?.inviter ?? from) === from

@@ -24,6 +24,12 @@ export interface GroupGap {
   readonly atMs: number
 }
 
+/** Gaps that a program or any member can cause at will must not push out the others. */
+const quotas: Partial<Record<GroupGap['reason'], number>> = {
+  abandoned: abandonedGapsMax,
+  missing: gapsMax / 2,
+}
+
 export class Gaps {
   readonly #parts: Pick<GroupParts, 'clock' | 'logger'>
   readonly #group: string
@@ -64,10 +70,7 @@ export class Gaps {
 
   /** Every `break` of a loop causes one, so no listener is called. */
   addAbandoned(message: Pick<GroupGap, 'from' | 'to'> & { readonly id: string }): void {
-    const earlier = this.#all.filter(({ reason }) => reason === 'abandoned')
-    const oldest = earlier.length >= abandonedGapsMax ? earlier[0] : undefined
-    const gap: GroupGap = { ...message, reason: 'abandoned', atMs: this.#parts.clock.wallMs() }
-    this.#all = [...this.#all.filter((one) => one !== oldest), gap].slice(-gapsMax)
+    this.#append({ ...message, reason: 'abandoned', atMs: this.#parts.clock.wallMs() })
   }
 
   add(found: Omit<GroupGap, 'atMs'>): void {
@@ -79,10 +82,16 @@ export class Gaps {
       this.#all = this.#all.map((gap) => (gap === known ? { ...gap, reason: found.reason } : gap))
     if (known !== undefined) return
     const gap = { ...found, atMs: this.#parts.clock.wallMs() }
-    this.#all = [...this.#all, gap].slice(-gapsMax)
+    this.#append(gap)
     const level = gap.reason === 'refused' ? 'debug' : 'warn'
     this.#parts.logger.log(level, 'group-gap', { group: this.#group, ...found })
     this.#tell(gap)
+  }
+
+  #append(gap: GroupGap): void {
+    const alike = this.#all.filter(({ reason }) => reason === gap.reason)
+    const oldest = alike.length >= (quotas[gap.reason] ?? gapsMax) ? alike[0] : undefined
+    this.#all = [...this.#all.filter((one) => one !== oldest), gap].slice(-gapsMax)
   }
 
   /** Adds what has changed since the last call. */

@@ -65,7 +65,8 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
       if (!limit.aborted) throw error
     })
     if (!taken) return {}
-    await taken.ack()
+    // The store repeats a deletion that has failed.
+    await taken.ack().catch(() => {})
     const { id, from, type, sentMs, payload } = taken
     return { message: { id, from, type, sentMs, payload: base64urlEncode(payload) } }
   },

@@ -156,10 +156,16 @@ export class RemovalNotices {
     if (!agents.has(from)) return undefined
     const isNew = !this.#claims.has(from)
     this.#claims.set(from, reason)
-    const { length } = this.claimants.filter((agent) => this.#claims.get(agent) !== 'unknown')
+    // One member can invite any number of others.
+    const vetted = [...agents].filter(
+      (one) => one !== this.#work.self && !tenures.unvetted.has(one),
+    )
+    const { length } = vetted.filter(
+      (agent) => (this.#claims.get(agent) ?? 'unknown') !== 'unknown',
+    )
     const isExpected = tenures.isLeaving || charter.removed.includes(this.#work.self)
     const isVouched = charter.admins.includes(from) || relatives.isAnnouncer(from)
-    const isMajority = length > 1 && 2 * length > agents.size - 1
+    const isMajority = length > 1 && 2 * length > vetted.length
     if (reason !== 'unknown' && (isExpected || isVouched || isMajority)) {
       this.#claims.clear()
       return { by: from, isRemoved: reason === 'removed' }

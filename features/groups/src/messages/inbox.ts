@@ -30,6 +30,8 @@ export interface TakenGroupMessage extends GroupMessage, Taken {}
 export interface InboxParts {
   readonly clock: Clock
   readonly records: GroupRecords
+  /** Whether the store repeats a write that has failed, so that reading can go on meanwhile. */
+  readonly recovers: boolean
   /** Stores what `collect` adds, in turn with the group's other changes. */
   write(collect: (changes: Changes) => void): Promise<void>
   /** Called when `hasReader` may have changed. */
@@ -73,7 +75,10 @@ export class Inbox {
     this.#parts = parts
     this.#unread = new ReadQueue({
       ...shared,
-      count: (entry) => this.#change((changes) => this.#saveAttempts(entry, changes)),
+      count: (entry) =>
+        this.#change((changes) => this.#saveAttempts(entry, changes)).catch((error) => {
+          if (!parts.recovers) throw error
+        }),
       finish: (entry, outcome) =>
         void this.#change((changes) => this.#finish(entry, outcome, changes)),
     })
@@ -86,6 +91,7 @@ export class Inbox {
       records.decoded(loaded, name, () => documentOf<Value>(loaded, name))
     this.#lastCursor = Number(documentAt('last-cursor')) || 0
     this.#abandoned = documentAt('abandoned')
+    this.#gap = documentAt('next-gap')
     for (const name of [...loaded.keys()].sort()) {
       const [, kind, number] = /^(inbox|dead)\/(\d+)$/.exec(name) ?? []
       if (number === undefined) continue
@@ -121,6 +127,7 @@ export class Inbox {
   add({ message, attempts = 0, gap }: Unread, changes: Changes): GroupMessage | undefined {
     this.#lastCursor += 1
     const entry = { cursor: this.#lastCursor, attempts, gap: joinGaps(this.#gap, gap), message }
+    if (this.#gap !== undefined) this.#parts.records.bytes('next-gap', undefined, changes)
     this.#gap = undefined
     this.#unread.add(entry)
     this.#save('inbox', entry, changes)
@@ -135,6 +142,7 @@ export class Inbox {
   /** Lets the next message say that one is missing before it. */
   noteGap(reason: ReaderGap['reason']): void {
     this.#gap = joinGaps(this.#gap, { reason, count: 1 })
+    void this.#change(() => {})
   }
 
   /** Wakes the readers. Called when new messages are in the store. */
@@ -215,6 +223,7 @@ export class Inbox {
       const collect = (changes: Changes) => {
         this.#pending = undefined
         for (const [key, value] of pending) changes.set(key, value)
+        if (this.#gap !== undefined) this.#parts.records.document('next-gap', this.#gap, changes)
       }
       this.#pending = pending
       this.#writing = new Promise<void>((resolve) => this.#parts.clock.defer(resolve)).then(() =>

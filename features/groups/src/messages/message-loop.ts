@@ -5,10 +5,11 @@
 import { ignoreEnded, type MessageReader } from '@myelin/fabric/reading'
 import type { GroupMessage, TakenGroupMessage } from './inbox.ts'
 
-/** `open` returns the sole reader of the group. */
+/** `open` returns the sole reader of the group. If its store `recovers`, a failed deletion is no error. */
 export async function* messageLoop(
   open: () => MessageReader<TakenGroupMessage>,
   signal: AbortSignal | undefined,
+  recovers = true,
 ): AsyncGenerator<GroupMessage, void, void> {
   using reader = open()
   const next = () =>
@@ -26,7 +27,7 @@ export async function* messageLoop(
       if (!isRepeated) yield last
       end = taken.ack
     } finally {
-      await end().catch(ignoreEnded)
+      await end().catch((error) => recovers || ignoreEnded(error))
     }
   }
 }

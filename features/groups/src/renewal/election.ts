@@ -84,7 +84,7 @@ export function countAdminVotes(
     agents.filter((agent) => voters.has(agent)).length / agents.length
   const isCarried = (agents: readonly AgentId[]): boolean => {
     const plain = agents.filter((agent) => !admins.includes(agent))
-    return plain.length === 0 || (shareOf(agents) >= 1 / 2 && shareOf(plain) > 1 / 2)
+    return plain.length > 0 && shareOf(agents) >= 1 / 2 && shareOf(plain) > 1 / 2
   }
   const vetted = [...members].filter((agent) => !unvetted.has(agent))
   const hasQuorum =

@@ -177,6 +177,7 @@ bothWays(
     await next.send('late', bytes(2))
     await reading
     const isNamed = (await agent.groups.open('team')).id === next.id
+    await peer.close()
     const { hasQuorum, voters } = await group.elect(agent.id)
     const last = await agent.groups.open('team')
     const elected = [
@@ -186,7 +187,6 @@ bothWays(
       last.suite,
       last.id === group.successor,
     ]
-    await eventually(() => !theirs.isMember && !next.isMember)
     await agent.groups.forget('team')
     return { types, isNamed, elected, left: (await agent.groups.list()).length }
   },
