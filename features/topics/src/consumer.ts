@@ -7,13 +7,15 @@ import {
   describeError,
   type Logger,
   type Random,
+  sleep,
   withDeadline,
 } from '@myelin/base'
 import type { MessageReader, QueueReaderOptions, ReaderGap } from '@myelin/fabric'
 import { joinGaps, type QueueOutcome, ReadQueue, type Taken } from '@myelin/fabric/reading'
 import {
   catchUpMs,
-  deadLettersMax,
+  gapLogMs,
+  idlePauseMs,
   retryMsMax,
   unfinishedBytesMax,
   unfinishedMax,
@@ -28,7 +30,7 @@ export interface ConsumerParts {
   readonly random: Random
   readonly logger: Logger
   readonly log: LogReader
-  /** Keeps the way to the log open, and calls `wake` when it is back. */
+  /** Keeps the way to the log open, and calls `wake` when it is back. It does not throw. */
   keep(wake: () => void): Disposable
 }
 
@@ -50,13 +52,14 @@ export class Consumer {
   /** Resolves after the page that is being fetched, unless the log had nothing more. */
   #behind: PromiseWithResolvers<void> | undefined
   #failure: unknown
+  #gapLoggedMs = Number.NEGATIVE_INFINITY
   #resume = (): void => {}
   /** After a crash, any publication of the next page may be its cause. */
   #isSuspicious: boolean
 
-  constructor(parts: ConsumerParts, name: ReaderName, start: Start) {
+  constructor(parts: ConsumerParts, name: ReaderName) {
     const { database, clock } = parts
-    const rows = new ReaderRows(database, name, start)
+    const rows = new ReaderRows(database, name)
     this.name = name
     this.#parts = parts
     this.#rows = rows
@@ -79,15 +82,15 @@ export class Consumer {
 
   /** Resolves when the reader is stored. One that begins `now` has to learn when that is. */
   async open<Message extends object>(
-    { attemptsMax, deadLetters }: QueueReaderOptions,
+    { attemptsMax, deadLetters, start }: QueueReaderOptions & { readonly start: Start },
     present: (entry: LogEntry) => Message | undefined,
   ): Promise<MessageReader<Message & Taken>> {
     const { database, log } = this.#parts
     const { state } = this.#rows
     if (deadLetters === true) return this.#deadQueue().reader({ attemptsMax: Infinity, present })
-    if (state.start === 'now') {
-      const { end } = await log.read('now', false, new AbortController().signal)
-      if (state.start === 'now') state.start = end
+    if (state.start === undefined) {
+      const now = start === 'now' && (await log.read(start, false, new AbortController().signal))
+      state.start ??= now ? now.end : start
     }
     const reader = this.#queue.reader({
       attemptsMax,
@@ -162,11 +165,14 @@ export class Consumer {
     using _kept = keep(() => retry())
     for (let [failures, mayWait] = [0, false]; !signal.aborted; )
       try {
-        const page = await log.read(this.#rows.state.start, mayWait, signal)
+        const page = await log.read(this.#rows.state.start ?? 'oldest', mayWait, signal)
         if (signal.aborted) return
+        const isIdle = mayWait && !page.items.some(isEntry)
         ;[failures, mayWait, this.trouble] = [0, true, undefined]
         this.#take(page)
         this.#settleBehind(page.hasMore)
+        // A publisher may answer at once, although it has nothing.
+        if (isIdle) await sleep(clock, idlePauseMs, signal)
         while (this.#isFull) await this.#until(signal, (wake) => (this.#resume = wake))
       } catch (error) {
         if (signal.aborted || this.#failed(error)) return
@@ -203,7 +209,7 @@ export class Consumer {
   #take({ items, end }: Page): void {
     const { state } = this.#rows
     const isSuspect = this.#isSuspicious
-    const isMoved = typeof state.start === 'string' || state.start.cursor !== end.cursor
+    const isMoved = typeof state.start !== 'object' || state.start.cursor !== end.cursor
     let found: ReaderGap | undefined
     for (const item of items)
       if (isEntry(item)) {
@@ -226,7 +232,10 @@ export class Consumer {
 
   #report(gap: ReaderGap): void {
     const { clock, logger } = this.#parts
-    this.lastGap = { ...gap, atMs: clock.monotonicMs() }
+    const atMs = clock.monotonicMs()
+    this.lastGap = { ...gap, atMs }
+    if (atMs - this.#gapLoggedMs < gapLogMs) return
+    this.#gapLoggedMs = atMs
     logger.log('warn', 'topic-gap', { ...this.name, ...gap })
   }
 
@@ -240,11 +249,11 @@ export class Consumer {
     this.#rows.remove(entry)
     if (!this.#isFull) this.#resume()
     if (outcome === 'acknowledged') return
-    const dead = this.#rows.bury(entry)
+    const { dead, deleted } = this.#rows.bury(entry)
     const { cursor } = entry
     this.#parts.logger.log('warn', 'topic-dead-letter', { ...this.name, cursor, reason: outcome })
     this.#dead?.add(dead)
-    if ((this.#dead?.size ?? 0) > deadLettersMax) this.#dead?.dropOldest()
+    for (let left = deleted; left > 0; left -= 1) this.#dead?.dropOldest()
     this.#dead?.wake()
   }
 

@@ -35,6 +35,12 @@ export const unfinishedMax = 4096
 export const unfinishedBytesMax = 16 * mib
 /** Dead letters of one reader. Beyond that, the oldest is deleted. */
 export const deadLettersMax = 1024
+/** Bytes of the dead letters of one reader. */
+export const deadLettersBytesMax = 64 * mib
+/** The pause after an answer without a publication, in ms. */
+export const idlePauseMs = 20
+/** The shortest time between two log lines about the gaps of a reader, in ms. */
+export const gapLogMs = 10_000
 /** How long `next` waits beyond its `timeoutMs` for publications that are known to exist, in ms. */
 export const catchUpMs = 3000
 /** The longest pause before a reader asks an absent publisher or broker again, in ms. */

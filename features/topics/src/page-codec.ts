@@ -12,6 +12,7 @@ import type { AgentId } from '@myelin/identity'
 import { pageEntriesMax } from './limits.ts'
 import { isEntry, type LogEntry, type Page, type Position, type Start } from './log.ts'
 
+export const itemHeadBytes = 21
 const version = 1
 const starts = ['position', 'oldest', 'now'] as const
 const states = ['complete', 'more', 'unknown', 'in-broker'] as const
@@ -47,7 +48,10 @@ export function decodeQuestion(bytes: Uint8Array): Result<Question, 'question_ma
 export function encodeAnswer(answer: Answer): Uint8Array {
   const { items, end } = typeof answer === 'string' ? { items: [], end: nowhere } : answer
   const state = typeof answer === 'string' ? answer : answer.hasMore ? 'more' : 'complete'
-  const bytes = items.reduce((sum, item) => sum + 21 + (isEntry(item) ? item.body.length : 0), 18)
+  const bytes = items.reduce(
+    (sum, item) => sum + itemHeadBytes + (isEntry(item) ? item.body.length : 0),
+    18,
+  )
   const writer = new ByteWriter(bytes).u8(version).u8(states.indexOf(state))
   writer.u53(end.cursor).u53(end.timeMs)
   for (const item of items)

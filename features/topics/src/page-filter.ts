@@ -3,6 +3,7 @@
 import { decodePublicationHead, type ReaderGap } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { includes, isEntry, type LogEntry, type Page } from './log.ts'
+import { itemHeadBytes } from './page-codec.ts'
 
 export interface PageFilter {
   readonly topic: string
@@ -22,6 +23,26 @@ export function filterPage(page: Page, { topic, from, permits }: PageFilter): Pa
       else if (includes(topic, head.value.topic))
         items.push(permits(item.from, head.value) ? item : { reason: 'forbidden', count: 1 })
     }
+  }
+  return { ...page, items }
+}
+
+/** Shortens a page to the size of the messages that its reader takes. What is too large by itself is a gap. */
+export function fitPage(page: Page, messageBytesMax: number | undefined): Page {
+  const items: (LogEntry | ReaderGap)[] = []
+  const roomBytes = (messageBytesMax || Number.POSITIVE_INFINITY) - 2 * itemHeadBytes
+  let [bytes, last]: [number, LogEntry | undefined] = [0, undefined]
+  let length = 0
+  for (const item of page.items) {
+    const itemBytes = itemHeadBytes + (isEntry(item) ? item.body.length : 0)
+    const fitting = itemBytes + itemHeadBytes > roomBytes ? undefined : item
+    bytes += fitting ? itemBytes : itemHeadBytes
+    if (bytes > roomBytes && last !== undefined) {
+      const end = { cursor: last.cursor, timeMs: last.timeMs }
+      return { items: items.slice(0, length), end, hasMore: true }
+    }
+    items.push(fitting ?? { reason: 'dropped', count: 1 })
+    if (isEntry(item)) [last, length] = [item, items.length]
   }
   return { ...page, items }
 }

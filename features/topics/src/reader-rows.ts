@@ -5,7 +5,7 @@ import type { ReaderGap } from '@myelin/fabric'
 import type { QueueEntry } from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
 import { topicError } from './errors.ts'
-import { deadLettersMax, readersMax } from './limits.ts'
+import { deadLettersBytesMax, deadLettersMax, readersMax } from './limits.ts'
 import type { LogEntry, Start } from './log.ts'
 import type { TopicDatabase } from './topic-database.ts'
 
@@ -17,7 +17,8 @@ export interface ReaderName {
 }
 
 export interface ReaderState {
-  start: Start
+  /** Undefined until a reader has opened. */
+  start?: Start
   /** What is missing before the next publication. */
   gap?: ReaderGap | undefined
   /** The sum of all gaps. A reset counts as one. */
@@ -43,15 +44,14 @@ export class ReaderRows {
   readonly #changes = new Map<Unfinished, 'keep' | 'delete'>()
   #isDeleted = false
 
-  /** `start` is for a reader that is new. */
-  constructor(database: TopicDatabase, { source, topic, name }: ReaderName, start: Start) {
+  constructor(database: TopicDatabase, { source, topic, name }: ReaderName) {
     const { sql } = database
     const query = 'SELECT number, state FROM readers WHERE source = ? AND topic = ? AND name = ?'
     const select = () => sql.rows(query, [source, topic, name])[0]
     if (select() === undefined) {
       if (Number(sql.rows('SELECT count(*) FROM readers')[0]?.[0]) >= readersMax)
         throw topicError('TOPIC_INPUT', `there are ${readersMax} readers; forget some first`)
-      const values = [source, topic, name, JSON.stringify({ start, missed: 0, isOpen: false })]
+      const values = [source, topic, name, JSON.stringify({ missed: 0, isOpen: false })]
       database.write(() => sql.run('INSERT INTO readers VALUES (NULL, ?, ?, ?, ?)', values))
     }
     const [number, state] = select() as [number, string]
@@ -106,17 +106,24 @@ export class ReaderRows {
     this.#database.touch(this)
   }
 
-  /** Stores a dead letter, and returns it. */
-  bury({ cursor, timeMs, from, body, attempts }: Unfinished): Unfinished {
-    const { sql } = this.#database
+  /** Stores a dead letter. Returns it, and the number of older ones that had to make room. */
+  bury({ cursor, timeMs, from, body, attempts }: Unfinished): {
+    dead: Unfinished
+    deleted: number
+  } {
     const dead = { cursor, timeMs, from, body, attempts, isSuspect: false }
-    const id = this.#database.write(() => {
-      const oldest = `SELECT id FROM unfinished WHERE reader = ? AND is_dead = 1
-        ORDER BY id DESC LIMIT -1 OFFSET ${deadLettersMax - 1}`
-      sql.run(`DELETE FROM unfinished WHERE id IN (${oldest})`, [this.#number])
-      return this.#insert(dead, true)
+    const surplus = `SELECT id FROM (SELECT id, count(*) OVER newer AS count, sum(length(body)) OVER newer AS bytes
+      FROM unfinished WHERE reader = ? AND is_dead = 1 WINDOW newer AS (ORDER BY id DESC))
+      WHERE count > ? OR (count > 1 AND bytes > ?)`
+    return this.#database.write(() => {
+      const id = this.#insert(dead, true)
+      const values = [this.#number, deadLettersMax, deadLettersBytesMax]
+      const deleted = this.#database.sql.run(
+        `DELETE FROM unfinished WHERE id IN (${surplus})`,
+        values,
+      )
+      return { dead: { ...dead, id }, deleted }
     })
-    return { ...dead, id }
   }
 
   delete(): void {

@@ -92,3 +92,50 @@ test('with a damaged list, no publication is reported as done', async (t) => {
   const publishing = again.topics.publish('news', 1, { type: 'json', ifUnheard: 'ignore' })
   await assert.rejects(publishing, /retained\.json in the home cannot be read/)
 })
+
+test('a reader waits for a publisher that it cannot call', async (t) => {
+  const { bob, boot } = await topicScene(t)
+  const laptop = await boot('laptop', { listen: [] })
+  await laptop.join(await bob.invite())
+  await laptop.topics.retain('news')
+  await publish(laptop, 'news', 1)
+  await laptop.close()
+  const reader = await bob.topics.inbox('news', { from: 'laptop' })
+  await (await boot('laptop', { listen: [] })).connect(bob.id)
+  assert.deepEqual(payloadsOf(await take(reader, 1)), [1])
+})
+
+test('pages fit a reader that takes only small messages', async (t) => {
+  const { ann, bob, boot } = await topicScene(t)
+  await bob.close()
+  const small = await boot('bob', { limits: { messageBytesMax: 128 * 1024 } })
+  await ann.topics.retain('news')
+  const sizes = [...Array(20).fill(10_000), 200_000, 1]
+  await Promise.all(sizes.map((size) => ann.topics.publish('news', new Uint8Array(size))))
+  const last = (await take(await small.topics.inbox('news', { from: ann.id }), 21)).at(-1)
+  assert.deepEqual([last?.cursor, last?.gap], [22, { reason: 'dropped', count: 1 }])
+})
+
+test('a reader of dead letters sets no cursor, and a loop of releases lets timers run', async (t) => {
+  const { ann } = await topicScene(t)
+  await ann.topics.retain('news')
+  await publish(ann, 'news', 'old')
+  ;(await ann.topics.inbox('news', { deadLetters: true }))[Symbol.dispose]()
+  const reader = await ann.topics.inbox('news', { after: 'now' })
+  await publish(ann, 'news', 'new')
+  setTimeout(() => reader[Symbol.dispose](), 20)
+  const seen = new Set()
+  for await (const { payload, release } of reader) seen.add(release() && payload)
+  assert.deepEqual([...seen], ['new'])
+})
+
+test('the dead letters of a reader have a limit in bytes', async (t) => {
+  const { ann } = await topicScene(t)
+  await ann.topics.retain('news')
+  using reader = await ann.topics.inbox('news')
+  for (let count = 0; count < 10; count += 1) {
+    await ann.topics.publish('news', new Uint8Array(8_000_000))
+    await (await reader.next())?.refuse()
+  }
+  assert.equal((await ann.topics.retained()).readers[0]?.deadLetters, 8)
+})

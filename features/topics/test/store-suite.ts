@@ -90,6 +90,25 @@ export function storeSuite(url?: string, skip: string | false = false): void {
     assert.deepEqual([next?.payload, next?.gap], ['new', { reason: 'dropped', count: 2 }])
   })
 
+  test(
+    'a reader follows a topic that is forgotten and retained by its prefix',
+    options,
+    async (t) => {
+      const { ann, bob } = await topicScene(t, url)
+      await ann.topics.retain('news/ai')
+      await publish(ann, 'news/ai', 'old')
+      {
+        using reader = await bob.topics.inbox('news/ai', { from: ann.id })
+        await take(reader, 1)
+      }
+      await ann.topics.forget('news/ai')
+      await ann.topics.retain('news/*')
+      await publish(ann, 'news/ai', 'new')
+      const [next] = await take(await bob.topics.inbox('news/ai', { from: ann.id }), 1)
+      assert.deepEqual([next?.payload, next?.gap], ['new', { reason: 'reset' }])
+    },
+  )
+
   test('a topic that is not retained is an error of the reader', options, async (t) => {
     const { ann, bob } = await topicScene(t, url)
     using reader = await bob.topics.inbox('nothing', { from: ann.id })

@@ -27,6 +27,7 @@ export interface Broker {
   retain(stream: string, limits: Limits): Promise<void>
   /** Resolves with the cursor when the broker has stored the entry. Creates a stream that is missing. */
   append(stream: string, limits: Limits, sealed: Uint8Array): Promise<number>
+  delete(stream: string): Promise<void>
   reader(stream: string): ReadStream
   close(): unknown
 }

@@ -2,6 +2,7 @@
 // `myelin.topics.SPACE.NAME`. A reader has a consumer without acknowledgements, which it replaces
 // whenever the numbers do not follow each other.
 
+import { emptyBytes } from '@myelin/base'
 import {
   consumerSubject,
   decodeMessage,
@@ -74,6 +75,11 @@ export class NatsBroker implements Broker {
       this.retain(stream, limits).catch(() => {})
       throw error
     }
+  }
+
+  async delete(stream: string): Promise<void> {
+    const subject = streamSubject('DELETE', this.#nameOf(stream))
+    await this.#link.call({ subject, body: emptyBytes }, natsCodes.streamMissing)
   }
 
   reader(stream: string): ReadStream {

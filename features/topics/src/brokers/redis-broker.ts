@@ -37,16 +37,21 @@ end`
 
 const retainScript = `${prelude}
 create(ARGV[2], ARGV[3])
+redis.call('PEXPIRE', stream, ARGV[3])
 trim()
 return 1`
 
+const deleteScript = `return redis.call('DEL', ARGV[1], ARGV[1] .. ':meta')`
+
 const appendScript = `${prelude}
 if redis.call('EXISTS', meta) == 0 then create(ARGV[2], ARGV[3]) end
-local known = redis.call('HMGET', meta, 'last', 'lastMs')
+if redis.call('EXISTS', stream) == 0 then redis.call('HSET', meta, 'bytes', 0) end
+local known = redis.call('HMGET', meta, 'last', 'lastMs', 'keepMs')
 local cursor, timeMs = known[1] + 1, whole(math.max(now, tonumber(known[2])))
 redis.call('XADD', stream, whole(cursor) .. '-' .. timeMs, 'sealed', ARGV[4])
 redis.call('HSET', meta, 'last', whole(cursor), 'lastMs', timeMs)
 redis.call('HINCRBY', meta, 'bytes', #ARGV[4])
+redis.call('PEXPIRE', stream, known[3])
 trim()
 return cursor`
 
@@ -91,6 +96,10 @@ export class RedisBroker implements Broker {
   append(stream: string, { bytesMax, keepMs }: Limits, sealed: Uint8Array): Promise<number> {
     const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.length)
     return this.#run(appendScript, stream, `${bytesMax}`, `${keepMs}`, bytes)
+  }
+
+  async delete(stream: string): Promise<void> {
+    await this.#run(deleteScript, stream)
   }
 
   reader(stream: string): ReadStream {

@@ -82,17 +82,22 @@ export class SealedTopics {
     return await stored
   }
 
+  async delete({ topic }: Retention): Promise<void> {
+    await this.broker.delete(this.#key.nameOf(topic))
+  }
+
   /** Reads the stream of the topic, or else of the longest prefix that includes it. */
   reader(topic: string): LogReader {
-    let streams = patternsOver(topic).map((pattern): [string, ReadStream] => {
+    const streams = patternsOver(topic).map((pattern): [string, ReadStream] => {
       const stream = this.#key.nameOf(pattern)
       return [stream, this.broker.reader(stream)]
     })
+    let found: (typeof streams)[number] | undefined
     const read: LogReader['read'] = async (start, mayWait, signal) => {
-      for (const [stream, readStream] of streams) {
+      for (const [stream, readStream] of found ? [found, ...streams] : streams) {
         const page = await readStream(start, mayWait, signal)
         if (page === undefined) continue
-        streams = [[stream, readStream]]
+        found = [stream, readStream]
         const items = page.items.map((item) => ('sealed' in item ? this.#open(stream, item) : item))
         return { ...page, items }
       }

@@ -21,7 +21,7 @@ import {
   type TakenPublication,
   type TopicInboxOptions,
 } from './members.ts'
-import { peerLog, permittedLog, serveReaders } from './peer-reading.ts'
+import { keepPeer, peerLog, permittedLog, serveReaders } from './peer-reading.ts'
 import type { TopicsHost } from './settings.ts'
 import { TopicStore } from './topic-store.ts'
 import { topicsHealth } from './topics-health.ts'
@@ -126,7 +126,12 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       const payload: unknown = decoded.ok && form === 'decoded' ? decoded.value : bytes
       return { topic: head.value.topic, type, payload, from, timestampMs }
     }
-    return await (await this.#consumerOf(topic, options)).open(options, present)
+    const { after } = options
+    const start: Start =
+      typeof after === 'number'
+        ? { cursor: whole('after', after, 0, Number.MAX_SAFE_INTEGER), timeMs: 0 }
+        : (after ?? 'oldest')
+    return await (await this.#consumerOf(topic, options)).open({ ...options, start }, present)
   }
 
   async retained(): Promise<RetainedOverview> {
@@ -144,7 +149,7 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       readers: ReaderRows.list(store.database).map(({ source, state, ...reader }) => ({
         ...reader,
         ...(source !== inBroker && { from: source.split(' ')[0] as AgentId }),
-        cursor: typeof state.start === 'string' ? 0 : state.start.cursor,
+        cursor: typeof state.start === 'object' ? state.start.cursor : 0,
         missed: state.missed,
       })),
     }
@@ -167,6 +172,7 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       }
       for (const one of readers) store.deleteReader(one)
       if (reader === undefined && retention !== undefined) {
+        await this.#sealed?.delete(retention)
         await this.#list.replace(this.#list.all.filter((one) => one !== retention))
         store.deleteLog(retention)
       }
@@ -199,15 +205,11 @@ export class RunningTopics implements RetainedTopics, AllDuties {
     await this.#sealed?.broker.close()
   }
 
-  async #consumerOf(topic: string, { from, name = 'default', after }: TopicInboxOptions) {
+  async #consumerOf(topic: string, { from, name = 'default' }: TopicInboxOptions) {
     const { fabric } = this.#host
     requireTopicPattern(topic)
     if (name.length === 0 || name.length > limits.readerNameMax)
       throw topicError('TOPIC_INPUT', `a name has 1 to ${limits.readerNameMax} characters`)
-    const start: Start =
-      typeof after === 'number'
-        ? { cursor: whole('after', after, 0, Number.MAX_SAFE_INTEGER), timeMs: 0 }
-        : (after ?? 'oldest')
     if (from !== undefined) await fabric.targets.whenResolved(from, {})
     const sealed = this.#sealed
     const publisher =
@@ -216,19 +218,9 @@ export class RunningTopics implements RetainedTopics, AllDuties {
     const source = [publisher, sealed && inBroker].filter(Boolean).join(' ')
     const log =
       sealed?.reader(topic) ?? (peer ? peerLog(this.#host, peer, topic) : this.#ownLog(topic))
-    const keep = (wake: () => void) => {
-      const kept = new DisposableStack()
-      if (peer === undefined) return kept
-      kept.use(fabric.keep(peer))
-      kept.use(
-        fabric.watchPeers(
-          (event) => event.kind === 'connected' && event.peer.agent === peer && wake(),
-        ),
-      )
-      return kept
-    }
+    const keep = (wake: () => void) => (peer ? keepPeer(fabric, peer, wake) : new DisposableStack())
     const permitted = permittedLog(this.#host, log, { topic, from: publisher })
-    return this.#store.consumerOf({ source, topic, name }, start, { log: permitted, keep })
+    return this.#store.consumerOf({ source, topic, name }, { log: permitted, keep })
   }
 
   #ownLog(topic: string): LogReader {

@@ -1,12 +1,12 @@
 // Both sides of the request by which a reader fetches a page from a publisher.
 
-import { Refusal } from '@myelin/fabric'
+import { type Fabric, Refusal } from '@myelin/fabric'
 import type { FeatureHost } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { topicError } from '../errors.ts'
 import type { LogReader } from '../log.ts'
 import { decodeAnswer, decodeQuestion, encodeAnswer, encodeQuestion } from '../page-codec.ts'
-import { filterPage } from '../page-filter.ts'
+import { filterPage, fitPage } from '../page-filter.ts'
 import { readType } from './names.ts'
 
 /** A reader gets what it could have got as a subscriber. */
@@ -29,7 +29,8 @@ export function serveReaders(
       if (isIncluded === undefined) throw new Refusal('the session has ended')
       return isIncluded
     }
-    return encodeAnswer(filterPage(page, { topic, permits }))
+    const bytesMax = fabric.internals.works.connections.links.any(from)?.session.peerMessageBytesMax
+    return encodeAnswer(fitPage(filterPage(page, { topic, permits }), bytesMax))
   })
 }
 
@@ -52,6 +53,20 @@ export function peerLog({ fabric }: FeatureHost, publisher: AgentId, topic: stri
     return answer.value
   }
   return { read }
+}
+
+/** Keeps a session with a publisher, and calls `wake` for each new one. */
+export function keepPeer(fabric: Fabric, peer: AgentId, wake: () => void): Disposable {
+  const kept = new DisposableStack()
+  kept.use(
+    fabric.watchPeers((event) => event.kind === 'connected' && event.peer.agent === peer && wake()),
+  )
+  try {
+    kept.use(fabric.keep(peer))
+  } catch {
+    // It has no known address, so it has to call.
+  }
+  return kept
 }
 
 /** Leaves what this agent would have taken from each publisher in a session. */

@@ -5,7 +5,6 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FeatureHost } from '@myelin/feature'
 import { Consumer, type ConsumerParts } from '../consumer.ts'
-import type { Start } from '../log.ts'
 import { type ReaderName, ReaderRows } from '../reader-rows.ts'
 import type { Retention } from '../retained-list.ts'
 import { StoredLog } from '../stored-log.ts'
@@ -66,11 +65,11 @@ export class TopicStore {
     this.#logs.delete(retention.topic)
   }
 
-  consumerOf(name: ReaderName, start: Start, parts: Pick<ConsumerParts, 'log' | 'keep'>): Consumer {
+  consumerOf(name: ReaderName, parts: Pick<ConsumerParts, 'log' | 'keep'>): Consumer {
     const { clock, random, logger } = this.#host
     const consumer =
       this.#consumers.get(keyOf(name)) ??
-      new Consumer({ database: this.database, clock, random, logger, ...parts }, name, start)
+      new Consumer({ database: this.database, clock, random, logger, ...parts }, name)
     this.#consumers.set(keyOf(name), consumer)
     return consumer
   }
@@ -78,7 +77,7 @@ export class TopicStore {
   deleteReader(name: ReaderName): void {
     const consumer = this.#consumers.get(keyOf(name))
     this.#consumers.delete(keyOf(name))
-    ;(consumer ?? new ReaderRows(this.database, name, 'oldest')).delete()
+    ;(consumer ?? new ReaderRows(this.database, name)).delete()
   }
 
   async close(failure?: Error): Promise<void> {

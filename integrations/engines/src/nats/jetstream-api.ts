@@ -5,7 +5,7 @@ const prefix = '$JS.API'
 /** The API takes durations in nanoseconds. */
 export const nanosPerMs = 1_000_000
 
-type StreamOperation = 'CREATE' | 'INFO' | 'UPDATE' | 'PURGE' | 'MSG.GET' | 'MSG.DELETE'
+type StreamOperation = 'CREATE' | 'DELETE' | 'INFO' | 'UPDATE' | 'PURGE' | 'MSG.GET' | 'MSG.DELETE'
 type ConsumerOperation = 'CREATE' | 'DURABLE.CREATE' | 'INFO' | 'LIST' | 'DELETE' | 'MSG.NEXT'
 
 /** The answer to `MSG.GET`. Data and headers are in base64. */

@@ -1,6 +1,7 @@
 // Reads mail, a group or a retained topic through the door. It asks for one message at a time, so that the
 // rest stays for other readers. What is not acknowledged when the connection ends is delivered again.
 
+import { withDeadline } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import {
   FabricError,
@@ -19,6 +20,9 @@ export interface InboxRequest extends Pick<FrameParts, 'op' | 'flags' | 'type'> 
   payloadOf(frame: DoorFrame): unknown
 }
 
+/** How long the agent may take to store an attempt before it hands a message out, in ms. */
+const countingMs = 100
+
 /** The inbox on one connection. */
 interface Channel {
   readonly link: DoorLink
@@ -28,6 +32,7 @@ interface Channel {
   /** Whether the agent itself delays a released mail. */
   readonly takesDelay: boolean
   id?: number
+  isClosed?: boolean
   /** The credit that lets one more mail come. */
   owedBytes: number
 }
@@ -80,9 +85,9 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
     const takesDelay = this.#attachment.greeting.extensions?.includes('inbox-ends') === true
     const channel: Channel = { link, arrived: [], open: new Set(), takesDelay, owedBytes: 1 }
     const take = (frame: DoorFrame): void => {
+      channel.owedBytes += frame.bytes
       channel.arrived.push(frame)
       channel.open.add(frame.number)
-      channel.owedBytes += frame.bytes
       this.#wake()
     }
     const { payloadOf: _, ...request } = this.#request
@@ -102,8 +107,10 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
     for (const { number } of arrived.splice(0))
       if (open.delete(number)) link?.fail(number, notTaken)
     this.#kept[Symbol.dispose]()
-    if (this.outlivesLoop) for (const number of open) link?.fail(number, notTaken)
-    open.clear()
+    // The agent takes the others back by itself, and a late answer still ends them.
+    for (const number of this.outlivesLoop ? open : [])
+      if (open.delete(number)) link?.fail(number, notTaken)
+    if (this.#channel !== undefined) this.#channel.isClosed = true
     this.#wake()
   }
 
@@ -135,6 +142,11 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
       this.claim()
       await link.greet(signal)
     }
+    if (this.outlivesLoop || this.#channel?.arrived.length) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    using _watch = this.watch(resolve)
+    const limit = { clock, timeoutMs: countingMs, signal, what: 'a message' }
+    await withDeadline(promise, limit).catch(() => {})
   }
 
   #wake(): void {
@@ -143,7 +155,8 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
 }
 
 /** The agent confirms an end when it is on disk. */
-function endsOf(id: number, { link, open, takesDelay }: Channel): MessageEnds {
+function endsOf(id: number, channel: Channel): MessageEnds {
+  const { link, open, takesDelay } = channel
   const fail = (kind: string, options: object = {}): void => {
     link.write({
       op: op.fail,
@@ -167,7 +180,7 @@ function endsOf(id: number, { link, open, takesDelay }: Channel): MessageEnds {
       if (answer.op === op.fail) throw errorOf(answer)
     },
     release: (delayMs) => {
-      if (!link.isOpen || !open.has(id)) return false
+      if (!link.isOpen || channel.isClosed || !open.has(id)) return false
       const options = delayMs > 0 ? { delayMs: Math.min(Math.ceil(delayMs), mailTtlMsMax) } : {}
       const release = () => open.delete(id) && fail('recoverable', options)
       if (delayMs > 0 && !takesDelay) clock.setTimer(delayMs, release)

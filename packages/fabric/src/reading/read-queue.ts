@@ -87,6 +87,9 @@ export class ReadQueue<Entry extends QueueEntry> {
   #ready: Slot<Entry>[] = []
   #head = 0
   #serial = 0
+  /** The gap of an entry that no reader has got. */
+  #unseen: ReaderGap | undefined
+  #hasReleased = false
   readonly #watchers = new Set<() => void>()
   #end: { readonly failure?: unknown } | undefined
 
@@ -182,23 +185,30 @@ export class ReadQueue<Entry extends QueueEntry> {
     attemptsMax: number,
     held: Map<object, Slot<Entry>>,
   ): (Message & Taken) | Promise<(Message & Taken) | undefined> | undefined {
-    let unseen: ReaderGap | undefined
     for (let slot = this.#shift(); slot !== undefined; slot = this.#shift()) {
       const { entry } = slot
-      if (unseen !== undefined) entry.gap = joinGaps(unseen, entry.gap)
+      if (this.#unseen !== undefined) entry.gap = joinGaps(this.#unseen, entry.gap)
+      this.#unseen = undefined
       const isSpent = entry.attempts >= attemptsMax
       const presented = isSpent ? undefined : reading.present(entry)
       if (presented === undefined) {
-        unseen = entry.attempts === 0 ? entry.gap : undefined
+        this.#unseen = entry.attempts === 0 ? entry.gap : undefined
         this.#finish(slot, isSpent ? 'failed' : 'refused')
         continue
       }
       const message = this.#hand(slot, presented, held)
-      const counting = this.#store.count(entry)
+      const counting = this.#store.count(entry) ?? this.#yieldAfterRelease()
       return counting?.then(() => (held.has(message) ? message : undefined)) ?? message
     }
     reading.starve?.()
     return undefined
+  }
+
+  /** A loop that only releases would let nothing else run. */
+  #yieldAfterRelease(): Promise<void> | undefined {
+    if (!this.#hasReleased) return undefined
+    this.#hasReleased = false
+    return new Promise((resolve) => this.#store.clock.setTimer(0, resolve))
   }
 
   #hand<Message extends object>(
@@ -244,6 +254,7 @@ export class ReadQueue<Entry extends QueueEntry> {
 
   #uncount({ entry }: Slot<Entry>): void {
     entry.attempts -= 1
+    this.#hasReleased = true
     this.#store.count(entry)?.catch(() => {})
   }
 
