@@ -123,7 +123,6 @@ export {
   type Token,
   type TransportCiphers,
   type TreeHead,
-  TurboShake128,
   takeSecretMemory,
   tileHeight,
   tileWidth,
@@ -146,3 +145,4 @@ export {
   xWingPublicBytes,
   xWingSeedBytes,
 } from '@myelin/crypto'
+export { TurboShake128 } from '@myelin/crypto/turbo-shake'

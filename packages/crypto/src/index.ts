@@ -86,7 +86,6 @@ export {
   tileHeight,
   tileWidth,
 } from './hashes/tile-tree.ts'
-export { TurboShake128 } from './hashes/turbo-shake.ts'
 export {
   aeadTagBytes,
   ed25519PublicBytes,

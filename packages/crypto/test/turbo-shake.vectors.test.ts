@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hexEncode } from '@myelin/base'
-import { TurboShake128 } from '@myelin/crypto'
+import { TurboShake128 } from '@myelin/crypto/turbo-shake'
 
 test('the output is that of the RFC, also if it is read in parts', () => {
   const empty = new TurboShake128(0x1f)

@@ -6,6 +6,8 @@ import { startModule } from '../wasm/assembler.ts'
 import { blocksAt, encodeKeccak, type KeccakModule, rateBytes } from '../wasm/keccak.ts'
 import { TurboShake128 } from './turbo-shake.ts'
 
+export { TurboShake128 }
+
 /** So much is handled at once. It fits one page, beside the state. */
 const windowBytes = 128 * rateBytes
 

@@ -9,7 +9,7 @@ import { after, test } from 'node:test'
 import { type Random, silentLogger } from '@myelin/base'
 import * as crypto from '@myelin/crypto'
 import { isOfPrimeOrder } from '@myelin/crypto/blinding'
-import { turboShake128 } from '@myelin/crypto/turbo-shake'
+import { TurboShake128, turboShake128 } from '@myelin/crypto/turbo-shake'
 import { proveVrf } from '@myelin/crypto/vrf'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { builtInFeatures } from '@myelin/node/features'
@@ -180,7 +180,7 @@ test('no algorithm computes beside the provider', () => {
   const uses: Record<string, () => unknown> = {
     BLAKE3: () => crypto.blake3(key),
     BLAKE2: () => crypto.blake2s(key),
-    TurboSHAKE: () => new crypto.TurboShake128(1),
+    TurboSHAKE: () => new TurboShake128(1),
     Turbo: () => turboShake128(1, [key], 32),
     'chacha20-poly1305': () => crypto.chacha20Poly1305.seal(key, nonce, key, key),
     'xchacha20-poly1305': () => crypto.xchacha20Poly1305.open(key, key.subarray(8), key, key),
