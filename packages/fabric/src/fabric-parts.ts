@@ -133,7 +133,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     },
     id,
   )
-  const publisher = new Publisher({ clock, connections: () => connections })
+  const publisher = new Publisher({ clock, closing, connections: () => connections })
   const subscriptions = new Subscriptions({
     clock,
     random,

@@ -54,6 +54,7 @@ import type {
   PublishOutcome,
   Retain,
   Subscription,
+  TopicMemory,
   TopicReader,
 } from './topics/ports.ts'
 import { encodePublication, type PublicationFrame } from './topics/publication-codec.ts'
@@ -329,6 +330,11 @@ export class Fabric extends FabricPeers implements Agent {
     } catch (error) {
       return Promise.reject(error)
     }
+  }
+
+  /** Takes over what an earlier run knew of its peers' topics, and stores the changes there. @internal */
+  rememberTopicsIn(memory: TopicMemory): void {
+    this.#parts.publisher.expected.restore(memory)
   }
 
   /** Subscribers get only what is stored. */

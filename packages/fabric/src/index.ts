@@ -226,7 +226,9 @@ export type {
   PublishOptions,
   PublishOutcome,
   Subscription,
+  TopicMemory,
   TopicReader,
+  TopicRecordKind,
 } from './topics/ports.ts'
 export { decodePublicationHead } from './topics/publication-codec.ts'
 export {

@@ -156,6 +156,11 @@ export const batchBytesMax = 1024 * 1024
 export const topicBytesMax = 240
 /** Topics and prefixes to which one agent may subscribe. */
 export const subscriptionsMax = 4096
+/** Subscribers that a publisher remembers for its next run, and the patterns of each. More count as `*`. */
+export const rememberedSubscribersMax = 1024
+export const rememberedPatternsMax = 64
+/** How long the first publication after a start waits for a subscriber of the last run, in ms. */
+export const subscriberReturnMs = 5000
 /** Publications that wait for a reader of `subscribe()`. */
 export const publicationsUnreadMax = 65_536
 /**

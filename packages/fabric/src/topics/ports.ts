@@ -52,3 +52,16 @@ export interface TopicReader<Payload = unknown>
 
 /** Handles the publications of a subscription. */
 export type PublicationHandler<Payload> = (publication: Publication<Payload>) => unknown
+
+/** What an agent knows of a peer: its subscriptions, or how far it has received the peer's publications. */
+export type TopicRecordKind = 'subscriber' | 'publisher' | 'author'
+
+/** Stores what an agent knows of its peers' topics beyond a restart. */
+export interface TopicMemory {
+  /** What an earlier run has stored. It may be damaged. */
+  stored(kind: TopicRecordKind): Iterable<readonly [AgentId, unknown]>
+  /** Soon stores what `read` returns then, as JSON. Undefined deletes the record. */
+  changed(kind: TopicRecordKind, agent: AgentId, read: () => unknown, isUrgent?: boolean): void
+  /** False for a peer that must be neither stored nor called. */
+  mayRemember(agent: AgentId): boolean
+}

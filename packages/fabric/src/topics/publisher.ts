@@ -10,6 +10,7 @@ import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
 import { subscriptionsMax } from '../limits.ts'
 import { postToAudience, type Subject } from '../messages/audience.ts'
+import { ExpectedSubscribers } from './expected-subscribers.ts'
 import { ListExchange } from './list-exchange.ts'
 import type { PublishOptions, PublishOutcome } from './ports.ts'
 import { PublicationBurst } from './publication-burst.ts'
@@ -44,13 +45,19 @@ const spareBytesMax = 2 * mib
 /** How long a publication that has found a subscriber still waits for the lists of other new peers. */
 const lateListsMs = 250
 
+/** Stands for all topics among those that wait. */
+const allTopics = '*'
+
 export interface PublisherParts {
   readonly clock: Clock
+  /** Aborts when the agent closes. */
+  readonly closing: AbortSignal
   connections(): Connections
 }
 
 export class Publisher {
   readonly lists: ListExchange
+  readonly expected: ExpectedSubscribers
   readonly #parts: PublisherParts
   readonly #table = new TopicTable<Subscriber>()
   readonly #subscribers = new Map<AgentId, Subscriber>()
@@ -65,6 +72,7 @@ export class Publisher {
   constructor(parts: PublisherParts) {
     this.#parts = parts
     this.lists = new ListExchange(parts.clock)
+    this.expected = new ExpectedSubscribers({ ...parts, lists: this.lists })
     this.#burst = new PublicationBurst(parts)
   }
 
@@ -79,8 +87,10 @@ export class Publisher {
   ): PublishOutcome | Promise<PublishOutcome> {
     const subject = this.#subjectOf(frame)
     options.signal?.throwIfAborted()
-    const earlier = this.#waiting.size > 0 ? this.#waiting.get(frame.topic) : undefined
-    if (earlier !== undefined) return this.#postAfter(earlier, frame, options)
+    if (this.#waiting.size > 0 || !this.expected.isEmpty) {
+      const waiting = this.#postInTurn(frame, options)
+      if (waiting !== undefined) return waiting
+    }
     const batched = this.#burst.add(frame, subject, options)
     if (batched > 0) return { delivered: batched, failed: [] }
     const wouldFail = options.ifUnheard !== 'ignore' && this.#table.of(frame.topic).size === 0
@@ -88,6 +98,19 @@ export class Publisher {
     if (lists !== undefined)
       return this.#postAfter(this.#untilHeard(frame.topic, lists), frame, options)
     return this.#postToEach(frame, subject, options)
+  }
+
+  /** Undefined if it need not wait. A wait for subscribers of the last run keeps the order of all topics. */
+  #postInTurn(
+    frame: PublicationFrame,
+    options: PublishOptions,
+  ): Promise<PublishOutcome> | undefined {
+    const ofTopic = this.#waiting.get(frame.topic)
+    const ofAll = this.#waiting.get(allTopics)
+    const returned = this.expected.await(frame.topic)
+    if (returned === undefined && ofAll === undefined)
+      return ofTopic && this.#postAfter(ofTopic, frame, options)
+    return this.#postAfter(Promise.all([ofTopic, ofAll, returned]), frame, options, allTopics)
   }
 
   /** Undefined if no session is so new that its peer may yet turn out to subscribe. */
@@ -114,15 +137,16 @@ export class Publisher {
     earlier: Promise<unknown>,
     { topic, type, payload }: PublicationFrame,
     options: PublishOptions,
+    queue: string = topic,
   ): Promise<PublishOutcome> {
     const { signal } = options
     // The caller may use its memory again while this waits.
     const frame = { topic, type, payload: new Uint8Array(payload) }
     const turn = Promise.withResolvers<void>()
-    this.#waiting.set(topic, turn.promise)
+    this.#waiting.set(queue, turn.promise)
     const outcome = earlier.then(() => {
       turn.resolve()
-      if (this.#waiting.get(topic) === turn.promise) this.#waiting.delete(topic)
+      if (this.#waiting.get(queue) === turn.promise) this.#waiting.delete(queue)
       signal?.throwIfAborted()
       this.#burst.end()
       return this.#postToEach(frame, this.#subjectOf(frame), options)
@@ -216,6 +240,7 @@ export class Publisher {
       Object.assign(next, { epoch, version, openedMs: link.openedMs })
       for (const pattern of next.patterns) this.#remove(next, pattern)
       for (const pattern of patterns) this.#add(next, pattern)
+      this.expected.listed(agent, next.patterns)
       this.#wakeHeard()
       return true
     }
@@ -226,6 +251,7 @@ export class Publisher {
       if (kind === 'added') this.#add(known, pattern)
       else this.#remove(known, pattern)
     }
+    this.expected.listed(agent, known.patterns)
     this.#wakeHeard()
     return known.patterns.size <= subscriptionsMax
   }

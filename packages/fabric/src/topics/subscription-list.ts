@@ -8,14 +8,12 @@ import { subscriptionsTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
 import { encodeSubscriptions, epochBytes, type SubscriptionsFrame } from './publication-codec.ts'
-import { resourceOfTopic } from './topic.ts'
+import { isOwnTopic, resourceOfTopic } from './topic.ts'
 
 /** How long after a failure the list is sent to a peer again, while the session lives. */
 const tellAgainMs = 1000
 /** How long the peer has to confirm a frame. */
 const confirmMs = 60_000
-/** Every daemon subscribes to some of these, and only takes what connected peers have to say. */
-const ownTopics = 'myelin/'
 
 export interface SubscriptionListParts {
   readonly clock: Clock
@@ -58,7 +56,7 @@ export class SubscriptionList {
   }
 
   isListening(link: Link): boolean {
-    return this.#parts.patterns().some((one) => !one.startsWith(ownTopics) && mayKnow(link, one))
+    return this.#parts.patterns().some((one) => !isOwnTopic(one) && mayKnow(link, one))
   }
 
   async #tellChanges(): Promise<void> {

@@ -17,6 +17,15 @@ export function isTopicPattern(pattern: string): boolean {
   return pattern.length <= topicBytesMax && (names.test(pattern) || prefixes.test(pattern))
 }
 
+/** Every daemon subscribes to some of these, and only takes what connected peers have to say. */
+export function isOwnTopic(pattern: string): boolean {
+  return pattern.startsWith('myelin/')
+}
+
+export function matchesTopic(pattern: string, topic: string): boolean {
+  return pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : pattern === topic
+}
+
 /** Throws `FABRIC_TOPIC`. */
 export function requireTopic(name: string): void {
   if (!isTopic(name)) throw invalid(`"${name}" is not a valid topic; write "news" or "news/ai"`)

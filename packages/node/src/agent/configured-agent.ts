@@ -51,6 +51,7 @@ import { type AgentState, featureHost } from './feature-host.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
 import { ownHealth } from './own-health.ts'
 import { listServices } from './services.ts'
+import { TopicRecords } from './topic-records.ts'
 import { warnOfUnknownType } from './type-warning.ts'
 
 /** As for the fabric. */
@@ -80,6 +81,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly resources: AgentResources
   readonly discovery: AgentDiscovery
   readonly contacts: Contacts
+  readonly topicRecords: TopicRecords
   mesh: AgentMesh | undefined
   relay: AgentRelay | undefined
   libp2p: P2PNode | undefined
@@ -102,6 +104,8 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     this.fabric = new Fabric(parts)
     const { fabric } = this
     opened.defer(() => this.features.detach())
+    // Publications arrive until the fabric has closed, so this closes after it.
+    this.topicRecords = opened.use(new TopicRecords({ agent: this, clock, logger }))
     opened.defer(() => fabric.close(this.#closeOptions))
     opened.use(reviewSessions({ agent: fabric, judge: access.judge, guard: access.guard, clock }))
     const { buffers, bandwidth } = parts.environment

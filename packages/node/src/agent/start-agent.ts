@@ -37,6 +37,8 @@ export async function startAgent(parts: StartParts): Promise<void> {
   await record.settled()
   for (const peer of memory.list()) agent.fabric.learn(peer)
   rememberPeers(agent, logger)
+  const hasHome = (configuration.home ?? options.store) !== undefined
+  if (hasHome) await agent.topicRecords.open(home.store)
   const isStoreLasting = (options.mailStore ?? mailFileOf(configuration)) !== undefined
   agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, ...state }))
   tellServices(agent)
@@ -46,7 +48,6 @@ export async function startAgent(parts: StartParts): Promise<void> {
     agent.use(new TcpFallback({ agent: agent.fabric, clock, logger, isTcpFaster: usesBbr }))
   const listening = { addresses: configuration.listen, logger }
   const { keepsPorts: movesNamedPorts } = configuration
-  const hasHome = (configuration.home ?? options.store) !== undefined
   if (
     movesNamedPorts ||
     (hasHome && configuration.listen.some((one) => /p\/0(?:\/|$)/.test(one)))
