@@ -99,6 +99,18 @@ test('up prints what arrives: a line in a terminal, a document with --json', asy
   )
 })
 
+test('subscribe says that a publisher has restarted', async () => {
+  await using running = await service()
+  await ok(bob.run('trust', 'add', await addressOf(running), '--name', 'alice'))
+  await using subscriber = alice.start(['subscribe', 'news', '--count', '2', '--json'])
+  await subscriber.line(/"event":"ready"/)
+  // Without a daemon, each command is a run of its own.
+  for (const text of ['first', 'second']) await ok(bob.run('publish', 'news', text))
+  const { number, gap } = JSON.parse(await subscriber.line(/"second"/))
+  assert.deepEqual([number, gap], [1, { reason: 'reset' }])
+  await subscriber.line(/^publications on news from \w+ may be missing, because it has restarted$/)
+})
+
 test('listen and subscribe attach to the agent that runs', async () => {
   await using running = await service()
   await ok(bob.run('trust', 'add', await addressOf(running), '--name', 'alice'))

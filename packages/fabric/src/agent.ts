@@ -35,8 +35,10 @@ import type {
   PublicationHandler,
   PublishOptions,
   PublishOutcome,
+  SubscribeOptions,
   Subscription,
   TopicReader,
+  TopicReaderOptions,
 } from './topics/ports.ts'
 
 /**
@@ -215,11 +217,12 @@ export interface Agent extends AsyncDisposable {
    * connected peers publish goes to the handler; without a handler, read the subscription with `for
    * await`. A program does not receive its own publications.
    */
-  subscribe<Payload = unknown>(topic: string, handler: PublicationHandler<Payload>): Subscription
   subscribe<Payload = unknown>(
     topic: string,
-    options?: { readonly signal?: AbortSignal },
-  ): TopicReader<Payload>
+    handler: PublicationHandler<Payload>,
+    options?: SubscribeOptions,
+  ): Subscription
+  subscribe<Payload = unknown>(topic: string, options?: TopicReaderOptions): TopicReader<Payload>
 
   /** Connects to a peer unless a session is open. Resolves with information about the peer. */
   connect(

@@ -12,7 +12,7 @@ import type {
   PathOptions,
   SendOptions,
 } from './messages/message.ts'
-import type { PublishOptions } from './topics/ports.ts'
+import type { PublishOptions, SubscribeOptions, TopicReaderOptions } from './topics/ports.ts'
 
 const { flag, number, signal, text } = is
 
@@ -67,6 +67,10 @@ export const publishRules: OptionRules<PublishOptions> = {
   ifUnheard: is.oneOf('fail', 'ignore'),
   isFor: guarantee(is.callback),
 }
+
+export const subscribeRules: OptionRules<SubscribeOptions> = { onGap: is.callback }
+
+export const topicReaderRules: OptionRules<TopicReaderOptions> = { ...subscribeRules, signal }
 
 export const groupRules: OptionRules<GroupOptions> = {
   name: text,

@@ -33,6 +33,8 @@ import { Dispatcher } from './messages/dispatcher.ts'
 import { requireAllowed } from './messages/posting.ts'
 import { Shedding } from './messages/shedding.ts'
 import type { MessengerParts } from './messenger.ts'
+import { Gaps } from './topics/gaps.ts'
+import { epochBytes } from './topics/publication-codec.ts'
 import { Publisher } from './topics/publisher.ts'
 import { Subscriptions } from './topics/subscriptions.ts'
 
@@ -79,6 +81,7 @@ export interface FabricWorks extends MessengerParts {
   readonly datagrams: Datagrams
   readonly publisher: Publisher
   readonly subscriptions: Subscriptions
+  readonly gaps: Gaps
   readonly connections: Connections
   readonly reception: Reception
   readonly circuitPath: CircuitPath
@@ -133,10 +136,14 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     },
     id,
   )
-  const publisher = new Publisher({ clock, closing, connections: () => connections })
+  const epoch = random.fill(new Uint8Array(epochBytes))
+  const publisher = new Publisher({ clock, epoch, closing, connections: () => connections })
+  const gaps = new Gaps(logger)
   const subscriptions = new Subscriptions({
     clock,
-    random,
+    gaps,
+    types,
+    epoch,
     dispatcher,
     connections: () => connections,
   })
@@ -175,7 +182,10 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     },
     isNeeded: (agent) => deliverySender.hasPending(agent),
     isListening: (link) => subscriptions.isListening(link),
-    sessionEnded: (link) => datagrams.sessionEnded(link),
+    sessionEnded: (link) => {
+      datagrams.sessionEnded(link)
+      publisher.sessionEnded(link)
+    },
   })
   // A gain takes nothing from peers that have a session, and a mesh of thousands has many.
   const rights = guard.watch((isGain) => {
@@ -215,6 +225,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     datagrams,
     publisher,
     subscriptions,
+    gaps,
     connections,
     reception,
     circuitPath,

@@ -8,7 +8,14 @@ import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, SessionStream } from '@myelin/session'
 import type { Agent } from './agent.ts'
-import { checkSendOptions, deliveryRules, groupRules, publishRules } from './call-options.ts'
+import {
+  checkSendOptions,
+  deliveryRules,
+  groupRules,
+  publishRules,
+  subscribeRules,
+  topicReaderRules,
+} from './call-options.ts'
 import type { PeerTarget } from './connections/address-book.ts'
 import type { CloseOptions } from './connections/closing.ts'
 import type { SideSessions } from './connections/reception.ts'
@@ -53,9 +60,11 @@ import type {
   PublishOptions,
   PublishOutcome,
   Retain,
+  SubscribeOptions,
   Subscription,
   TopicMemory,
   TopicReader,
+  TopicReaderOptions,
 } from './topics/ports.ts'
 import { encodePublication, type PublicationFrame } from './topics/publication-codec.ts'
 import { requireTopic } from './topics/topic.ts'
@@ -126,6 +135,11 @@ export class Fabric extends FabricPeers implements Agent {
   /** Messages by their outcome. */
   get counts(): Readonly<DispatchCounts> {
     return this.#parts.dispatcher.counts
+  }
+
+  /** The gaps that subscriptions have had, by reason. */
+  get gapCounts(): Readonly<Record<string, number>> {
+    return this.#parts.gaps.counts
   }
 
   /** Acknowledged messages: how many are waiting for their peers, and how many have arrived. */
@@ -335,6 +349,7 @@ export class Fabric extends FabricPeers implements Agent {
   /** Takes over what an earlier run knew of its peers' topics, and stores the changes there. @internal */
   rememberTopicsIn(memory: TopicMemory): void {
     this.#parts.publisher.expected.restore(memory)
+    this.#parts.subscriptions.detector.restore(memory)
   }
 
   /** Subscribers get only what is stored. */
@@ -357,17 +372,24 @@ export class Fabric extends FabricPeers implements Agent {
     return { delivered, failed, cursor }
   }
 
-  subscribe(topic: string, handler: PublicationHandler<never>): Subscription
-  subscribe(topic: string, options?: { readonly signal?: AbortSignal }): TopicReader<never>
   subscribe(
     topic: string,
-    use: PublicationHandler<never> | { readonly signal?: AbortSignal } = {},
+    handler: PublicationHandler<never>,
+    options?: SubscribeOptions,
+  ): Subscription
+  subscribe(topic: string, options?: TopicReaderOptions): TopicReader<never>
+  subscribe(
+    topic: string,
+    use: PublicationHandler<never> | TopicReaderOptions = {},
+    options: SubscribeOptions = {},
   ): Subscription | TopicReader<never> {
     this.#requireOpen()
-    if (typeof use === 'function')
-      return this.#parts.subscriptions.subscribe(topic, use as PublicationHandler<unknown>)
-    checkOptions('topics.subscribe', use, { signal: is.signal })
-    return this.#parts.subscriptions.read(topic, use.signal) as TopicReader<never>
+    if (typeof use === 'function') {
+      checkOptions('topics.subscribe', options, subscribeRules)
+      return this.#parts.subscriptions.subscribe(topic, use as PublicationHandler<unknown>, options)
+    }
+    checkOptions('topics.subscribe', use, topicReaderRules)
+    return this.#parts.subscriptions.read(topic, use) as TopicReader<never>
   }
 
   /**

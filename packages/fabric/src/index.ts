@@ -78,6 +78,7 @@ export { HoleTransport, holesAddress } from './holes/hole-transport.ts'
 export type { NatReport, NatType } from './holes/nat-type.ts'
 export type { Router } from './holes/port-control.ts'
 export type { PunchWay } from './holes/punch.ts'
+export { unsubscribedMs } from './limits.ts'
 export type { MailJudge } from './mailbox/incoming.ts'
 export { mailPackMessagesMax, mailTtlMsMax, readMailsKeptMax } from './mailbox/limits.ts'
 export {
@@ -220,18 +221,24 @@ export {
   workLoop,
 } from './tasks/coordinator-client.ts'
 export { type BoardCounts, type ReportVerdict, TaskBoard } from './tasks/task-board.ts'
+export { type GapListener, type Gaps, withGap } from './topics/gaps.ts'
 export type {
   Publication,
+  PublicationGap,
   PublicationHandler,
   PublishOptions,
   PublishOutcome,
+  SubscribeOptions,
   Subscription,
+  TopicGap,
   TopicMemory,
   TopicReader,
+  TopicReaderOptions,
   TopicRecordKind,
 } from './topics/ports.ts'
 export { decodePublicationHead } from './topics/publication-codec.ts'
 export {
+  isOwnTopic,
   isTopicPattern,
   requireTopic,
   requireTopicPattern,

@@ -27,6 +27,7 @@ import type { DeliverySender } from './delivery/delivery-sender.ts'
 import { failureNumbers } from './errors.ts'
 import type { Dispatcher, RunRoute } from './messages/dispatcher.ts'
 import { Pacer, type PacerParts } from './messages/pacer.ts'
+import { isPosition, positionBytes } from './topics/position-codec.ts'
 import { decodePublicationHead, decodeSubscriptions } from './topics/publication-codec.ts'
 import type { Publisher } from './topics/publisher.ts'
 import type { Subscriptions } from './topics/subscriptions.ts'
@@ -47,8 +48,8 @@ export interface IntakeParts extends Pick<PacerParts, 'clock' | 'held'> {
   readonly sender: DeliverySender
   readonly receiver: DeliveryReceiver
   readonly datagrams: Datagrams
-  readonly publisher: Pick<Publisher, 'take'>
-  readonly subscriptions: Pick<Subscriptions, 'changed' | 'take' | 'routeOf'>
+  readonly publisher: Pick<Publisher, 'take' | 'answerTo'>
+  readonly subscriptions: Pick<Subscriptions, 'changed' | 'take' | 'routeOf' | 'stopCounting'>
   /** Takes a batch of mail and answers it; undefined if the agent has no mailbox. */
   readonly mail: ((message: IncomingMessage, link: Link) => void) | undefined
   /** Returns the connections, which are made with these handlers. */
@@ -65,9 +66,10 @@ export function intake(parts: IntakeParts): SessionHandlers & RunHandlers {
     ...parts,
     delayMs,
     isAnswered: ({ kind, type }) => kind === 'request' && !internalTypes.has(type),
-    deliver: (message, link) => {
+    deliver: (message, link, isAhead) => {
       const { type } = message
       const { session, gate } = link
+      if (isAhead && type === publicationTypeName) parts.subscriptions.stopCounting(link)
       if (message.served?.isCancelled) message.release()
       else if (!session.isOpen && !outlastsSession(message, link, parts)) message.release()
       else if (internalTypes.has(type)) takeInternal(message, link, parts)
@@ -84,7 +86,7 @@ export function intake(parts: IntakeParts): SessionHandlers & RunHandlers {
     run: (run, session) => {
       const link = connections().links.of(session)
       if (link === undefined || pacer.holdsBack(link)) return
-      const route = routeOf(run.sample, parts)
+      const route = routeOf(run.sample, link, parts)
       if (route !== undefined) dispatcher.dispatchRun(run, route, session.peer.agent, link.gate)
     },
     stream: (stream, session) => {
@@ -103,8 +105,8 @@ export function intake(parts: IntakeParts): SessionHandlers & RunHandlers {
   }
 }
 
-function routeOf(sample: IncomingMessage, parts: IntakeParts): RunRoute | undefined {
-  if (sample.type === publicationTypeName) return parts.subscriptions.routeOf(sample)
+function routeOf(sample: IncomingMessage, link: Link, parts: IntakeParts): RunRoute | undefined {
+  if (sample.type === publicationTypeName) return parts.subscriptions.routeOf(sample, link)
   return internalTypes.has(sample.type) ? undefined : parts.dispatcher.routeOf(sample.type)
 }
 
@@ -113,8 +115,10 @@ function delayMs({ type, payload, served }: IncomingMessage, { gate }: Link): nu
   if (served?.isCancelled) return 0
   if (type !== publicationTypeName)
     return gate.delayMs(internalTypes.has(type) ? undefined : type, payload.length)
-  const head = decodePublicationHead(payload)
-  return head.ok ? gate.delayMs(head.value.type, payload.length - head.value.bytes.length) : 0
+  if (isPosition(payload) && payload[1] === 0) return gate.delayMs(undefined, payload.length)
+  const bytes = isPosition(payload) ? payload.subarray(positionBytes) : payload
+  const head = decodePublicationHead(bytes)
+  return head.ok ? gate.delayMs(head.value.type, bytes.length - head.value.bytes.length) : 0
 }
 
 /**
@@ -161,7 +165,10 @@ function takeInternal(message: IncomingMessage, link: Link, parts: IntakeParts):
     return
   } else if (isMetered && message.type === subscriptionsTypeName && message.kind === 'request') {
     const frame = decodeSubscriptions(message.payload)
-    const isTaken = frame.ok && parts.publisher.take(frame.value, link) && answered(message)
+    const isTaken =
+      frame.ok &&
+      parts.publisher.take(frame.value, link) &&
+      answered(message, undefined, parts.publisher.answerTo(frame.value))
     if (!isTaken) endBadSession(link, log, frame.ok ? 'subscriptions that cannot be' : frame.fault)
   } else if (isMetered && message.type === introductionsTypeName && message.kind === 'message') {
     parts.takeIntroductions?.(agent, message.payload.slice())
@@ -191,9 +198,13 @@ function isHandover({ type, kind }: IncomingMessage): boolean {
 }
 
 /** A session throws if its peer takes no answer. That must not stop the session's reader. */
-function answered(message: IncomingMessage, type?: string): boolean {
+function answered(
+  message: IncomingMessage,
+  type?: string,
+  payload: Uint8Array = emptyBytes,
+): boolean {
   try {
-    message.reply(emptyBytes, type)
+    message.reply(payload, type)
     return true
   } catch {
     return false

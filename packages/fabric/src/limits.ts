@@ -161,6 +161,12 @@ export const rememberedSubscribersMax = 1024
 export const rememberedPatternsMax = 64
 /** How long the first publication after a start waits for a subscriber of the last run, in ms. */
 export const subscriberReturnMs = 5000
+/** Sequences of publications that a publisher counts. Those of the topic that has been idle the longest make room. */
+export const sequencesMax = 4096
+/** Sequences and patterns that a subscriber tracks, for all its publishers together. */
+export const trackedMax = 16_384
+/** If the agent closes within this time after a subscription has ended, the next run continues that, in ms. */
+export const unsubscribedMs = 5000
 /** Publications that wait for a reader of `subscribe()`. */
 export const publicationsUnreadMax = 65_536
 /**

@@ -2,7 +2,7 @@
 // uses, so that none knows the whole agent.
 
 import type { Metrics } from '@myelin/base'
-import type { Fabric } from '@myelin/fabric'
+import type { Fabric, TopicMemory } from '@myelin/fabric'
 import type { SecurityLog } from '@myelin/guard'
 import type { PeerRecord, TrustStore } from '@myelin/identity'
 import type { AgentAccess } from './admission/agent-access.ts'
@@ -10,6 +10,9 @@ import type { AgentCertificates } from './certificates/agent-certificates.ts'
 import type { Configuration } from './configuration/config-settings.ts'
 import type { Contacts } from './health/contacts.ts'
 import type { PeerMemory } from './home/peer-memory.ts'
+
+/** A symbol, because features of programs may add members of any free name. */
+export const topicRecords: unique symbol = Symbol('topicRecords')
 
 export interface AgentCore {
   readonly fabric: Fabric
@@ -21,6 +24,8 @@ export interface AgentCore {
   readonly metrics: Metrics
   /** Where peers were when the agent last talked to them. */
   readonly memory: PeerMemory
+  /** What the agent knows of its peers' topics. */
+  readonly [topicRecords]: TopicMemory
   readonly contacts: Contacts
   /** What the agent says of itself, signed. */
   record(): PeerRecord

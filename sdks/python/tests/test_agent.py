@@ -112,6 +112,22 @@ class Pair(unittest.IsolatedAsyncioTestCase):
             stream.finish()
             self.assertEqual(await stream.read(), b"7000000")
 
+    async def test_a_subscriber_learns_of_a_gap(self):
+        gaps = asyncio.Queue()
+        topic = await self.alice.subscribe("gaps", on_gap=gaps.put)
+        await self.bob.publish("gaps", "first")
+        first = await topic.next(timeout=10)
+        self.assertEqual((first.number, first.gap), (1, None))
+        await self.bob.disconnect(self.alice.id)
+        with self.assertRaises(MyelinError):
+            await self.bob.publish("gaps", "lost")
+        await self.alice.ping(self.bob.id)
+        gap = await asyncio.wait_for(gaps.get(), 10)
+        self.assertEqual(gap, myelin.TopicGap("dropped", 1, self.bob.id, "gaps"))
+        await self.bob.publish("gaps", "next")
+        third = await topic.next(timeout=10)
+        self.assertEqual((third.text, third.number, third.gap), ("next", 3, myelin.Gap("dropped", 1)))
+
     async def test_topics_and_groups(self):
         topic = await self.alice.subscribe("news/*")
         self.assertEqual(await self.bob.publish("news/ai", "hello"), 1)

@@ -1,16 +1,18 @@
 // myelin subscribe: prints what peers publish, and runs the agent if it is not running.
 
+import { describeError } from '@myelin/base'
 import { agentOptions, defineCommand, showValue } from '@myelin/command'
+import type { Publication } from '@myelin/fabric'
 import { daemonOptions } from '../agent/agent-daemon.ts'
 import { runListener } from '../messages/agent-listener.ts'
-import { printPublication } from '../messages/heard-message.ts'
+import { printGap, printPublication } from '../messages/heard-message.ts'
 
 export const subscribe = defineCommand({
   name: 'subscribe',
   summary: 'Print what peers publish on a topic.',
   details: [
     'Starts the agent if it is not running yet.',
-    'TOPIC is one topic (news/ai), all topics below a prefix (news/*) or all topics (*, in quotes). Prints one line for each publication to the standard output. With --json, that is an object with topic, from, type, timestamp, payload and encoding. The log goes to the standard error.',
+    'TOPIC is one topic (news/ai), all topics below a prefix (news/*) or all topics (*, in quotes). Prints one line for each publication to the standard output. With --json, that is an object with topic, from, type, timestamp, number, payload and encoding, and with gap if publications before it are missing. Gaps and the log go to the standard error.',
   ],
   options: {
     count: { kind: 'text', value: 'N', describes: 'Stop after this many publications.' },
@@ -23,17 +25,29 @@ export const subscribe = defineCommand({
     const { operands, output, signal } = context
     const { topic } = operands
     const { knownName } = await import('@myelin/node')
+    let asked: { readonly gaps?: true } = { gaps: true }
     await runListener(context, {
-      next: (control, waitMs) => control.call('hear', { topic, waitMs }, signal),
+      next: async (control, waitMs) => {
+        const hear = () => control.call('hear', { topic, waitMs, ...asked }, signal)
+        const next = await hear().catch((error: unknown) => {
+          // A daemon before 0.4.0 reports no gaps.
+          if (!describeError(error).includes('has no parameter')) throw error
+          asked = {}
+          return hear()
+        })
+        for (const gap of next.gaps ?? []) printGap(output, gap)
+        return next
+      },
       print: (message) => printPublication(output, message),
       prepare: (agent, wanted) => {
-        agent.topics.subscribe(topic, (publication) => {
+        const print = (publication: Publication) => {
           if (!wanted.take()) return
           const { from, payload } = publication
           const name = knownName(agent, from)
           printPublication(output, { ...publication, name, shown: showValue(payload) })
           if (wanted.isMet) wanted.end()
-        })
+        }
+        agent.topics.subscribe(topic, print, { onGap: (gap) => printGap(output, gap) })
       },
     })
     return 0

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { type Output, payloadLine, printable, type ShownPayload } from '@myelin/command'
+import type { Publication, TopicGap } from '@myelin/fabric'
 
 /** Maximum length of a message in a line for people, in characters. */
 const lineLengthMax = 16_384
@@ -46,15 +47,30 @@ function arrivalLine({ from, name, type, shown }: HeardMessage, isColoured: bool
 
 export function printPublication(
   output: Output,
-  { topic, ...message }: Omit<HeardMessage, 'kind'> & { readonly topic: string },
+  {
+    topic,
+    number,
+    gap,
+    ...message
+  }: Omit<HeardMessage, 'kind'> & Pick<Publication, 'topic' | 'number' | 'gap'>,
 ): void {
   const { from, name, type, timestampMs, shown } = message
   const timestamp = new Date(timestampMs).toISOString()
-  output.record({ topic, from, type, timestamp, ...shown }, () => {
+  output.record({ topic, from, type, timestamp, number, gap, ...shown }, () => {
     const who = name === '' ? from : printable(name)
     const text = `${printable(topic)} ${who}: ${textOf(shown)}`
     return output.isTerminal ? text : `${timestamp} ${text}`
   })
+}
+
+/** Goes to the standard error, because programs expect only publications on the standard output. */
+export function printGap(output: Output, { from, topic, count }: TopicGap): void {
+  const where = `on ${printable(topic)} from ${from}`
+  output.note(
+    count === undefined
+      ? `publications ${where} may be missing, because it has restarted`
+      : `missed up to ${count} ${count === 1 ? 'publication' : 'publications'} ${where}`,
+  )
 }
 
 function textOf(shown: ShownPayload): string {

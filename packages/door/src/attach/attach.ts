@@ -3,7 +3,7 @@
 import { withDeadline } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
-import type { TakenMail } from '@myelin/fabric'
+import type { SubscribeOptions, TakenMail, TopicReaderOptions } from '@myelin/fabric'
 import { type MessageEnds, Reader } from '@myelin/fabric/reading'
 import type { AnyFeature, DoorReading, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -94,12 +94,14 @@ export async function attach(
     topics: {
       ...members.topics,
       publish,
-      subscribe: ((topic: string, handler?: unknown) => {
-        if (typeof handler === 'function')
-          return subscribe({ attachment, types }, topic, handler as never)
-        const options = handler as { readonly signal?: AbortSignal } | undefined
-        checkOptions('topics.subscribe', options, rules.signalRules)
-        return readTopic({ attachment, types }, topic, options?.signal)
+      subscribe: ((topic: string, handler?: unknown, given?: SubscribeOptions) => {
+        if (typeof handler === 'function') {
+          checkOptions('topics.subscribe', given, rules.subscribeRules)
+          return subscribe({ attachment, types }, topic, handler as never, { onGap: given?.onGap })
+        }
+        const options = handler as TopicReaderOptions | undefined
+        checkOptions('topics.subscribe', options, { ...rules.signalRules, ...rules.subscribeRules })
+        return readTopic({ attachment, types }, topic, options)
       }) as AttachedCore['topics']['subscribe'],
     },
     close,

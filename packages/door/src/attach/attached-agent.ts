@@ -19,6 +19,7 @@ import type {
   ReaderOptions,
   Received,
   SendOptions,
+  SubscribeOptions,
   Subscription,
   TakenMail,
 } from '@myelin/fabric'
@@ -108,7 +109,11 @@ export interface CommonMesh<Registered extends Registration = Registration> {
   /** Sends a message to the subscribers of a topic in the mesh. Resolves with the number of its direct recipients. */
   publish(topic: string, payload: unknown, type?: string): Promise<number>
   /** Subscribes to a topic of the mesh, until disposed. */
-  subscribe(topic: string, handler: PublicationHandler<never>): Registered
+  subscribe(
+    topic: string,
+    handler: PublicationHandler<never>,
+    options?: SubscribeOptions,
+  ): Registered
 }
 
 export type AttachedMesh = CommonMesh<Subscription>

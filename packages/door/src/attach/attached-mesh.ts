@@ -4,7 +4,7 @@ import type { Handler, Subscription } from '@myelin/fabric'
 import type { MessageTypes } from '@myelin/wire'
 import { op } from '../protocol/door-frame.ts'
 import type { AttachedMesh } from './attached-agent.ts'
-import { anycastRules, checkOptions } from './attached-options.ts'
+import { anycastRules, checkOptions, subscribeRules } from './attached-options.ts'
 import type { sendingOf } from './attached-sending.ts'
 import { subscribe } from './attached-subscription.ts'
 import type { Attachment } from './attachment.ts'
@@ -28,9 +28,9 @@ export function meshOf(parts: MeshParts): AttachedMesh {
     },
     publish: async (topic, payload, type) =>
       (await post(topic, payload, { type, isMesh: true, ifUnheard: 'ignore' })).delivered,
-    subscribe(topic, handler, options?: object) {
-      checkOptions('mesh.subscribe', options, {})
-      return subscribe(parts, topic, handler as never, { isMesh: true })
+    subscribe(topic, handler, options) {
+      checkOptions('mesh.subscribe', options, subscribeRules)
+      return subscribe(parts, topic, handler as never, { onGap: options?.onGap, isMesh: true })
     },
     serve(topic, type, handler) {
       const handling = handle(type, handler)

@@ -42,6 +42,8 @@ export const sendRules: OptionRules<Sending & Mailing> = {
 }
 
 export const signalRules = { signal }
+
+export const subscribeRules = { onGap: is.callback }
 export const broadcastRules = { priority, signal }
 export const streamRules = { path: is.oneOf('auto', 'circuit'), signal }
 export const sendManyRules = { ...streamRules, priority }

@@ -1,8 +1,16 @@
-// The subscriptions of an attached program. What is published while the agent is away is lost.
+// The subscriptions of an attached program. What is published while the agent is away is a gap.
 
 import { AsyncQueue } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
-import type { Publication, Subscription, TopicReader } from '@myelin/fabric'
+import {
+  FabricError,
+  type Publication,
+  type SubscribeOptions,
+  type Subscription,
+  type TopicReader,
+  type TopicReaderOptions,
+} from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
 import { type DoorFrame, op } from '../protocol/door-frame.ts'
 import { doorCreditBytesMax } from '../protocol/limits.ts'
@@ -19,14 +27,22 @@ export function subscribe(
   { attachment, types }: Parts,
   pattern: string,
   handler: (publication: Publication) => unknown,
-  options?: { readonly isMesh: true },
+  { onGap, isMesh }: SubscribeOptions & { readonly isMesh?: true } = {},
 ): Subscription {
+  const hasGaps = () => attachment.greeting.extensions?.includes('gaps') === true
+  if (onGap !== undefined && !hasGaps()) {
+    const message =
+      'onGap needs an agent of release 0.4.0 or later; restart the agent with this release'
+    throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
+  }
   return attachment.keep(`the topic "${pattern}"`, (link, signal) => {
     const take = async (frame: DoorFrame): Promise<void> => {
-      const { type = 'data' } = JSON.parse(frame.options || '{}')
+      const { type = 'data', number, gap, missed } = JSON.parse(frame.options || '{}')
       const { type: topic, peer } = frame
       try {
-        await handler({ ...receivedOf(types, frame, type), topic })
+        if (missed !== undefined) await onGap?.({ from: peer as AgentId, topic, ...missed })
+        else
+          await handler({ ...receivedOf(types, frame, type), topic, number, ...(gap && { gap }) })
       } catch (error) {
         attachment.logger.log('error', 'handler-failed', {
           type,
@@ -36,14 +52,22 @@ export function subscribe(
       }
       link.credit(frame)
     }
+    const options = JSON.stringify({
+      isMesh,
+      ...(hasGaps() && { numbers: true, gaps: onGap && true }),
+    })
     return link.open(
-      { op: op.subscribe, type: pattern, options: options ? JSON.stringify(options) : '' },
+      { op: op.subscribe, type: pattern, options: options === '{}' ? '' : options },
       { signal, take },
     )
   })
 }
 
-export function readTopic(parts: Parts, pattern: string, signal?: AbortSignal): TopicReader {
+export function readTopic(
+  parts: Parts,
+  pattern: string,
+  { signal, onGap }: TopicReaderOptions = {},
+): TopicReader {
   signal?.throwIfAborted()
   const end = AbortSignal.any([parts.attachment.closeSignal, ...(signal ? [signal] : [])])
   // The credit limits what waits here.
@@ -54,6 +78,7 @@ export function readTopic(parts: Parts, pattern: string, signal?: AbortSignal): 
     parts,
     pattern,
     (one) => new Promise<void>((taken) => queue.push([one, taken])),
+    { onGap },
   )
   const dispose = (): void => {
     end.removeEventListener('abort', dispose)

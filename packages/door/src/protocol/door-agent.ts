@@ -7,6 +7,7 @@ import type {
   MessageOptions,
   PublicationHandler,
   Received,
+  SubscribeOptions,
 } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -42,7 +43,7 @@ export interface DoorMesh {
   subscribe(
     topic: string,
     handler: PublicationHandler<never>,
-    options?: { readonly serves?: string },
+    options?: SubscribeOptions & { readonly serves?: string },
   ): Disposable
   anycast(
     topic: string,

@@ -67,7 +67,11 @@ export interface DoorOptions {
     readonly isCancellable?: boolean | undefined
     readonly piecesKey?: string | undefined
   }
-  subscribe: Credit & MeshOptions
+  subscribe: Credit &
+    MeshOptions & {
+      readonly numbers?: boolean | undefined
+      readonly gaps?: boolean | undefined
+    }
   stream: PathOptions
   accept: Credit
   confirm: { readonly isBestEffort?: boolean | undefined }
@@ -144,7 +148,13 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     isCancellable: option,
     piecesKey: optional(shortText),
   },
-  subscribe: { ...credit, isMesh: option, serves: optional(shortText) },
+  subscribe: {
+    ...credit,
+    isMesh: option,
+    serves: optional(shortText),
+    numbers: option,
+    gaps: option,
+  },
   stream: { path },
   accept: credit,
   confirm: { isBestEffort: option },

@@ -13,6 +13,7 @@ export const doorExtensions: readonly string[] = [
   'inbox-cancel',
   'inbox-ends',
   'read',
+  'gaps',
   'exact',
 ]
 

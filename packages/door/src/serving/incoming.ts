@@ -1,11 +1,12 @@
 // What arrives for a program: messages and requests of a type, publications and mail.
 
+import type { Publication, TopicGap } from '@myelin/fabric'
 import type { MessageEnds } from '@myelin/fabric/reading'
 import { describeFault, readFault } from '../protocol/door-faults.ts'
 import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
 import { Inflow } from './inflow.ts'
-import type { Arrival, Channel } from './permitted.ts'
+import type { Arrival, Channel, Permitted } from './permitted.ts'
 import { optionsFor } from './permitted.ts'
 import { askCancellably } from './program-answer.ts'
 import type { ProgramParts } from './program-parts.ts'
@@ -30,14 +31,24 @@ export function listen({ id, type, options: given }: DoorFrame, parts: ProgramPa
 
 export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<void> {
   const { id } = frame
-  const { credit, ...mesh } = readOptions('subscribe', frame.options)
+  const { credit, numbers, gaps, ...mesh } = readOptions('subscribe', frame.options)
   const inflow = new Inflow(credit, parts.write)
-  const take = (publication: Arrival, topic: string) => {
+  const take = (publication: Arrival, { topic, number, gap }: Publication) => {
     const { from: peer, type, payload } = publication
-    const options = optionsFor(publication, parts.isExact, type === 'data' ? undefined : { type })
+    // Released packages expect `type` in any options.
+    const about = numbers || gap ? { type, number, gap } : type === 'data' ? undefined : { type }
+    const options = optionsFor(publication, parts.isExact, about)
     return inflow.deliver({ op: op.message, id, peer, type: topic, options, payload }, publication)
   }
-  const subscription = parts.agent.subscribe(frame.type, take, mesh)
+  const tell = async ({ from: peer, topic, ...missed }: TopicGap, source: Permitted) => {
+    const options = JSON.stringify({ missed })
+    await inflow.deliver({ op: op.message, id, peer, type: topic, options }, source)
+  }
+  // A program that has left or lost the right needs no notice.
+  const onGap = gaps
+    ? (gap: TopicGap, source: Permitted) => tell(gap, source).catch(() => {})
+    : undefined
+  const subscription = parts.agent.subscribe(frame.type, take, { ...mesh, onGap })
   openChannel(id, inflow, parts, subscription)
   await subscription.ready
 }

@@ -14,6 +14,7 @@ import type {
   Receipt,
   Received,
   SendOptions,
+  TopicGap,
 } from '@myelin/fabric'
 import { FabricError, reply } from '@myelin/fabric'
 import { failureNumbers } from '@myelin/fabric/lone-session'
@@ -33,6 +34,7 @@ import type {
   ArrivedMessage,
   Channel,
   Parcel,
+  Permitted,
   PermittedAnswer,
   PermittedOperation,
   PermittedStream,
@@ -263,8 +265,14 @@ export class NarrowedAgent {
 
   subscribe(
     pattern: string,
-    take: (publication: Arrival, topic: string) => unknown,
-    { isMesh, serves }: MeshOptions = {},
+    take: (publication: Arrival, sent: Publication) => unknown,
+    {
+      isMesh,
+      serves,
+      onGap,
+    }: MeshOptions & {
+      readonly onGap?: ((gap: TopicGap, source: Permitted) => unknown) | undefined
+    } = {},
   ): Channel & { readonly ready?: Promise<void> } {
     if (serves !== undefined) this.#checks.reclaim(serves)
     const check = () => this.#checks.requirePublication(pattern, serves ?? plainType)
@@ -286,11 +294,18 @@ export class NarrowedAgent {
       }
       return take(
         { from, type, payload: payloadBytes(this.#agent, type, payload), check, sent },
-        topic,
+        sent,
       )
     }
-    if (isMesh) return channel(requireMesh(this.#agent).subscribe(pattern, handle), check)
-    const subscription = this.#agent.topics.subscribe(pattern, handle)
+    const tell = (gap: TopicGap) => {
+      const { from, topic } = gap
+      if (!this.#rights.allowsPeer(from) || !this.#checks.allowsPublication(topic, plainType))
+        return
+      onGap?.(gap, { check: () => this.#checks.requirePeer(from) })
+    }
+    const options = { onGap: onGap && tell }
+    if (isMesh) return channel(requireMesh(this.#agent).subscribe(pattern, handle, options), check)
+    const subscription = this.#agent.topics.subscribe(pattern, handle, options)
     return { ...channel(subscription, check), ready: subscription.ready }
   }
 

@@ -3,9 +3,8 @@
 // goes to the fabric unchanged.
 
 import { describeError } from '@myelin/base'
-import { is } from '@myelin/base/options'
 import { isFeatureType } from '@myelin/wire'
-import { checkSendOptions, deliveryRules, publishRules } from '../call-options.ts'
+import { checkSendOptions, deliveryRules, publishRules, topicReaderRules } from '../call-options.ts'
 import { checkOptions, FabricError } from '../errors.ts'
 import type { Fabric } from '../fabric.ts'
 import type { MailOptions } from '../mailbox/mail-options.ts'
@@ -15,7 +14,13 @@ import type { DeliveryOptions, SendOptions } from '../messages/message.ts'
 import { encodePayload } from '../messages/posting.ts'
 import { withReasons } from '../messages/stream-refusal.ts'
 import type { Messenger } from '../messenger.ts'
-import type { PublicationHandler, PublishOptions, PublishOutcome } from '../topics/ports.ts'
+import type {
+  PublicationHandler,
+  PublishOptions,
+  PublishOutcome,
+  SubscribeOptions,
+  TopicReaderOptions,
+} from '../topics/ports.ts'
 import { encodePublication } from '../topics/publication-codec.ts'
 import { outcomeOf } from '../topics/publisher.ts'
 import { requireTopic } from '../topics/topic.ts'
@@ -146,10 +151,15 @@ export class LocalProgram {
 
   readonly subscribe = ((
     topic: string,
-    use: PublicationHandler<unknown> | DeliveryOptions = {},
+    use: PublicationHandler<unknown> | TopicReaderOptions = {},
+    options?: SubscribeOptions,
   ) => {
-    const subscribe = (pattern: string, handler: PublicationHandler<unknown>) => {
-      const ofPeers = this.#fabric.subscribe(pattern, handler)
+    const subscribe = (
+      pattern: string,
+      handler: PublicationHandler<unknown>,
+      given?: SubscribeOptions,
+    ) => {
+      const ofPeers = this.#fabric.subscribe(pattern, handler, given)
       const local = this.subscribeLocally('peers', pattern, handler)
       const end = () => {
         local[Symbol.dispose]()
@@ -157,9 +167,9 @@ export class LocalProgram {
       }
       return { ready: ofPeers.ready, [Symbol.dispose]: end }
     }
-    if (typeof use === 'function') return subscribe(topic, use)
-    checkOptions('topics.subscribe', use as Pick<DeliveryOptions, 'signal'>, { signal: is.signal })
-    return this.#fabric.internals.works.subscriptions.read(topic, use.signal, { subscribe })
+    if (typeof use === 'function') return subscribe(topic, use, options)
+    checkOptions('topics.subscribe', use, topicReaderRules)
+    return this.#fabric.internals.works.subscriptions.read(topic, use, { subscribe })
   }) as Fabric['subscribe']
 
   /** Subscribes to the publications of the other programs only. */

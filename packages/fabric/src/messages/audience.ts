@@ -100,6 +100,8 @@ export interface Letter {
   readonly carrier: string
   readonly bytes: Uint8Array
   readonly options: DeliveryOptions
+  /** Gives it to the session in another way than as `bytes`, and returns what `session.post` does. */
+  readonly post?: ((link: Link) => boolean) | undefined
 }
 
 /**
@@ -131,10 +133,11 @@ async function postLater(
 }
 
 /** The program wanted to reach this peer, so a refusal by its roles is logged. */
-function postCopy(link: Link, { subject, carrier, bytes, options }: Letter): boolean {
+function postCopy(link: Link, { subject, carrier, bytes, options, post }: Letter): boolean {
   const { type, about } = subject
   link.notePosted(type)
-  if (link.gate.mayBeTold(type, about)) return link.session.post(carrier, bytes, options)
+  if (link.gate.mayBeTold(type, about))
+    return post?.(link) ?? link.session.post(carrier, bytes, options)
   requireAllowed(link, type)
   if (about !== undefined) link.gate.hears(type, about)
   throw notTold(subject)

@@ -61,6 +61,8 @@ export interface RunRoute {
   readonly about: string | undefined
   /** Asked for each message, because a handler may dispose itself. */
   handler(): Handler<unknown> | undefined
+  /** Called for a message that leaves the run without reaching the handler. */
+  skipped?(): void
   unwrap(message: IncomingMessage): Deliverable
 }
 
@@ -219,6 +221,7 @@ export class Dispatcher {
       if (handler === undefined || !admits(bytes)) return
       const decoded = this.#decode(type, run.take(head.length, bytes), from)
       if (!decoded.ok) {
+        route.skipped?.()
         this.#refuseInvalid(hold(), decoded.fault, from)
         return
       }

@@ -18,7 +18,8 @@ export interface PacerParts {
   delayMs(message: IncomingMessage, link: Link): number
   /** Whether the peer is told if the limits refuse this message. */
   isAnswered(message: IncomingMessage): boolean
-  deliver(message: IncomingMessage, link: Link): void
+  /** `isAhead` is true if the message overtakes others that wait. */
+  deliver(message: IncomingMessage, link: Link, isAhead?: boolean): void
 }
 
 interface Line {
@@ -46,7 +47,9 @@ export class Pacer {
   take(message: IncomingMessage, link: Link): void {
     const waitMs = this.#parts.delayMs(message, link)
     const isFree = waitMs === 0 && this.#lines.size === 0
-    if (isFree || !this.#keep(message, link, waitMs)) this.#parts.deliver(message, link)
+    if (isFree) this.#parts.deliver(message, link)
+    else if (!this.#keep(message, link, waitMs))
+      this.#parts.deliver(message, link, this.holdsBack(link))
   }
 
   holdsBack({ session }: Link): boolean {

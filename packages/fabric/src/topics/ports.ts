@@ -6,6 +6,39 @@ import type { DeliveryOptions, Received } from '../messages/message.ts'
 /** A published message, as subscribers receive it. */
 export interface Publication<Payload = unknown> extends Received<Payload> {
   readonly topic: string
+  /**
+   * Counts the publications of its publisher on this topic, from 1 at each start of the publisher.
+   * Those of agents before 0.4.0 and of programs of the same agent have none.
+   */
+  readonly number?: number | undefined
+  /** What this subscription has missed of the publisher and topic since its last publication. */
+  readonly gap?: PublicationGap | undefined
+}
+
+/** Publications that a subscription will never get. */
+export interface PublicationGap {
+  /** `dropped`: they have not arrived. `reset`: the publisher has restarted, so its last ones may be missing. */
+  readonly reason: 'dropped' | 'reset'
+  /** At most so many are missing. After a `reset`, the count is unknown. */
+  readonly count?: number
+}
+
+/** A gap, with its publisher and topic. */
+export interface TopicGap extends PublicationGap {
+  readonly from: AgentId
+  readonly topic: string
+}
+
+/** Options of `subscribe`. */
+export interface SubscribeOptions {
+  /** Called for each gap as soon as it is known, also if no further publication follows. */
+  readonly onGap?: ((gap: TopicGap) => unknown) | undefined
+}
+
+/** Options of `subscribe` without a handler. */
+export interface TopicReaderOptions extends SubscribeOptions {
+  /** Ends the subscription. */
+  readonly signal?: AbortSignal | undefined
 }
 
 /** Options of `publish`. */

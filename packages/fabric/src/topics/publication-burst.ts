@@ -63,17 +63,22 @@ export class PublicationBurst {
   }
 
   /** Called when the sessions of all subscribers have taken a publication, and have room for more. */
-  posted(subject: Subject, subscribers: Iterable<{ readonly agent: AgentId }>): void {
+  posted<Subscriber extends { readonly agent: AgentId }>(
+    subject: Subject,
+    subscribers: Iterable<Subscriber>,
+    mayShare: (subscriber: Subscriber, link: Link) => boolean,
+  ): void {
     if (this.#isUnused) return
     const hasWaited = this.#hasWaited
     if ((this.#repeats < repeatsMin && !hasWaited) || subject !== this.#subject) return
     this.#hasWaited = false
     this.end()
     const links: Link[] = []
-    for (const { agent } of subscribers) {
-      const link = this.#connections().links.get(agent)
+    for (const subscriber of subscribers) {
+      const link = this.#connections().links.get(subscriber.agent)
       if (link === undefined || !link.gate.mayBeTold(subject.type, subject.about)) return
       if (links.length === 0 && !hasWaited && !SharedBatch.isLingering(link.session)) return
+      if (!mayShare(subscriber, link)) return
       links.push(link)
     }
     this.#begin(links)

@@ -64,6 +64,10 @@ export interface PublicationHead {
 /** Most publications have the head of the one before, so the last of each direction is kept. */
 let written: Omit<PublicationHead, 'about'> | undefined
 let read: Ok<PublicationHead> | undefined
+/** Programs also alternate between topics, so some more are kept: by topic, and by a hash of their bytes. */
+const keptHeadsMax = 256
+const writtenHeads = new Map<string, Omit<PublicationHead, 'about'>>()
+const readHeads = new Map<number, Ok<PublicationHead>>()
 
 /** Makes the only copy of the payload, however many subscribers there are. Uses `spare` if that is long enough. */
 export function encodePublication(frame: PublicationFrame, spare?: Uint8Array): Uint8Array {
@@ -77,9 +81,16 @@ export function encodePublication(frame: PublicationFrame, spare?: Uint8Array): 
   return bytes
 }
 
-export function encodePublicationHead({ topic, type }: PublicationFrame): Uint8Array {
-  if (written?.topic !== topic || written.type !== type)
+export function encodePublicationHead({
+  topic,
+  type,
+}: Omit<PublicationFrame, 'payload'>): Uint8Array {
+  if (written?.topic !== topic) written = writtenHeads.get(topic)
+  if (written?.type !== type) {
     written = { topic, type, bytes: encodeTexts([topic, type]) }
+    if (writtenHeads.size >= keptHeadsMax) writtenHeads.clear()
+    writtenHeads.set(topic, written)
+  }
   return written.bytes
 }
 
@@ -94,6 +105,9 @@ export function decodePublicationHead(
   bytes: Uint8Array,
 ): Result<PublicationHead, PublicationFault> {
   if (read !== undefined && beginsWith(bytes, read.value.bytes)) return read
+  const slot = slotOf(bytes)
+  read = readHeads.get(slot)
+  if (read !== undefined && beginsWith(bytes, read.value.bytes)) return read
   const reader = new ByteReader(bytes)
   const topic = utf8Decode(reader.take(reader.u8()))
   const type = utf8Decode(reader.take(reader.u8()))
@@ -102,7 +116,16 @@ export function decodePublicationHead(
   if (type === undefined || !isMessageTypeName(type)) return err('publication_type_invalid')
   const head = new Uint8Array(bytes.subarray(0, bytes.length - reader.remaining))
   read = ok({ topic, type, about: resourceOfTopic(topic), bytes: head })
+  readHeads.set(slot, read)
   return read
+}
+
+/** Hashes the topic and the length of the type. */
+function slotOf(bytes: Uint8Array): number {
+  let hash = 0
+  for (let at = Math.min((bytes[0] ?? 0) + 1, bytes.length - 1); at > 0; at -= 1)
+    hash = (hash * 31 + (bytes[at] as number)) % keptHeadsMax
+  return hash
 }
 
 function beginsWith(bytes: Uint8Array, head: Uint8Array): boolean {

@@ -2,24 +2,27 @@
 // all of them. Every session gets the same bytes, and copies them only into its own record, where
 // they are encrypted.
 
-import { type Clock, describeError, mib, withDeadline } from '@myelin/base'
+import { type Clock, describeError, emptyBytes, mib, RecentMap, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { publicationTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
 import { FabricError } from '../errors.ts'
 import { subscriptionsMax } from '../limits.ts'
-import { postToAudience, type Subject } from '../messages/audience.ts'
+import { postToAudience } from '../messages/audience.ts'
 import { ExpectedSubscribers } from './expected-subscribers.ts'
 import { ListExchange } from './list-exchange.ts'
 import type { PublishOptions, PublishOutcome } from './ports.ts'
+import { encodeOrigin, positionsVersion } from './position-codec.ts'
+import { type Numbered, PositionSender } from './position-sender.ts'
 import { PublicationBurst } from './publication-burst.ts'
 import {
   encodePublication,
   type PublicationFrame,
   type SubscriptionsFrame,
 } from './publication-codec.ts'
-import { requireTopic, resourceOfTopic, TopicTable } from './topic.ts'
+import { type Sequence, Sequences, type TopicSubject } from './sequences.ts'
+import { patternsOfTopic, requireTopic, resourceOfTopic, TopicTable } from './topic.ts'
 
 interface Subscriber {
   readonly agent: AgentId
@@ -29,6 +32,8 @@ interface Subscriber {
   version: number
   /** When the session began in which the complete list arrived. */
   openedMs: number
+  /** Undefined for an agent before 0.4.0. */
+  positions: PositionSender | undefined
 }
 
 type Failure = PublishOutcome['failed'][number]
@@ -45,11 +50,16 @@ const spareBytesMax = 2 * mib
 /** How long a publication that has found a subscriber still waits for the lists of other new peers. */
 const lateListsMs = 250
 
+/** Subscribers without a session whose forbidden publications are remembered. */
+const absentMax = 64
+
 /** Stands for all topics among those that wait. */
 const allTopics = '*'
 
 export interface PublisherParts {
   readonly clock: Clock
+  /** Identifies this run of the agent. */
+  readonly epoch: Uint8Array
   /** Aborts when the agent closes. */
   readonly closing: AbortSignal
   connections(): Connections
@@ -66,7 +76,12 @@ export class Publisher {
   readonly #waiting = new Map<string, Promise<unknown>>()
   /** By topic, what to call when it gets its first subscriber. */
   readonly #unheard = new Map<string, () => void>()
-  #last: (Subject & { readonly topic: string }) | undefined
+  /** A change of roles ends the session, but what the old ones have forbidden is still no gap. */
+  readonly #absent = new RecentMap<AgentId, PositionSender>(absentMax)
+  readonly #sequences = new Sequences()
+  /** The sequence to which the burst adds. */
+  #batched: Sequence | undefined
+  #last: TopicSubject | undefined
   #spare: Uint8Array | undefined
 
   constructor(parts: PublisherParts) {
@@ -92,7 +107,12 @@ export class Publisher {
       if (waiting !== undefined) return waiting
     }
     const batched = this.#burst.add(frame, subject, options)
-    if (batched > 0) return { delivered: batched, failed: [] }
+    if (batched > 0) {
+      const sequence = this.#batched as Sequence
+      sequence.count += 1
+      sequence.topic.number += 1
+      return { delivered: batched, failed: [] }
+    }
     const wouldFail = options.ifUnheard !== 'ignore' && this.#table.of(frame.topic).size === 0
     const lists = wouldFail ? this.#listsInFlight() : undefined
     if (lists !== undefined)
@@ -156,7 +176,7 @@ export class Publisher {
 
   #postToEach(
     frame: PublicationFrame,
-    subject: Subject,
+    subject: TopicSubject,
     options: PublishOptions,
   ): PublishOutcome | Promise<PublishOutcome> {
     const { topic } = frame
@@ -165,25 +185,33 @@ export class Publisher {
     const spare = this.#spare
     this.#spare = undefined
     const bytes = encodePublication(frame, spare)
-    const letter = { subject, carrier: publicationTypeName, bytes, options }
-    const connections = this.#parts.connections()
-    const parts = { clock: this.#parts.clock, connections }
+    const { isFor, priority = 'normal' } = options
+    const ofTopic = this.#sequences.topic(topic)
+    const { number } = ofTopic
+    ofTopic.number += 1
+    const next = (only?: AgentId): Numbered => {
+      const sequence = this.#sequences.of(ofTopic, subject, priority, only)
+      sequence.count += 1
+      return { sequence, count: sequence.count - 1, number, bytes, joined: undefined }
+    }
+    const shared = isFor === undefined ? next() : undefined
+    const { links } = this.#parts.connections()
     const failed: Failure[] = []
     let waits: Promise<void>[] | undefined
     let subscribers = 0
-    for (const { agent } of all) {
+    for (const subscriber of all) {
+      const { agent } = subscriber
       // Its list is kept, because it counts as soon as the peer is trusted.
-      if (connections.links.any(agent)?.gate.isInAudience === false) continue
-      if (options.isFor?.(agent) === false) continue
-      subscribers += 1
-      try {
-        const wait = postToAudience(parts, agent, letter)
-        if (wait === undefined) continue
-        waits ??= []
-        waits.push(noting(failed, agent, wait))
-      } catch (error) {
-        failed.push({ agent, reason: describeError(error) })
+      if (links.any(agent)?.gate.isInAudience === false) {
+        if (shared !== undefined) subscriber.positions?.exclude(shared.sequence)
+        continue
       }
+      if (isFor?.(agent) === false) continue
+      subscribers += 1
+      const wait = this.#postToOne(subscriber, shared ?? next(agent), options, failed)
+      if (wait === undefined) continue
+      waits ??= []
+      waits.push(wait)
     }
     const tally = { topic, subscribers, failed }
     const isGrown = bytes.length > (spare?.length ?? 0) && bytes.length <= spareBytesMax
@@ -191,8 +219,41 @@ export class Publisher {
     if (waits !== undefined) return this.#afterWaits(waits, memory, tally, options)
     // A session that has room for more has copied the bytes.
     this.#spare = memory
-    if (failed.length === 0 && subscribers === all.size) this.#burst.posted(subject, all)
+    if (failed.length === 0 && subscribers === all.size && shared && priority === 'normal') {
+      this.#batched = shared.sequence
+      this.#burst.posted(subject, all, this.#isInStep)
+    }
     return outcomeOf(tally, options)
+  }
+
+  /** A batch has no positions, so each subscriber has to count on from the last publication. */
+  readonly #isInStep = ({ positions }: Subscriber, link: Link): boolean =>
+    positions?.isInStep(link, this.#batched as Sequence) !== false
+
+  /** Never rejects. */
+  #postToOne(
+    subscriber: Subscriber,
+    numbered: Numbered,
+    options: PublishOptions,
+    failed: Failure[],
+  ): Promise<void> | undefined {
+    const { agent, positions } = subscriber
+    const { sequence, bytes } = numbered
+    const { subject } = sequence
+    const connections = this.#parts.connections()
+    const post = positions && ((link: Link) => positions.post(link, numbered, options))
+    const letter = { subject, carrier: publicationTypeName, bytes, options, post }
+    const fail = (error: unknown): undefined => {
+      failed.push({ agent, reason: describeError(error) })
+      const mayGet = connections.links.any(agent)?.gate.mayBeTold(subject.type, subject.about)
+      if (mayGet === false) positions?.exclude(sequence)
+      else positions?.announce([sequence])
+    }
+    try {
+      return postToAudience({ clock: this.#parts.clock, connections }, agent, letter)?.catch(fail)
+    } catch (error) {
+      return fail(error)
+    }
   }
 
   async #afterWaits(
@@ -208,7 +269,7 @@ export class Publisher {
   }
 
   /** Throws `FABRIC_TOPIC`. Most publications have the topic and type of the one before. */
-  #subjectOf({ topic, type }: PublicationFrame): Subject {
+  #subjectOf({ topic, type }: PublicationFrame): TopicSubject {
     if (this.#last?.topic !== topic || this.#last.type !== type) {
       requireTopic(topic)
       this.#last = { topic, type, about: resourceOfTopic(topic) }
@@ -222,6 +283,7 @@ export class Publisher {
     const { kind, epoch, version, patterns } = frame
     const known = this.#subscribers.get(agent)
     const isSameLife = known?.epoch === epoch
+    if (isSameLife) known.positions?.enable(link)
     if (kind === 'whole') {
       // Sessions can overlap, so a late list from an old session is ignored.
       if (
@@ -235,11 +297,17 @@ export class Publisher {
         epoch,
         version,
         openedMs: 0,
+        positions: undefined,
       }
       this.#subscribers.set(agent, next)
+      if (version < positionsVersion) next.positions = undefined
+      else next.positions ??= this.#positionsOf(agent)
+      next.positions?.listed(epoch)
+      next.positions?.enable(link)
       Object.assign(next, { epoch, version, openedMs: link.openedMs })
       for (const pattern of next.patterns) this.#remove(next, pattern)
       for (const pattern of patterns) this.#add(next, pattern)
+      this.#announce(next, next.patterns)
       this.expected.listed(agent, next.patterns)
       this.#wakeHeard()
       return true
@@ -251,9 +319,22 @@ export class Publisher {
       if (kind === 'added') this.#add(known, pattern)
       else this.#remove(known, pattern)
     }
+    if (kind === 'added') this.#announce(known, new Set(patterns))
     this.expected.listed(agent, known.patterns)
     this.#wakeHeard()
     return known.patterns.size <= subscriptionsMax
+  }
+
+  /** The answer to a list. */
+  answerTo({ version }: SubscriptionsFrame): Uint8Array {
+    if (version < positionsVersion) return emptyBytes
+    return encodeOrigin(this.#parts.epoch, this.#sequences.nextSerial)
+  }
+
+  /** Publications may have been lost with the session, although the peer has another. */
+  sessionEnded(link: Link): void {
+    const known = this.#subscribers.get(link.session.peer.agent)
+    if (known !== undefined) this.#announce(known, known.patterns)
   }
 
   /**
@@ -264,7 +345,19 @@ export class Publisher {
     const known = this.#subscribers.get(agent)
     if (known === undefined || this.#parts.connections().links.count(agent) > 0) return
     this.#subscribers.delete(agent)
+    if (known.positions?.hasExcluded) this.#absent.set(agent, known.positions)
     for (const pattern of known.patterns) this.#remove(known, pattern)
+  }
+
+  #positionsOf(agent: AgentId): PositionSender {
+    const kept = this.#absent.peek(agent)
+    this.#absent.delete(agent)
+    return kept ?? new PositionSender(this.#parts, agent)
+  }
+
+  #announce({ agent, positions }: Subscriber, patterns: ReadonlySet<string>): void {
+    const isWanted = (topic: string) => patternsOfTopic(topic).some((one) => patterns.has(one))
+    if (patterns.size > 0) positions?.announce(this.#sequences.for(agent, isWanted))
   }
 
   #add(subscriber: Subscriber, pattern: string): void {
@@ -297,10 +390,4 @@ function unheard(topic: string, reason: string | undefined): FabricError {
       : `no subscriber received it: ${reason}`
   const mend = "await the subscription's `ready` first, or publish with ifUnheard: 'ignore'"
   return new FabricError('FABRIC_NO_SUBSCRIBER', `"${topic}": ${why}; ${mend}`)
-}
-
-function noting(failed: Failure[], agent: AgentId, wait: Promise<void>): Promise<void> {
-  return wait.catch((error) => {
-    failed.push({ agent, reason: describeError(error) })
-  })
 }

@@ -2,12 +2,14 @@
 // may publish. A new session gets the complete list, and so does one whose rights have changed;
 // the others get the changes.
 
-import { type Clock, hexEncode, type Random, withDeadline } from '@myelin/base'
+import { type Clock, hexEncode, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { subscriptionsTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
 import type { Link } from '../connections/links.ts'
-import { encodeSubscriptions, epochBytes, type SubscriptionsFrame } from './publication-codec.ts'
+import type { GapDetector } from './gap-detector.ts'
+import { decodeOrigin, positionsVersion } from './position-codec.ts'
+import { encodeSubscriptions, type SubscriptionsFrame } from './publication-codec.ts'
 import { isOwnTopic, resourceOfTopic } from './topic.ts'
 
 /** How long after a failure the list is sent to a peer again, while the session lives. */
@@ -17,7 +19,9 @@ const confirmMs = 60_000
 
 export interface SubscriptionListParts {
   readonly clock: Clock
-  readonly random: Random
+  /** Identifies this run of the agent. */
+  readonly epoch: Uint8Array
+  readonly detector: Pick<GapDetector, 'confirmed' | 'withheld'>
   connections(): Connections
   /** All patterns to which this agent subscribes. */
   patterns(): readonly string[]
@@ -28,14 +32,14 @@ export class SubscriptionList {
   telling: Promise<void> = Promise.resolve()
   readonly #parts: SubscriptionListParts
   readonly #epoch: string
-  #version = 0
+  #version = positionsVersion
   /** The patterns that the peer of a session has, or `unsure` after a failure. */
   readonly #told = new WeakMap<Link, Set<string> | 'unsure'>()
   readonly #changes = new Map<string, 'added' | 'removed'>()
 
   constructor(parts: SubscriptionListParts) {
     this.#parts = parts
-    this.#epoch = hexEncode(parts.random.fill(new Uint8Array(epochBytes)))
+    this.#epoch = hexEncode(parts.epoch)
   }
 
   /** Changes of one turn of the event loop are sent together. */
@@ -80,6 +84,8 @@ export class SubscriptionList {
 
   async #tellWhole(link: Link, all: readonly string[]): Promise<void> {
     const patterns = all.filter((pattern) => mayKnow(link, pattern))
+    const withheld = patterns.length < all.length ? all.filter((one) => !mayKnow(link, one)) : []
+    this.#parts.detector.withheld(link.session.peer.agent, withheld, patterns)
     const told = this.#told.get(link) ?? new Set()
     const isSame = told !== 'unsure' && told.size === patterns.length
     if (isSame && patterns.every((pattern) => told.has(pattern))) return
@@ -99,12 +105,14 @@ export class SubscriptionList {
           // The peer counts the versions, so a late frame must not be cancelled.
           const bytes = encodeSubscriptions(frame)
           const answer = session.request(subscriptionsTypeName, bytes, { timeoutMs: Infinity })
-          await withDeadline(answer, {
+          const { payload } = await withDeadline(answer, {
             clock: this.#parts.clock,
             timeoutMs: confirmMs,
             progress: () => link.transferredBytes,
             what: 'the peer',
           })
+          const origin = frame.kind === 'removed' ? undefined : decodeOrigin(payload)
+          if (origin) this.#parts.detector.confirmed(session.peer.agent, origin, frame.patterns)
         }),
       )
     } catch {

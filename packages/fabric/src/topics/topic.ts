@@ -22,8 +22,12 @@ export function isOwnTopic(pattern: string): boolean {
   return pattern.startsWith('myelin/')
 }
 
-export function matchesTopic(pattern: string, topic: string): boolean {
-  return pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : pattern === topic
+/** All patterns that match a topic. */
+export function patternsOfTopic(topic: string): string[] {
+  const patterns = [topic, '*']
+  for (let at = topic.lastIndexOf('/'); at > 0; at = topic.lastIndexOf('/', at - 1))
+    patterns.push(`${topic.slice(0, at)}/*`)
+  return patterns
 }
 
 /** Throws `FABRIC_TOPIC`. */
@@ -70,6 +74,10 @@ export class TopicTable<Listener> {
     if (known?.delete(listener) !== true || known.size > 0) return false
     this.#listeners.delete(pattern)
     return true
+  }
+
+  has(pattern: string): boolean {
+    return this.#listeners.has(pattern)
   }
 
   get patterns(): string[] {

@@ -7,7 +7,10 @@ import type { SecurityLog } from '@myelin/guard'
 import type { RecordBuffers } from '@myelin/session'
 
 /** The sources of the metrics. */
-export type MeteredAgent = Pick<Fabric, 'counts' | 'mailbox' | 'peers' | 'traffic' | 'watchPeers'>
+export type MeteredAgent = Pick<
+  Fabric,
+  'counts' | 'gapCounts' | 'mailbox' | 'peers' | 'traffic' | 'watchPeers'
+>
 
 const handshakeBuckets = [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1, 5]
 const durationBuckets = [1, 10, 60, 600, 3600, 6 * 3600, 24 * 3600]
@@ -139,6 +142,11 @@ function readAgent(metrics: Metrics, agent: MeteredAgent, securityLog: SecurityL
       labels: ['outcome'],
     },
     () => Object.entries(agent.counts).map(([outcome, count]) => [[outcome], count]),
+  )
+  metrics.read(
+    'counter',
+    { name: 'myelin_topic_gaps', help: 'Gaps in subscriptions, by reason.', labels: ['reason'] },
+    () => Object.entries(agent.gapCounts).map(([reason, count]) => [[reason], count]),
   )
   metrics.read(
     'gauge',

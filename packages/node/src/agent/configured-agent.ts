@@ -32,7 +32,7 @@ import { restoreHealth } from '../backup/restore-todo.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { watchExpiry } from '../certificates/certificate-expiry.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import type { AgentCore } from '../core.ts'
+import { type AgentCore, topicRecords } from '../core.ts'
 import { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import { NameSearch } from '../discovery/name-search.ts'
 import { FeatureRunner } from '../features/agent-features.ts'
@@ -81,7 +81,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly resources: AgentResources
   readonly discovery: AgentDiscovery
   readonly contacts: Contacts
-  readonly topicRecords: TopicRecords
+  readonly [topicRecords]: TopicRecords
   mesh: AgentMesh | undefined
   relay: AgentRelay | undefined
   libp2p: P2PNode | undefined
@@ -105,7 +105,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     const { fabric } = this
     opened.defer(() => this.features.detach())
     // Publications arrive until the fabric has closed, so this closes after it.
-    this.topicRecords = opened.use(new TopicRecords({ agent: this, clock, logger }))
+    this[topicRecords] = opened.use(new TopicRecords({ agent: this, clock, logger }))
     opened.defer(() => fabric.close(this.#closeOptions))
     opened.use(reviewSessions({ agent: fabric, judge: access.judge, guard: access.guard, clock }))
     const { buffers, bandwidth } = parts.environment

@@ -1,6 +1,7 @@
 // What an agent does once it is composed: it listens, joins its networks and looks for its peers.
 
 import { tunnelAddress } from '@myelin/transport'
+import { topicRecords } from '../core.ts'
 import type { Introductions } from '../discovery/introductions.ts'
 import { waysOf } from '../discovery/methods.ts'
 import { listenOverLibp2p } from '../libp2p/agent-libp2p.ts'
@@ -38,7 +39,7 @@ export async function startAgent(parts: StartParts): Promise<void> {
   for (const peer of memory.list()) agent.fabric.learn(peer)
   rememberPeers(agent, logger)
   const hasHome = (configuration.home ?? options.store) !== undefined
-  if (hasHome) await agent.topicRecords.open(home.store)
+  if (hasHome) await agent[topicRecords].open(home.store)
   const isStoreLasting = (options.mailStore ?? mailFileOf(configuration)) !== undefined
   agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, ...state }))
   tellServices(agent)

@@ -53,7 +53,9 @@ export class TopicRecords implements TopicMemory, AsyncDisposable {
 
   changed(kind: TopicRecordKind, agent: AgentId, read: () => unknown, isUrgent = false): void {
     if (this.#document === undefined) return
-    this.#changes.set(`${kind} ${agent}`, this.mayRemember(agent) ? read : () => void read())
+    const key = `${kind} ${agent}`
+    // The session that shows that a peer is hidden may end before the write.
+    this.#changes.set(key, this.mayRemember(agent) ? read : () => void read())
     if (this.#due !== undefined && (this.#due.isUrgent || !isUrgent)) return
     this.#due?.timer.cancel()
     const timer = this.#parts.clock.setTimer(isUrgent ? urgentMs : routineMs, () => this.#write())

@@ -3,7 +3,7 @@
 // when it leaves is offered to the other listeners.
 
 import { base64urlEncode, type Clock, emptyBytes, withDeadline } from '@myelin/base'
-import { FabricError, type Publication, type Received } from '@myelin/fabric'
+import { FabricError, type Publication, type Received, type TopicGap } from '@myelin/fabric'
 import { parameterFault, registerBytes } from '@myelin/feature'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import type { NodeAgent } from '../agent/node-agent.ts'
@@ -35,9 +35,14 @@ interface Listener {
   wake: () => void
 }
 
+/** Further gaps appear only on their next publication. */
+const unreadGapsMax = 1024
+
 interface Subscriber {
   readonly publications: AsyncIterator<Publication>
   next: Promise<IteratorResult<Publication>> | undefined
+  /** The gaps that the caller has yet to get, and what ends its wait for a publication. */
+  readonly gaps: { readonly list: TopicGap[]; wake?: () => void }
 }
 
 export class ControlListeners {
@@ -105,26 +110,37 @@ export class ControlListeners {
   }
 
   async hear(
-    { topic, waitMs = 1 }: OwnMethods['hear']['params'],
+    { topic, waitMs = 1, gaps: wantsGaps }: OwnMethods['hear']['params'],
     caller: Caller,
   ): Promise<OwnMethods['hear']['result']> {
     const { signal } = caller
     const topics = this.#subscribers.get(signal) ?? new Map<string, Subscriber>()
     const subscriber = topics.get(topic)
     if (subscriber === undefined) {
+      const gaps: Subscriber['gaps'] = { list: [] }
+      const onGap = (gap: TopicGap) => {
+        if (gaps.list.length < unreadGapsMax) gaps.list.push(gap)
+        gaps.wake?.()
+      }
       const publications = commandMembers(this.#agent, 'listener').topics.subscribe(topic, {
         signal,
+        onGap: wantsGaps ? onGap : undefined,
       })
       if (topics.size === 0) {
         this.#subscribers.set(signal, topics)
         signal.addEventListener('abort', () => this.#subscribers.delete(signal), { once: true })
       }
-      topics.set(topic, { publications, next: undefined })
+      topics.set(topic, { publications, next: undefined, gaps })
       await publications.ready
       return {}
     }
     subscriber.next ??= subscriber.publications.next()
-    const next = await arrivalOf(subscriber.next, caller, waitMs)
+    const { gaps } = subscriber
+    const woken = Promise.withResolvers<undefined>()
+    gaps.wake = () => woken.resolve(undefined)
+    const arrival = Promise.race([subscriber.next, woken.promise])
+    const next = gaps.list.length > 0 ? undefined : await arrivalOf(arrival, caller, waitMs)
+    if (gaps.list.length > 0) return { gaps: gaps.list.splice(0) }
     if (next === undefined) return {}
     if (next.done === true) {
       // The agent is closing, and with it the connection. The caller must not ask again in a tight loop until then.
@@ -132,7 +148,8 @@ export class ControlListeners {
       return {}
     }
     subscriber.next = undefined
-    return { message: { topic: next.value.topic, ...this.#describe(next.value) } }
+    const { number, gap } = next.value
+    return { message: { topic: next.value.topic, ...this.#describe(next.value), number, gap } }
   }
 
   #open(types: readonly string[], signal: AbortSignal): void {

@@ -21,6 +21,7 @@ import {
   listenedTypesMax,
   mailPage,
 } from '@myelin/door'
+import type { Publication, TopicGap } from '@myelin/fabric'
 import {
   mailPathNames,
   mailPriorities,
@@ -313,9 +314,12 @@ export const ownMethods = {
   },
   hear: {
     describes:
-      'Returns the next publication on a topic. The first call answers at once, and starts to keep them.',
-    params: { topic: shortText, waitMs: timeLimit },
-    result: objectOf<{ readonly message?: ControlHeard & { readonly topic: string } }>(),
+      'Returns the next publication on a topic. The first call answers at once, and starts to keep them. If it has `gaps`, a call may return gaps instead.',
+    params: { topic: shortText, waitMs: timeLimit, gaps: option },
+    result: objectOf<{
+      readonly message?: ControlHeard & Pick<Publication, 'topic' | 'number' | 'gap'>
+      readonly gaps?: readonly TopicGap[]
+    }>(),
   },
   inbox: {
     describes:

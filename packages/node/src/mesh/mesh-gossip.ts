@@ -6,6 +6,8 @@ import { type Clock, choreClock, type Random, type Rate, RecentMap } from '@myel
 import { checkOptions, guarantee, is } from '@myelin/base/options'
 import {
   FabricError,
+  type GapListener,
+  isOwnTopic,
   type Publication,
   type PublicationHandler,
   type Received,
@@ -13,6 +15,8 @@ import {
   resourceOfTopic,
   type ServedTopic,
   type Subject,
+  type SubscribeOptions,
+  withGap,
 } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import { type AgentId, AgentKeys, signEnvelope, verifyEnvelopeApart } from '@myelin/identity'
@@ -34,10 +38,18 @@ import {
   type Verdict,
 } from '@myelin/mesh'
 import { withoutTextMark } from '@myelin/wire/values'
-import type { AgentCore } from '../core.ts'
+import { type AgentCore, topicRecords } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
 import { registerBytes } from './byte-types.ts'
+import { GossipGaps } from './gossip-gaps.ts'
+import {
+  decodeNumbers,
+  decodePositionMessage,
+  encodePositionMessage,
+  GossipNumbers,
+  type PositionMessage,
+} from './gossip-numbers.ts'
 import { LossySender } from './lossy-sender.ts'
 import type { MeshPapers } from './mesh-papers.ts'
 import type { TopicMembers } from './topic-members.ts'
@@ -57,7 +69,7 @@ export interface MeshGossipParts {
   isSilent(agent: AgentId): boolean
 }
 
-export interface MeshSubscribeOptions {
+export interface MeshSubscribeOptions extends SubscribeOptions {
   /** Validates each message before it is handled or forwarded. */
   readonly validate?: (publication: Publication) => Verdict | Promise<Verdict>
   /** Everything on the topic that this agent accepts. */
@@ -85,6 +97,10 @@ export class MeshGossip implements Disposable {
   readonly #handling: Disposable
   readonly #everybody: Disposable | undefined
   readonly #gates: AuthorGates
+  readonly #sender: LossySender
+  readonly #numbers: GossipNumbers
+  readonly #gaps: GossipGaps
+  readonly #watching: Disposable
   /** The topics of this agent, with their names in rules and the number of its own subscriptions. */
   readonly #topics = new Map<TopicTag, { readonly about: string; readonly count: number }>()
   readonly #served = new Set<ServedTopic>()
@@ -99,6 +115,18 @@ export class MeshGossip implements Disposable {
     this.#gates = gates
     registerBytes(agent.fabric, typeName)
     const sender = new LossySender(agent.fabric, { type: typeName, priority: 'normal', ...waiting })
+    this.#sender = sender
+    this.#numbers = new GossipNumbers(random)
+    this.#gaps = new GossipGaps({
+      clock,
+      gaps: agent.fabric.internals.works.gaps,
+      memory: agent[topicRecords],
+      ask: (to, position) =>
+        sender.send(to, encodePositionMessage({ ...position, kind: 'question' })),
+    })
+    this.#watching = agent.fabric.watchPeers((event) => {
+      if (event.kind === 'connected') this.#gaps.returned(event.peer.agent)
+    })
     const gossip = new Gossip({
       clock: choreClock(clock),
       random,
@@ -118,6 +146,8 @@ export class MeshGossip implements Disposable {
       this.#publisher = new Publisher({ clock, gossip, signer: home.keys, mayBatch })
     }
     this.#handling = agent.fabric.handle(typeName, ({ payload, from }: Received<Uint8Array>) => {
+      const position = decodePositionMessage(payload)
+      if (position !== undefined) return this.#takePosition(from, position)
       const taken = gossip.receive(from, payload)
       if (!taken.ok) this.#refused(from, taken.fault)
     })
@@ -147,6 +177,7 @@ export class MeshGossip implements Disposable {
   met({ agent, readsBatches }: Pick<Member, 'agent' | 'readsBatches'>): void {
     if (readsBatches) this.#plainReaders.delete(agent)
     else this.#plainReaders.add(agent)
+    this.#gaps.returned(agent)
     this.#gossip.wake()
   }
 
@@ -173,7 +204,7 @@ export class MeshGossip implements Disposable {
     requireTopic(topic)
     const to = topicId(topic)
     this.#published.take(tagOf(to), () => resourceOfTopic(topic))
-    return await this.#publish(to, type, payload)
+    return await this.#publish(to, type, payload, topic)
   }
 
   subscribe(
@@ -183,14 +214,15 @@ export class MeshGossip implements Disposable {
   ): Disposable {
     checkOptions('mesh.subscribe', options, {
       validate: guarantee(is.callback),
+      onGap: is.callback,
       rate: is.object,
       serves: is.either(is.text, is.oneOf(false)),
     })
-    const { validate, rate, serves } = options
+    const { validate, rate, serves, onGap } = options
     requireTopic(topic)
     const tag = tagOf(topicId(topic))
     const about = resourceOfTopic(topic)
-    const handle = (received: Received) => handler({ ...received, topic } as Publication<never>)
+    const listener: GapListener = { onGap }
     const place = this.#topics.has(tag) ? this.topics.indexOf(tag) : this.#topics.size
     if (typeof serves === 'string' && place >= announcedMax) {
       const message = `an agent can serve at most ${announcedMax} topics, its subscriptions included; end one first`
@@ -198,8 +230,11 @@ export class MeshGossip implements Disposable {
     }
     const listening = this.#gossip.listen(tag, {
       rate,
-      validate: validate && ((delivery) => this.#validate(topic, delivery, validate)),
-      handle: (delivery) => this.#gates.receive(delivery, { handler: handle, about }),
+      validate: validate && ((delivery) => this.#noteRefusal(topic, delivery, validate)),
+      handle: (delivery) =>
+        this.#deliver(delivery, topic, (one) =>
+          handler(withGap(listener, one) as Publication<never>),
+        ),
     })
     if (listening === undefined)
       throw new FabricError(
@@ -212,6 +247,9 @@ export class MeshGossip implements Disposable {
     // A stack is disposed once, so that a second call cannot end another subscription.
     const subscription = new DisposableStack()
     subscription.use(listening)
+    // A pool and the agent's own topics need no publication in particular.
+    if (onGap !== undefined || (serves === undefined && !isOwnTopic(topic)))
+      subscription.use(this.#gaps.listen(topic, listener))
     subscription.defer(() => {
       if (served !== undefined) this.#served.delete(served)
       this.#count(tag, about, -1)
@@ -223,7 +261,40 @@ export class MeshGossip implements Disposable {
     this.#everybody?.[Symbol.dispose]()
     this.#publisher?.[Symbol.dispose]()
     this.#gossip.close()
+    this.#gaps[Symbol.dispose]()
+    this.#watching[Symbol.dispose]()
     this.#handling[Symbol.dispose]()
+  }
+
+  #deliver(delivery: Delivery, topic: string, handler: PublicationHandler<unknown>): void {
+    const { author, envelope } = delivery
+    const { type } = envelope
+    const { access, fabric } = this.#parts.agent
+    const about = resourceOfTopic(topic)
+    const numbers = decodeNumbers(envelope.id)
+    const position = numbers && { ...numbers, topic, type }
+    let isHandled = false
+    const handle = (received: Received) => {
+      isHandled = true
+      if (position !== undefined) this.#gaps.received(author, position)
+      return handler({ ...received, topic, number: numbers?.number })
+    }
+    this.#gates.receive(delivery, { handler: handle, about })
+    if (isHandled || position === undefined) return
+    // What this agent's own rules refuse is no gap. What it refuses under load is one.
+    const isAllowed = access.judge.gateOf(author)?.maySend(type, about) === true
+    if (!isAllowed || fabric.types.get(type)?.resource !== undefined)
+      this.#gaps.refused(author, position)
+  }
+
+  #takePosition(from: AgentId, message: PositionMessage): void {
+    const { kind, topic, type } = message
+    const subject = { type, about: resourceOfTopic(topic) }
+    if (kind === 'question') {
+      const answer = { ...this.#numbers.position(topic, type), kind: 'answer' } as const
+      this.#sender.send(from, encodePositionMessage(answer), subject)
+    } else if (this.#parts.agent.access.judge.gateOf(from)?.maySend(type, subject.about))
+      this.#gaps.answered(from, message)
   }
 
   #refused(by: AgentId, fault: GossipFault): void {
@@ -232,7 +303,7 @@ export class MeshGossip implements Disposable {
     this.#parts.agent.securityLog.record({ kind, severity, agent: by, detail: fault })
   }
 
-  async #publish(to: Uint8Array, type: string, payload: unknown): Promise<number> {
+  async #publish(to: Uint8Array, type: string, payload: unknown, topic?: string): Promise<number> {
     const { agent, home, clock, random } = this.#parts
     const codec = agent.fabric.types.get(type)
     if (codec === undefined)
@@ -253,12 +324,29 @@ export class MeshGossip implements Disposable {
       await searching
       this.#waiting -= 1
     }
-    const id = random.fill(new Uint8Array(16))
+    const id =
+      topic === undefined ? random.fill(new Uint8Array(16)) : this.#numbers.next(topic, type)
     const from = home.keys.publicKey
     const head = { version: 1, id, from, to, type, timestampMs: Math.floor(clock.wallMs()) }
     const message = { ...head, payload: bytes }
     if (this.#publisher !== undefined) return this.#publisher.publish(message)
     return this.#gossip.publish(tagOf(to), await signEnvelope(message, home.keys))
+  }
+
+  /** A publication that the program's validator does not accept is no gap. */
+  #noteRefusal(
+    topic: string,
+    delivery: Delivery,
+    validate: NonNullable<MeshSubscribeOptions['validate']>,
+  ): Verdict | Promise<Verdict> {
+    const { id, type } = delivery.envelope
+    const note = (verdict: Verdict): Verdict => {
+      const numbers = verdict === 'accept' ? undefined : decodeNumbers(id)
+      if (numbers !== undefined) this.#gaps.refused(delivery.author, { ...numbers, topic, type })
+      return verdict
+    }
+    const verdict = this.#validate(topic, delivery, validate)
+    return verdict instanceof Promise ? verdict.then(note) : note(verdict)
   }
 
   #validate(

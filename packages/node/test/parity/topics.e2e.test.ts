@@ -1,3 +1,4 @@
+import type { TopicGap } from '@myelin/fabric'
 import { bothWays, codeOf } from './both-ways.ts'
 
 const json = { type: 'json' } as const
@@ -60,4 +61,25 @@ bothWays(
     ...[1, 2, 3, { reason: 'dropped', count: 1 }, true, 'FABRIC_MAIL_ENDED', 2, 0, 'ok'],
     ...['TOPIC_UNKNOWN', 'TOPIC_INPUT', 'FABRIC_TOPIC', 'TOPIC_UNKNOWN', 'ok', undefined],
   ],
+)
+
+bothWays(
+  'a subscriber gets numbers, and a gap by its callback and on the next publication',
+  async ({ agent, owner, peer }) => {
+    const gap = Promise.withResolvers<TopicGap>()
+    using news = agent.topics.subscribe('news', { onGap: gap.resolve })
+    await news.ready
+    // A loop, so that batches are used.
+    const numbers = new Set<unknown>()
+    for (let at = 1; at <= 300; at += 1) await peer.topics.publish('news', at, json)
+    for (let at = 1; at <= 300; at += 1) numbers.add((await news.next()).value.number - at)
+    await peer.disconnect(owner.id)
+    await peer.topics.publish('news', 'lost', { ...json, ifUnheard: 'ignore' })
+    await peer.connect(owner.id)
+    const { from, ...missed } = await gap.promise
+    await peer.topics.publish('news', 'next', json)
+    const { value } = await news.next()
+    return [[...numbers], from === peer.id, missed, value.number, value.gap]
+  },
+  [[0], true, { topic: 'news', reason: 'dropped', count: 1 }, 302, { reason: 'dropped', count: 1 }],
 )

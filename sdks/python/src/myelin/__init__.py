@@ -19,7 +19,7 @@ from .groups import Group
 from .history import HistoryEntry
 from .job import Job, JobEvent, JobStatus, SignedResult
 from .locks import LockLost
-from .messages import Gap, Mail, Message, Publication
+from .messages import Gap, Mail, Message, Publication, TopicGap
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
 from .payloads import Text
 from .records import BroadcastOutcome, DeadLetter, Health, MailReceipt, Peer, TrustEntry
@@ -34,6 +34,7 @@ __all__ = [
     "BroadcastOutcome",
     "DeadLetter",
     "Extension",
+    "Gap",
     "Group",
     "Health",
     "HistoryEntry",
@@ -42,7 +43,6 @@ __all__ = [
     "JobEvent",
     "JobStatus",
     "LockLost",
-    "Gap",
     "Mail",
     "MailReceipt",
     "Message",
@@ -61,6 +61,7 @@ __all__ = [
     "SwarmNetwork",
     "Text",
     "Topic",
+    "TopicGap",
     "TrustEntry",
     "Vault",
     "Worker",

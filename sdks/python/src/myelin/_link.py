@@ -57,6 +57,7 @@ class Link(Connection):
         self.has_modules = False
         """Whether the agent demands capabilities for the calls of a stage."""
         self.has_inbox_cancel = False
+        self.has_gaps = False
         """Whether an inbox can stop taking mail, and keep what it has."""
         self.pieces: PieceServer | None = None
         """None unless the agent lets tensors travel in pieces."""
@@ -259,6 +260,7 @@ class Link(Connection):
         self.has_streams = "streams" in extensions
         self.has_modules = "modules" in extensions
         self.has_inbox_cancel = "inbox-cancel" in extensions
+        self.has_gaps = "gaps" in extensions
         self.watchdog.running()
 
     def pause_writing(self) -> None:

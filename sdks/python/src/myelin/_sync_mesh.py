@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import mesh
 from ._twin import Twin, blocking
-from .channels import Handler
+from .channels import GapHandler, Handler
 
 if TYPE_CHECKING:
     from .messages import Message, Publication
@@ -41,9 +41,9 @@ class Mesh(Twin[mesh.Mesh]):
         serving: Serving = self._bridge.call(self._inner._enter, topic, type, handling)
         return serving
 
-    def subscribe(self, topic: str) -> Reader[Publication]:
+    def subscribe(self, topic: str, *, on_gap: GapHandler | None = None) -> Reader[Publication]:
         """Reads what members publish under exactly this topic."""
-        reader: Reader[Publication] = self._bridge.call(self._inner.subscribe, topic)
+        reader: Reader[Publication] = self._bridge.call(self._inner.subscribe, topic, on_gap=on_gap)
         return reader
 
     def anycast_stream(

@@ -21,7 +21,7 @@ from ._piece_server import PieceServer
 from ._requests import Messages, open_listener, read_parts
 from ._transfers import TENSOR_BYTES_MAX
 from .accepting import Accepting
-from .channels import Handler, Inbox, Reader, Stream, Topic, open_queue
+from .channels import GapHandler, Handler, Inbox, Reader, Stream, Topic, open_queue
 from .claims import Claims
 from .clusters import Cluster
 from .dead_letters import DeadLetters
@@ -352,11 +352,10 @@ class Agent:
         _, answer = await self.link.call(f.PUBLISH, type=topic, options=options, payload=payload)
         return int(json.loads(bytes(answer[2]))["delivered"])
 
-    async def subscribe(self, topic: str) -> Topic:
-        """Reads a topic, all topics below a prefix (``news/*``) or all (``*``)."""
-        return await self._life.reader(
-            Topic, lambda link, one: link.call(f.SUBSCRIBE, type=topic, channel=one)
-        )
+    async def subscribe(self, topic: str, *, on_gap: GapHandler | None = None) -> Topic:
+        """Reads a topic, all topics below a prefix (``news/*``) or all (``*``). ``on_gap`` is called for each
+        gap, also if no publication follows. It runs in the agent's event loop, and must not block."""
+        return await self._life.reader(partial(Topic, on_gap=on_gap), partial(Topic.open, topic, {}))
 
     async def stream(self, to: str, type: str) -> Stream:
         """Opens a stream to a peer that accepts the type."""

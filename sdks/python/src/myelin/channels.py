@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import inspect
+import json
+import logging
 import time
 import weakref
 from collections import deque
@@ -17,13 +20,14 @@ from ._link import CREDIT_PART, Link
 from ._piece_server import Assembled
 from ._transfers import HEAD
 from .errors import AgentGone, MyelinError, is_interruption
-from .messages import Mail, Message, Publication
+from .messages import Mail, Message, Publication, TopicGap
 from .streams import Stream as Stream
 
 if TYPE_CHECKING:
     from .agent import Agent
 
 Handler = Callable[[Message], Any | Awaitable[Any]]
+GapHandler = Callable[[TopicGap], object]
 Item = TypeVar("Item", bound=Message)
 
 
@@ -248,6 +252,37 @@ class Reader(Credit, Generic[Item]):
 
 
 class Topic(Reader[Publication]):
+    def __init__(self, link: Link, on_gap: GapHandler | None = None) -> None:
+        super().__init__(link)
+        self._on_gap = on_gap
+        self._notices: set[asyncio.Task[None]] = set()
+
+    @staticmethod
+    async def open(topic: str, options: dict[str, Any], link: Link, reader: Topic) -> None:
+        if link.has_gaps:
+            options = {**options, "numbers": True, "gaps": reader._on_gap is not None}
+        elif reader._on_gap is not None:
+            raise MyelinError("NODE_DOOR", "the agent reports no gaps; upgrade it", "usage")
+        await link.call(f.SUBSCRIBE, type=topic, options=options or None, channel=reader)
+
+    def arrived(
+        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
+    ) -> None:
+        missed = json.loads(options).get("missed") if self._on_gap and options and not payload else None
+        if missed is None:
+            return super().arrived(op, number, peer, type, options, payload, size)
+        self.done(size)
+        notice = self.link.loop.create_task(self._tell(TopicGap(**missed, sender=peer, topic=type)))
+        self._notices.add(notice)
+        notice.add_done_callback(self._notices.discard)
+
+    async def _tell(self, gap: TopicGap) -> None:
+        try:
+            if self._on_gap and inspect.isawaitable(result := self._on_gap(gap)):
+                await result
+        except Exception:
+            logging.getLogger("myelin").exception("on_gap has failed")
+
     def _item(
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer
     ) -> Publication:

@@ -6,6 +6,7 @@ import contextlib
 import json
 from collections.abc import AsyncGenerator
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 
 from . import _frames as f
@@ -13,7 +14,7 @@ from . import payloads
 from ._link import Link
 from ._piece_client import ask
 from ._requests import read_parts
-from .channels import Handler, Topic
+from .channels import GapHandler, Handler, Topic
 from .errors import AgentGone
 from .handling import Handling
 from .messages import Message
@@ -155,10 +156,10 @@ class Mesh:
         _, answer = await self._agent.link.call(f.PUBLISH, "", topic, options, payloads.encode(type, value))
         return int(json.loads(bytes(answer[2]))["delivered"])
 
-    async def subscribe(self, topic: str) -> Topic:
-        """Reads what members publish under exactly this topic."""
+    async def subscribe(self, topic: str, *, on_gap: GapHandler | None = None) -> Topic:
+        """Reads what members publish under exactly this topic. ``on_gap`` is as for ``Agent.subscribe``."""
         return await self._agent._life.reader(
-            Topic, lambda link, one: link.call(f.SUBSCRIBE, type=topic, options={"isMesh": True}, channel=one)
+            partial(Topic, on_gap=on_gap), partial(Topic.open, topic, {"isMesh": True})
         )
 
     async def _subscribe(self, link: Link, topic: str, **options: Any) -> Topic:

@@ -120,8 +120,13 @@ class Publication(Message):
     """A message that was published under a topic."""
 
     def __init__(self, sender: str, topic: str, options: bytes, buffer: Buffer) -> None:
-        super().__init__(sender, json.loads(options)["type"] if options else "data", buffer)
+        about = json.loads(options) if options else {}
+        super().__init__(sender, about.get("type", "data"), buffer)
         self.topic = topic
+        self.number: int | None = about.get("number")
+        """Counts the publications of its sender on this topic, from 1 at each start of the sender."""
+        self.gap = Gap(**about["gap"]) if "gap" in about else None
+        """What you have missed of this sender and topic since the last publication."""
 
 
 @dataclass(frozen=True)
@@ -131,6 +136,14 @@ class Gap:
     reason: Literal["dropped", "forbidden", "unreadable", "reset"]
     count: int | None = None
     """At most so many are missing. After a reset, nobody knows."""
+
+
+@dataclass(frozen=True)
+class TopicGap(Gap):
+    """Publications that a subscription will never get."""
+
+    sender: str = ""
+    topic: str = ""
 
 
 class Mail(Message):
