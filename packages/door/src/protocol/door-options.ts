@@ -89,7 +89,7 @@ export interface DoorOptions {
       readonly isSole?: boolean | undefined
     }
   /** The `answer` or `fail` that ends a mail. */
-  mailEnd: { readonly delayMs?: number | undefined }
+  mailEnd: { readonly delayMs?: number | undefined; readonly isFailed?: boolean | undefined }
 }
 
 const checkOptions = optionCheck(misuse, true)
@@ -173,7 +173,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     types: optional(listOf(shortText, listenedTypesMax)),
     attemptsMax: optional(count),
   },
-  mailEnd: { delayMs: optional(whole(0, mailTtlMsMax)) },
+  mailEnd: { delayMs: optional(whole(0, mailTtlMsMax)), isFailed: option },
 }
 
 /** Reads the options of a frame. Throws `NODE_DOOR` if they are invalid. */

@@ -79,6 +79,11 @@ export const doorRefusalMs = 250
 /** After this time, a program that waits for a stream learns that its bytes are still leaving. */
 export const doorMovingMs = 1000
 
+/** The pause after the first failed attempt of a reader's handler, in ms. It doubles with each further one. */
+export const doorBackoffMs = 200
+/** The longest such pause, in ms. */
+export const doorBackoffMsMax = 5000
+
 /** Message types that one listener can name. */
 export const listenedTypesMax = 64
 

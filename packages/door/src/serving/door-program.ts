@@ -82,7 +82,13 @@ function operationOf({ op: code, flags }: DoorFrame, { agent }: Parts): Operatio
   )
   if (declared !== undefined) return (frame, parts) => runDeclared(declared, frame, parts)
   if (own !== undefined) return own
+  if (code === op.read) return readNothing
   throw misuse(`there is no operation ${code}`)
+}
+
+/** An embedded agent announces `read` and has no retained topics. That must not end the connection. */
+function readNothing(): never {
+  throw misuse('this agent has no reader of that kind; an embedded agent reads only groups')
 }
 
 async function run(

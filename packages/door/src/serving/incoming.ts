@@ -1,10 +1,11 @@
 // What arrives for a program: messages and requests of a type, publications and mail.
 
 import type { Publication, TopicGap } from '@myelin/fabric'
-import type { MessageEnds } from '@myelin/fabric/reading'
+import type { CountedEnds } from '@myelin/fabric/reading'
 import { describeFault, readFault } from '../protocol/door-faults.ts'
 import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
+import { doorBackoffMs, doorBackoffMsMax } from '../protocol/limits.ts'
 import { Inflow } from './inflow.ts'
 import type { Arrival, Channel, Permitted } from './permitted.ts'
 import { optionsFor } from './permitted.ts'
@@ -69,8 +70,8 @@ export function inbox(frame: DoorFrame, parts: ProgramParts): void {
 
 /** A message that the program has to end. */
 export interface Handed extends Arrival {
-  readonly ends: MessageEnds
-  readonly options: object
+  readonly ends: CountedEnds
+  readonly options: { readonly attempts: number }
 }
 
 /** Gives the program what a reader takes. Closing the channel closes the reader, which gives back the rest. */
@@ -110,7 +111,7 @@ function hand(handed: Handed, id: number, inflow: Inflow, parts: ProgramParts): 
   }
   const resolve = (answer: DoorFrame): void => {
     questions.forget(number)
-    void endMail(ends, answer, parts)
+    void endMail(handed, answer, parts)
   }
   questions.expect(number, { resolve, reject })
   const options = JSON.stringify(handed.options)
@@ -121,14 +122,14 @@ function hand(handed: Handed, id: number, inflow: Inflow, parts: ProgramParts): 
 
 /** Confirms when the end of the mail is on disk. */
 async function endMail(
-  mail: MessageEnds,
+  { ends: mail, options: { attempts } }: Handed,
   answer: DoorFrame,
   { write, isExact }: ProgramParts,
 ): Promise<void> {
   try {
     if (answer.op === op.answer) await mail.ack()
     else if (readFault(answer.payload).kind !== 'recoverable') await mail.refuse()
-    else mail.release(readOptions('mailEnd', answer.options).delayMs)
+    else release(mail, attempts, answer.options)
     write({ op: op.answer, id: answer.id })
   } catch (error) {
     mail.release()
@@ -136,6 +137,13 @@ async function endMail(
     if (isExact && answer.options === '') return
     write({ op: op.fail, id: answer.id, ...json(describeFault(error)) })
   }
+}
+
+function release(mail: CountedEnds, attempts: number, options: string): void {
+  const { delayMs, isFailed } = readOptions('mailEnd', options)
+  const backoffMs = Math.min(doorBackoffMs * 2 ** attempts, doorBackoffMsMax)
+  if (isFailed) mail.release(delayMs ?? backoffMs, 'failed')
+  else mail.release(delayMs)
 }
 
 export function openChannel(

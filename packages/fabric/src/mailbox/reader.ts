@@ -159,9 +159,9 @@ class MailSource implements ReaderSource<TakenMail> {
         if (!end(reasons[outcome])) this.#finishLate(mail, outcome)
         await this.#parts.store.settled()
       },
-      release: (delayMs) => {
+      release: (delayMs, isFailed) => {
         const isCounted = this.#options.attemptsMax !== undefined && this.#holds(given)
-        if (isCounted) this.#parts.mailDispatcher().count(cursor, attempts)
+        if (isCounted && !isFailed) this.#parts.mailDispatcher().count(cursor, attempts)
         return end('full', delayMs)
       },
     })

@@ -27,14 +27,20 @@ export interface MessageEnds {
   refuse(): Promise<void>
 }
 
+/** The ends as the door uses them, for handlers that fail while their reader stays open. */
+export interface CountedEnds extends MessageEnds {
+  /** With `failed`, the delivery counts as an attempt. */
+  release(delayMs?: number, attempt?: 'failed'): boolean
+}
+
 export interface MessageEndsParts {
   /** Resolves when the outcome is durable. It is called again only after it has rejected. */
   finish(outcome: MessageOutcome): Promise<void>
   /** Returns whether the reader still held the message. */
-  release(delayMs: number): boolean
+  release(delayMs: number, isFailed: boolean): boolean
 }
 
-export function messageEnds(parts: MessageEndsParts): MessageEnds {
+export function messageEnds(parts: MessageEndsParts): CountedEnds {
   let state: MessageOutcome | 'released' | undefined
   let finishing: Promise<void> | undefined
   const finish = (outcome: MessageOutcome): Promise<void> => {
@@ -50,10 +56,10 @@ export function messageEnds(parts: MessageEndsParts): MessageEnds {
   return {
     ack: () => finish('acknowledged'),
     refuse: () => finish('refused'),
-    release: (delayMs = 0) => {
+    release: (delayMs = 0, attempt = undefined) => {
       if (state === undefined) {
         state = 'released'
-        return parts.release(delayMs)
+        return parts.release(delayMs, attempt === 'failed')
       }
       // Programs release in `finally`, where an exception would hide their result.
       if (state !== 'released')

@@ -1,6 +1,6 @@
 /** The reader that mail, groups and retained topics share. */
 
-export { ignoreEnded, type MessageEnds, messageEnds } from './ends.ts'
+export { type CountedEnds, ignoreEnded, type MessageEnds, messageEnds } from './ends.ts'
 export {
   joinGaps,
   type QueueEntry,

@@ -229,10 +229,10 @@ export class ReadQueue<Entry extends QueueEntry> {
           )
         await this.#store.settled()
       },
-      release: (delayMs) => {
+      release: (delayMs, isFailed) => {
         held.delete(message)
         if (slot.holder !== message) return false
-        this.#uncount(slot)
+        if (!isFailed) this.#uncount(slot)
         slot.holder = undefined
         if (delayMs > 0) slot.pause = this.#store.clock.setTimer(delayMs, () => this.#putBack(slot))
         else this.#putBack(slot)
