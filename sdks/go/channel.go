@@ -3,6 +3,7 @@ package myelin
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"sync/atomic"
 )
 
@@ -23,7 +24,11 @@ func (h *channel) close() error {
 
 func (h *channel) end(err error) {
 	h.isEnded.Store(true)
-	if h.listener.reconnector == nil {
+	hasFailed := h.listener.countsAttempts && err != nil && !isInterruption(err)
+	if hasFailed {
+		slog.Error("the agent has ended a reader", "source", h.listener.opening.typ, "reason", err)
+	}
+	if h.listener.reconnector == nil || hasFailed {
 		h.listener.finish(err)
 	}
 }
@@ -69,7 +74,7 @@ func (h *channel) run(f *frame, asked *question) {
 	}
 	if f.number != 0 {
 		if err != nil {
-			result = &frame{op: opFail, id: f.number, payload: failureOf(err)}
+			result = l.failure(f.number, err)
 		}
 		if err := result.check(); err != nil {
 			result = &frame{op: opFail, id: f.number, payload: failureOf(err)}
@@ -79,12 +84,12 @@ func (h *channel) run(f *frame, asked *question) {
 	h.returnCredit(f.id, f.size())
 }
 
-// returnCredit tells the agent a quarter of the credit at a time.
+// returnCredit tells the agent a quarter of the credit at a time, and for a reader each message.
 func (h *channel) returnCredit(id uint32, bytes int) {
 	h.listener.mutex.Lock()
 	h.handled += bytes
 	handled := h.handled
-	if handled < creditBytes/4 {
+	if handled < creditBytes/4 && !h.listener.countsAttempts {
 		h.listener.mutex.Unlock()
 		return
 	}

@@ -27,10 +27,12 @@ const (
 	opFollow    = 18
 	opCancel    = 19
 	opPart      = 20
+	opRead      = 23
 )
 
 const (
 	groupFlag     = 1
+	topicFlag     = 2
 	streamedFlag  = 4
 	headBytes     = 20
 	frameBytesMax = 16_842_752

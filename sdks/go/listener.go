@@ -21,15 +21,19 @@ type Message struct {
 	Details   Details
 }
 
-// Details are known of mail and of the messages of groups.
+// Details are known of mail, and of the messages of groups and retained topics.
 type Details struct {
-	ID        string
-	Cursor    int64
-	Priority  string
-	CreatedMs int64
-	ExpiresMs int64
-	Attempts  int
-	SentMs    int64
+	ID          string
+	Cursor      int64
+	Priority    string
+	CreatedMs   int64
+	ExpiresMs   int64
+	Attempts    int
+	SentMs      int64
+	Topic       string
+	TimestampMs int64
+	// Gap is set if messages are missing right before this one.
+	Gap *Gap
 }
 
 // Handler handles a message. What it returns answers a request. It may return [Refuse].
@@ -44,6 +48,8 @@ type Listener struct {
 	handle Handler
 	stream StreamedHandler
 	accept func(*Stream)
+	// countsAttempts is true for a reader whose messages come a bounded number of times.
+	countsAttempts bool
 	// outer is closed after this one.
 	outer *Listener
 	// opening and options open it on a connection.
@@ -99,10 +105,13 @@ func (a *Agent) Subscribe(ctx context.Context, topic string, handler Handler, op
 
 // Inbox calls the handler for mail of the types, or for all mail that has no handler. A mail is done
 // when the handler returns nil. With [Refuse] it becomes a dead letter, with any other error it is
-// delivered again.
+// delivered again. With the option attemptsMax, it works like [Agent.GroupInbox].
 func (a *Agent) Inbox(ctx context.Context, types []string, handler Handler, options ...Option) (*Listener, error) {
 	if len(types) > 0 {
 		options = append([]Option{With("types", types)}, options...)
+	}
+	if slices.ContainsFunc(options, func(one Option) bool { return one.name == "attemptsMax" }) {
+		return a.read(ctx, &frame{op: opInbox}, handler, options)
 	}
 	return a.listen(ctx, &frame{op: opInbox}, handler, options)
 }
@@ -138,6 +147,9 @@ func (l *Listener) open(ctx context.Context, c *connection) (*channel, error) {
 	f, options := l.opening, l.options
 	if l.stream != nil && !c.isRecent {
 		return nil, errOutdated
+	}
+	if l.countsAttempts && !slices.Contains(c.greeting.Extensions, "read") {
+		return nil, errNoReaders
 	}
 	if f.op == opListen && c.isRecent {
 		options = append([]Option{With("isCancellable", true)}, options...)

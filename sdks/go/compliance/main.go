@@ -186,6 +186,7 @@ func (e events) Write(line []byte) (int, error) {
 
 func main() {
 	maps.Copy(commands, longCommands)
+	maps.Copy(commands, readerCommands)
 	lines := bufio.NewReaderSize(os.Stdin, 1<<16)
 	d := newDriver()
 	for {
