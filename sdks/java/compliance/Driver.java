@@ -25,6 +25,7 @@ import myelin.Answer;
 import myelin.Json;
 import myelin.Message;
 import myelin.MyelinException;
+import myelin.Reader;
 import myelin.Refusal;
 import myelin.Signal;
 import myelin.Stream;
@@ -39,7 +40,7 @@ public final class Driver {
     static {
         for (String name : List.of("start", "close", "next", "release", "write", "end", "read", "cancel", "part", "stop",
                 "job-result", "job-status", "job-cancel", "event", "typed")) WORDS.put(name, 0);
-        for (String name : List.of("send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job", "work"))
+        for (String name : List.of("send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job", "work", "reader"))
             WORDS.put(name, 2);
         for (String name : List.of("connect", "burst", "mail", "keyed", "request", "reconnect")) WORDS.put(name, 3);
         LOG.setFilter(record -> {
@@ -51,9 +52,10 @@ public final class Driver {
 
     final Agent agent;
     private final LongWork longWork = new LongWork(this);
+    private final Readers readers = new Readers(this);
     final Map<String, AutoCloseable> channels = new HashMap<>();
     private final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
-    private final CountDownLatch release = new CountDownLatch(1);
+    final CountDownLatch release = new CountDownLatch(1);
     private final AtomicBoolean hasStumbled = new AtomicBoolean();
     private Stream stream;
 
@@ -131,6 +133,8 @@ public final class Driver {
                 String[] types = words[0].equals("-") ? new String[0] : words[0].split(",");
                 channels.put(words[0], wait(agent.inbox(this::obey, types)));
             }
+            case "reader" -> channels.put(words[1], readers.open(words[0], words[1], payload));
+            case "ended" -> wait(((Reader) channels.get(words[0])).ended());
             case "accept" -> channels.put(words[0], wait(agent.accept(words[0], one -> one.input().transferTo(one.output()))));
             case "leave" -> channels.get(words[0]).close();
             case "next" -> {

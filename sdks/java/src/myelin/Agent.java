@@ -189,7 +189,22 @@ public final class Agent implements AutoCloseable {
     /** Handles mail of the types, or all mail without a handler. It is done when the handler returns. */
     public CompletableFuture<Listener> inbox(Handler handler, String... types) {
         Map<String, Object> options = types.length == 0 ? Map.of() : Map.of("types", List.of(types));
-        return listen(Frame.of(Frame.INBOX, "", "", options, EMPTY), Messages.of(links, handler, null));
+        return listen(Frame.of(Frame.INBOX, "", "", options, EMPTY), Messages.ofInbox(links, handler, false, reason -> {}));
+    }
+
+    /** Reads mail with the options types and attemptsMax. */
+    public CompletableFuture<Reader> mailInbox(Handler handler, Map<String, Object> options) {
+        return Reader.open(links, Frame.INBOX, 0, "", options, handler);
+    }
+
+    /** Reads the messages of a group, with the options attemptsMax and deadLetters. */
+    public CompletableFuture<Reader> groupInbox(String group, Handler handler, Map<String, Object> options) {
+        return Reader.open(links, Frame.READ, Frame.GROUP, group, options, handler);
+    }
+
+    /** Reads a retained topic, with the options from, name, after, attemptsMax and deadLetters. */
+    public CompletableFuture<Reader> topicInbox(String topic, Handler handler, Map<String, Object> options) {
+        return Reader.open(links, Frame.READ, Frame.TOPIC, topic, options, handler);
     }
 
     /** Handles the messages of a group. */
@@ -284,6 +299,11 @@ public final class Agent implements AutoCloseable {
     /** The typed methods of groups. */
     public Groups groups() {
         return new Groups(links);
+    }
+
+    /** The typed methods of retained topics. */
+    public Topics topics() {
+        return new Topics(links);
     }
 
     /** Ends the connection, and an agent that this program has started. */

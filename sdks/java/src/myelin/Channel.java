@@ -43,7 +43,10 @@ final class Channel implements Reconnector.Restorable {
     }
 
     private CompletableFuture<Void> openOn(Link next) {
-        return next.operate(opening.apply(next), entries.apply(next)).thenAccept(answer -> opened(next, answer.id()));
+        return CompletableFuture.completedFuture(next)
+                .thenApply(opening)
+                .thenCompose(frame -> next.operate(frame, entries.apply(next)))
+                .thenAccept(answer -> opened(next, answer.id()));
     }
 
     private synchronized void opened(Link next, int number) {

@@ -12,7 +12,9 @@ import java.util.Map;
 record Frame(int op, int flags, int id, int number, String peer, String type, String options, byte[] payload) {
     static final int HELLO = 1, ANSWER = 2, FAIL = 3, CLOSE = 4, CREDIT = 5, MESSAGE = 6, REQUEST = 7, LISTEN = 8,
             ACCEPT = 9, SUBSCRIBE = 10, INBOX = 11, HEAR = 12, PUBLISH = 13, STREAM = 14, DATA = 15, END = 16, CALL = 17,
-            FOLLOW = 18, CANCEL = 19, PART = 20;
+            FOLLOW = 18, CANCEL = 19, PART = 20, READ = 23;
+    /** The flags of what a reader reads. */
+    static final int GROUP = 1, TOPIC = 2;
     /** The flag of a request whose caller reads a stream. */
     static final int STREAMED = 4;
     static final int HEAD_BYTES = 20;

@@ -7,8 +7,8 @@ import java.util.logging.Logger;
 final class HandlerFailures {
     private HandlerFailures() {}
 
-    static void log(String handled, Exception error) {
-        if (error instanceof Refusal) return;
+    static void log(String handled, Throwable error) {
+        if (error instanceof Refusal || error instanceof Release) return;
         Logger.getLogger("myelin").log(Level.SEVERE, "the handler of " + handled + " failed", error);
     }
 }

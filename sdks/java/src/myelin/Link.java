@@ -53,6 +53,7 @@ final class Link {
     final ExecutorService executor;
     /** False for an agent of release 0.1, which neither cancels nor streams. */
     volatile boolean isRecent;
+    volatile boolean hasReaders;
     final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile String agentId;
     private final ReadableByteChannel input;
@@ -110,6 +111,7 @@ final class Link {
             Map<?, ?> greeting = (Map<?, ?>) Json.read(answer.payload());
             agentId = (String) greeting.get("agent");
             isRecent = greeting.get("extensions") instanceof List<?> names && names.contains("requests");
+            hasReaders = greeting.get("extensions") instanceof List<?> names && names.contains("read");
             openWindow(((Number) greeting.get("windowBytes")).longValue());
         } catch (RuntimeException error) {
             close(MyelinException.closed("the connection is closed"));

@@ -1,5 +1,6 @@
 package myelin;
 
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** Hands what arrives on a channel to a handler, and answers. */
@@ -14,9 +15,15 @@ final class Messages implements Link.Entry {
     private final Lane messages;
     private final Lane requests;
     private final boolean isRestored;
+    /** Null unless the channel is an inbox. */
+    private final Consumer<MyelinException> inboxEnded;
+    private final boolean countsAttempts;
     private int handledBytes;
 
-    private Messages(Link link, Handler handler, StreamedHandler streamed, Lane messages, boolean isRestored) {
+    private Messages(Link link, Handler handler, StreamedHandler streamed, Lane messages, boolean isRestored,
+            boolean countsAttempts, Consumer<MyelinException> inboxEnded) {
+        this.countsAttempts = countsAttempts;
+        this.inboxEnded = inboxEnded;
         this.streamed = streamed;
         this.link = link;
         this.handler = handler;
@@ -28,7 +35,13 @@ final class Messages implements Link.Entry {
     /** Makes the entry of a listener for each link. Its messages keep their order across them. */
     static Function<Link, Link.Entry> of(Reconnector links, Handler handler, StreamedHandler streamed) {
         Lane messages = new Lane(links.executor, 1);
-        return link -> new Messages(link, handler, streamed, messages, links.isOn());
+        return link -> new Messages(link, handler, streamed, messages, links.isOn(), false, null);
+    }
+
+    /** The same for an inbox, whose messages can be released. */
+    static Function<Link, Link.Entry> ofInbox(Reconnector links, Handler handler, boolean countsAttempts, Consumer<MyelinException> ended) {
+        Lane messages = new Lane(links.executor, 1);
+        return link -> new Messages(link, handler, null, messages, links.isOn(), countsAttempts, ended);
     }
 
     @Override
@@ -38,7 +51,9 @@ final class Messages implements Link.Entry {
     }
 
     @Override
-    public void end(MyelinException reason) {}
+    public void end(MyelinException reason) {
+        if (inboxEnded != null) inboxEnded.accept(reason);
+    }
 
     private void run(Frame frame, Question question) {
         // The sender repeats a message whose answer is lost, or learns that it has failed.
@@ -61,16 +76,22 @@ final class Messages implements Link.Entry {
             // It may be too large.
             result.encodeHead();
             return result;
-        } catch (Exception error) {
+        } catch (Exception | Error error) {
+            if (error instanceof Error fatal && !countsAttempts) throw fatal;
             if (!question.signal.isCancelled()) HandlerFailures.log(frame.type(), error);
-            return Frame.about(Frame.FAIL, frame.number(), 0, MyelinException.encode(error));
+            return new Frame(Frame.FAIL, 0, frame.number(), 0, "", "", optionsOf(error), MyelinException.encode(error));
         }
     }
 
-    /** A quarter of the credit at a time. */
+    private String optionsOf(Throwable error) {
+        if (inboxEnded != null && error instanceof Release release) return "{\"delayMs\":" + release.delayMs + "}";
+        return countsAttempts ? "{\"isFailed\":true}" : "";
+    }
+
+    /** A quarter of the credit at a time, or each message if attempts count. */
     private synchronized void returnCredit(Frame frame) {
         handledBytes += frame.size();
-        if (handledBytes < Frame.CREDIT_BYTES / 4) return;
+        if (handledBytes < Frame.CREDIT_BYTES / 4 && !countsAttempts) return;
         link.send(Frame.about(Frame.CREDIT, frame.id(), handledBytes, Frame.EMPTY));
         handledBytes = 0;
     }
