@@ -17,7 +17,7 @@ pub struct OpenChannel {
 struct Slot {
     /// The link and the number. None when the channel is not to be restored.
     open: Mutex<Option<(Arc<Link>, u32)>>,
-    /// Cancelled when the agent is dropped while it would restore the channel.
+    /// Cancelled when the agent is dropped while it would restore the channel, or has ended a reader for good.
     finished: Signal,
 }
 
@@ -85,6 +85,9 @@ impl Restorable {
 
     /// Opens it on the link, unless it is open or the program has closed it.
     pub fn restore(&self, link: &Arc<Link>) -> Result<(), Error> {
+        if self.slot.finished.check().is_err() {
+            return Ok(());
+        }
         let before = lock(&self.slot.open).clone();
         if before.map_or(true, |(old, id)| Arc::ptr_eq(&old, link) && link.has(id)) {
             return Ok(());

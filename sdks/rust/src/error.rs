@@ -1,6 +1,9 @@
 use crate::frame::{Frame, FAIL};
 use crate::json::{field, quote};
 use std::fmt;
+use std::time::Duration;
+
+const RELEASE_DELAY_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// An error with a code, which stays the same between versions. docs/reference/errors.md lists those of the
 /// agent. This package adds `DOOR_CLOSED` (there is no agent, or not any more), `DOOR_PROTOCOL` (the other
@@ -12,6 +15,8 @@ pub struct Error {
     /// What is wrong, and often what to do about it.
     pub message: String,
     kind: &'static str,
+    /// Set by [`Error::released`].
+    pub(crate) delay: Option<Duration>,
 }
 
 impl Error {
@@ -29,11 +34,21 @@ impl Error {
         Error::new("PROGRAM", reason)
     }
 
+    /// The handler of an inbox returns it to get the message again after the delay, which is at most a day. It
+    /// does not count as an attempt.
+    pub fn released(delay: Duration) -> Error {
+        Error {
+            delay: Some(delay.min(RELEASE_DELAY_MAX)),
+            ..Error::failed("the handler has released the message")
+        }
+    }
+
     pub(crate) fn new(code: &str, message: &str) -> Error {
         Error {
             code: code.to_owned(),
             message: message.to_owned(),
             kind: "recoverable",
+            delay: None,
         }
     }
 

@@ -22,6 +22,11 @@ pub const CALL: u8 = 17;
 pub const FOLLOW: u8 = 18;
 pub const CANCEL: u8 = 19;
 pub const PART: u8 = 20;
+pub const READ: u8 = 23;
+
+/// The flags of what a reader reads.
+pub const GROUP: u8 = 1;
+pub const TOPIC: u8 = 2;
 
 /// The flag of a request whose caller reads a stream.
 pub const STREAMED: u8 = 4;

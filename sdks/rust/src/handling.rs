@@ -19,6 +19,16 @@ pub struct Answering {
     room: Arc<(Mutex<i64>, Condvar)>,
 }
 
+/// Where the messages of a channel come from.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Source {
+    Peers,
+    /// Its messages can be released.
+    Inbox,
+    /// An inbox that counts attempts.
+    Counted,
+}
+
 impl Agent {
     /// Like [`Agent::handle`] for long work: each request gets a thread of its own, and a signal with its deadline
     /// that is cancelled when the caller cancels or dies. The options are JSON, such as `isShared`.
@@ -100,7 +110,7 @@ impl Agent {
                 true => json::object(&options, &[("isCancellable", "true")])?,
                 false => options.clone(),
             };
-            let (channel, run) = (Channel::new(link), run.clone());
+            let (channel, run) = (Channel::new(link, Source::Peers), run.clone());
             let messages = lane(channel.clone());
             let taker = move |taken: Result<Frame, Error>| match taken {
                 Ok(request) if request.op == frame::REQUEST => {
@@ -117,7 +127,11 @@ impl Agent {
 }
 
 /// Makes the taker for each link. Messages and requests are handled one after the other, across all links.
-pub(crate) fn in_order<F>(is_restored: bool, handler: F) -> impl Fn(&Arc<Link>) -> Taker
+pub(crate) fn in_order<F>(
+    is_restored: bool,
+    source: Source,
+    handler: F,
+) -> impl Fn(&Arc<Link>) -> Taker
 where
     F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
 {
@@ -126,7 +140,7 @@ where
             handler(message).map(|payload| answer(message, payload))
         })
     });
-    move |link| lane(Channel::new(link))
+    move |link| lane(Channel::new(link, source))
 }
 
 /// Makes takers that share one thread. That ends when the result and all its takers are dropped.
@@ -173,14 +187,16 @@ pub(crate) fn surviving<T>(handler: impl FnOnce() -> Result<T, Error>) -> Result
 }
 
 struct Channel {
+    source: Source,
     link: Arc<Link>,
     /// What was handled, and for which the agent has got no credit yet.
     handled_bytes: Mutex<usize>,
 }
 
 impl Channel {
-    fn new(link: &Arc<Link>) -> Arc<Channel> {
+    fn new(link: &Arc<Link>, source: Source) -> Arc<Channel> {
         Arc::new(Channel {
+            source,
             link: link.clone(),
             handled_bytes: Mutex::new(0),
         })
@@ -193,16 +209,28 @@ impl Channel {
             .and_then(|last| last.check().map(|()| Frame { id: number, ..last }));
         if number != 0 {
             self.link
-                .send(&last.unwrap_or_else(|error| error.frame(number)));
+                .send(&last.unwrap_or_else(|error| self.failure(&error, number)));
         }
         let mut handled = lock(&self.handled_bytes);
         *handled += size;
-        if *handled >= CREDIT_BYTES / 4 {
+        if *handled >= CREDIT_BYTES / 4 || self.source == Source::Counted {
             let number = std::mem::take(&mut *handled) as u32;
             self.link.send(&Frame {
                 number,
                 ..Frame::about(frame::CREDIT, id)
             });
+        }
+    }
+
+    fn failure(&self, error: &Error, number: u32) -> Frame {
+        let options = match (self.source, error.delay) {
+            (Source::Peers, _) | (Source::Inbox, None) => String::new(),
+            (_, Some(delay)) => format!("{{\"delayMs\":{}}}", delay.as_millis()),
+            (Source::Counted, None) => "{\"isFailed\":true}".to_owned(),
+        };
+        Frame {
+            options,
+            ..error.frame(number)
         }
     }
 }

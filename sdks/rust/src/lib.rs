@@ -13,6 +13,7 @@ mod job;
 mod json;
 mod link;
 pub mod methods;
+mod reader;
 mod reconnect;
 mod signal;
 mod stream;
@@ -24,6 +25,7 @@ pub use handling::Answering;
 pub use job::{Job, Part, Parts};
 pub use json::{field, items, member, quote};
 pub use methods::{Items, Json};
+pub use reader::Reader;
 pub use reconnect::ConnectionEvent;
 pub use signal::Signal;
 pub use stream::Stream;
@@ -32,6 +34,7 @@ pub use worker::{RunningJob, Worker};
 
 use channel::OpenChannel;
 use frame::Frame;
+use handling::Source;
 use link::{Link, Taker};
 use reconnect::Reconnector;
 use std::path::{Path, PathBuf};
@@ -61,7 +64,7 @@ pub struct Message {
     pub payload: Vec<u8>,
     /// Whether the sender waits for an answer.
     pub is_request: bool,
-    /// JSON with details of mail, or empty.
+    /// JSON with details of mail, a group or a retained topic, such as `cursor` and `attempts`, or empty.
     pub details: String,
 }
 
@@ -260,7 +263,8 @@ impl Agent {
         self.listen(Operation::Listen, kind, "", handler)
     }
 
-    /// The same for other channels: `Subscribe` (the type is the topic) and `Inbox`, and for options.
+    /// The same for other channels: `Subscribe` (the type is the topic) and `Inbox`, and for options. With
+    /// `attemptsMax`, the handler of an `Inbox` works like that of a [`Reader`].
     pub fn listen<F>(
         &self,
         operation: Operation,
@@ -271,8 +275,18 @@ impl Agent {
     where
         F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
     {
+        let source = match operation {
+            Operation::Inbox if json::member(options, "attemptsMax").is_some() => {
+                let handler = move |message: &Message| handler(message).map(drop);
+                return Ok(self
+                    .read((frame::INBOX, 0), kind, options, handler)?
+                    .listener);
+            }
+            Operation::Inbox => Source::Inbox,
+            _ => Source::Peers,
+        };
         let (taker_for, options) = (
-            handling::in_order(self.link.is_on(), handler),
+            handling::in_order(self.link.is_on(), source, handler),
             options.to_owned(),
         );
         self.open(operation as u8, kind, move |link| {

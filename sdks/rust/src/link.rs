@@ -19,6 +19,7 @@ type Answered = Sender<Result<Frame, Error>>;
 
 pub struct Link {
     is_recent: AtomicBool,
+    has_readers: AtomicBool,
     /// Cancelled when the connection has ended.
     pub ended: Signal,
     /// The channels of workers. Some may have ended.
@@ -57,6 +58,7 @@ impl Link {
         let output: Box<dyn Write + Send> = Box::new(output);
         let link = Arc::new(Link {
             is_recent: AtomicBool::new(false),
+            has_readers: AtomicBool::new(false),
             ended: Signal::new(),
             workers: Mutex::default(),
             state: Mutex::new(state),
@@ -89,6 +91,8 @@ impl Link {
             let extensions = items(member(&greeting, "extensions").unwrap_or_default());
             self.is_recent
                 .store(extensions.contains(&"\"requests\""), Ordering::Relaxed);
+            self.has_readers
+                .store(extensions.contains(&"\"read\""), Ordering::Relaxed);
             Ok(answer.peer)
         });
         if let Err(error) = &greeted {
@@ -180,6 +184,10 @@ impl Link {
     /// False for an agent of release 0.1, which neither cancels nor streams.
     pub fn is_recent(&self) -> bool {
         self.is_recent.load(Ordering::Relaxed)
+    }
+
+    pub fn has_readers(&self) -> bool {
+        self.has_readers.load(Ordering::Relaxed)
     }
 
     /// Waits until the window has room.

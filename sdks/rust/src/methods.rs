@@ -11,6 +11,8 @@ pub mod groups;
 #[rustfmt::skip]
 pub mod jobs;
 #[rustfmt::skip]
+pub mod topics;
+#[rustfmt::skip]
 pub mod vaults;
 
 use crate::json::{is_one, items, quote, unquote};

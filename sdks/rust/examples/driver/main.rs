@@ -1,10 +1,12 @@
 //! Runs the commands of sdks/compliance with this package.
 
 mod long_work;
+mod readers;
 mod typed;
 
 use myelin::{
-    field, Agent, ConnectionEvent, Error, Limits, Listener, Message, Operation, Signal, Stream,
+    field, Agent, ConnectionEvent, Error, Limits, Listener, Message, Operation, Reader, Signal,
+    Stream,
 };
 use std::collections::HashMap;
 use std::io::{self, BufRead, Read, Write};
@@ -16,6 +18,7 @@ struct Driver {
     agent: Option<Arc<Agent>>,
     long_work: long_work::Opened,
     listeners: HashMap<String, Listener>,
+    readers: HashMap<String, Reader>,
     stream: Option<Stream>,
     shared: Arc<Shared>,
     messages: mpsc::Receiver<String>,
@@ -56,6 +59,7 @@ impl Driver {
             agent: None,
             long_work: Default::default(),
             listeners: HashMap::new(),
+            readers: HashMap::new(),
             stream: None,
             shared: Arc::new(shared),
             messages,
@@ -100,6 +104,7 @@ impl Driver {
             "close" => {
                 self.agent = None;
                 self.listeners.clear();
+                self.readers.clear();
                 self.stream = None;
                 self.long_work = Default::default();
             }
@@ -111,6 +116,9 @@ impl Driver {
                 *self.shared.is_released.lock().unwrap() = true;
                 self.shared.released.notify_all();
             }
+            "reader" => self.open_reader(&words(2))?,
+            "ended" => self.readers[line].ended.sleep(Duration::from_secs(20))?,
+            "leave" if self.readers.contains_key(line) => drop(self.readers.remove(line)),
             "leave" if !self.listeners.contains_key(line) => self.long_work.worker = None,
             "leave" => drop(self.listeners.remove(line)),
             "abandon" => self.stream = None,
