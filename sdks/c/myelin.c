@@ -28,8 +28,8 @@
 #define MSG_NOSIGNAL 0 /* macOS has SO_NOSIGPIPE instead */
 #endif
 
-enum { HELLO = 1, FAIL = 3, CLOSE = 4, CREDIT = 5, DATA = 15, END = 16, FOLLOW = 18, CANCEL = 19, PART = 20 };
-enum { GROUP_FLAG = 1, STREAMED_FLAG = 4 };
+enum { HELLO = 1, FAIL = 3, CLOSE = 4, CREDIT = 5, DATA = 15, END = 16, FOLLOW = 18, CANCEL = 19, PART = 20, READ = 23 };
+enum { GROUP_FLAG = 1, TOPIC_FLAG = 2, STREAMED_FLAG = 4 };
 
 #define HEAD_BYTES 20
 #define FRAME_BYTES_MAX 16842752
@@ -48,6 +48,7 @@ enum { GROUP_FLAG = 1, STREAMED_FLAG = 4 };
 #define RETURN_MS 10000
 #define REDIAL_MS 100
 #define RESTORE_MS 1000
+#define RELEASE_MS_MAX 86400000
 #define AGENT_NUMBER_MIN 0x80000000u
 
 typedef struct frame {
@@ -67,7 +68,7 @@ typedef enum values { NO_VALUES, ONE_ANSWER, STREAMED_ANSWER, FOLLOWED } values;
 
 /* How a channel is opened again, under the same number. */
 typedef struct reopening {
-  int operation, is_unanswered;
+  int operation, flags, is_unanswered;
   const char *peer, *type, *options, *parameters;
   char refusal[64]; /* the code that was reported last */
   char texts[];
@@ -84,6 +85,7 @@ typedef struct entry {
   frame *first, **last;
   size_t handled; /* without credit for it yet */
   int is_paused, is_ended, is_written;
+  int is_counted;       /* an inbox that counts attempts, and so gets one message at a time */
   int is_lost;          /* The agent does not have it. */
   reopening *reopening; /* or NULL */
   int64_t room; /* for bytes of a stream to the peer */
@@ -94,7 +96,9 @@ typedef struct entry {
 typedef struct question {
   struct question *next;
   uint32_t number;
-  int is_request, is_streamed, is_watched;
+  int is_request, is_streamed, is_watched, is_counted;
+  uint32_t channel;
+  size_t owed;         /* credit that returns with the answer */
   int64_t deadline_ms; /* or -1 */
   int64_t room;        /* for parts */
   char code[64];       /* why it takes no more parts */
@@ -115,6 +119,7 @@ struct myelin {
   void *closed_context;
   int is_closed, depth;
   int is_recent; /* An agent of release 0.1 neither cancels nor streams. */
+  int has_readers;
   int has_news;  /* for myelin_poll, other than messages */
   uint32_t next_id;
   int64_t window;
@@ -157,6 +162,7 @@ static int succeed(myelin *m) {
 static void lose(myelin *m);
 static int take_restoration(myelin *m, const frame *f);
 static int pump(myelin *m, int timeout_ms);
+static void report(myelin *m, int event, const char *what, const char *reason);
 
 /* Ends the connection. The first reason counts. */
 static int end(myelin *m, const char *code, const char *reason) {
@@ -231,6 +237,17 @@ static int copy_text(const char *at, char *target, size_t size) {
   return (int)length;
 }
 
+/* The length of the object that begins here, or of what there is of it. */
+static size_t object_length(const char *start) {
+  const char *at = start;
+  for (int depth = 0; *at != 0; at++) {
+    if (*at == '"' && *(at = text_end(at + 1)) == 0) break;
+    if (*at == '{') depth++;
+    if (*at == '}' && --depth == 0) return (size_t)(at + 1 - start);
+  }
+  return (size_t)(at - start);
+}
+
 int myelin_field(const char *json, const char *name, char *target, size_t size) {
   int depth = 0;
   for (const char *at = json; *at != 0; at++) {
@@ -243,7 +260,7 @@ int myelin_field(const char *json, const char *name, char *target, size_t size) 
       if (depth != 1 || at[1] != ':' || (size_t)(at - text) != strlen(name)) continue;
       if (strncmp(text, name, (size_t)(at - text)) != 0) continue;
       if (at[2] == '"') return copy_text(at + 3, target, size);
-      size_t length = strcspn(at + 2, ",}]");
+      size_t length = at[2] == '{' ? object_length(at + 2) : strcspn(at + 2, ",}]");
       if (length >= size) return -1;
       memcpy(target, at + 2, length);
       target[length] = 0;
@@ -298,7 +315,7 @@ static question *find_question(const myelin *m, uint32_t number) {
   return one;
 }
 
-static void add_question(myelin *m, const frame *f) {
+static void add_question(myelin *m, const frame *f, int is_counted) {
   question *one = calloc(1, sizeof *one);
   if (one == NULL) {
     end(m, "DOOR_CLOSED", "no memory for a request");
@@ -307,6 +324,8 @@ static void add_question(myelin *m, const frame *f) {
   int64_t left_ms = number_field(f->message.options, "timeoutMs", -1);
   one->number = f->message.number;
   one->is_request = f->message.operation == MYELIN_REQUEST;
+  one->channel = f->message.channel;
+  one->is_counted = is_counted;
   one->is_streamed = (f->flags & STREAMED_FLAG) != 0;
   one->deadline_ms = left_ms < 0 || left_ms > INT32_MAX ? -1 : myelin_now_ms() + left_ms;
   one->room = number_field(f->message.options, "credit", 0);
@@ -475,7 +494,8 @@ static void route(myelin *m, frame *f) {
     keep(one, f);
     return;
   }
-  if (operation == MYELIN_REQUEST || (operation == MYELIN_MESSAGE && f->message.number != 0)) add_question(m, f);
+  if (operation == MYELIN_REQUEST || (operation == MYELIN_MESSAGE && f->message.number != 0))
+    add_question(m, f, one != NULL && one->is_counted);
   if (operation == CREDIT || operation == CANCEL) tell_question(m, f);
   if (operation == MYELIN_STREAM) {
     f->message.channel = f->message.number;
@@ -499,10 +519,12 @@ static void route(myelin *m, frame *f) {
       one->is_ended = 1;
       if (!one->is_written) snprintf(one->code, sizeof one->code, "DOOR_CLOSED");
     } else if (operation == FAIL) {
-      char reason[1];
+      char reason[1024];
       read_fault(f, one->code, sizeof one->code, reason, sizeof reason);
       one->is_ended = 1;
+      if (one->is_counted) report(m, MYELIN_REFUSED, "the agent has ended a reader", reason);
     }
+    m->has_news |= one->is_counted && one->is_ended;
   }
   free(f);
 }
@@ -645,7 +667,7 @@ static int64_t write_frame(myelin *m, const parts *p) {
 static void return_credit(myelin *m, entry *one, size_t bytes) {
   if (one->is_lost) return;
   one->handled += bytes;
-  if (one->handled < (one->values == NO_VALUES ? CREDIT_BYTES : VALUES_CREDIT_BYTES) / 4) return;
+  if (!one->is_counted && one->handled < (one->values == NO_VALUES ? CREDIT_BYTES : VALUES_CREDIT_BYTES) / 4) return;
   parts p = {CREDIT, one->id, (uint32_t)one->handled, NULL, NULL, NULL, NULL, 0, 0};
   one->handled = 0;
   write_frame(m, &p);
@@ -680,7 +702,9 @@ static int dispatch(myelin *m) {
   m->depth--;
   /* The callback may have closed its channel. */
   one = f->connection == m->connection ? find(m, f->message.channel) : NULL;
-  if (one != NULL && one->id != 0 && f->message.operation != MYELIN_STREAM) return_credit(m, one, f->cost);
+  question *open = one != NULL && one->is_counted ? find_question(m, f->message.number) : NULL;
+  if (open != NULL) open->owed = f->cost;
+  else if (one != NULL && one->id != 0 && f->message.operation != MYELIN_STREAM) return_credit(m, one, f->cost);
   free(f);
   return 1;
 }
@@ -747,13 +771,18 @@ static void lose(myelin *m) {
   report(m, MYELIN_LOST, "the agent has ended; reconnecting", m->end_reason);
 }
 
+static int has_extension(const frame *greeting, const char *quoted) {
+  /* Quotes within a text have escapes, so only a key can look like this. */
+  const char *list = strstr(greeting->message.payload, "\"extensions\":[");
+  const char *found = list == NULL ? NULL : strstr(list, quoted);
+  return found != NULL && found < list + strcspn(list, "]");
+}
+
 static int read_greeting(myelin *m, const frame *answer) {
   snprintf(m->id, sizeof m->id, "%s", answer->message.peer);
   m->window = number_field(answer->message.payload, "windowBytes", 0);
-  /* Quotes within a text have escapes, so only a key can look like this. */
-  const char *list = strstr(answer->message.payload, "\"extensions\":[");
-  const char *found = list == NULL ? NULL : strstr(list, "\"requests\"");
-  m->is_recent = found != NULL && found < list + strcspn(list, "]");
+  m->is_recent = has_extension(answer, "\"requests\"");
+  m->has_readers = has_extension(answer, "\"read\"");
   return m->window > 0 ? 0 : end(m, "DOOR_PROTOCOL", "the agent sent an invalid greeting");
 }
 
@@ -774,6 +803,12 @@ static int take_restoration(myelin *m, const frame *f) {
   entry *one = find(m, f->id);
   reopening *r = one == NULL ? NULL : one->reopening;
   if (r == NULL) return 0;
+  if (operation == FAIL && one->is_counted && !r->is_unanswered) {
+    char code[64], reason[1];
+    read_fault(f, code, sizeof code, reason, sizeof reason);
+    /* A reader outlives the end of its agent, but no other error. */
+    if (!myelin_is_interruption(m, code)) return free(r), one->reopening = NULL, 0;
+  }
   r->is_unanswered = 0;
   if (operation == MYELIN_ANSWER) return r->refusal[0] = 0, 1;
   if (operation == FAIL) report_refusal(m, f, *r->type != 0 ? r->type : *r->peer != 0 ? r->peer : "inbox", r->refusal);
@@ -830,7 +865,7 @@ static void retry(myelin *m) {
   m->retry_ms = 0;
   for (entry *one = next_lost(m, 0); one != NULL && !m->is_closed; one = next_lost(m, one->id)) {
     reopening *r = one->reopening;
-    parts p = {r->operation, one->id, 0, r->peer, r->type, r->options, r->parameters, strlen(r->parameters), 0};
+    parts p = {r->operation, one->id, 0, r->peer, r->type, r->options, r->parameters, strlen(r->parameters), r->flags};
     one->handled = one->is_lost = 0;
     r->is_unanswered = 1;
     int64_t sent = write_frame(m, &p);
@@ -887,6 +922,7 @@ static int64_t remember(myelin *m, const parts *p) {
   entry *one = find(m, p->id);
   size_t size = 0;
   if (m->hello == NULL || one == NULL) return p->id;
+  if (one->is_counted && one->code[0] != 0 && !myelin_is_interruption(m, one->code)) return p->id;
   for (int i = 0; i < 4; i++) size += strlen(texts[i] = texts[i] == NULL ? "" : texts[i]) + 1;
   reopening *r = calloc(1, sizeof *r + size);
   if (r == NULL) return myelin_close(m, p->id), fail(m, "DOOR_CLOSED", "no memory for a channel");
@@ -894,6 +930,7 @@ static int64_t remember(myelin *m, const parts *p) {
   char *at = r->texts;
   for (int i = 0; i < 4; at += strlen(texts[i++]) + 1) *copies[i] = strcpy(at, texts[i]);
   r->operation = p->operation;
+  r->flags = p->flags;
   one->reopening = r;
   /* It may have ended right behind its answer. */
   if (one->is_ended) {
@@ -982,21 +1019,56 @@ void myelin_free(myelin_message *answer) {
   answer->memory = NULL;
 }
 
-int64_t myelin_open(myelin *m, int operation, const char *peer, const char *type, const char *options,
-                    myelin_callback callback, void *context) {
+/* Whether the object has a member of that name. Unlike myelin_field, this allows a space before the colon. */
+static int has_option(const char *options, const char *quoted) {
+  for (const char *at = options; at != NULL && (at = strstr(at, quoted)) != NULL;) {
+    at += strlen(quoted);
+    if (at[strspn(at, " \t\r\n")] == ':') return 1;
+  }
+  return 0;
+}
+
+static int64_t open_channel(myelin *m, parts p, myelin_callback callback, void *context) {
+  int operation = p.operation;
+  int is_counted = operation == READ || (operation == MYELIN_INBOX && has_option(p.options, "\"attemptsMax\""));
+  if (is_counted && !m->has_readers && !m->is_closed)
+    return fail(m, "DOOR_PROTOCOL", "the agent is too old for this reader; upgrade the command myelin");
+  const char *pair = is_counted ? "\"credit\":1" : operation == MYELIN_LISTEN && m->is_recent ? "\"isCancellable\":true" : NULL;
   char *all = NULL;
-  if (operation == MYELIN_LISTEN && m->is_recent && (options = all = with_pair(m, "\"isCancellable\":true", NULL, options)) == NULL)
-    return -1;
+  if (pair != NULL && (p.options = all = with_pair(m, pair, NULL, p.options)) == NULL) return -1;
   entry *opened = add(m, UINT32_MAX);
   if (opened != NULL) {
     opened->callback = callback;
     opened->context = context;
+    opened->is_counted = is_counted;
   }
-  parts p = {operation, 0, 0, peer, type, options, NULL, 0, 0};
   int64_t channel = opened == NULL ? fail(m, "DOOR_CLOSED", "no memory for a channel") : operate(m, &p, opened, NULL);
   if (channel > 0 && operation != MYELIN_STREAM) channel = remember(m, &p);
   free(all);
   return channel;
+}
+
+int64_t myelin_open(myelin *m, int operation, const char *peer, const char *type, const char *options,
+                    myelin_callback callback, void *context) {
+  parts p = {operation, 0, 0, peer, type, options, NULL, 0, 0};
+  return open_channel(m, p, callback, context);
+}
+
+int64_t myelin_group_inbox(myelin *m, const char *group, const char *options, myelin_callback callback, void *context) {
+  parts p = {READ, 0, 0, NULL, group, options, NULL, 0, GROUP_FLAG};
+  return open_channel(m, p, callback, context);
+}
+
+int64_t myelin_topic_inbox(myelin *m, const char *topic, const char *options, myelin_callback callback, void *context) {
+  parts p = {READ, 0, 0, NULL, topic, options, NULL, 0, TOPIC_FLAG};
+  return open_channel(m, p, callback, context);
+}
+
+const char *myelin_ended(const myelin *m, uint32_t channel) {
+  const entry *one = find(m, channel);
+  if (one == NULL) return "DOOR_CLOSED";
+  if (one->code[0] != 0) return one->code;
+  return m->is_closed && m->hello == NULL ? m->end_code : NULL;
 }
 
 int64_t myelin_serve(myelin *m, const char *topic, const char *type) {
@@ -1137,11 +1209,14 @@ int myelin_next(myelin *m, uint32_t number, int timeout_ms, myelin_message *valu
 
 /* Sends the frame that ends a message or request. One that is too large leaves it open. */
 static int conclude(myelin *m, const parts *p) {
-  if (find_question(m, p->id) == NULL) return fail(m, "DOOR_ANSWERED", "the message with this number has been answered already");
+  const question *asked = find_question(m, p->id);
+  if (asked == NULL) return fail(m, "DOOR_ANSWERED", "the message with this number has been answered already");
   if (write_frame(m, p) < 0) {
     if (myelin_is_interruption(m, m->code)) drop_question(m, p->id);
     return -1;
   }
+  entry *one = asked->owed == 0 ? NULL : find(m, asked->channel);
+  if (one != NULL) return_credit(m, one, asked->owed);
   drop_question(m, p->id);
   return succeed(m);
 }
@@ -1152,25 +1227,32 @@ int myelin_answer(myelin *m, uint32_t number, const void *payload, size_t size) 
   return conclude(m, &p);
 }
 
-static int refuse(myelin *m, uint32_t number, const char *code, const char *reason, const char *kind) {
+static int refuse(myelin *m, uint32_t number, const char *code, const char *reason, const char *kind, const char *options) {
   if (number == 0) return succeed(m);
   char *fault = malloc(6 * strlen(reason) + 128);
   if (fault == NULL) return fail(m, "DOOR_CLOSED", "no memory for the reason");
   int length = sprintf(fault, "{\"code\":\"%s\",\"message\":", code);
   myelin_quote(fault + length, reason);
   sprintf(fault + strlen(fault), ",\"kind\":\"%s\"}", kind);
-  parts p = {FAIL, number, 0, NULL, NULL, NULL, fault, strlen(fault), 0};
+  parts p = {FAIL, number, 0, NULL, NULL, options, fault, strlen(fault), 0};
   int result = conclude(m, &p);
   free(fault);
   return result;
 }
 
 int myelin_refuse(myelin *m, uint32_t number, const char *reason) {
-  return refuse(m, number, "FABRIC_HANDLER_REFUSED", reason, "fatal");
+  return refuse(m, number, "FABRIC_HANDLER_REFUSED", reason, "fatal", NULL);
 }
 
 int myelin_fail(myelin *m, uint32_t number, const char *reason) {
-  return refuse(m, number, "PROGRAM", reason, "recoverable");
+  const question *asked = find_question(m, number);
+  return refuse(m, number, "PROGRAM", reason, "recoverable", asked != NULL && asked->is_counted ? "{\"isFailed\":true}" : NULL);
+}
+
+int myelin_release(myelin *m, uint32_t number, int delay_ms) {
+  char options[32];
+  snprintf(options, sizeof options, "{\"delayMs\":%d}", delay_ms < 0 ? 0 : delay_ms > RELEASE_MS_MAX ? RELEASE_MS_MAX : delay_ms);
+  return refuse(m, number, "PROGRAM", "the program has released the message", "recoverable", options);
 }
 
 /* The request with what has arrived for it by now, or NULL. */
@@ -1225,7 +1307,7 @@ int myelin_answer_part(myelin *m, uint32_t number, const void *payload, size_t s
 int myelin_answer_end(myelin *m, uint32_t number) {
   question *asked = find_question(m, number);
   if (asked == NULL || !asked->is_request) return myelin_answer(m, number, NULL, 0);
-  if (!asked->is_streamed) return refuse(m, number, "FABRIC_ANSWER_STREAMED", "the handler answers with a stream", "usage");
+  if (!asked->is_streamed) return refuse(m, number, "FABRIC_ANSWER_STREAMED", "the handler answers with a stream", "usage", NULL);
   /* Parts may have been dropped, so this is no clean end. */
   if (!takes_parts(asked)) return myelin_fail(m, number, "the answer is incomplete");
   parts p = {END, number, 0, NULL, NULL, NULL, NULL, 0, 0};
@@ -1256,7 +1338,12 @@ int myelin_close(myelin *m, uint32_t channel) {
   while (one->callback != NULL && one->first != NULL) {
     frame *f = shift(one);
     f->next = NULL;
-    keep(find(m, 0), f);
+    if (!one->is_counted) keep(find(m, 0), f);
+    else {
+      /* After the close, it would count as an attempt. */
+      myelin_release(m, f->message.number, 0);
+      free(f);
+    }
   }
   drop(m, one);
   parts p = {is_request ? CANCEL : CLOSE, channel, 0, NULL, NULL, NULL, NULL, 0, 0};

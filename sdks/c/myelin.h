@@ -43,7 +43,7 @@ typedef struct myelin_message {
   uint32_t number;     /* Unless it is 0, answer it, now or later. Of a stream, this is the stream. */
   const char *peer;    /* agent id of the sender */
   const char *type;    /* message type, or topic */
-  const char *options; /* JSON with details of mail or of a request, or empty */
+  const char *options; /* JSON with details of a request or of what an inbox reads, or empty */
   const void *payload;
   size_t size;
   void *memory; /* what myelin_free frees */
@@ -162,7 +162,7 @@ int myelin_operate(myelin *agent, int operation, const char *peer, const char *t
                    const void *payload, size_t size, myelin_message *answer);
 void myelin_free(myelin_message *answer);
 
-/* Copies a text or number from a JSON object. Returns its length, or -1 if it is not there or too long. */
+/* Copies a text, a number or an object from a JSON object. Returns its length, or -1 if it is not there or too long. */
 int myelin_field(const char *json, const char *name, char *target, size_t size);
 
 /* Writes a text as JSON, with its quotes. The target has room for six times its length and three bytes. */
@@ -175,6 +175,20 @@ int64_t myelin_set_callback(myelin *agent, const char *type, myelin_callback cal
  * MYELIN_ACCEPT (streams), and MYELIN_LISTEN with options. */
 int64_t myelin_open(myelin *agent, int operation, const char *peer, const char *type, const char *options,
                     myelin_callback callback, void *context);
+
+/* Calls the function for the messages of a group, one at a time: the next comes when you have ended this one with
+ * myelin_answer, myelin_release, myelin_refuse or myelin_fail. After myelin_fail it comes again, and after
+ * attemptsMax attempts it is a dead letter. The options are JSON or NULL: attemptsMax and deadLetters. Returns the
+ * channel. MYELIN_INBOX with the option attemptsMax works in the same way. */
+int64_t myelin_group_inbox(myelin *agent, const char *group, const char *options, myelin_callback callback,
+                           void *context);
+
+/* The same for a retained topic. Its further options are from, name and after. */
+int64_t myelin_topic_inbox(myelin *agent, const char *topic, const char *options, myelin_callback callback,
+                           void *context);
+
+/* Why no more messages come on the channel of such an inbox, such as "TOPIC_UNKNOWN", or NULL while it is open. */
+const char *myelin_ended(const myelin *agent, uint32_t channel);
 
 /* Joins the pool that myelin_anycast calls under the topic, for a type that has a callback. The agent has to be in
  * a mesh. Returns a channel; close it before that of the callback. */
@@ -208,6 +222,9 @@ int myelin_refuse(myelin *agent, uint32_t number, const char *reason);
 
 /* Says that it could not be handled. The sender does not read why. Mail comes again. */
 int myelin_fail(myelin *agent, uint32_t number, const char *reason);
+
+/* Lets a message of an inbox come again after the delay, which is at most a day. It does not count as an attempt. */
+int myelin_release(myelin *agent, uint32_t number, int delay_ms);
 
 /* Keeps messages of the channel back. If many wait, their senders wait, too. */
 void myelin_pause(myelin *agent, uint32_t channel);

@@ -63,6 +63,13 @@ void note(const char *type, const void *payload, size_t size) {
   last = &one->next;
 }
 
+/* Leaves the answer to `release`. */
+void hold(const myelin_message *message) {
+  held[held_count].channel = message->channel;
+  held[held_count].is_request = message->operation == MYELIN_REQUEST;
+  held[held_count++].number = message->number;
+}
+
 /* Does what a message says, and answers with its text. */
 void obey(myelin *m, const myelin_message *message, void *context) {
   (void)context;
@@ -72,9 +79,7 @@ void obey(myelin *m, const myelin_message *message, void *context) {
   int stumbles = is(message, "stumble") && !has_stumbled;
   has_stumbled |= stumbles;
   if (is(message, "hold")) {
-    held[held_count].channel = message->channel;
-    held[held_count].is_request = is_request;
-    held[held_count++].number = message->number;
+    hold(message);
     myelin_pause(m, message->channel);
   } else if (message->number == 0) return;
   else if (is(message, "wait")) await_cancellation(message->number);
@@ -275,6 +280,8 @@ static int run(const char *name, char **w, char *rest) {
     snprintf(whole, sizeof whole, "{%s}", options);
     return open_channel(w[0], MYELIN_INBOX, NULL, *options == 0 ? NULL : whole);
   }
+  if (strcmp(name, "reader") == 0) return open_reader(w[0], w[1], rest);
+  if (strcmp(name, "ended") == 0) return await_reader_end();
   if (strcmp(name, "stream") == 0) {
     int64_t opened = myelin_stream(agent, w[0], w[1]);
     if (opened > 0) stream = (uint32_t)opened;
@@ -295,7 +302,7 @@ static int run(const char *name, char **w, char *rest) {
 static int words_of(const char *name) {
   static const char *const three[] = {"connect", "burst", "mail", "keyed", "request", "reconnect", NULL};
   static const char *const two[] = {"send", "deliver", "stream", "ask", "ask-stream", "serve", "anycast", "submit", "job",
-                                    "work", NULL};
+                                    "work", "reader", NULL};
   static const char *const none[] = {"start", "write", "end", "abandon", "read", "next", "release", "close", NULL};
   static const char *const *const lists[] = {none, two, three};
   static const int counts[] = {0, 2, 3};

@@ -59,7 +59,8 @@ const ownCalls = {
 } satisfies Partial<Record<keyof typeof ownMethods, Method>>
 
 /** Those that programs have at any agent, and two by which a class that has only `call` sends and hears. */
-const groupNames = 'create list invite accept decline remove leave propose vote votes send next'
+const groupNames = `create list invite withdraw accept decline remove promote elect leave forget propose vote votes
+  send next`
 const vaultNames = `list create join decline keys permit consents check prove forget clean open get updates
   set delete add append transaction commit history changes ask conflicts recover owners hand-over sync version has`
 

@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs'
+import { globSync, mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { compliance } from '../../compliance/compliance.ts'
 
@@ -8,7 +8,7 @@ mkdirSync(built, { recursive: true })
 const driver = resolve(built, 'c-driver')
 const strict = ['-std=c99', '-Wall', '-Wextra', '-pedantic', '-Werror', '-g']
 const sanitized = [...strict, '-fsanitize=address,undefined', '-fno-sanitize-recover']
-const sources = ['myelin.c', 'myelin_jobs.c', 'compliance/driver.c', 'compliance/long_work.c']
+const sources = ['myelin.c', 'myelin_jobs.c', ...globSync('compliance/*.c', { cwd: folder })]
 
 compliance({
   language: 'C',

@@ -27,7 +27,12 @@ before(async () => {
   const cc = ['cc', '-g', '-fsanitize=address,undefined', '-fno-sanitize-recover']
   const renamed = ['-Dmyelin_connect=connect_embedded', '-c', '-o', join(built, 'driver.o')]
   await runIn(folder, [...cc, ...renamed, 'compliance/driver.c'])
-  const own = ['myelin_jobs.c', 'compliance/long_work.c', 'test/embedded_driver.c']
+  const own = [
+    'myelin_jobs.c',
+    'compliance/long_work.c',
+    'compliance/readers.c',
+    'test/embedded_driver.c',
+  ]
   const linked = ['driver.o', 'libmyelin_embed.a'].map((name) => join(built, name))
   await runIn(folder, [...cc, '-o', join(built, 'driver'), ...own, ...linked, '-lm', '-pthread'])
 })
@@ -184,6 +189,13 @@ test('groups and vaults are shared with Node.js, and outlast a crash', options, 
     assert.deepEqual([...payload], [1, 2, 3])
     break
   }
+  await run('reader group team {"attemptsMax":2}')
+  await team.send('data', utf8Encode('break'))
+  await run('next', /^ok id break cursor=\d+ attempts=0$/)
+  await run('next', /^ok id break cursor=\d+ attempts=1$/)
+  await run('reader group team {"deadLetters":true}')
+  await run('next', /^ok id break /)
+  await run('reader topic news {}', 'error NODE_DOOR')
   await run('follow vault-transaction {"vault":"board"}')
   const { transaction } = JSON.parse(await run('part', /^ok /))
   await call('vault-get', { vault: 'board', key: 'task', transaction })
@@ -194,5 +206,9 @@ test('groups and vaults are shared with Node.js, and outlast a crash', options, 
   await run('part', /"key":"next"/)
   await call('group-propose', { group: 'team', question: 'Lunch?', forMs: 600_000 })
   await eventually(() => team.ballots.list().length === 1)
+  for (const method of ['withdraw', 'promote', 'elect'])
+    await run(`call group-${method} {"group":"none","agent":"${id}"}`, 'error GROUP_UNKNOWN')
+  await call('group-forget', { group: 'team' })
+  assert.deepEqual((await call('group-list')).groups, [])
   await driver[Symbol.asyncDispose]()
 })
