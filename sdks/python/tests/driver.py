@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import contextlib
+import functools
 import json
 import logging
 import sys
@@ -87,8 +88,50 @@ class Driver:
 
         self.reading = asyncio.ensure_future(read())
 
+    async def reader(self, kind, source, options):
+        names = {"from": "sender", "attemptsMax": "attempts_max", "deadLetters": "dead_letters"}
+        given = {names.get(name, name): value for name, value in json.loads(options).items()}
+        if kind == "group":
+            open = next(one for one in await self.agent.groups.list() if one.name == source).inbox
+        else:
+            open = functools.partial(self.agent.inbox if kind == "mail" else self.agent.topics.inbox, source)
+        self.channels[source] = await open(**given)
+
+        async def read():
+            while True:
+                try:
+                    async with self.channels[source] as reader:
+                        async for message in reader:
+                            await self.take(message)
+                    return
+                except ValueError:
+                    self.channels[source] = await open(**given)
+                except MyelinError as error:
+                    return error
+
+        self.reading = asyncio.ensure_future(read())
+
+    async def take(self, message):
+        text = message.payload.decode()
+        gap = f" {message.gap.reason}={message.gap.count}" if message.gap else ""
+        origin = "id" if message.id else message.topic
+        self.note(origin, f"{text} cursor={message.cursor} attempts={message.attempts}{gap}")
+        if text == "refuse":
+            message.refuse()
+        elif text in ("break", "panic"):
+            raise ValueError(text)
+        elif text == "later" and not self.has_stumbled:
+            self.has_stumbled = True
+            message.release(1)
+        elif text == "hold":
+            await self.released.wait()
+
+    async def ended(self, _):
+        if error := await asyncio.wait_for(self.reading, 20):
+            raise error
+
     async def obey(self, message):
-        self.note(getattr(message, "topic", message.type), describe(message.payload))
+        self.note(getattr(message, "topic", None) or message.type, describe(message.payload))
         if message.buffer == b"refuse":
             raise myelin.Refused("not today")
         if message.buffer == b"break" or (message.buffer == b"stumble" and not self.has_stumbled):
@@ -295,7 +338,7 @@ def describe(data):
 
 
 ARGUMENTS = {"connect": 3, "burst": 4, "mail": 4, "keyed": 4, "request": 4, "send": 3, "deliver": 3}
-ARGUMENTS |= dict.fromkeys(("ask", "ask-stream", "anycast", "submit"), 3)
+ARGUMENTS |= dict.fromkeys(("ask", "ask-stream", "anycast", "submit", "reader"), 3)
 ARGUMENTS |= dict.fromkeys(("publish", "stream", "call", "follow", "serve", "job", "work"), 2)
 ARGUMENTS |= dict.fromkeys(("close", "next", "release", "end", "read", "cancel", "part", "stop"), 0)
 ARGUMENTS |= dict.fromkeys(("job-result", "job-status", "job-cancel"), 0)

@@ -57,8 +57,9 @@ class Link(Connection):
         self.has_modules = False
         """Whether the agent demands capabilities for the calls of a stage."""
         self.has_inbox_cancel = False
-        self.has_gaps = False
         """Whether an inbox can stop taking mail, and keep what it has."""
+        self.has_gaps = False
+        self.has_readers = False
         self.pieces: PieceServer | None = None
         """None unless the agent lets tensors travel in pieces."""
 
@@ -161,11 +162,12 @@ class Link(Connection):
         done = self._calls[number] = self.loop.create_future()
         return done
 
-    def fail(self, number: int, code: str, message: str, kind: str = "fatal") -> None:
+    def fail(self, number: int, code: str, message: str, kind: str = "fatal", delay_ms: int = 0) -> None:
         # The text of an exception can have any length, and characters that UTF-8 lacks.
         fault = {"code": code, "message": message[:_FAULT_CHARACTERS_MAX], "kind": kind}
         payload = json.dumps(fault, separators=(",", ":"), ensure_ascii=False).encode(errors="replace")
-        self.write(f.head(f.FAIL, number, payload_bytes=len(payload)), payload)
+        options = {"delayMs": delay_ms} if delay_ms else None
+        self.write(f.head(f.FAIL, number, options=options, payload_bytes=len(payload)), payload)
 
     def credit(self, id: int, size: int) -> None:
         self.tell(f.head(f.CREDIT, id, size))
@@ -261,6 +263,7 @@ class Link(Connection):
         self.has_modules = "modules" in extensions
         self.has_inbox_cancel = "inbox-cancel" in extensions
         self.has_gaps = "gaps" in extensions
+        self.has_readers = "read" in extensions
         self.watchdog.running()
 
     def pause_writing(self) -> None:

@@ -338,9 +338,16 @@ class _Queue(Inbox):
         Reader.ended(self, error)
 
 
-async def open_queue(agent: Agent, op: int, options: dict[str, Any], subject: str = "", flag: int = 0) -> Inbox:
+async def open_queue(
+    agent: Agent, op: int, options: dict[str, Any], subject: str = "", flag: int = 0
+) -> Inbox:
     """Opens a reader that counts attempts."""
     terms = {**options, "credit": 1}
-    return await agent._life.reader(
-        _Queue, lambda link, one: link.call(op, type=subject, options=terms, flags=flag, channel=one)
-    )
+
+    def open(link: Link, reader: Any) -> Awaitable[object]:
+        if link.is_open and not link.has_readers:
+            message = "the agent is too old for this reader; upgrade the command myelin"
+            raise MyelinError("DOOR_PROTOCOL", message, "usage")
+        return link.call(op, type=subject, options=terms, flags=flag, channel=reader)
+
+    return await agent._life.reader(_Queue, open)

@@ -22,6 +22,8 @@ if TYPE_CHECKING:
 
     from ._link import Link
 
+_RELEASE_DELAY_MAX = 24 * 3600
+
 
 class Message:
     """A message from another agent. The session has proved who sent it."""
@@ -188,13 +190,14 @@ class Mail(Message):
         finally:
             self._report_end()
 
-    def release(self) -> bool:
-        """Lets the mail be delivered again. Returns False if you do not hold it any more."""
+    def release(self, delay: float = 0) -> bool:
+        """Lets the mail be delivered again after ``delay`` seconds, at most a day. Returns False if you
+        do not hold it any more."""
         if self._state in ("acknowledged", "refused"):
             warn_once("MAIL_ENDED")
         if self._state is not None:
             return False
-        self._fail("released", "recoverable")
+        self._fail("released", "recoverable", int(max(0, min(delay, _RELEASE_DELAY_MAX)) * 1000))
         return self._link.is_open
 
     def refuse(self) -> None:
@@ -211,9 +214,9 @@ class Mail(Message):
             message = f"this mail was {self._state} by an earlier call, so it cannot be {wanted}"
             raise MyelinError("FABRIC_MAIL_ENDED", message + "; end each mail once", "usage")
 
-    def _fail(self, state: str, kind: str) -> None:
+    def _fail(self, state: str, kind: str, delay_ms: int = 0) -> None:
         self._state, self.is_done = state, True
-        self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind)
+        self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind, delay_ms)
         self._report_end()
 
     def _report_end(self) -> None:

@@ -63,10 +63,10 @@ class Mail(messages.Mail):
         self.is_done = True
         self._bridge.call(self._inner.ack)
 
-    def release(self) -> bool:
-        """Lets the mail be delivered again. Returns False if you do not hold it any more."""
+    def release(self, delay: float = 0) -> bool:
+        """Lets the mail be delivered again after ``delay`` seconds. Returns False if you do not hold it."""
         self.is_done = True
-        return bool(self._bridge.call(self._inner.release))
+        return bool(self._bridge.call(lambda: self._inner.release(delay)))
 
     def refuse(self) -> None:
         """Refuses the mail: it becomes a dead letter, and its sender is notified."""

@@ -47,5 +47,5 @@ class Topics:
         return await self._methods.topic_list()
 
     async def forget(self, topic: str, *, reader: str | None = None) -> None:
-        """Stops retaining a topic and deletes it. With ``reader``, it deletes only the cursors of that name."""
+        """Stops retaining a topic and deletes it. With ``reader``, it deletes only its cursors."""
         await self._methods.topic_forget(topic=topic, reader=reader)
