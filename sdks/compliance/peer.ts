@@ -44,6 +44,16 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
     const published = agent.publish(topic, expand(text))
     return outcomeOf(published.then(({ delivered }) => `${delivered}`))
   },
+  retain: async (agent, { payload }) => void (await agent.topics.retain(describe(payload))),
+  forget: async (agent, { payload }) => void (await agent.topics.forget(describe(payload))),
+  /** Creates a group, and returns when the program's agent has the invitation. */
+  'invite-me': async (agent, { from, payload }) => {
+    await (await agent.groups.create(describe(payload))).invite(from)
+  },
+  'tell-group': async (agent, { payload }) => {
+    const [name, text] = wordsOf(agent, payload)
+    await (await agent.groups.open(name)).send('note', expand(text))
+  },
   /** Opens a stream to the program, writes the text, and tells what it has read. */
   'stream-me': async (agent, { from, payload }) => {
     const [type, text] = wordsOf(agent, payload)
