@@ -21,7 +21,7 @@ static void take(myelin *m, const myelin_message *message, void *context) {
   note(origin, line, strlen(line));
   if (strcmp(payload, "refuse") == 0) myelin_refuse(m, message->number, "not today");
   else if (strcmp(payload, "break") == 0 || strcmp(payload, "panic") == 0) myelin_fail(m, message->number, "it broke");
-  else if (strcmp(payload, "later") == 0 && !has_released++) myelin_release(m, message->number, 1000);
+  else if (strcmp(payload, "later") == 0 && !has_released++) myelin_release(m, message->number, 3000);
   else if (strcmp(payload, "hold") == 0) hold(message);
   else myelin_answer(m, message->number, NULL, 0);
 }

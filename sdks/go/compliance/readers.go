@@ -57,7 +57,7 @@ func (d *driver) take(ctx context.Context, message *myelin.Message) (_ []byte, e
 	case "panic":
 		panic("as the case asks")
 	case "later":
-		d.stumble.Do(func() { err = myelin.Release(time.Second) })
+		d.stumble.Do(func() { err = myelin.Release(3 * time.Second) })
 	case "hold":
 		select {
 		case <-d.release:

@@ -39,7 +39,7 @@ final class Readers {
             case "break" -> Driver.wait(driver.agent.request("peer", "refuse", new byte[0]));
             case "panic" -> throw new AssertionError("as the case asks");
             case "later" -> {
-                if (!hasReleased.getAndSet(true)) throw new Release(Duration.ofSeconds(1));
+                if (!hasReleased.getAndSet(true)) throw new Release(Duration.ofSeconds(3));
             }
             case "hold" -> driver.release.await();
             default -> {}

@@ -122,7 +122,7 @@ class Driver:
             raise ValueError(text)
         elif text == "later" and not self.has_stumbled:
             self.has_stumbled = True
-            message.release(1)
+            message.release(3)
         elif text == "hold":
             await self.released.wait()
 

@@ -46,7 +46,7 @@ fn take(message: &Message, shared: &Shared, agent: &Weak<Agent>) -> Result<(), E
         }
         "panic" => panic!("as the case asks"),
         "later" if !std::mem::replace(&mut *shared.has_stumbled.lock().unwrap(), true) => {
-            Err(Error::released(Duration::from_secs(1)))
+            Err(Error::released(Duration::from_secs(3)))
         }
         "hold" => {
             let is_released = shared.is_released.lock().unwrap();
