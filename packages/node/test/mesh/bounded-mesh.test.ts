@@ -145,6 +145,8 @@ test('after an outage of its own link, a caller finds its workers at once, and a
   await done(ann.connect(other.id))
   for (const { name } of all) simulation.network.partition('ann', name)
   assert.deepEqual(await done(ann.members.find({ topic: 'ocr' })), [])
+  // Until its sessions are lost, a request may still take one.
+  await simulation.advance(1000)
   await assert.rejects(
     done(ann.request(other.name, 'echo', hello)),
     /no member of the mesh has said/,
