@@ -163,7 +163,9 @@ class Mail(Message):
         if "sentMs" in about:
             # The payloads of groups are bytes in all languages.
             self._is_raw = type != "json"
-        self.topic: str | None = about.get("topic")
+        if "topic" in about:
+            self.topic: str = about["topic"]
+            """Only a retained publication has it."""
         self.gap = Gap(**about["gap"]) if "gap" in about else None
         """Set if messages are missing right before this one."""
         self.priority: str = about.get("priority", "normal")
