@@ -37,7 +37,7 @@ const secretForms: readonly (readonly [what: string, form: RegExp])[] = [
 const secretVariables = ['MYELIN_PASSPHRASE', 'MYELIN_PIN', 'VAULT_TOKEN']
 const secretFileSettings = [
   ...['keys.secretFile', 'relay.enginePasswordFile', 'tls.keyFile', 'certificates.keyFile'],
-  ...['mesh.keyFile', 'jobs.keyFile'],
+  ...['mesh.keyFile', 'jobs.keyFile', 'topics.keyFile'],
 ]
 
 export const secretRules: readonly Rule[] = [

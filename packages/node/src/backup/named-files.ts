@@ -44,6 +44,7 @@ export const fileKinds: Readonly<Record<string, FileKind>> = {
   'tls.caFile': 'saved',
   'tls.certificateFile': 'saved',
   'tls.keyFile': 'secret',
+  'topics.keyFile': 'secret',
 }
 
 export function namedFiles(configuration: Configuration): NamedFile[] {
