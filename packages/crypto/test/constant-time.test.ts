@@ -164,6 +164,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/crypto/src/public-keys/p256.ts':
     'a candidate for a scalar with the order, of which only leading ones could show',
   'features/dark/src/descriptor-store.ts': 'distances between public names',
+  'features/groups/src/branches/removal-proof.ts': 'the id of a group',
   'features/groups/src/epochs/lineage.ts': 'ranks of commits, which all members see',
   'features/groups/src/membership/epochs.ts': 'ranks and hashes of commits',
   'features/learning/src/secure-aggregation/neighbourhood.ts': 'hashes that every member computes',
