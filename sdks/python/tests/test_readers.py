@@ -67,6 +67,25 @@ class Readers(unittest.TestCase):
             letter = dead.next(10)
             self.assertEqual((letter.topic, letter.cursor, letter.sender), ("orders/eu", 1, self.ann.id))
 
+    def retain(self, topic):
+        self.ann.topics.retain(topic)
+        for value in ("bad", "good"):
+            self.ann.publish(topic, value, type="json")
+
+    def test_a_new_loop_over_the_same_reader_gets_the_failed_message_again(self):
+        self.retain("again")
+        with self.ann.topics.inbox("again", attempts_max=2) as inbox:
+            self.assert_bounded(lambda: inbox)
+
+    def test_next_acknowledges_nothing(self):
+        self.retain("next")
+        with self.ann.topics.inbox("next") as inbox:
+            self.assertEqual(inbox.next(10).value, "bad")
+            inbox.next(10).ack()
+        with self.ann.topics.inbox("next") as inbox:
+            left = inbox.next(10)
+            self.assertEqual((left.value, left.attempts), ("bad", 1))
+
     def test_a_reader_of_a_topic_learns_of_a_gap(self):
         self.ann.topics.retain("small", bytes_max=2000)
         for _ in range(3):

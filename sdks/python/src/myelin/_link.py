@@ -162,11 +162,12 @@ class Link(Connection):
         done = self._calls[number] = self.loop.create_future()
         return done
 
-    def fail(self, number: int, code: str, message: str, kind: str = "fatal", delay_ms: int = 0) -> None:
+    def fail(
+        self, number: int, code: str, message: str, kind: str = "fatal", options: dict[str, Any] | None = None
+    ) -> None:
         # The text of an exception can have any length, and characters that UTF-8 lacks.
         fault = {"code": code, "message": message[:_FAULT_CHARACTERS_MAX], "kind": kind}
         payload = json.dumps(fault, separators=(",", ":"), ensure_ascii=False).encode(errors="replace")
-        options = {"delayMs": delay_ms} if delay_ms else None
         self.write(f.head(f.FAIL, number, options=options, payload_bytes=len(payload)), payload)
 
     def credit(self, id: int, size: int) -> None:

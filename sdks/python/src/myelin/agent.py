@@ -18,10 +18,11 @@ from ._life import Life
 from ._link import Link
 from ._piece_client import PieceClient, ask, is_for_pieces
 from ._piece_server import PieceServer
+from ._queues import open_queue
 from ._requests import Messages, open_listener, read_parts
 from ._transfers import TENSOR_BYTES_MAX
 from .accepting import Accepting
-from .channels import GapHandler, Handler, Inbox, Reader, Stream, Topic, open_queue
+from .channels import GapHandler, Handler, Inbox, Reader, Stream, Topic
 from .claims import Claims
 from .clusters import Cluster
 from .dead_letters import DeadLetters
@@ -323,7 +324,8 @@ class Agent:
 
     async def inbox(self, *types: str, attempts_max: int | None = None) -> Inbox:
         """Reads mail that has no handler. Each is acknowledged when you ask for the next one. After
-        ``attempts_max`` readers have failed or died with a mail, it is a dead letter."""
+        ``attempts_max`` readers have failed or died with a mail, it is a dead letter; with that option,
+        only a loop acknowledges for you."""
         options = {"types": [payloads.type_name(type) for type in types]} if types else None
         if attempts_max is not None:
             return await open_queue(self, f.INBOX, {**(options or {}), "attemptsMax": attempts_max})

@@ -11,7 +11,7 @@ import time
 import weakref
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
 
 from . import _frames as f
 from ._change import Change as Change
@@ -24,11 +24,12 @@ from .messages import Mail, Message, Publication, TopicGap
 from .streams import Stream as Stream
 
 if TYPE_CHECKING:
-    from .agent import Agent
+    pass
 
 Handler = Callable[[Message], Any | Awaitable[Any]]
 GapHandler = Callable[[TopicGap], object]
 Item = TypeVar("Item", bound=Message)
+Item_co = TypeVar("Item_co", bound=Message, covariant=True)
 
 
 async def next_in(arrived: asyncio.Queue[Any], link: Link) -> Message:
@@ -108,6 +109,18 @@ class _WeakChannel:
             reader.ended(error)
 
 
+class Loop(Protocol[Item_co]):
+    """What one ``for`` statement reads from."""
+
+    def __aiter__(self) -> Loop[Item_co]: ...
+
+    async def __anext__(self) -> Item_co: ...
+
+    async def next(self) -> Item_co | None: ...
+
+    def _leave(self) -> None: ...
+
+
 class Reader(Credit, Generic[Item]):
     """Reads what arrives on a channel with ``async for``. The sender waits while you do not read.
 
@@ -180,8 +193,11 @@ class Reader(Credit, Generic[Item]):
         elif self._has_begun:
             link.replace_channel(self, _WeakChannel(self, self._changed))
 
-    def __aiter__(self) -> Reader[Item]:
+    def __aiter__(self) -> Loop[Item]:
         return self
+
+    def _leave(self) -> None:
+        """Called when a loop ends early. The next one goes on where it has stopped."""
 
     async def __anext__(self) -> Item:
         await self._finish_taken()
@@ -319,35 +335,3 @@ class Inbox(Reader[Mail]):
     def ended(self, error: Exception | None) -> None:
         # An inbox has no end, but an agent of release 0.1 reports one when it stops.
         super().ended(error or AgentGone("the agent is stopping; start() connects again"))
-
-
-class _Queue(Inbox):
-    """Asks for one message at a time, because the agent counts each that it hands out as an attempt."""
-
-    credit_part = 1
-
-    def _drop(self) -> None:
-        self._close()
-
-    def _close(self) -> None:
-        while self._items and self.link.is_open:
-            self._items.popleft()[0].release()
-        super()._close()
-
-    def ended(self, error: Exception | None) -> None:
-        Reader.ended(self, error)
-
-
-async def open_queue(
-    agent: Agent, op: int, options: dict[str, Any], subject: str = "", flag: int = 0
-) -> Inbox:
-    """Opens a reader that counts attempts."""
-    terms = {**options, "credit": 1}
-
-    def open(link: Link, reader: Any) -> Awaitable[object]:
-        if link.is_open and not link.has_readers:
-            message = "the agent is too old for this reader; upgrade the command myelin"
-            raise MyelinError("DOOR_PROTOCOL", message, "usage")
-        return link.call(op, type=subject, options=terms, flags=flag, channel=reader)
-
-    return await agent._life.reader(_Queue, open)

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any
 from . import _frames as f
 from . import payloads
 from ._calls import given
-from .channels import Inbox, Reader, open_queue
+from ._queues import open_queue
+from .channels import Inbox, Reader
 from .messages import Message
 
 if TYPE_CHECKING:
@@ -57,8 +58,8 @@ class Group:
         return str(json.loads(bytes(answer))["id"])
 
     async def inbox(self, *, attempts_max: int | None = None, dead_letters: bool = False) -> Inbox:
-        """Reads what other members send. Each message is acknowledged when you ask for the next one, and
-        comes again if you fail or die before."""
+        """Reads what other members send. A loop acknowledges each message when it asks for the next one,
+        and the message comes again if you fail or die before."""
         options = given(attemptsMax=attempts_max, deadLetters=dead_letters)
         return await open_queue(self._agent, f.READ, options, self.id, f.GROUP_FLAG)
 

@@ -152,6 +152,8 @@ class Mail(Message):
     """Mail, a message of a group or a retained publication that waits to be acknowledged. It is delivered
     again until then, even after a crash."""
 
+    _is_handled = False
+
     def __init__(
         self, sender: str, type: str, options: bytes, buffer: Buffer, number: int, link: Link
     ) -> None:
@@ -199,7 +201,8 @@ class Mail(Message):
             warn_once("MAIL_ENDED")
         if self._state is not None:
             return False
-        self._fail("released", "recoverable", int(max(0, min(delay, _RELEASE_DELAY_MAX)) * 1000))
+        delay_ms = int(max(0, min(delay, _RELEASE_DELAY_MAX)) * 1000)
+        self._fail("released", "recoverable", {"delayMs": delay_ms} if delay_ms else None)
         return self._link.is_open
 
     def refuse(self) -> None:
@@ -216,9 +219,13 @@ class Mail(Message):
             message = f"this mail was {self._state} by an earlier call, so it cannot be {wanted}"
             raise MyelinError("FABRIC_MAIL_ENDED", message + "; end each mail once", "usage")
 
-    def _fail(self, state: str, kind: str, delay_ms: int = 0) -> None:
+    def _abandon(self) -> None:
+        if self._state is None and self._link.is_open:
+            self._fail("released", "recoverable", {"delayMs": 0, "isFailed": True})
+
+    def _fail(self, state: str, kind: str, options: dict[str, Any] | None = None) -> None:
         self._state, self.is_done = state, True
-        self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind, delay_ms)
+        self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind, options)
         self._report_end()
 
     def _report_end(self) -> None:

@@ -82,8 +82,14 @@ class Reader(Twin[channels.Reader[Item]], Generic[Item], of=channels.Reader):
     ``AgentGone`` when the agent ends otherwise."""
 
     def __iter__(self) -> Iterator[Item]:
-        while (item := self.next()) is not None:
-            yield item
+        loop = self._inner.__aiter__()
+        try:
+            while (item := self._bridge.call(loop.next)) is not None:
+                yield item
+        except NotRunning:
+            return
+        finally:
+            loop._leave()
 
     def next(self, timeout: float | None = None) -> Item | None:
         """The next item, or None if there is none in time or you have closed the reader or the agent."""

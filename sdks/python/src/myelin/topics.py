@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING, Literal
 
 from . import _frames as f
 from ._calls import given, milliseconds
-from .channels import Inbox, open_queue
+from ._queues import open_queue
+from .channels import Inbox
 from .methods import Methods
 
 if TYPE_CHECKING:
@@ -36,8 +37,8 @@ class Topics:
         attempts_max: int | None = None,
         dead_letters: bool = False,
     ) -> Inbox:
-        """Reads what ``sender`` has retained, from the cursor that is stored under ``name``. Each
-        publication is acknowledged when you ask for the next one."""
+        """Reads what ``sender`` has retained, from the cursor that is stored under ``name``. A loop
+        acknowledges each publication when it asks for the next one."""
         options = given(name=name, after=after, attemptsMax=attempts_max, **{"from": sender})
         options["deadLetters"] = dead_letters
         return await open_queue(self._agent, f.READ, options, topic, f.TOPIC_FLAG)
