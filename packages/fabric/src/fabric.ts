@@ -384,10 +384,9 @@ export class Fabric extends FabricPeers implements Agent {
     options: SubscribeOptions = {},
   ): Subscription | TopicReader<never> {
     this.#requireOpen()
-    if (typeof use === 'function') {
-      checkOptions('topics.subscribe', options, subscribeRules)
+    checkOptions('topics.subscribe', options, subscribeRules)
+    if (typeof use === 'function')
       return this.#parts.subscriptions.subscribe(topic, use as PublicationHandler<unknown>, options)
-    }
     checkOptions('topics.subscribe', use, topicReaderRules)
     return this.#parts.subscriptions.read(topic, use) as TopicReader<never>
   }
