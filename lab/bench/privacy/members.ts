@@ -1,9 +1,11 @@
 // Members of a mesh with a key, in this process or in one of their own.
 
 import { join } from 'node:path'
-import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import { silentLogger } from '@myelin/base'
+import { systemClock as clock, memoryStore, systemRandom as random } from '@myelin/base/system'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Circuits } from '../../../features/onion/src/feature/circuits.ts'
+import { EntryGuards } from '../../../features/onion/src/feature/entry-guards.ts'
 import type { RelayAgent, RelayHost } from '../../../features/onion/src/feature/relay-agents.ts'
 import { Child } from '../../child.ts'
 
@@ -54,6 +56,12 @@ export function circuitsAmong(
   hops: number,
 ): Circuits {
   const { draw } = agent.network.onion
-  const parts = { clock, random, draw, agent: () => agent, relays: async () => relays }
+  const guards = new EntryGuards({
+    store: memoryStore(),
+    clock,
+    logger: silentLogger,
+    isThere: () => true,
+  })
+  const parts = { clock, random, draw, guards, agent: () => agent, relays: async () => relays }
   return new Circuits({ ...agent.configuration.onion, ...parts, hops })
 }

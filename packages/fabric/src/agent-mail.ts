@@ -8,6 +8,7 @@ import type { IncomingMessage } from '@myelin/session'
 import { type MessageTypes, mailReceiptsTypeName } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { Connections } from './connections/connections.ts'
+import type { Hiding } from './connections/hiding.ts'
 import type { Link } from './connections/links.ts'
 import { type FailureCode, failureNumbers, failureOfNumber, failureOfVerdict } from './errors.ts'
 import { directPath } from './mailbox/direct-path.ts'
@@ -45,6 +46,7 @@ export interface AgentMailParts extends MailParts {
   readonly guard: Guard
   readonly types: MessageTypes
   readonly dispatcher: Dispatcher
+  readonly hiding: Hiding
   connections(): Connections
 }
 

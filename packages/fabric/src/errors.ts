@@ -42,6 +42,8 @@ export type FabricErrorCode =
   /** The agent has closed before its messages arrived. */
   | 'FABRIC_UNDELIVERED'
   | 'FABRIC_OPTION'
+  /** The call would show what the agent hides. */
+  | 'FABRIC_HIDDEN'
   /** The recipient has the mail and will not handle it, or the mail expired before. */
   | 'FABRIC_MAIL_FAILED'
   /** A taken mail has ended in another way than the call asks for. */
@@ -122,3 +124,7 @@ export function isStreamReset(error: unknown): boolean {
 export const checkOptions: OptionCheck = optionCheck(
   (message) => new FabricError('FABRIC_OPTION', message, { kind: 'usage' }),
 )
+
+export function hiddenError(message: string): FabricError {
+  return new FabricError('FABRIC_HIDDEN', message, { kind: 'usage' })
+}

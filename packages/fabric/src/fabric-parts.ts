@@ -15,9 +15,11 @@ import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import { type MessageTypes, messageCreditBytes } from '@myelin/wire'
 import { Datagrams } from '#datagrams'
 import { agentMailbox, type MailParts, takeMail } from './agent-mail.ts'
+import { AddressBook } from './connections/address-book.ts'
 import type { CircuitOptions } from './connections/circuit-breaker.ts'
 import { type CloseOptions, closeLinks } from './connections/closing.ts'
 import { Connections } from './connections/connections.ts'
+import { Hiding } from './connections/hiding.ts'
 import type { PoolOptions } from './connections/pool.ts'
 import { Reception } from './connections/reception.ts'
 import { Targets } from './connections/targets.ts'
@@ -70,6 +72,8 @@ export interface FabricParts {
   readonly datagramTransport?: DatagramTransport
   /** Size of the largest datagram to send and to accept, in bytes. */
   readonly datagramBytesMax?: number
+  /** Whether the agent may use only addresses behind web sites. */
+  readonly isCamouflaged?: boolean
 }
 
 export interface FabricWorks extends MessengerParts {
@@ -85,11 +89,15 @@ export interface FabricWorks extends MessengerParts {
   readonly connections: Connections
   readonly reception: Reception
   readonly circuitPath: CircuitPath
+  readonly hiding: Hiding
 }
 
 /** `closing` aborts when the agent closes. */
 export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks {
-  const { environment, log, guard, transport, types, pool = {}, circuits } = parts
+  const { environment, log, guard, types, pool = {}, circuits } = parts
+  const known = new AddressBook()
+  const hiding = new Hiding(known, parts.isCamouflaged)
+  const transport = hiding.guard(parts.transport)
   const { agent: id } = environment.keys
   const { clock, random, logger, dataWindowBytes, messageBytesMax } = environment
   const shedding = new Shedding(() => connections.pool.shrink())
@@ -121,6 +129,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     log,
     types,
     dispatcher,
+    hiding,
     connections: () => connections,
   })
   const datagrams = new Datagrams(
@@ -130,7 +139,8 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
       logger,
       log,
       types,
-      transport: parts.datagramTransport,
+      transport: hiding.guardDatagrams(parts.datagramTransport),
+      refusalOf: (peer) => hiding.datagramFault(peer),
       bytesMax: parts.datagramBytesMax,
       suite: suiteCiphers[environment.abilities.suites[0] ?? 'chacha20-poly1305'][0],
     },
@@ -150,6 +160,8 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
   // The parts above use these only later: nothing arrives before all of them exist.
   const connections: Connections = new Connections({
     ownAddresses: () => reception.addresses,
+    known,
+    hiding,
     environment,
     guard,
     isStillAdmitted: parts.isStillAdmitted,
@@ -229,6 +241,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     connections,
     reception,
     circuitPath,
+    hiding,
     targets: new Targets(id, connections, closing),
   }
 }

@@ -9,6 +9,7 @@ import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
 import type { CircuitState } from './connections/circuit-breaker.ts'
 import type { ConnectOptions } from './connections/dialer.ts'
 import type { HandshakeCounts } from './connections/handshake-limiter.ts'
+import type { Hiding } from './connections/hiding.ts'
 import type { KeepOptions } from './connections/keeper.ts'
 import { infoOf } from './connections/peer-events.ts'
 import type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
@@ -31,6 +32,8 @@ export class FabricPeers {
   readonly types: MessageTypes
   /** @internal */
   readonly targets: Targets
+  /** @internal */
+  readonly hiding: Hiding
   readonly #parts: FabricWorks
 
   /** @internal */
@@ -38,6 +41,7 @@ export class FabricPeers {
     this.id = id
     this.types = works.types
     this.targets = works.targets
+    this.hiding = works.hiding
     this.#parts = works
   }
 

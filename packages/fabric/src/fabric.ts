@@ -121,7 +121,7 @@ export class Fabric extends FabricPeers implements Agent {
     this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
     this.sendMail = mailSender(works, parts.gateOfAbsent)
     this.earlyArrivals = new EarlyArrivals(this, works.clock)
-    this.sides = { accepted: works.reception.sides, transport: parts.transport }
+    this.sides = { accepted: works.reception.sides, transport: works.hiding.guard(parts.transport) }
     this.mailbox = works.mailbox
     this.shedding = works.shedding
     this.audience = new Audience({ clock: works.clock, connections: works.connections })

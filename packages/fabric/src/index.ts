@@ -45,6 +45,7 @@ export { messageLimitOf, messageLimitText } from './connections/message-limit.ts
 export { isNearAddress } from './connections/near-address.ts'
 export type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
 export type { EvictionReason, PoolOptions, PoolStats } from './connections/pool.ts'
+export { isCallable, onlyCamouflagedEntry, onlyMixesEntry } from './connections/record-entries.ts'
 export {
   parseRelayAddress,
   type RelayAddress,

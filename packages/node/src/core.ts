@@ -13,6 +13,7 @@ import type { PeerMemory } from './home/peer-memory.ts'
 
 /** A symbol, because features of programs may add members of any free name. */
 export const topicRecords: unique symbol = Symbol('topicRecords')
+export const publicRecord: unique symbol = Symbol('publicRecord')
 
 export interface AgentCore {
   readonly fabric: Fabric
@@ -29,4 +30,6 @@ export interface AgentCore {
   readonly contacts: Contacts
   /** What the agent says of itself, signed. */
   record(): PeerRecord
+  /** The record that strangers may read. It has no code of a web site. */
+  [publicRecord](): PeerRecord
 }

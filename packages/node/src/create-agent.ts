@@ -14,6 +14,7 @@ import { punchesHoles } from './agent/agent-nat.ts'
 import { configurationOf, startOf } from './agent/agent-options.ts'
 import { agentDatagrams, agentTransports } from './agent/agent-transports.ts'
 import { type Belongings, type Creation, openBelongings } from './agent/belongings.ts'
+import { checkCamouflage } from './agent/camouflage.ts'
 import { ConfiguredAgent } from './agent/configured-agent.ts'
 import { containFaults } from './agent/contained-faults.ts'
 import type { CreateAgentOptions } from './agent/create-options.ts'
@@ -83,6 +84,7 @@ async function compose(
   { waitsForAudit = false } = {},
 ): Promise<NodeAgent> {
   const settings = { ...configurationOf(options), unmet, waitsForAudit }
+  checkCamouflage(settings.configuration)
   const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()
@@ -228,6 +230,7 @@ function fabricParts(
     takeToken: (id, token) => judge.takeToken(id, token),
     log,
     types,
+    isCamouflaged: configuration.htx.isRequired,
     sessionsMax,
     handshakesPendingMax,
     datagramBytesMax: configuration.udp.datagramBytesMax,

@@ -30,11 +30,15 @@ export function darkTarget(address: string): AgentId | undefined {
   return id.ok ? id.value : undefined
 }
 
-/** Whether an agent has called a peer by its dark name, and therefore calls it in no other way. */
-export function isDarkPeer(
-  peers: { known(agent: AgentId): { readonly addresses: readonly string[] } | undefined },
-  agent: AgentId,
-): boolean {
-  const addresses = peers.known(agent)?.addresses ?? []
-  return addresses.length === 1 && darkTarget(addresses[0] as string) !== undefined
+const siteAddress = /\/tcp\/\d+(?:\/tls)?(?:\/wss?)?\/htx(?:\/|$)/
+const withinMachineOrSessions = /^\/(?:unix|shm|memory|tunnel|onion|dark)\//
+
+/** Whether an observer of the network sees nothing of a connection to this address but a visit to a web site. */
+export function isCamouflaged(address: string): boolean {
+  return siteAddress.test(address) || withinMachineOrSessions.test(address)
+}
+
+/** Whether an address contains the secret with which an agent is found behind its web site. */
+export function hasSiteCode(address: string): boolean {
+  return /\/htx\/(?!p2p\/)/.test(address)
 }

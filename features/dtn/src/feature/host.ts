@@ -21,7 +21,7 @@ export interface BundleCore {
   }
   readonly relay: BundleRelay | undefined
   /** The current record of this agent. */
-  record(): PeerRecord
+  publicRecord(): PeerRecord
   /** Whether an absent agent would be admitted. Unlike the judge, it logs no refusal. */
   wouldAdmit(agent: AgentId): boolean
   /** Follows the files in the settings `tls`. Each is undefined if they name none. */

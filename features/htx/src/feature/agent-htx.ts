@@ -3,18 +3,23 @@
 import { join } from 'node:path'
 import { rootCertificates } from 'node:tls'
 import { assert } from '@myelin/base'
+import type { PeerInfo } from '@myelin/fabric'
 import { type AllDuties, type FeatureHost, NodeError, type ValueOf } from '@myelin/feature'
 import { openHomeKey } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
 import type { StreamTransport, TlsIdentity, TlsTransportOptions } from '@myelin/transport'
+import { isCamouflaged } from '@myelin/transport/hidden-address'
 import type { SiteCertificate } from './acme/site-certificate.ts'
 import { forgetCaller } from './duties.ts'
-import { heldHealth, siteHealth } from './htx-health.ts'
+import { type ExposureFacts, exposureHealth, heldHealth, siteHealth } from './htx-health.ts'
 import { type AgentHtx, HtxKeys } from './htx-keys.ts'
 import { labelOf } from './key-list.ts'
 import { keysFile, secretFile } from './names.ts'
 import { type RecordCore, RecordNews } from './record-news.ts'
 import type { htxSettings } from './settings.ts'
+
+/** They stay on the machine, run within other sessions, or are behind a site. */
+const quietTransports = ['htx', 'memory', 'ipc', 'shm', 'tunnel', 'onion', 'dark']
 
 /** What HTX runs over. */
 interface Underlay {
@@ -95,6 +100,7 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
         acme: acme?.facts(),
         nowMs: clock.wallMs(),
       }),
+      ...exposureHealth(exposureOf(host)),
       ...heldHealth(heldNames()),
     ],
     forgetPeer: async (peer, forgetting) =>
@@ -112,6 +118,18 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
     },
   } satisfies AllDuties
   return Object.assign(keys, { transport, heldNames }, duties)
+}
+
+function exposureOf({ fabric, core }: HtxHost): ExposureFacts {
+  const { addresses, hiding } = fabric
+  const networked = addresses.filter((address) => /^\/(?:ip|dns|libp2p)/.test(address))
+  const isPlain = ({ transport }: PeerInfo) => !quietTransports.includes(transport)
+  return {
+    isBehindSiteOnly: networked.length > 0 && networked.every(isCamouflaged),
+    isRequired: hiding.isCamouflaged,
+    isInMesh: core.mesh !== undefined,
+    plainSessions: fabric.peers().filter(isPlain).length,
+  }
 }
 
 async function templateIn(file: string | undefined) {

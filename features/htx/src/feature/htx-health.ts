@@ -28,6 +28,27 @@ export function siteHealth(facts: SiteFacts): readonly HealthLine[] {
   return [site, certificateHealth(new X509Certificate(certificate), facts)]
 }
 
+export interface ExposureFacts {
+  /** Whether each address on which the agent listens is behind the site. */
+  readonly isBehindSiteOnly: boolean
+  readonly isRequired: boolean
+  readonly isInMesh: boolean
+  /** Open sessions that an observer of the network can recognise. */
+  readonly plainSessions: number
+}
+
+/** An agent that listens only behind a site most likely wants to hide its own calls, too. */
+export function exposureHealth(facts: ExposureFacts): readonly HealthLine[] {
+  const { plainSessions } = facts
+  const line = { check: 'camouflage', figures: { plain_sessions: plainSessions } }
+  if (facts.isRequired) return [{ ...line, state: 'ok', says: 'all connections are camouflaged' }]
+  if (!facts.isBehindSiteOnly || (plainSessions === 0 && !facts.isInMesh)) return []
+  const says = `the agent listens only behind a web site, but calls others without camouflage; such sessions now: ${plainSessions}`
+  return [
+    { ...line, state: 'warning', says, mend: 'set htx.isRequired to true, here and at its peers' },
+  ]
+}
+
 /** `held` are the keys that a restore holds back. */
 export function heldHealth(held: readonly string[]): readonly HealthLine[] {
   if (held.length === 0) return []

@@ -12,7 +12,6 @@ import {
   decodePeerRecord,
   type PeerRecord,
 } from '@myelin/identity'
-import { isDarkPeer } from '@myelin/transport/hidden-address'
 import { parseSiteAddress } from '@myelin/transport/site-address'
 import { recordType } from './names.ts'
 
@@ -66,7 +65,7 @@ export class RecordNews implements Disposable {
 
   async #tell(peer: AgentId): Promise<boolean> {
     const { fabric, core, logger } = this.#host
-    if (isDarkPeer(fabric, peer)) return true
+    if (fabric.hiding.routeTo(peer) === 'dark') return true
     try {
       const { encoded } = await core.renewRecord()
       await fabric.request(peer, recordType, encoded, { stallMs: answerMs })

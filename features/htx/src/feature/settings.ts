@@ -18,6 +18,10 @@ export type BrowserName = (typeof browserNames)[number]
 export const htxSettings = group(
   'HTTPS camouflage (HTX): an agent behind a web site; see docs/guides/https-camouflage.md.',
   {
+    isRequired: flag(
+      'Send nothing into the network but connections behind web sites: no plain sessions, multicast or UDP.',
+      { default: false },
+    ),
     site: text(
       'What others see there: a folder with files, or the address of another server, such as http://127.0.0.1:8080.',
       { default: undefined },

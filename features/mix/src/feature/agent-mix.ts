@@ -134,12 +134,14 @@ export class AgentMix implements Disposable {
     const { agent, clock, mode, coverMs } = mix.#parts
     const { layers } = mix.#directory
     const { forwarded, mixes } = mix.status
+    const isWanted = mode !== 'performance' || coverMs > 0
     return mixHealth({
+      isWanted,
       mixes,
       layers,
       obstacle: mix.#paths.obstacleTo(),
       isSettled: clock.monotonicMs() - mix.#openedMs >= settlingMs,
-      isUsed: mode !== 'performance' || coverMs > 0 || layers !== undefined || forwarded > 0,
+      isUsed: isWanted || layers !== undefined || forwarded > 0,
       waiting: agent.fabric.mailbox.obstaclesOn('mix'),
     })
   }

@@ -50,7 +50,7 @@ export const mixes: Feature<RunningMix, Settings, Shape> = {
   attach: async (host, slot) => {
     const { isOn, mode } = host.settings.mix
     // Without mixes, strict mail has to wait rather than go directly.
-    if (isConfigured(host) || mode === 'strict') await preferMixes(host)
+    if (host.core.configuration.mesh.isOn || mode === 'strict') await preferMixes(host)
     return {
       network: {
         get mix() {
@@ -76,9 +76,14 @@ function isConfigured({ core, settings }: Host): boolean {
 }
 
 /** It holds before the agent listens, so mail that is sent before the feature opens waits for the mixes. */
-async function preferMixes({ fabric, core, home, settings }: Host): Promise<void> {
+async function preferMixes(host: Host): Promise<void> {
+  const { fabric, core, home, settings } = host
   const { takesMixes } = await import('./mail-choice.ts')
-  const choice = { mode: settings.mix.mode, trust: home.trust }
+  const { mode } = settings.mix
+  const choice = {
+    mode: mode === 'balanced' && !isConfigured(host) ? 'performance' : mode,
+    trust: home.trust,
+  }
   fabric.mailbox.prefer((to) =>
     takesMixes({ ...choice, agent: { fabric, mesh: core.mesh } }, to) ? 'mix' : undefined,
   )

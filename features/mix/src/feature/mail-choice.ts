@@ -10,7 +10,9 @@ export interface MailChoice {
 }
 
 export function takesMixes({ agent, mode, trust }: MailChoice, to: AgentId): boolean {
-  if (mode === 'strict' || offerBy(agent, to)?.isStrict === true) return true
+  // The offer of a member that is there may be newer than its record.
+  const isAsked = offerBy(agent, to)?.isStrict ?? agent.fabric.hiding.wantsMixes(to)
+  if (mode === 'strict' || isAsked) return true
   if (mode === 'performance') return false
   const entry = trust.get(to)
   return (

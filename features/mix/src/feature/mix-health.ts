@@ -2,6 +2,7 @@
 
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { anonymityHealth } from '@myelin/onion/routes'
 import { type MixState, mixesOnPath } from './mix-paths.ts'
 
 /** No path passes its own ends, so a layer needs a third mix for mail between two of its own. */
@@ -11,6 +12,8 @@ export interface MixFacts {
   readonly isSettled: boolean
   /** Whether the settings or the traffic of this agent depend on mixes. */
   readonly isUsed: boolean
+  /** Whether its own settings ask for them. */
+  readonly isWanted: boolean
   readonly mixes: readonly MixState[]
   /** Undefined without authorities. */
   readonly layers: readonly (readonly AgentId[])[] | undefined
@@ -37,6 +40,9 @@ export function mixHealth(facts: MixFacts): readonly HealthLine[] {
     const says = `mixes that mail avoids because they drop packets: ${avoided}`
     lines.push({ check: 'loops', state: 'warning', says, mend: 'myelin mix status --probe' })
   }
+  // The first mix can rule out itself and the second. The last one knows as much.
+  if (isSettled && facts.isWanted)
+    lines.push(anonymityHealth('for a mix, the other end of a mail', Math.max(1, mixes.length - 2)))
   return lines
 }
 

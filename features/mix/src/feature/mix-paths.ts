@@ -111,7 +111,9 @@ export class MixPaths {
   /** Returns undefined if no key of the agent is known. */
   async endAt(other: AgentId): Promise<MixEnd | undefined> {
     const mix = (await this.all()).find(({ agent }) => agent === other)
-    return mix ?? (await relayOf(this.#parts.agent, other))
+    // A question for the record of this one agent would show to whom the packet goes.
+    const { agent } = this.#parts
+    return mix ?? (await relayOf(agent, other, agent.fabric.hiding.storedRecord(other)))
   }
 
   /** The agent may have started again since. */

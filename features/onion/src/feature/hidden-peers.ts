@@ -10,7 +10,6 @@ import type { Session } from '@myelin/session'
 import { TransportError } from '@myelin/transport'
 import {
   darkTransportName,
-  isDarkPeer,
   onionAddress,
   onionTransportName,
 } from '@myelin/transport/hidden-address'
@@ -264,7 +263,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   }
 
   #isDark(peer: AgentId): boolean {
-    return isDarkPeer(this.#parts.agent(), peer)
+    return this.#parts.agent().hiding.routeTo(peer) === 'dark'
   }
 
   #keep(peer: AgentId): void {

@@ -2,13 +2,12 @@
 
 import type { Feature } from '@myelin/feature'
 import { hiddenFolder } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import type { RoutePlace } from '../route-end.ts'
 import type { AgentOnion } from './agent-onion.ts'
 import type { OnionCore, OnionRoutes } from './onion-routes.ts'
 import type { OnionMethods } from './protocol.ts'
-import { onionSettings } from './settings.ts'
+import { guardsFile, onionSettings } from './settings.ts'
 
 export type { AgentOnion } from './agent-onion.ts'
 export { unreachable } from './hidden-peers.ts'
@@ -27,7 +26,6 @@ export interface OnionAttachment {
   openPlace?: () => Promise<RoutePlace>
   /** Other features keep using them after an `end`, so they are made once. */
   routes?: OnionRoutes
-  hides(peer: AgentId): boolean
   close(): void
 }
 
@@ -41,7 +39,17 @@ export const onionRoutes: Feature<OnionRoutes, { onion: typeof onionSettings }, 
   name: 'onion',
   settings: { onion: onionSettings },
   reservedTypes: ['onion', 'onion-peer'],
-  stores: [{ path: hiddenFolder, writers: 'several', save: 'copy', restore: 'goes on' }],
+  stores: [
+    { path: hiddenFolder, writers: 'several', save: 'copy', restore: 'goes on' },
+    {
+      path: guardsFile,
+      opensFeature: false,
+      outlivesEnd: true,
+      writers: 'several',
+      save: 'copy',
+      restore: 'goes on',
+    },
+  ],
   restore: ({ names, original }) =>
     original === undefined && names.some((name) => name.startsWith(`${hiddenFolder}/`))
       ? [
@@ -63,7 +71,6 @@ export const onionRoutes: Feature<OnionRoutes, { onion: typeof onionSettings }, 
       network: { onion },
       transports: [onion.transport],
       offers: { onion: isOn },
-      hides: (peer) => hidden.has(peer),
       close: () => {
         onion[Symbol.dispose]()
         if (slot.running === undefined) attached.routes?.[Symbol.dispose]()

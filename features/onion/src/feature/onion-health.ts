@@ -13,6 +13,8 @@ export interface OnionFacts {
   readonly own: number
   readonly carried: number
   readonly hidden: number
+  /** The other members that are there. */
+  readonly others: number
   /** Hidden peers for which too few other members are there. */
   readonly unreachable: number
   /** Hidden peers with which a direct connection is open, although their move is over. */
@@ -20,14 +22,22 @@ export interface OnionFacts {
 }
 
 export function onionHealth(facts: OnionFacts): readonly HealthLine[] {
-  const { own, carried, hidden, exposed } = facts
+  const { isSettled, hops, others, own, carried, hidden, exposed } = facts
   if (own + carried + hidden === 0) return []
   const figures = { routes: own, carried_routes: carried, hidden_peers: hidden }
   const routes = { check: 'routes', figures, ...judgeRoutes(facts) }
-  if (exposed === 0) return [routes]
+  // The first hop can rule out itself and the second. The last one knows as much.
+  const candidates = Math.max(1, others - Math.min(hops - 1, 2))
+  const lines = [
+    routes,
+    ...(isSettled && hidden > 0
+      ? [anonymityHealth('for a hop, the other end of a route', candidates)]
+      : []),
+  ]
+  if (exposed === 0) return lines
   const says = `hidden peers with a direct connection, which others can see: ${exposed}`
   const mend = 'run "myelin onion hide AGENT" again for those that "myelin onion status" lists'
-  return [routes, { check: 'hiding', state: 'warning', says, mend }]
+  return [...lines, { check: 'hiding', state: 'warning', says, mend }]
 }
 
 function judgeRoutes(facts: OnionFacts): HealthLine {
@@ -42,4 +52,23 @@ function judgeRoutes(facts: OnionFacts): HealthLine {
   }
   const says = `hidden peers: ${hidden}; own routes: ${own}; routes of others: ${carried}`
   return { state: 'ok', says }
+}
+
+/** With fewer candidates than this, a guess is right too often. */
+export const candidatesMin = 5
+
+/**
+ * Says among how many members something hides. `hidden` completes the sentence "… is one of 3 members".
+ */
+export function anonymityHealth(hidden: string, candidates: number): HealthLine {
+  const says = `${hidden} is one of ${candidates} ${candidates === 1 ? 'member' : 'members'}`
+  const line = { check: 'anonymity', figures: { candidates } }
+  if (candidates >= candidatesMin) return { ...line, state: 'ok', says }
+  const hint = `add ${candidatesMin - candidates} or more members to the mesh`
+  return {
+    ...line,
+    state: 'warning',
+    says: `the mesh is too small to hide in: ${says}`,
+    mend: hint,
+  }
 }

@@ -15,6 +15,7 @@ import type { ByteStream } from '@myelin/transport'
 import { onionAddress, onionTransportName } from '@myelin/transport/hidden-address'
 import type { RoutePlace } from '../route-end.ts'
 import { type CircuitOptions, Circuits, type RouteWish } from './circuits.ts'
+import { EntryGuards } from './entry-guards.ts'
 import type { HiddenPeers } from './hidden-peers.ts'
 import { HopDraw } from './hop-draw.ts'
 import { onionHealth, settlingMs } from './onion-health.ts'
@@ -77,12 +78,14 @@ export class OnionRoutes implements Disposable {
       groupOf: (id) => groupOf(this.agent, id),
       fellBack: (hour) => logger.log('debug', 'onion-beacon-missing', { hour }),
     })
+    const isThere = (id: AgentId) => presentAgents(this.agent, { service: 'onion' }).includes(id)
     this.circuits = new Circuits({
       ...this.options,
       clock,
       random,
       agent,
       draw: this.draw,
+      guards: new EntryGuards({ store: host.home.store, clock, logger, isThere }),
       relays: (without) => relayAgents(this.agent, { service: 'onion', without }, random),
       isHidden: (peer) => hidden.has(peer),
     })
@@ -137,6 +140,7 @@ export class OnionRoutes implements Disposable {
       carried: this.relay.routes,
       isSettled: this.#host.clock.monotonicMs() - this.#openedMs >= settlingMs,
       hidden: hidden.peers.length,
+      others: present.length,
       unreachable: hidden.peers.filter((peer) => !hasRoute(peer)).length,
       exposed: hidden.peers.filter((peer) => hidden.isExposed(peer)).length,
     })

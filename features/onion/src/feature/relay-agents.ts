@@ -96,11 +96,16 @@ export function groupOf({ fabric, mesh }: RelayHost, agent: AgentId): string {
   return addressGroup(known ?? mesh?.member(agent)?.addresses ?? [])
 }
 
-export async function relayOf(host: RelayHost, agent: AgentId): Promise<RelayAgent | undefined> {
+/** Asks the mesh for the record of the agent only if it has none, and none is `stored`. */
+export async function relayOf(
+  host: RelayHost,
+  agent: AgentId,
+  stored?: PeerRecord,
+): Promise<RelayAgent | undefined> {
   const { fabric, mesh } = host
   // A route must not wait for a record that can only come over a route.
   const source = host.needsRoute?.(agent) === true ? undefined : mesh
-  const record = fabric.known(agent)?.record ?? (await source?.record(agent))
+  const record = fabric.known(agent)?.record ?? stored ?? (await source?.record(agent))
   const sealKey = record && mailKeyOf(record)
   if (record === undefined || sealKey === undefined || !isUsable(record, sealKey)) return undefined
   return { agent, sealKey, group: groupOf(host, agent), run: offerBy(host, agent)?.run }

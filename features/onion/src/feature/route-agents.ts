@@ -3,11 +3,13 @@
 
 import type { AgentId } from '@myelin/identity'
 import { TransportError } from '@myelin/transport'
+import type { EntryGuards } from './entry-guards.ts'
 import type { DrawWish, HopDraw } from './hop-draw.ts'
 import type { RelayAgent } from './relay-agents.ts'
 
 export interface RouteAgentParts {
   readonly draw: Pick<HopDraw, 'among'>
+  readonly guards: Pick<EntryGuards, 'ready' | 'among' | 'add'>
   /** The agents that are there, without this one and `unasked`. It asks them for records that it lacks. */
   relays(unasked?: AgentId): Promise<readonly RelayAgent[]>
   /** Whether the session with an agent needs a route itself, so that no route can begin there. */
@@ -26,8 +28,6 @@ export interface AgentWish {
 
 export class RouteAgents {
   readonly #parts: RouteAgentParts
-  /** First agents, in the order in which they are preferred. */
-  readonly #guards: AgentId[] = []
 
   constructor(parts: RouteAgentParts) {
     this.#parts = parts
@@ -36,6 +36,8 @@ export class RouteAgents {
   /** Returns as many agents as a route has hops, `last` at its end. Rejects if there are too few. */
   async choose(hops: number, wish: AgentWish = {}): Promise<readonly RelayAgent[]> {
     const { last, without, failed = [] } = wish
+    const { guards, isHidden } = this.#parts
+    await guards.ready((id) => id !== without && id !== last?.agent && !isHidden?.(id))
     const all = await this.#parts.relays(wish.isAnonymous ? without : undefined)
     let relays = all.filter(({ agent }) => agent !== without && agent !== last?.agent)
     const wanted = last === undefined ? hops : hops - 1
@@ -57,11 +59,12 @@ export class RouteAgents {
 
   async #guardAmong(relays: readonly RelayAgent[], wish: Omit<DrawWish, 'count'>) {
     const open = relays.filter(({ agent }) => this.#parts.isHidden?.(agent) !== true)
-    const kept = () => this.#guards.flatMap((id) => open.filter(({ agent }) => agent === id))[0]
+    const { guards } = this.#parts
+    const kept = () => guards.among(open)
     if (kept() === undefined && open.length > 0) {
       const [drawn] = await this.#parts.draw.among(open, { ...wish, count: 1 })
       // Routes that are chosen at the same time all take the guard that was drawn first.
-      if (drawn !== undefined && kept() === undefined) this.#guards.push(drawn.agent)
+      if (drawn !== undefined && kept() === undefined) await guards.add(drawn.agent)
     }
     const guard = kept()
     if (guard !== undefined) return guard

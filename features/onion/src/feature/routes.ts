@@ -4,7 +4,7 @@
 export type { Circuits, RouteWish } from './circuits.ts'
 export type { HopDraw } from './hop-draw.ts'
 export type { OnionCircuit } from './onion-circuit.ts'
-export { settlingMs } from './onion-health.ts'
+export { anonymityHealth, candidatesMin, settlingMs } from './onion-health.ts'
 export { visitAccepted, visitStreamType } from './onion-hop.ts'
 export type { OnionRoutes } from './onion-routes.ts'
 export { OnionStream } from './onion-stream.ts'

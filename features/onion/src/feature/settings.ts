@@ -3,6 +3,9 @@
 import { agentIdForm, flag, group, integer, texts } from '@myelin/feature'
 import { hopDelayMsMax, onionHopsMax } from '../limits.ts'
 
+/** In the home: the ids of the entry guards, one in each line. */
+export const guardsFile = 'myelin-guards.txt'
+
 export const onionSettings = group(
   'Onion routes, which hide with whom an agent talks; see docs/guides/onion-routing.md.',
   {

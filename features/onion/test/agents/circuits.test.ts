@@ -3,10 +3,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { silentLogger } from '@myelin/base'
+import { memoryStore } from '@myelin/base/system'
 import { hiddenSwarm, type Name, names } from '@myelin/fixtures/agents/hidden-swarm'
 import { type CreateAgentOptions, createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
 import { Circuits } from '../../src/feature/circuits.ts'
+import { EntryGuards } from '../../src/feature/entry-guards.ts'
 import { type RelayAgent, type RelayHost, relayOf } from '../../src/feature/relay-agents.ts'
 
 async function swarm(seed: number, onion: CreateAgentOptions['onion'] = {}) {
@@ -181,6 +184,12 @@ test('a caller that floods the agent behind its first one leaves room for others
       clock,
       random,
       draw: network.onion.draw,
+      guards: new EntryGuards({
+        store: memoryStore(),
+        clock,
+        logger: silentLogger,
+        isThere: () => true,
+      }),
       agent: () => agent(name),
       relays: async () => [ben as RelayAgent],
     })

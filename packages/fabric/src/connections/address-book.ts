@@ -5,12 +5,12 @@ import { RecentMap } from '@myelin/base'
 import { type AgentId, type PeerRecord, parseAgentId, readAgentId } from '@myelin/identity'
 import { NewestRecords, type RecordMark } from '@myelin/session'
 import { splitPeer } from '@myelin/transport'
+import { isCamouflaged } from '@myelin/transport/hidden-address'
 import { FabricError } from '../errors.ts'
 import { knownPeersMax } from '../limits.ts'
-import { isMessageLimit } from './message-limit.ts'
 import { isNearAddress } from './near-address.ts'
 import { anyPeer, type PeerRoom, peerToDrop } from './peer-room.ts'
-import { parseRelayAddress } from './relay-address.ts'
+import { isCallable, isRecordTerm, onlyCamouflagedEntry } from './record-entries.ts'
 
 /**
  * Names a peer: its agent id, a name that this agent knows, or a multiaddr that ends in
@@ -80,6 +80,10 @@ export class AddressBook {
     return addresses === undefined ? known : { ...known, agent, addresses }
   }
 
+  pinned(agent: AgentId): readonly string[] | undefined {
+    return this.#pinned.get(agent)
+  }
+
   /** From now on the peer is called only at these addresses; without any, at all that are known. */
   pin(agent: AgentId, addresses: readonly string[] | undefined): void {
     if (addresses === undefined) this.#pinned.delete(agent)
@@ -96,7 +100,9 @@ export class AddressBook {
     if (mark !== undefined && this.#newest.isReplaced(mark)) return
     if (mark !== undefined) this.#newest.note(mark)
     const known = this.#peers.get(peer.agent)
-    const addresses = peer.addresses.filter((address) => this.#mayLeadTo(address, peer, known))
+    const addresses = peer.addresses.filter(
+      (address) => !isRecordTerm(address) && this.#mayLeadTo(address, peer, known),
+    )
     this.#add({ ...peer, addresses }, mark)
   }
 
@@ -105,7 +111,10 @@ export class AddressBook {
     // Another process of the same agent may show an older record than this one.
     const isOlder = mark !== undefined && mark.sequence < (known?.sequence ?? 0)
     const [newer, old] = isOlder ? [known, peer] : [peer, known]
-    const addresses = [...new Set([...peer.addresses, ...(known?.addresses ?? [])])].slice(0, 16)
+    // A call to an address from before its camouflage would show the peer.
+    const isHidden = !isOlder && peer.record?.addresses.includes(onlyCamouflagedEntry) === true
+    const all = [...new Set([...peer.addresses, ...(known?.addresses ?? [])])]
+    const addresses = (isHidden ? all.filter(isCamouflaged) : all).slice(0, 16)
     this.#peers.delete(peer.agent)
     const dropped = known ? undefined : peerToDrop(this.#peers, knownPeersMax, this.#room)
     if (dropped !== undefined) this.#peers.delete(dropped)
@@ -137,9 +146,7 @@ export class AddressBook {
       this.#peers.get(record.agent)?.name ?? (record.name === '' ? undefined : record.name)
     this.learn({
       agent: record.agent,
-      addresses: record.addresses.filter(
-        (address) => parseRelayAddress(address) === undefined && !isMessageLimit(address),
-      ),
+      addresses: record.addresses.filter(isCallable),
       staticKey: record.staticKey,
       name,
       record,

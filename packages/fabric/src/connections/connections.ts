@@ -18,17 +18,16 @@ import type {
   SessionHandlers,
 } from '@myelin/session'
 import type { StreamTransport } from '@myelin/transport'
-import { isDarkPeer, onionAddress } from '@myelin/transport/hidden-address'
 import { FabricError } from '../errors.ts'
 import * as limits from '../limits.ts'
 import { endAbandoned } from './abandoned.ts'
-import type { PeerTarget } from './address-book.ts'
-import { AddressBook } from './address-book.ts'
+import type { AddressBook, PeerTarget } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { isShortCut } from './detours.ts'
 import { Dialer, type LinkOptions } from './dialer.ts'
 import { endUnhealthy, leave, retire } from './handover.ts'
 import type { HealthFault } from './health.ts'
+import type { Hiding } from './hiding.ts'
 import { Keeper, type KeepOptions } from './keeper.ts'
 import { Link, Links } from './links.ts'
 import { addTraffic, infoOf, PeerEvents } from './peer-events.ts'
@@ -51,6 +50,8 @@ const ignore = (): void => {}
 export interface ConnectionParts {
   readonly environment: SessionEnvironment
   readonly guard: Guard
+  readonly known: AddressBook
+  readonly hiding: Hiding
   readonly isStillAdmitted?: ((session: Session) => boolean) | undefined
   readonly log: SecurityLog
   readonly transport: Pick<StreamTransport, 'dial'>
@@ -71,7 +72,7 @@ export interface ConnectionParts {
 }
 
 export class Connections {
-  readonly book = new AddressBook()
+  readonly book: AddressBook
   readonly links = new Links()
   /** Each says whether a feature waits for news from a peer. */
   readonly listeners = new Set<(agent: AgentId) => boolean>()
@@ -89,7 +90,8 @@ export class Connections {
 
   constructor(parts: ConnectionParts) {
     this.#parts = parts
-    const { environment, transport, closing } = parts
+    this.book = parts.known
+    const { environment, transport, closing, hiding } = parts
     const { clock, random, logger } = environment
     const { book, links } = this
     this.events = new PeerEvents(logger, parts.log)
@@ -97,9 +99,7 @@ export class Connections {
     this.keeper = new Keeper({
       connect: (agent, signal) => this.link(agent, { signal }, true),
       isOpen: (agent) => links.get(agent) !== undefined,
-      isHidden: (agent) =>
-        isDarkPeer({ known: (id) => book.get(id) }, agent) ||
-        book.get(agent)?.addresses[0] === onionAddress(agent),
+      isHidden: (agent) => hiding.routeTo(agent) !== undefined,
       clock,
       random,
       tell,
@@ -121,6 +121,7 @@ export class Connections {
       environment,
       transport,
       book,
+      hiding,
       pool: this.pool,
       circuits: parts.circuits,
       ownAddresses: parts.ownAddresses,

@@ -12,7 +12,12 @@ import {
   type SessionError,
   type SessionHandlers,
 } from '@myelin/session'
-import { type StreamTransport, tunnelTarget } from '@myelin/transport'
+import {
+  type ByteStream,
+  type DialOptions,
+  type StreamTransport,
+  tunnelTarget,
+} from '@myelin/transport'
 import { FabricError } from '../errors.ts'
 import { busyBackoff, busyRetryMs, latePauseMsMax, lateRetryMs } from '../limits.ts'
 import type { AddressBook } from './address-book.ts'
@@ -22,6 +27,7 @@ import { holeTransportName, isIndirect } from './detours.ts'
 import { dialError, type Failure } from './dial-error.ts'
 import { type Answer, type CallOptions, firstAnswer } from './first-answer.ts'
 import { needsRoaming } from './fixed-connections.ts'
+import type { Hiding } from './hiding.ts'
 import type { Link } from './links.ts'
 import type { PeerEvent } from './peer-info.ts'
 import type { Pool } from './pool.ts'
@@ -54,6 +60,7 @@ export interface DialerParts {
   readonly environment: SessionEnvironment
   readonly transport: Pick<StreamTransport, 'dial'>
   readonly book: AddressBook
+  readonly hiding: Pick<Hiding, 'dialable' | 'hides'>
   readonly pool: Pool
   readonly circuits?: CircuitOptions | undefined
   /** Aborted when the agent closes. */
@@ -115,7 +122,7 @@ export class Dialer {
   }
 
   #start(agent: AgentId, options: AttemptOptions & { readonly isSuccessor?: boolean }): Dialing {
-    const { book, pool, tell } = this.#parts
+    const { book, hiding, pool, tell } = this.#parts
     const dialing = { ...Promise.withResolvers<Link>(), addresses: options.addresses }
     this.#dialing.set(agent, dialing)
     const attempt = async () => {
@@ -125,7 +132,7 @@ export class Dialer {
     const open = () => pool.open(attempt, options)
     const known = options.addresses ?? book.get(agent)?.addresses ?? []
     // The search needs sessions of its own, so it holds no place in the pool. The peer may call meanwhile.
-    const search = known.length === 0 ? book.locate?.(agent) : undefined
+    const search = known.length === 0 && !hiding.hides(agent) ? book.locate?.(agent) : undefined
     const searched = () => (this.#dialing.get(agent) === dialing ? open() : dialing.promise)
     ;(search?.then(searched) ?? open()).then(dialing.resolve, dialing.reject).finally(() => {
       if (this.#dialing.get(agent) === dialing) this.#dialing.delete(agent)
@@ -168,8 +175,8 @@ export class Dialer {
 
   /** Dials all addresses and takes the first that answers and accepts this agent. */
   async #dial(agent: AgentId, options: AttemptOptions, refused: Refused): Promise<Link> {
-    const { book, tell, transport, environment } = this.#parts
-    const known = options.addresses ?? book.get(agent)?.addresses ?? []
+    const { book, hiding, tell, environment } = this.#parts
+    const known = hiding.dialable(agent, options.addresses ?? book.get(agent)?.addresses ?? [])
     if (known.length === 0) {
       throw new FabricError(
         'FABRIC_PEER_UNKNOWN',
@@ -187,7 +194,7 @@ export class Dialer {
       const code = error instanceof MyelinError ? error.code : 'INTERNAL'
       tell({ kind: 'dial-failed', agent, address, code, reason: describeError(error) })
     }
-    const dial: CallOptions['dial'] = (address, use) => transport.dial(address, use)
+    const dial: CallOptions['dial'] = (address, use) => this.#dialAt(agent, address, use)
     const calling = { clock: environment.clock, signal, dial, failed }
     for (;;) {
       const answer = await firstAnswer([...left], calling)
@@ -203,6 +210,12 @@ export class Dialer {
       }
     }
     throw dialError(agent, known, failures, refusal)
+  }
+
+  /** A peer may have been hidden while an attempt waited for other addresses, or since a session began. */
+  async #dialAt(agent: AgentId, address: string, use?: DialOptions): Promise<ByteStream> {
+    this.#parts.hiding.dialable(agent, [address])
+    return await this.#parts.transport.dial(address, use)
   }
 
   /**
@@ -225,7 +238,7 @@ export class Dialer {
     { address, stream }: Answer,
     options: LinkOptions & { readonly signal: AbortSignal },
   ): Promise<Link> {
-    const { book, transport } = this.#parts
+    const { book } = this.#parts
     const staticKey = book.get(agent)?.staticKey
     try {
       return await this.#handshake(agent, { address, stream }, staticKey, options)
@@ -238,7 +251,7 @@ export class Dialer {
       const { signal } = options
       return await this.#handshake(
         agent,
-        { address, stream: await transport.dial(address, { signal }) },
+        { address, stream: await this.#dialAt(agent, address, { signal }) },
         undefined,
         options,
       )
@@ -271,7 +284,8 @@ export class Dialer {
   /** The result lives as long as the session, so it is made where it keeps nothing else in memory. */
   #redialOf(agent: AgentId, first: string | undefined): Redial {
     return (signal) => {
-      const { book, transport, environment, guard } = this.#parts
+      const { book, environment, guard } = this.#parts
+      const transport = { dial: this.#dialAt.bind(this, agent) }
       const known = this.#withoutOwn(agent, book.get(agent)?.addresses ?? [])
       return redial({ agent, first, known }, { clock: environment.clock, transport, signal, guard })
     }

@@ -14,6 +14,7 @@ import {
   failureNumbers,
   failureOfNumber,
   failureOfVerdict,
+  hiddenError,
 } from '../errors.ts'
 import { requireAllowed } from '../messages/posting.ts'
 import { begin, Channel } from './channel.ts'
@@ -226,6 +227,8 @@ export class Datagrams {
     signal: AbortSignal | undefined,
   ): Promise<Value> {
     const { session } = link
+    const refusal = this.#parts.refusalOf?.(session.peer.agent)
+    if (refusal !== undefined) throw hiddenError(refusal)
     const early = this.#early.get(session) ?? { waiting: 0, said: [] }
     this.#early.set(session, early)
     early.waiting += 1
@@ -255,7 +258,9 @@ export class Datagrams {
   }
 
   #requested(message: IncomingMessage, link: DatagramLink, control: DatagramControl): void {
-    if (control.kind === 'open') this.#accept(message, link, control)
+    const refusal = this.#parts.refusalOf?.(link.session.peer.agent)
+    if (refusal !== undefined) this.#refuse(message, link, 'FABRIC_FORBIDDEN', refusal)
+    else if (control.kind === 'open') this.#accept(message, link, control)
     else if (control.kind === 'join') this.groups.join(message, link, control)
     else this.#refuse(message, link, 'FABRIC_PAYLOAD', 'this message is not a request')
   }

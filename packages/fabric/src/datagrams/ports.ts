@@ -23,6 +23,8 @@ export interface DatagramsParts {
   readonly types: MessageTypes
   /** Undefined if this agent has no datagrams. */
   readonly transport: DatagramTransport | undefined
+  /** Returns why a peer may not exchange datagrams with this agent. */
+  readonly refusalOf?: (peer: AgentId) => string | undefined
   /** Size of the largest datagram to send and to accept, in bytes. */
   readonly bytesMax?: number | undefined
   /** The cipher of groups that this agent owns. The default is the faster one on this machine. */

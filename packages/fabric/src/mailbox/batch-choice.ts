@@ -4,12 +4,12 @@ import type { Clock } from '@myelin/base'
 import { type AgentId, sealedMailBytesMax } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { FabricError } from '../errors.ts'
+import { hides } from './hidden-paths.ts'
 import * as limits from './limits.ts'
 import { batchHeadBytes, mailBytesOf } from './mail-codec.ts'
 import type { PathChoice, PathWish } from './path-choice.ts'
 import { isUrgentPriority, type Mail, type MailPath, type MailStore } from './ports.ts'
 import type { Lane, Recipient } from './recipient.ts'
-import { hides } from './wishes.ts'
 
 /** Returns why a recipient may not get mail of a type at present; undefined if it may. */
 export type MailRefusal = (to: AgentId, type: string) => Error | undefined
@@ -59,11 +59,17 @@ export class BatchChoice {
       const mails = this.#liveMails(lane)
       if (mails.length === 0) continue
       // Mail that waits for one path does not hold up other priorities.
-      const wish = wishOf(lane, mails)
+      const asked = wishOf(lane, mails)
+      const ruled = paths.ruled(agent, asked ?? 'auto')
+      const wish = ruled === 'auto' ? asked : ruled
       // Empty mails alone are not worth a pause, which would delay new mail on other paths.
       isAny ||= !hides(wish) || mails.some(({ type }) => type !== '')
       // A call to the recipient or its relays would show what the path hides.
       if (!hides(wish)) recipient.needs ??= paths.need(agent)
+      else if (!hides(asked)) {
+        recipient.needs?.[Symbol.dispose]()
+        recipient.needs = undefined
+      }
       const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
       const path = paths.choose(
         agent,

@@ -3,6 +3,7 @@
 
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { Hiding } from '../connections/hiding.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { InboxQuota, type QuotaOptions } from './inbox-quota.ts'
 import { IncomingMail, type MailCounts } from './incoming.ts'
@@ -36,6 +37,8 @@ export interface MailboxParts {
   readonly options?: MailboxOptions | undefined
   /** Returns why a recipient may not get mail of a type. Such mail is given up instead of leaving. */
   readonly refusalOf?: ((to: AgentId, type: string) => Error | undefined) | undefined
+  /** Decides which paths mail to an agent may take. @internal */
+  readonly hiding?: Hiding | undefined
   /** Whether an agent was removed. No mail for it is taken. */
   readonly isRemoved?: ((agent: AgentId) => boolean) | undefined
   /** Whether messages of a type have a handler. */

@@ -2,17 +2,21 @@
 // Their number is limited: if there are too many, the oldest of the peer with the most is deleted.
 
 import type { AgentId } from '@myelin/identity'
+import { hides, keepDeadPath, keptDeadPaths } from './hidden-paths.ts'
 import { deadLettersMax } from './limits.ts'
-import type { DeadLetter, MailStore } from './ports.ts'
+import type { PathWish } from './path-choice.ts'
+import type { DeadLetter, MailPathName, MailStore } from './ports.ts'
 
 export class DeadLetters {
   readonly #store: MailStore
   /** The numbers of the dead letters by peer, the oldest first. */
   readonly #byPeer = new Map<AgentId, number[]>()
+  readonly #paths: Map<number, MailPathName>
   #count = 0
 
   constructor(store: MailStore) {
     this.#store = store
+    this.#paths = new Map(keptDeadPaths(store))
     for (let after = 0; ; ) {
       const letters = store.deadLetters(after, pageMax)
       for (const { peer, number } of letters) this.#note(peer, number)
@@ -26,9 +30,19 @@ export class DeadLetters {
     return this.#count
   }
 
-  bury(letter: Omit<DeadLetter, 'number'>): void {
+  /** `path` is the one that outgoing mail has asked for. */
+  bury(letter: Omit<DeadLetter, 'number'>, path?: PathWish): void {
     if (this.#count >= deadLettersMax) this.#forgetOne()
-    this.#note(letter.peer, this.#store.bury(letter))
+    const number = this.#store.bury(letter)
+    this.#note(letter.peer, number)
+    if (!hides(path)) return
+    this.#paths.set(number, path)
+    keepDeadPath(this.#store, number, path)
+  }
+
+  /** The path that hid a dead letter, which it has to take again. */
+  pathOf(number: number): MailPathName | undefined {
+    return this.#paths.get(number)
   }
 
   /** Returns the dead letters after a number, the oldest first. */
@@ -65,6 +79,7 @@ export class DeadLetters {
     if (numbers.length === 0) this.#byPeer.delete(peer)
     this.#count -= 1
     this.#store.forget(number)
+    if (this.#paths.delete(number)) keepDeadPath(this.#store, number, undefined)
   }
 }
 

@@ -8,6 +8,7 @@ import { mailReceiptsTypeName } from '@myelin/wire'
 import { checkOptions } from '../errors.ts'
 import type { SenderFilter } from './backlog.ts'
 import { type Contents, type MailboxParts, readContents } from './contents.ts'
+import { keepAnswerPath, keptAnswerPaths, ruledPath } from './hidden-paths.ts'
 import type { MailCounts, MailJudge } from './incoming.ts'
 import { answerPathsMax, mailTtlMs } from './limits.ts'
 import type { MailOptions } from './mail-options.ts'
@@ -26,7 +27,6 @@ import { MailReader, type ReaderOptions } from './reader.ts'
 import type { Receipt } from './receipt.ts'
 import type { ReceiptFault } from './receipts.ts'
 import { faultsOf, type Recipient, waitingMails } from './recipient.ts'
-import { keepAnswerPath, keptAnswerPaths } from './wishes.ts'
 
 export type { MailboxOptions, MailboxParts } from './contents.ts'
 
@@ -70,7 +70,9 @@ export class Mailbox {
     this.own = new OwnMail(parts.signer.agent, parts.store, (batch) =>
       this.take(batch, () => 'none'),
     )
-    this.#paths = new PathChoice(parts.options?.prefer, this.own)
+    this.#paths = new PathChoice(parts.options?.prefer, this.own, (to, asked) =>
+      ruledPath(parts.hiding, to, asked, this.usualPath(to)),
+    )
     const { store } = parts
     this.#contents = this.#read()
     this.#epoch = store.epoch
@@ -112,6 +114,7 @@ export class Mailbox {
     payload: Uint8Array,
     options: MailOptions,
   ): Promise<Receipt | undefined> {
+    if (options.path !== undefined) this.#paths.requireAllowed(to, options.path)
     const path =
       options.path === undefined || options.path === 'auto' ? this.usualPath(to) : undefined
     return this.#contents.outgoing.send(to, type, payload, path ? { ...options, path } : options)
@@ -260,10 +263,11 @@ export class Mailbox {
       this.#contents.outgoing.requireRecipient(peer)
       this.#contents.outgoing.requireRoom(peer, mail.payload)
     }
+    const path = this.#contents.dead.pathOf(number)
     this.#contents.dead.take(number)
     if (side === 'out') {
       const { type, payload, priority } = mail
-      await this.#contents.outgoing.send(peer, type, payload, { receipt: 'none', priority })
+      await this.send(peer, type, payload, { receipt: 'none', priority, path })
       return true
     }
     const { clock, options } = this.#parts
@@ -377,6 +381,7 @@ export class Mailbox {
 
   /** The path of mail to this agent that names none, if a preference has chosen one. @internal */
   usualPath(to: AgentId): MailPathName | undefined {
+    if (this.#parts.hiding?.routeTo(to) === 'dark') return undefined
     for (const choose of this.#preferences) {
       const path = choose(to)
       if (path !== undefined) return path

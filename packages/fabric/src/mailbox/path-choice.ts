@@ -2,6 +2,7 @@
 // every batch, so mail returns to a better path as soon as that works again.
 
 import type { AgentId } from '@myelin/identity'
+import { hiddenError } from '../errors.ts'
 import { type RouteCost, type RoutePreference, scoreOf } from './navigator.ts'
 import type { OwnMail } from './own-mail.ts'
 import { type PathFaults, tooLargeForPath } from './path-faults.ts'
@@ -33,12 +34,22 @@ export interface PathExplanation {
   })[]
 }
 
+/** The path that mail to an agent has to take instead of the one that it asks for. */
+type PathRule = (agent: AgentId, asked: PathWish) => PathWish
+
 export class PathChoice {
+  /** Every choice asks it, so it also holds for mail that has waited since before the rule. */
+  readonly ruled: PathRule
   readonly #paths: MailPath[] = []
   readonly #preference: RoutePreference
   readonly #own: OwnMail | undefined
 
-  constructor(preference: RoutePreference = 'balanced', own?: OwnMail) {
+  constructor(
+    preference: RoutePreference = 'balanced',
+    own?: OwnMail,
+    rule: PathRule = (_, asked) => asked,
+  ) {
+    this.ruled = (agent, asked) => (agent === own?.agent ? asked : rule(agent, asked))
     this.#own = own
     this.#preference = preference
   }
@@ -56,11 +67,12 @@ export class PathChoice {
   /** Returns `wait` if a path is about to open that is better than all open ones. */
   choose(
     agent: AgentId,
-    wanted: PathWish = 'auto',
+    asked: PathWish = 'auto',
     bytes = usualMailBytes,
     leftOut?: PathFaults,
   ): MailPath | 'wait' | undefined {
     if (agent === this.#own?.agent) return this.#own.path
+    const wanted = this.ruled(agent, asked)
     const paths =
       wanted === 'auto'
         ? this.#ranked(agent, bytes)
@@ -76,15 +88,22 @@ export class PathChoice {
 
   /** Whether `wanted` allows a path besides these that is open, or may open later. */
   hasOther(agent: AgentId, wanted: PathWish | undefined, leftOut: PathFaults): boolean {
-    return this.#allowed(wanted ?? 'auto').some(
+    return this.#allowed(agent, wanted).some(
       (path) =>
         !leftOut.has(path) && (path.reaches(agent).isOpen || path.mayOpen?.(agent) !== false),
     )
   }
 
+  /** Throws `FABRIC_HIDDEN` if the rule forbids a path. A session with a hidden peer counts as direct. */
+  requireAllowed(agent: AgentId, asked: PathWish): void {
+    const ruled = this.ruled(agent, asked)
+    if (asked === 'auto' || ruled === asked || (asked === 'direct' && ruled === 'circuit')) return
+    throw hiddenError(`the path "${asked}" would show what is hidden about this peer; leave it out`)
+  }
+
   /** Throws if a payload is too large for the path that it asks for, open or not. */
   requireFit(agent: AgentId, wanted: MailPathName, bytes: number): void {
-    const paths = agent === this.#own?.agent ? [] : this.#allowed(wanted)
+    const paths = agent === this.#own?.agent ? [] : this.#allowed(agent, wanted)
     const bytesMax = Math.max(...paths.map((path) => path.payloadBytesMax ?? Infinity))
     if (paths.length > 0 && bytes > bytesMax)
       throw tooLargeForPath(
@@ -93,9 +112,10 @@ export class PathChoice {
   }
 
   /** Why none of the paths that `wanted` allows is open. Undefined if one is. */
-  obstacle(agent: AgentId, wanted: PathWish, faults?: PathFaults): string | undefined {
+  obstacle(agent: AgentId, asked: PathWish, faults?: PathFaults): string | undefined {
     if (agent === this.#own?.agent) return undefined
-    const states = this.#allowed(wanted).map((path) => stateOf(path, agent, faults))
+    const wanted = this.ruled(agent, asked)
+    const states = this.#allowed(agent, wanted).map((path) => stateOf(path, agent, faults))
     if (states.some(({ isOpen }) => isOpen)) return undefined
     if (wanted !== 'auto') return states[0]?.reason ?? `this agent has no path "${wanted}"`
     const reasons = new Set(states.map(({ name, reason }) => `${name}: ${reason}`))
@@ -111,12 +131,13 @@ export class PathChoice {
 
   /** Tells the paths of a name that mail waits for them. */
   seek(agent: AgentId, wanted: PathWish): void {
-    for (const path of this.#paths) if (path.name === wanted) path.seek?.(agent)
+    for (const path of this.#allowed(agent, wanted)) if (path.name === wanted) path.seek?.(agent)
   }
 
-  /** Tells all paths that there is mail for the agent, until disposed. */
+  /** Tells the paths that may carry it that there is mail for the agent, until disposed. */
   need(agent: AgentId): Disposable {
-    const needs = agent === this.#own?.agent ? [] : this.#paths.map((path) => path.need?.(agent))
+    const paths = agent === this.#own?.agent ? [] : this.#paths
+    const needs = paths.map((path) => (this.#mayAsk(path, agent) ? path.need?.(agent) : undefined))
     return {
       [Symbol.dispose]: () => {
         for (const need of needs) need?.[Symbol.dispose]()
@@ -125,9 +146,12 @@ export class PathChoice {
   }
 
   /** A path that has failed for the waiting mail is not called open. */
-  explain(agent: AgentId, wanted: PathWish = 'auto', faults?: PathFaults): PathExplanation {
+  explain(agent: AgentId, asked: PathWish = 'auto', faults?: PathFaults): PathExplanation {
+    const wanted = this.ruled(agent, asked)
     const ranked = this.#ranked(agent, usualMailBytes)
     const paths = [...new Set([...ranked, ...this.#paths])].map((path) => {
+      if (!this.#mayAsk(path, agent))
+        return { name: path.name, isOpen: false, reason: 'it would show what is hidden' }
       const state = stateOf(path, agent, faults)
       const hasCost = state.isOpen && ranked.includes(path)
       return hasCost ? { ...state, cost: costOf(path, agent, usualMailBytes) } : state
@@ -153,7 +177,13 @@ export class PathChoice {
     return { agent, path: name, reason: caveat === undefined ? why : `${why}; ${caveat}`, paths }
   }
 
-  #allowed(wanted: PathWish): MailPath[] {
+  /** Even a question to another path could make it look for the agent. */
+  #mayAsk({ name }: MailPath, agent: AgentId): boolean {
+    return this.ruled(agent, name) === name
+  }
+
+  #allowed(agent: AgentId, asked: PathWish = 'auto'): MailPath[] {
+    const wanted = this.ruled(agent, asked)
     return this.#paths.filter(({ name }) =>
       wanted === 'auto' ? automatic.includes(name) : name === wanted,
     )

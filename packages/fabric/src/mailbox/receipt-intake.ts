@@ -140,7 +140,10 @@ export class ReceiptIntake {
     const { store, dead, clock } = this.#parts
     const [mail] = store.outgoing(lane, sequence, { messagesMax: 1, bytesMax: 0 })
     if (mail?.sequence !== sequence || mail.type === '') return
-    dead.bury({ side: 'out', peer: lane.to, reason, atMs: clock.wallMs(), mail })
+    dead.bury(
+      { side: 'out', peer: lane.to, reason, atMs: clock.wallMs(), mail },
+      lane.wishes.get(sequence),
+    )
   }
 }
 

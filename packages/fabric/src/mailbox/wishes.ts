@@ -2,16 +2,11 @@
 // path would show it.
 
 import type { AgentId } from '@myelin/identity'
+import { hides, pathOf } from './hidden-paths.ts'
 import type { PathWish } from './path-choice.ts'
-import { type LaneName, type MailPathName, type MailStore, mailPathNames } from './ports.ts'
+import type { LaneName, MailPathName, MailStore } from './ports.ts'
 
 const prefix = 'way/'
-const answerPrefix = 'answer/'
-
-/** Whether a path hides who writes to whom. */
-export function hides(path: PathWish | undefined): path is MailPathName {
-  return path === 'mix' || path === 'onion' || path === 'circuit'
-}
 
 export class Wishes {
   readonly #lane: LaneName
@@ -72,26 +67,4 @@ export function* keptWishes(store: Pick<MailStore, 'notes'>): Generator<KeptWish
       path,
     }
   }
-}
-
-/** The same for receipts, by the agent that gets them. */
-export function keepAnswerPath(
-  store: Pick<MailStore, 'note'>,
-  to: AgentId,
-  path: MailPathName,
-): void {
-  if (hides(path)) store.note(answerPrefix + to, path)
-}
-
-export function* keptAnswerPaths(
-  store: Pick<MailStore, 'notes'>,
-): Generator<readonly [AgentId, MailPathName]> {
-  for (const [key, text] of store.notes(answerPrefix)) {
-    const path = pathOf(text)
-    if (path !== undefined) yield [key.slice(answerPrefix.length) as AgentId, path]
-  }
-}
-
-function pathOf(text: string): MailPathName | undefined {
-  return mailPathNames.find((name) => name === text)
 }

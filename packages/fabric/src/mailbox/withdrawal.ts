@@ -4,13 +4,14 @@ import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import type { DeadLetters } from './dead-letters.ts'
+import { hides } from './hidden-paths.ts'
 import * as limits from './limits.ts'
+import type { PathWish } from './path-choice.ts'
 import type { Mail, MailStore } from './ports.ts'
 import type { ReceiptIntake } from './receipt-intake.ts'
 import { forgetMail, type Lane, type Recipient } from './recipient.ts'
 import type { RecipientTable } from './recipient-table.ts'
 import type { SentKeys } from './sent-keys.ts'
-import { hides } from './wishes.ts'
 
 interface WithdrawalParts {
   readonly clock: Clock
@@ -41,12 +42,13 @@ export class Withdrawal {
         const mails = store.outgoing(lane, from, page)
         if (mails.length === 0) break
         for (const mail of mails) {
+          const path = lane.wishes.get(mail.sequence)
           forgetMail(lane, mail.sequence)
           recipient.messages -= 1
           recipient.bytes -= mail.payload.length
           from = mail.sequence + 1
           if (mail.type === '' || mail.type === mailReceiptsTypeName) continue
-          this.#bury(recipient.agent, mail, error)
+          this.#bury(recipient.agent, mail, error, path)
           buried += 1
         }
         store.confirm(
@@ -61,10 +63,13 @@ export class Withdrawal {
     return buried
   }
 
-  #bury(peer: AgentId, mail: Mail, { message: reason }: Error): void {
+  #bury(peer: AgentId, mail: Mail, { message: reason }: Error, path?: PathWish): void {
     // If the caller sends the mail again under its key, it is a new mail.
     if (mail.isKeyed) this.#parts.keys.forget(peer, mail.id)
-    this.#parts.dead.bury({ side: 'out', peer, reason, atMs: this.#parts.clock.wallMs(), mail })
+    this.#parts.dead.bury(
+      { side: 'out', peer, reason, atMs: this.#parts.clock.wallMs(), mail },
+      path,
+    )
   }
 
   /** The number stays, without content, as long as the recipient may wait for it. */
@@ -77,11 +82,11 @@ export class Withdrawal {
       this.#giveUpWhenDurable(lane, sequence, error)
       return
     }
-    const wish = lane.wishes.get(sequence)
+    const path = lane.wishes.get(sequence)
     forgetMail(lane, sequence)
     if (mail === undefined) return
     const { to: peer } = lane
-    this.#bury(peer, mail, error)
+    this.#bury(peer, mail, error, path)
     const recipient = this.#parts.recipients.take(peer)
     recipient.bytes -= mail.payload.length
     // If nothing after it has left, the recipient is not waiting for it.
@@ -91,7 +96,7 @@ export class Withdrawal {
     }
     store.post(peer, { ...mail, type: '', payload: new Uint8Array(0), receipt: 'none' })
     // Any other path would show who writes to whom.
-    if (hides(wish)) lane.wishes.set(sequence, wish)
+    if (hides(path)) lane.wishes.set(sequence, path)
     lane.standIns ??= new Set()
     lane.standIns.add(sequence)
     lane.cursor = Math.min(lane.cursor, sequence)

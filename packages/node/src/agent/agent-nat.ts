@@ -12,8 +12,9 @@ export interface Holes {
 }
 
 export function punchesHoles({ configuration, options }: Creation): boolean {
-  const { nat, mesh, libp2p } = configuration
-  return nat.punchHoles && (mesh.isOn || libp2p.isOn) && options.isolation === undefined
+  const { nat, mesh, libp2p, htx } = configuration
+  const isHidden = htx.isRequired || options.isolation !== undefined
+  return nat.punchHoles && (mesh.isOn || libp2p.isOn) && !isHidden
 }
 
 export async function openAgentNat(creation: Creation, holes: Holes): Promise<HolePunching> {

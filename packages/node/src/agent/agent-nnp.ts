@@ -33,6 +33,11 @@ export interface AgentNnpParts {
 export function agentNnp(parts: AgentNnpParts): NnpEndpoint {
   const { agent, configuration, certificates, log, metrics, clock, logger } = parts
   const { identity } = certificates
+  if (configuration.htx.isRequired) {
+    const message =
+      'the neural network protocol has no camouflage, and htx.isRequired is set; use another agent for it'
+    throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
+  }
   const own = ownNetwork(certificates)
   if (identity === undefined || own === undefined) {
     const mend =

@@ -25,12 +25,13 @@ import { openHybridKey } from '../home/hybrid-key.ts'
 import { PeerMemory } from '../home/peer-memory.ts'
 import { type KeptBinding, keepBinding, openPostQuantumKey } from '../home/post-quantum-key.ts'
 import { openMailStore } from '../mailbox/agent-mail-store.ts'
-import { limitInRecord, relaysInRecord } from '../relay/agent-relay.ts'
+import { relaysInRecord, termsInRecord } from '../relay/agent-relay.ts'
 import type { configurationOf } from './agent-options.ts'
 import { addTrust } from './agent-peers.ts'
 import type { ConfiguredAgent } from './configured-agent.ts'
 import type { CreateAgentOptions } from './create-options.ts'
-import { OwnRecord } from './own-record.ts'
+import { OwnRecord, type OwnRecordParts } from './own-record.ts'
+import { PublicRecord } from './public-record.ts'
 
 /** What every step of creating an agent works with. */
 export interface Creation extends ReturnType<typeof configurationOf> {
@@ -60,6 +61,7 @@ export interface Belongings {
   readonly mailKeys: MailKeys
   readonly mailStore: MailStore
   readonly record: OwnRecord
+  readonly publicRecord: PublicRecord
   /** Its key for peers in FIPS mode; undefined if it runs in that mode itself. */
   readonly companion: (() => P256Companion) | undefined
   /** Undefined without a post-quantum key. */
@@ -124,7 +126,8 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   const mailStore = options.mailStore ?? openMailStore({ configuration, random, logger, clock })
   const place = { store, random, passphrase: options.passphrase }
   const hybridKey = await openHybridKey(place, configuration.keys.hybridRecords)
-  const record = recordOf(creation, { home, mailKeys, meshTrust }, hybridKey)
+  const recordParts = recordPartsOf(creation, { home, mailKeys, meshTrust }, hybridKey)
+  const record = new OwnRecord(recordParts)
   const postQuantumKey = await openPostQuantumKey(place, configuration.keys.postQuantum)
   const binding = postQuantumKey && opened.use(await keepBinding(home, postQuantumKey, creation))
   return {
@@ -139,6 +142,7 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
     mailKeys,
     mailStore,
     record,
+    publicRecord: new PublicRecord(record, recordParts),
     claim,
     companion: configuration.crypto?.isFips
       ? undefined
@@ -171,19 +175,19 @@ async function requireIsolation({ store }: Home, isIsolated: boolean): Promise<v
   throw new NodeError('NODE_HOME', message, { kind: 'usage' })
 }
 
-function recordOf(
+function recordPartsOf(
   { configuration, clock, logger, agent }: Creation,
   { home, mailKeys, meshTrust }: Pick<Belongings, 'home' | 'mailKeys' | 'meshTrust'>,
   hybridKey: SigningKey | undefined,
-): OwnRecord {
-  return new OwnRecord({
+): OwnRecordParts {
+  return {
     keys: home.keys,
     hybridKey,
     clock,
     logger,
     name: configuration.name,
     addresses: () => [
-      ...limitInRecord(configuration),
+      ...termsInRecord(configuration),
       ...relaysInRecord(configuration),
       ...withUrlPath(
         [...configuration.announce, ...agent().addresses],
@@ -192,5 +196,5 @@ function recordOf(
     ],
     mailKeys: configuration.crypto?.isFips ? undefined : mailKeys,
     pass: meshTrust && ((expiresMs) => meshTrust.pass(expiresMs)),
-  })
+  }
 }

@@ -32,7 +32,7 @@ import { restoreHealth } from '../backup/restore-todo.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { watchExpiry } from '../certificates/certificate-expiry.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { type AgentCore, topicRecords } from '../core.ts'
+import { type AgentCore, publicRecord, topicRecords } from '../core.ts'
 import { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import { NameSearch } from '../discovery/name-search.ts'
 import { FeatureRunner } from '../features/agent-features.ts'
@@ -208,6 +208,10 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     return this.#state.record.current()
   }
 
+  [publicRecord](): PeerRecord {
+    return this.#state.publicRecord.current()
+  }
+
   // ── Messages ───────────────────────────────────────────────────────────────────────────────────────────
 
   readonly handle: Agent['handle'] = (type: string, handler: Handler<never>) => {
@@ -238,7 +242,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   /** Listens on one more address. Resolves when the agent's record names its address. */
   async listen(address: string): Promise<void> {
     await this.fabric.listen(address)
-    await this.#state.record.settled()
+    await this.#state.publicRecord.settled()
     this.mesh?.announce()
   }
 

@@ -31,6 +31,7 @@ import type { Underlay } from './agent-transports.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
 import type { OwnRecord } from './own-record.ts'
+import type { PublicRecord } from './public-record.ts'
 
 /** What an agent consists of beside its fabric. */
 export interface AgentState {
@@ -48,6 +49,7 @@ export interface AgentState {
   readonly clock: Clock
   readonly random: Random
   readonly record: OwnRecord
+  readonly publicRecord: PublicRecord
   readonly environment: SessionEnvironment
   readonly binding: KeptBinding | undefined
   readonly mailKeys: MailKeys
@@ -92,6 +94,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
         logger,
       }),
     record: () => state.record.current(),
+    publicRecord: () => state.publicRecord.current(),
     renewRecord: () => state.record.settled().then(() => state.record.current()),
     rememberPeer: (peer: AgentId) => rememberPeer(agent, peer),
     withdrawJoinToken: (id: string) => joining.home.tokens.withdraw(id),

@@ -49,7 +49,6 @@ export interface Services {
 
 interface ServingAgent extends Pick<AgentCore, 'fabric' | 'access' | 'trust'> {
   readonly mesh: AgentMesh | undefined
-  readonly features: { hides(peer: AgentId): boolean }
 }
 
 const typeName = 'mesh-services'
@@ -142,7 +141,7 @@ function ownTypes({ fabric }: ServingAgent): string[] {
 
 /** Connected peers come first, because they are the cheapest to ask. */
 function candidatesOf(agent: ServingAgent, topic: string | undefined): AgentId[] {
-  const { fabric, trust, mesh, features, access } = agent
+  const { fabric, trust, mesh, access } = agent
   const connected = fabric.peers()
   const dark = new Set(connected.filter((one) => one.transport === darkTransportName).map(idOf))
   const addressed = trust.list().filter((one) => fabric.known(one.agent)?.addresses.length)
@@ -158,7 +157,9 @@ function candidatesOf(agent: ServingAgent, topic: string | undefined): AgentId[]
       roles === undefined || allows(access.guard.rules.policy, roles, 'receives', typeName)
     return fabric.audience.includes(id, { type: typeName }) ?? forecast
   }
-  return [...new Set(all)].filter((id) => !features.hides(id) && !dark.has(id) && mayBeAsked(id))
+  return [...new Set(all)].filter(
+    (id) => !fabric.hiding.hides(id) && !dark.has(id) && mayBeAsked(id),
+  )
 }
 
 /** Keeps of the answer what this agent can call: its own rules count too, and what the mesh knows. */

@@ -10,6 +10,7 @@ import { openAgentRelay } from '../relay/agent-relay.ts'
 import { type Holes, openAgentNat } from './agent-nat.ts'
 import { learnAddress, rememberPeers } from './agent-peers.ts'
 import type { Belongings, Creation } from './belongings.ts'
+import { listenAddresses } from './camouflage.ts'
 import type { NodeAgent } from './node-agent.ts'
 import { listenOnAll } from './own-listeners.ts'
 import { returnToPeers } from './peer-return.ts'
@@ -30,29 +31,27 @@ export interface StartParts {
 export async function startAgent(parts: StartParts): Promise<void> {
   const { creation, belongings, introductions, named, holes } = parts
   const { configuration, options, clock, random, logger } = creation
-  const { home, memory, mailKeys, mailStore, record } = belongings
+  const { home, memory, mailKeys, mailStore, publicRecord } = belongings
   const agent = creation.agent()
   const state = { configuration, home, mailKeys, mailStore, clock, random, logger }
   // Loaded before the agent listens, so that no session waits for it.
   const { AgentMesh } = configuration.mesh.isOn ? await import('../mesh/agent-mesh.ts') : {}
-  await record.settled()
+  await publicRecord.settled()
   for (const peer of memory.list()) agent.fabric.learn(peer)
   rememberPeers(agent, logger)
   const hasHome = (configuration.home ?? options.store) !== undefined
   if (hasHome) await agent[topicRecords].open(home.store)
   const isStoreLasting = (options.mailStore ?? mailFileOf(configuration)) !== undefined
-  agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, ...state }))
+  const { promise: started, resolve: setStarted } = Promise.withResolvers<true>()
+  agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, started, ...state }))
   tellServices(agent)
   options.prepare?.(named)
   if (holes !== undefined) agent.nat = agent.use(await openAgentNat(creation, holes))
   if (configuration.quic.fallBackToTcp)
     agent.use(new TcpFallback({ agent: agent.fabric, clock, logger, isTcpFaster: usesBbr }))
-  const listening = { addresses: configuration.listen, logger }
+  const listening = { addresses: listenAddresses(configuration), logger }
   const { keepsPorts: movesNamedPorts } = configuration
-  if (
-    movesNamedPorts ||
-    (hasHome && configuration.listen.some((one) => /p\/0(?:\/|$)/.test(one)))
-  ) {
+  if (movesNamedPorts || (hasHome && listening.addresses.some((one) => /p\/0(?:\/|$)/.test(one)))) {
     const { listenOnKeptPorts } = await import('./kept-ports.ts')
     agent.portHealth = await listenOnKeptPorts({
       ...listening,
@@ -77,6 +76,7 @@ export async function startAgent(parts: StartParts): Promise<void> {
   await agent.discovery.start(introductions)
   const others = options.discoveries ?? []
   for (const way of waysOf({ ...state, agent, others })) await agent.discovery.start(way)
+  setStarted(true)
   agent.use(returnToPeers(named, { agent, clock, random }))
   const { mailbox } = agent.fabric
   if (mailbox.stats.outbox.length === 0) return

@@ -5,7 +5,7 @@
 import { type Clock, describeError, type Logger, type Store, type Timer } from '@myelin/base'
 import type { TopicMemory, TopicRecordKind } from '@myelin/fabric'
 import { type AgentId, type DocumentForm, parseAgentId, SharedDocument } from '@myelin/identity'
-import { darkTransportName, isDarkPeer, onionTransportName } from '@myelin/transport/hidden-address'
+import { darkTransportName, onionTransportName } from '@myelin/transport/hidden-address'
 import type { AgentCore } from '../core.ts'
 
 /** How long a new subscription and an advanced position wait to be stored, in ms. */
@@ -21,9 +21,7 @@ const form: DocumentForm<string, unknown> = {
 }
 
 export interface TopicRecordParts {
-  readonly agent: Pick<AgentCore, 'access' | 'fabric'> & {
-    readonly features: { hides(peer: AgentId): boolean }
-  }
+  readonly agent: Pick<AgentCore, 'access' | 'fabric'> & {}
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -63,8 +61,8 @@ export class TopicRecords implements TopicMemory, AsyncDisposable {
   }
 
   mayRemember(peer: AgentId): boolean {
-    const { access, fabric, features } = this.#parts.agent
-    if (features.hides(peer) || isDarkPeer(fabric, peer) || access.judge.isShut(peer)) return false
+    const { access, fabric } = this.#parts.agent
+    if (fabric.hiding.hides(peer) || access.judge.isShut(peer)) return false
     const links = fabric.internals.works.connections.links.all(peer)
     return !links.some(({ session }) => hiddenTransports.includes(session.transport))
   }

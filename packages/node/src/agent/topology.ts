@@ -90,12 +90,16 @@ export async function topologyOf(agent: NodeAgent): Promise<Topology> {
   return { self, agents, links: [...links.values()], ways: agent.network.discovery.snapshot().ways }
 }
 
-/** Without the peers with which this agent hides that it talks. */
+/**
+ * A hidden peer is listed if, and only if, the shape of the mesh joins the two, whether they have a
+ * session or not. A missing link would point at the pair, and so would its place in the list.
+ */
 function linksOf(agent: NodeAgent): AgentId[] {
   const features = runnerOf(agent)
-  return agent
+  const open = agent
     .peers()
     .filter(({ agent: id, transport }) => !features.hides(id) && transport !== darkTransportName)
-    .map(({ agent: id }) => id)
-    .slice(0, linksMax)
+  const own = agent.mesh?.topology.members().find(({ agent: id }) => id === agent.id)
+  const hidden = own?.joined.filter((id) => features.hides(id)) ?? []
+  return [...open.map(({ agent: id }) => id), ...hidden].sort().slice(0, linksMax)
 }

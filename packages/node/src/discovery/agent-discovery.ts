@@ -24,15 +24,17 @@ import type {
 } from '@myelin/mesh'
 import { Directory } from '@myelin/mesh/basics'
 import { splitPeer, tunnelTarget } from '@myelin/transport'
-import { withoutOnions } from '@myelin/transport/hidden-address'
+import { hasSiteCode, withoutOnions } from '@myelin/transport/hidden-address'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
-import type { AgentCore } from '../core.ts'
+import { type AgentCore, publicRecord } from '../core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { nameWaitMs } from './limits.ts'
 import type { NameWait } from './name-search.ts'
 
 export interface AgentDiscoveryParts {
-  readonly agent: Pick<AgentCore, 'fabric' | 'record'> & { readonly mesh: AgentMesh | undefined }
+  readonly agent: Pick<AgentCore, 'fabric' | typeof publicRecord> & {
+    readonly mesh: AgentMesh | undefined
+  }
   readonly trust: TrustStore
   readonly meshTrust: MeshTrust | undefined
   readonly connectionsMax: number
@@ -187,8 +189,10 @@ export class AgentDiscovery implements AsyncDisposable {
       rendezvous: meshTrust?.key.rendezvous,
       announcement: () => ({
         agent: agent.fabric.id,
-        addresses: agent.fabric.addresses.map((address) => splitPeer(address).address),
-        record: agent.record(),
+        addresses: agent.fabric.addresses
+          .map((address) => splitPeer(address).address)
+          .filter((address) => !hasSiteCode(address)),
+        record: agent[publicRecord](),
         mark: meshTrust?.key.markOf(agent.fabric.id),
       }),
       seen: (sighting) => {

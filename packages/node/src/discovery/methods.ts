@@ -34,7 +34,9 @@ export function waysOf(parts: WaysParts): Discovery[] {
     gossip: () => agent.mesh && gossip(agent.mesh),
     dht: () => agent.libp2p?.discovery,
   }
-  return discovery.use.map((name) => {
+  // Multicast shows every device of the network that there is an agent.
+  const used = discovery.use.filter((name) => name !== 'mdns' || !configuration.htx.isRequired)
+  return used.map((name) => {
     const way = others.find((other) => other.name === name) ?? ways[name]()
     if (way !== undefined) return way
     const mend = name === 'gossip' ? 'set mesh.isOn to true' : 'set libp2p.isOn to true'

@@ -7,7 +7,6 @@
 import { RecentMap } from '@myelin/base'
 import { type Fabric, FabricError } from '@myelin/fabric'
 import { type AgentId, agentNameText, type TrustEntry, type TrustStore } from '@myelin/identity'
-import { isDarkPeer } from '@myelin/transport/hidden-address'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { earlierHoldersMax, lookupValidMs, rememberedNamesMax } from './limits.ts'
 
@@ -121,7 +120,10 @@ export class NameClaims {
   #isConnectedAs(id: AgentId, name: string): boolean {
     const { fabric } = this.#parts.agent
     const isIt = matcher(name)
-    return fabric.sessionsWith(id).some(({ peer }) => isIt(peer.name)) && !isDarkPeer(fabric, id)
+    return (
+      fabric.sessionsWith(id).some(({ peer }) => isIt(peer.name)) &&
+      fabric.hiding.routeTo(id) !== 'dark'
+    )
   }
 
   #isGone(id: AgentId): boolean {

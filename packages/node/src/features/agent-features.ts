@@ -78,13 +78,15 @@ export class FeatureRunner implements AgentFeatures {
 
   /** Adds the members of the features to the agent. Throws `NODE_FEATURE` for a name that is taken. */
   async attach(agent: { readonly network: object; readonly topics: object }): Promise<void> {
-    const { types, mailbox } = this.#host.fabric
+    const { types, mailbox, hiding } = this.#host.fabric
     for (const feature of this.features) requireFreeTypes(feature, types)
     const names = this.features.flatMap(typeNamesOf)
     keepTypesForFeatures(types, names)
     // Unread mail goes to a handler as soon as there is one, and would open a feature that is half attached.
     for (const type of names) mailbox.limitHandler(type, () => false)
     for (const slot of this.#slots) await slot.attach()
+    for (const { attached } of this.#slots)
+      if (attached.hides) hiding.sources.push((peer) => attached.hides?.(peer) === true)
     const rank = ({ feature }: Slot) => Number(isLaterBuiltIn(feature))
     for (const { attached, feature } of this.#slots.toSorted((a, b) => rank(a) - rank(b))) {
       addMembers(agent, attached.members ?? {}, feature)
@@ -126,7 +128,7 @@ export class FeatureRunner implements AgentFeatures {
   }
 
   hides(peer: AgentId): boolean {
-    return this.#slots.some(({ attached }) => attached.hides?.(peer))
+    return this.#host.fabric.hiding.hides(peer)
   }
 
   isKeyName(text: string): boolean {

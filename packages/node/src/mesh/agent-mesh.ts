@@ -7,8 +7,8 @@ import type { PublicationHandler } from '@myelin/fabric'
 import {
   type BroadcastOutcome,
   type Handler,
+  isCallable,
   type PeerTarget,
-  parseRelayAddress,
   type Received,
   type ServedTopic,
 } from '@myelin/fabric'
@@ -330,7 +330,7 @@ export class AgentMesh implements AsyncDisposable {
 
   #describe() {
     const { name, addresses, sequence } = this.#parts.agent.record()
-    const callable = addresses.filter((address) => parseRelayAddress(address) === undefined)
+    const callable = addresses.filter(isCallable)
     const position = ownPosition(this.#parts.configuration)
     // Routes and mixes need a full list, and a bounded view would publish the offer as a topic.
     const topics = [...this.#gossip.topics, ...(this.isBounded ? [] : [encodeOffer(this.offer)])]

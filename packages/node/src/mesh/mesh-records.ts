@@ -4,7 +4,6 @@
 
 import { type AgentId, decodePeerRecord, type PeerRecord, publicKeyOf } from '@myelin/identity'
 import type { Membership } from '@myelin/mesh'
-import { isDarkPeer } from '@myelin/transport/hidden-address'
 import type { AgentCore } from '../core.ts'
 import { registerBytes } from './byte-types.ts'
 import { answerAbout, type Fetching, type PaperSources } from './paper-sources.ts'
@@ -41,6 +40,7 @@ export class MeshRecords implements Disposable {
     // A bounded view does not know the number of the newest record, so it takes the first answer.
     let newest = membership.member(id)?.recordSequence ?? (sources.isBounded ? Infinity : 0)
     let best = this.#known(id)
+    if (this.#isDark(id)) return best
     const asked = sources.of(id, forwarder)
     while (best === undefined || best.sequence < newest) {
       const { value: peer } = asked.next()
@@ -61,7 +61,11 @@ export class MeshRecords implements Disposable {
 
   /** The record of a dark domain would tell the asker that this agent has called it. */
   #shared(id: AgentId): PeerRecord | undefined {
-    return isDarkPeer(this.#agent.fabric, id) ? undefined : this.#known(id)
+    return this.#isDark(id) ? undefined : this.#known(id)
+  }
+
+  #isDark(id: AgentId): boolean {
+    return this.#agent.fabric.hiding.routeTo(id) === 'dark'
   }
 
   #known(id: AgentId): PeerRecord | undefined {

@@ -16,7 +16,7 @@ import { type HealthLine, NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type Credentials, decodeCredentials } from '@myelin/session'
 import type { Configuration } from '../configuration/config-settings.ts'
-import type { AgentCore } from '../core.ts'
+import { type AgentCore, publicRecord } from '../core.ts'
 import { EnginePublication } from './engine-publication.ts'
 
 const retryMs = 5_000
@@ -26,7 +26,7 @@ const certificateCheckMs = 5_000
 
 export interface AgentEngineParts
   extends Pick<SealedPathParts, 'signer' | 'random' | 'recordOf' | 'refusalOf'> {
-  readonly agent: Pick<AgentCore, 'access' | 'certificates' | 'fabric' | 'record'>
+  readonly agent: Pick<AgentCore, 'access' | 'certificates' | 'fabric' | typeof publicRecord>
   readonly configuration: Configuration
   readonly records: RecordBook
   readonly clock: Clock
@@ -145,7 +145,7 @@ function useEngine(engine: MailEngine, parts: AgentEngineParts): AsyncDisposable
       clock,
       logger,
       checkMs: recordCheckMs,
-      current: () => agent.record().encoded,
+      current: () => agent[publicRecord]().encoded,
       publish: (encoded) => engine.tellRecord(id, encoded),
     }),
   )

@@ -16,6 +16,8 @@ import {
   MailRelay,
   MemoryMailStore,
   messageLimitText,
+  onlyCamouflagedEntry,
+  onlyMixesEntry,
   parseRelayAddress,
   RecordBook,
   registerRelayTypes,
@@ -28,7 +30,6 @@ import type { HealthLine } from '@myelin/feature'
 import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
 import { LastingMailStore } from '@myelin/mailbox'
 import { splitPeer } from '@myelin/transport'
-import { darkTarget, isDarkPeer } from '@myelin/transport/hidden-address'
 import { peerRoomOf } from '../admission/peer-room.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
@@ -51,6 +52,8 @@ export interface AgentRelayParts extends IntakeSetup {
   readonly home: Home
   /** Whether the mail store may outlive the agent. */
   readonly isStoreLasting: boolean
+  /** Resolves when the agent can authorize senders. It never does if the start fails. */
+  readonly started: Promise<true>
   readonly random: Random
   readonly logger: Logger
 }
@@ -97,10 +100,15 @@ export function relaysInRecord(configuration: Configuration): readonly string[] 
   )
 }
 
-/** Prevents others from leaving mail there that this agent cannot get. */
-export function limitInRecord({ limits }: Configuration): readonly string[] {
+/** What senders have to know while this agent is away: how large its mail may be, and how it wants to be reached. */
+export function termsInRecord({ limits, mesh, mix, htx }: Configuration): readonly string[] {
   const { messageBytesMax } = limits
-  return messageBytesMax < packetPayloadBytesMax ? [messageLimitText(messageBytesMax)] : []
+  const hasMixes = mesh.isOn && mesh.view === 'full' && mix.isOn
+  return [
+    ...(messageBytesMax < packetPayloadBytesMax ? [messageLimitText(messageBytesMax)] : []),
+    ...(hasMixes && mix.mode === 'strict' ? [onlyMixesEntry] : []),
+    ...(htx.isRequired ? [onlyCamouflagedEntry] : []),
+  ]
 }
 
 export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay> {
@@ -109,6 +117,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const store = parts.isStoreLasting ? parts.mailStore : { note: () => {}, notes: () => new Map() }
   const records = new RecordBook(store, clock, (record) => agent.access.judge.accepts(record))
   records.spare(peerRoomOf({ fabric: agent.fabric, trust: home.trust, configuration }))
+  agent.fabric.hiding.storedRecord = (id) => records.get(id)
   await using opened = new AsyncDisposableStack()
   const relays = ownRelays(configuration)
   const ids = relays.map((relay) => relay.agent)
@@ -127,7 +136,16 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const intake = opened.use(await openIntake(parts, askKeepers))
   registerRelayTypes(agent.fabric)
   opened.use(learnRecords(agent.fabric, records))
-  opened.use(fetchFromRelays(agent.fabric, (sealed, relay) => takeKept(sealed, relay, intake)))
+  // Keepers bring mail at once. Before the stored records and the mesh are there, its senders would be refused.
+  const closed = Promise.withResolvers<false>()
+  const isStarted = Promise.race([parts.started, closed.promise])
+  const whenStarted = async (taking: () => Promise<string | undefined>) =>
+    (await isStarted) ? await taking() : 'mail_no_room'
+  opened.use(
+    fetchFromRelays(agent.fabric, (sealed, relay) =>
+      whenStarted(() => takeKept(sealed, relay, intake)),
+    ),
+  )
   for (const { agent: relay, address } of relays) {
     await trustRelay(agent, relay, clock)
     agent.fabric.learn({ agent: relay, addresses: [address] })
@@ -175,9 +193,10 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     signer: home.keys,
     recordOf,
     refusalOf,
-    take: (sealed) => take(sealed, { search: askBroker }, intake),
+    take: (sealed) => whenStarted(() => take(sealed, { search: askBroker }, intake)),
   })
   opened.use(engine)
+  opened.defer(() => closed.resolve(false))
   const service = configuration.relay.isOn ? openService(parts) : undefined
   if (service !== undefined) {
     opened.defer(() => service.close())
@@ -260,16 +279,7 @@ function learnRecords(fabric: Fabric, records: RecordBook): Disposable {
   })
 }
 
-/**
- * The record of a dark domain would tell the asker that this agent has called it. A stored one shows
- * by its address whose it is, also after a restart.
- */
-function withoutDomains(fabric: Fabric, records: RecordBook): Pick<RecordBook, 'get'> {
-  return {
-    get(id) {
-      const record = records.get(id)
-      const hasDarkAddress = record?.addresses.some((address) => darkTarget(address) !== undefined)
-      return hasDarkAddress === true || isDarkPeer(fabric, id) ? undefined : record
-    },
-  }
+/** The record of a dark domain would tell the asker that this agent has called it. */
+function withoutDomains({ hiding }: Fabric, records: RecordBook): Pick<RecordBook, 'get'> {
+  return { get: (id) => (hiding.routeTo(id) === 'dark' ? undefined : records.get(id)) }
 }

@@ -9,7 +9,7 @@ import {
 import { isLapse, type Judgement } from '@myelin/guard'
 import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
 import type { Credentials } from '@myelin/session'
-import type { AgentCore } from '../core.ts'
+import type { AgentCore, publicRecord } from '../core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { askForCertificate } from '../mesh/certificate-question.ts'
 import type { DeferredParcels } from './deferred-parcels.ts'
@@ -25,7 +25,7 @@ const innocent: ReadonlySet<SealedIntakeFault> = new Set([
 export interface RelayHost
   extends Pick<
     AgentCore,
-    'access' | 'certificates' | 'fabric' | 'metrics' | 'record' | 'securityLog' | 'trust'
+    'access' | 'certificates' | 'fabric' | 'metrics' | typeof publicRecord | 'securityLog' | 'trust'
   > {
   readonly mesh: AgentMesh | undefined
 }
@@ -136,6 +136,12 @@ function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost
   return judged?.isValid === false && isLapse(judged.refusal.reason)
 }
 
+/** A question for one record alone would show who has written through the mixes. */
+async function askForAllRecords({ mesh }: RelayHost): Promise<void> {
+  const alive = mesh?.members().filter(({ state }) => state === 'alive') ?? []
+  await Promise.all(alive.map(({ agent }) => mesh?.record(agent)))
+}
+
 export async function take(
   sealed: Uint8Array,
   { bringer, isMixed = false, search }: Origin,
@@ -174,6 +180,7 @@ export async function take(
   let taken = await attempt(false)
   let isUndecided = false
   if (stranger !== undefined) {
+    if (isMixed) await askForAllRecords(agent)
     // If we have not met an agent, or not recently, others have its record and certificate.
     await agent.mesh?.introduce(stranger)
     if (bringer !== undefined) isUndecided = await askRelay(agent, bringer, stranger)

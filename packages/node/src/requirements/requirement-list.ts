@@ -17,6 +17,7 @@ export const requiredSettings: readonly string[] = Object.entries({
   credentials: ['roles'],
   crypto: ['isFips'],
   dtn: ['requireTls'],
+  htx: ['isRequired'],
   mesh: ['roles'],
   metrics: ['allow'],
   mix: ['mode', 'authorities'],

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
+import type { Fabric } from '@myelin/fabric'
 import { inWorld, json, pair, subscribed } from './topic-world.ts'
 
 for (const how of ['restart', 'crash'])
@@ -72,7 +73,7 @@ test('a peer that the agent hides is neither called nor stored', () =>
     await first.close()
     assert.ok((await stored())?.includes(bob.id))
     const ann = await world.start('ann')
-    Object.assign(ann.features, { hides: () => true })
+    ;(ann as unknown as { fabric: Fabric }).fabric.hiding.sources.push(() => true)
     assert.equal((await ann.topics.publish('news', 1, json)).delivered, 0)
     assert.deepEqual(ann.peers(), [])
     await ann.close()

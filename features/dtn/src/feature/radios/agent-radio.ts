@@ -53,7 +53,7 @@ export async function openAgentRadio(parts: AgentRadioParts): Promise<AgentRadio
       ...parts,
       radios,
       sleepMs: settings.sleepMs,
-      swap: new RecordSwap({ record: () => core.record(), records: relay.records, random }),
+      swap: new RecordSwap({ record: () => core.publicRecord(), records: relay.records, random }),
       // To be in range is no attempt to get in, and `gateOf` would log each stranger as refused.
       admits: (id) => core.wouldAdmit(id) && judge.gateOf(id) !== undefined,
       allows: (id, bytes) => judge.gateOf(id)?.incoming(bundleTypeName, bytes) === 'allowed',

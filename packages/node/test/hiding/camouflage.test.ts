@@ -1,0 +1,90 @@
+// The setting htx.isRequired, and the code of a site in what strangers can read.
+
+import assert from 'node:assert/strict'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { systemRandom } from '@myelin/base/system'
+import { MeshKey } from '@myelin/identity'
+import { type CreateAgentOptions, createAgent, inMesh } from '@myelin/node'
+import { configurationOf } from '../../src/agent/agent-options.ts'
+import { checkCamouflage, exposingSettings } from '../../src/agent/camouflage.ts'
+
+const htx = { isRequired: true }
+const behindProxy = '/ip4/127.0.0.1/tcp/0/ws/htx'
+const plain = '/ip4/192.0.2.1/tcp/4001'
+const peer = `${plain}/p2p/12D3KooWP3gz8FF5tN3YZ9gtrTVwrE9BkwdGeymFuz4eJRQ6vYXy`
+
+const exposing: Readonly<Record<string, CreateAgentOptions>> = {
+  listen: { listen: ['/ip4/127.0.0.1/udp/0/quic-v1/htx'] },
+  announce: { announce: [plain] },
+  peers: { peers: [peer] },
+  'discovery.bootstrap': { discovery: { bootstrap: [peer] } },
+  'relay.use': { relay: { use: [peer] } },
+  'relay.engine': { relay: { engine: 'nats://192.0.2.1:4222' } },
+  'jobs.at': { jobs: { at: 'redis://192.0.2.1:6379' } },
+  'topics.broker': { topics: { broker: 'nats://192.0.2.1:4222' } },
+  'traces.url': { traces: { url: 'http://192.0.2.1:4318' } },
+  'metrics.host': { metrics: { host: '0.0.0.0', port: 9464 } },
+  'libp2p.isOn': { libp2p: { isOn: true } },
+  'nnp.listen': { nnp: { listen: ['/ip4/127.0.0.1/tcp/0/tls'] } },
+  'dtn.listen': { dtn: { listen: ['/ip4/127.0.0.1/tcp/0/tcpcl'] } },
+  'dtn.neighbours': { dtn: { neighbours: ['/ip4/192.0.2.1/tcp/4556/tcpcl'] } },
+  'bitchat.radios': { bitchat: { radios: ['lan'] } },
+}
+
+test('each setting that contradicts htx.isRequired is refused by name, before a socket opens', () => {
+  assert.deepEqual(Object.keys(exposing), Object.keys(exposingSettings))
+  for (const [name, options] of Object.entries(exposing)) {
+    const { configuration } = configurationOf({ ...options, htx })
+    const message = new RegExp(`without camouflage: ${name};`)
+    assert.throws(() => checkCamouflage(configuration), { code: 'NODE_CONFIGURATION', message })
+  }
+})
+
+test('with htx.isRequired, the defaults of a mesh open nothing, and a plain peer is refused', async () => {
+  await using other = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
+  const key = MeshKey.generate(systemRandom).toText()
+  const mesh = { ...inMesh.mesh, key }
+  const discoveries = [{ name: 'mdns', start: () => assert.fail('it must not start') }] as const
+  await using agent = await createAgent({ ...inMesh, mesh, htx, discoveries })
+  assert.deepEqual(agent.addresses, [`/tunnel/p2p/${agent.id}`])
+  assert.equal(agent.network.nat, undefined)
+  await assert.rejects(agent.connect(other.addresses[0] as string), { code: 'FABRIC_HIDDEN' })
+  const group = { name: 'all', address: '/ip4/239.77.3.2/udp/0' }
+  await assert.rejects(agent.udp.createGroup(group), { code: 'FABRIC_HIDDEN' })
+})
+
+test('a home remembers htx.isRequired', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-'))
+  await (await createAgent({ home: folder.path, htx })).close()
+  assert.match(
+    readFileSync(join(folder.path, 'myelin-requirements.json'), 'utf8'),
+    /htx\.isRequired/,
+  )
+})
+
+test('a peer that learns of the camouflage forgets the plain addresses from before', async () => {
+  await using hub = await createAgent({
+    htx: { ...htx, name: 'www.example.org' },
+    listen: [behindProxy],
+  })
+  await using ann = await createAgent()
+  ann.sessions.learn({ agent: hub.id, addresses: ['/ip4/127.0.0.1/tcp/1'] })
+  const record = hub.security.record()
+  ann.sessions.learn({ agent: hub.id, addresses: record.addresses, record })
+  assert.deepEqual(ann.sessions.known(hub.id)?.addresses, record.addresses.slice(1))
+})
+
+test('an agent that listens only behind a site warns of its plain sessions', async () => {
+  await using hub = await createAgent({ listen: [behindProxy] })
+  await using ann = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0/ws'] })
+  const line = async () => (await hub.health()).lines.find(({ check }) => check === 'camouflage')
+  assert.equal(await line(), undefined)
+  await hub.join(await ann.invite())
+  assert.deepEqual(
+    [(await line())?.state, (await line())?.figures],
+    ['warning', { plain_sessions: 1 }],
+  )
+})
