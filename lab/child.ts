@@ -50,12 +50,12 @@ export class Child {
     })
   }
 
-  /** Node raises the soft limit of open files to the hard one by itself. */
-  static async start(file: string): Promise<Child> {
+  /** `wrapper` is a command that runs Node. Node raises the soft limit of open files to the hard one by itself. */
+  static async start(file: string, wrapper: readonly string[] = []): Promise<Child> {
+    const node = [process.execPath, '--conditions=@myelin/source', '--expose-gc', file]
+    const [program = '', ...words] = [...wrapper, ...node]
     const child = new Child(
-      spawn(process.execPath, ['--conditions=@myelin/source', '--expose-gc', file], {
-        stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      }),
+      spawn(program, words, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }),
     )
     await child.#waiting.get(0)?.promise
     return child
