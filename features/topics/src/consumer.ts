@@ -262,6 +262,7 @@ export class Consumer {
     const { database, clock } = this.#parts
     const queue = new ReadQueue<Unfinished>({
       clock,
+      keepsRefused: true,
       count: () => undefined,
       finish: (entry) => this.#rows.remove(entry),
       settled: () => database.settled(),

@@ -84,6 +84,7 @@ export class Inbox {
     })
     this.#dead = new ReadQueue({
       ...shared,
+      keepsRefused: true,
       count: () => undefined,
       finish: (entry) => void this.#change((changes) => this.#delete('dead', entry, changes)),
     })

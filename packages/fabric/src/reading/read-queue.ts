@@ -33,7 +33,7 @@ export interface Taken extends MessageEnds {
 export interface QueueReaderOptions {
   /** After so many readers have failed or died with a message, it is a dead letter. The default is 5. */
   readonly attemptsMax?: number | undefined
-  /** Reads the dead letters instead. `ack` and `refuse` delete one. */
+  /** Reads the dead letters instead. Only `ack` deletes one. */
   readonly deadLetters?: boolean | undefined
 }
 
@@ -52,6 +52,8 @@ export type QueueOutcome = MessageOutcome | 'failed'
 
 export interface QueueStore<Entry> {
   readonly clock: Clock
+  /** True for dead letters. One that is refused stays, and is handed out again when its reader has closed. */
+  readonly keepsRefused?: boolean
   /** Stores the attempts of an entry. It is handed out when the promise has resolved. */
   count(entry: Entry): Promise<void> | undefined
   /** Deletes an entry, or makes it a dead letter. */
@@ -77,6 +79,14 @@ interface Slot<Entry> {
   holder: object | undefined
   pause: Timer | undefined
   outcome: QueueOutcome | 'dropped' | undefined
+}
+
+/** What one reader has. */
+interface Holdings<Entry> {
+  /** By the message that it got. */
+  readonly held: Map<object, Slot<Entry>>
+  /** The dead letters that it has refused. */
+  readonly refused: Slot<Entry>[]
 }
 
 export class ReadQueue<Entry extends QueueEntry> {
@@ -141,11 +151,11 @@ export class ReadQueue<Entry extends QueueEntry> {
 
   reader<Message extends object>(reading: QueueReading<Entry, Message>): Reader<Message & Taken> {
     const attemptsMax = checkedAttempts(reading.attemptsMax) ?? readAttemptsMax
-    /** What this reader has, by the message that it got. */
-    const held = new Map<object, Slot<Entry>>()
+    const holdings: Holdings<Entry> = { held: new Map(), refused: [] }
+    const { held, refused } = holdings
     return new Reader({
       clock: this.#store.clock,
-      claim: () => this.#claim(reading, attemptsMax, held),
+      claim: () => this.#claim(reading, attemptsMax, holdings),
       watch: (wake) => {
         this.#watchers.add(wake)
         return { [Symbol.dispose]: () => void this.#watchers.delete(wake) }
@@ -163,6 +173,9 @@ export class ReadQueue<Entry extends QueueEntry> {
       close: () => {
         for (const [message, slot] of held) if (slot.holder === message) this.#putBack(slot)
         held.clear()
+        for (const slot of refused.splice(0)) this.#putBack(slot)
+        // No limit of attempts ends a program that opens one reader after another.
+        if (this.#store.keepsRefused === true) this.#hasReleased = true
         reading.closed?.()
       },
     })
@@ -183,7 +196,7 @@ export class ReadQueue<Entry extends QueueEntry> {
   #claim<Message extends object>(
     reading: QueueReading<Entry, Message>,
     attemptsMax: number,
-    held: Map<object, Slot<Entry>>,
+    holdings: Holdings<Entry>,
   ): (Message & Taken) | Promise<(Message & Taken) | undefined> | undefined {
     for (let slot = this.#shift(); slot !== undefined; slot = this.#shift()) {
       const { entry } = slot
@@ -193,12 +206,13 @@ export class ReadQueue<Entry extends QueueEntry> {
       const presented = isSpent ? undefined : reading.present(entry)
       if (presented === undefined) {
         this.#unseen = entry.attempts === 0 ? entry.gap : undefined
-        this.#finish(slot, isSpent ? 'failed' : 'refused')
+        if (this.#store.keepsRefused === true) holdings.refused.push(slot)
+        else this.#finish(slot, isSpent ? 'failed' : 'refused')
         continue
       }
-      const message = this.#hand(slot, presented, held)
+      const message = this.#hand(slot, presented, holdings)
       const counting = this.#store.count(entry) ?? this.#yieldAfterRelease()
-      return counting?.then(() => (held.has(message) ? message : undefined)) ?? message
+      return counting?.then(() => (holdings.held.has(message) ? message : undefined)) ?? message
     }
     reading.starve?.()
     return undefined
@@ -214,14 +228,19 @@ export class ReadQueue<Entry extends QueueEntry> {
   #hand<Message extends object>(
     slot: Slot<Entry>,
     presented: Message,
-    held: Map<object, Slot<Entry>>,
+    { held, refused }: Holdings<Entry>,
   ): Message & Taken {
     const { entry } = slot
     const ends = messageEnds({
       finish: async (outcome) => {
         held.delete(message)
         if (this.#end !== undefined) throw this.#end.failure ?? closed()
-        if (slot.outcome === undefined) this.#finish(slot, outcome)
+        const stays = outcome === 'refused' && this.#store.keepsRefused === true
+        if (slot.outcome === undefined && stays) {
+          if (slot.holder !== message) return
+          slot.holder = undefined
+          refused.push(slot)
+        } else if (slot.outcome === undefined) this.#finish(slot, outcome)
         else if ((slot.outcome === 'failed' ? 'refused' : slot.outcome) !== outcome)
           throw messageEnded(
             `was ${slot.outcome === 'failed' ? 'given up' : slot.outcome}`,

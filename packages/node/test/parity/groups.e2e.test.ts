@@ -208,6 +208,11 @@ bothWays(
           return await ack()
         }
       })
+    {
+      using refusing = group.inbox({ deadLetters: true })
+      await (await refusing.next())?.refuse()
+      seen.push(await refusing.next({ timeoutMs: 0 }))
+    }
     const { lines } = await scene.agent.health()
     using dead = group.inbox({ deadLetters: true })
     return [
@@ -216,7 +221,7 @@ bothWays(
       lines.some(({ check }) => check === 'dead-letters'),
     ]
   },
-  [[1, 1, 0], [1, 1, 1], [2, 2, 0], bytes(1), true],
+  [[1, 1, 0], [1, 1, 1], [2, 2, 0], undefined, bytes(1), true],
 )
 
 bothWays(

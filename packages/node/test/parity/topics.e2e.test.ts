@@ -83,3 +83,24 @@ bothWays(
   },
   [[0], true, { topic: 'news', reason: 'dropped', count: 1 }, 302, { reason: 'dropped', count: 1 }],
 )
+
+bothWays(
+  'a dead letter stays until it is acknowledged',
+  async ({ agent }) => {
+    await agent.topics.retain('orders')
+    for (const order of ['a', 'b']) await agent.topics.publish('orders', order, json)
+    const seen: unknown[] = []
+    const read = async (deadLetters: boolean, end: 'ack' | 'refuse' | undefined) => {
+      using reader = await agent.topics.inbox('orders', { deadLetters, attemptsMax: 1 })
+      const next = () => reader.next({ timeoutMs: 0 })
+      for (let one = await next(); one !== undefined && seen.length < 20; one = await next()) {
+        seen.push(one.payload)
+        if (end !== undefined) await one[end]()
+      }
+    }
+    await read(false, 'refuse')
+    for (const end of ['refuse', undefined, undefined, 'ack', 'ack'] as const) await read(true, end)
+    return seen.join('')
+  },
+  'ab'.repeat(5),
+)
