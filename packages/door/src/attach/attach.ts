@@ -123,8 +123,15 @@ async function featureMembers(
     hold: (work) => attachment.hold(work),
     keep: (what, open) => attachment.keep(what, (link, signal) => open(methodsAt(link), signal)),
     read: <Item extends MessageEnds>({ flag, subject, options, isTyped }: DoorReading) => {
-      const payloadOf = (frame: DoorFrame) =>
-        isTyped ? receivedOf(types, frame).payload : new Uint8Array(frame.payload)
+      const payloadOf = (frame: DoorFrame): unknown => {
+        try {
+          if (isTyped) return receivedOf(types, frame).payload
+        } catch (error) {
+          // It may be a dead letter because it does not fit its type.
+          if (Object(options).deadLetters !== true) throw error
+        }
+        return new Uint8Array(frame.payload)
+      }
       const request = { op: op.read, flags: flag, type: subject, options, payloadOf }
       const source = new DoorInbox<Item>(attachment, request)
       return { reader: new Reader(source), ready: source.ready }

@@ -1,3 +1,4 @@
+import { err, ok } from '@myelin/base'
 import type { TopicGap } from '@myelin/fabric'
 import { bothWays, codeOf } from './both-ways.ts'
 
@@ -103,4 +104,21 @@ bothWays(
     return seen.join('')
   },
   'ab'.repeat(5),
+)
+
+bothWays(
+  'the reader of a dead letter that does not fit its type gets bytes',
+  async ({ agent, peer }) => {
+    const type = { name: 'order', encode: () => Uint8Array.of(7) }
+    peer.types.register({ ...type, decode: ok })
+    agent.types.register({ ...type, decode: () => err('order_malformed') })
+    await peer.topics.retain('orders')
+    await peer.topics.publish('orders', 1, { type: 'order' })
+    await peer.topics.publish('orders', 2, json)
+    using reader = await agent.topics.inbox('orders', { from: 'peer' })
+    const good = await reader.next()
+    using dead = await agent.topics.inbox('orders', { from: 'peer', deadLetters: true })
+    return [good?.payload, (await dead.next({ timeoutMs: 5000 }))?.payload]
+  },
+  [2, Uint8Array.of(7)],
 )
