@@ -29,8 +29,8 @@ func (s Topics) List(ctx context.Context) (TopicListResult, error) {
 	return call[TopicListResult](ctx, s.agent, "topic-list", nil)
 }
 
-// Forget stops retaining a topic and deletes it. With reader, it deletes only the cursors of that
-// name.
+// Forget stops retaining a topic and deletes it. With reader, it deletes only the cursors and dead
+// letters of that name.
 func (s Topics) Forget(ctx context.Context, params TopicForgetParams) error {
 	return do(ctx, s.agent, "topic-forget", params)
 }

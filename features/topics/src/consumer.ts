@@ -120,8 +120,9 @@ export class Consumer {
     this.#stop()
   }
 
-  delete(): void {
-    this.close()
+  /** Deletes what is stored. Open readers reject with `failure`. */
+  delete(failure: unknown): void {
+    this.close(failure)
     this.#rows.delete()
   }
 

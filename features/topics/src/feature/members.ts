@@ -67,7 +67,7 @@ export interface RetainedTopics {
   ): Promise<MessageReader<TakenPublication<Payload>>>
   /** Lists the topics that this agent retains, and its readers. */
   retained(): Promise<RetainedOverview>
-  /** Stops retaining a topic and deletes it. With `reader`, it deletes only the cursors of that name. */
+  /** Stops retaining a topic and deletes it. With `reader`, it deletes only the cursors and dead letters of that name. */
   forget(topic: string, options?: { readonly reader?: string | undefined }): Promise<void>
 }
 

@@ -49,7 +49,7 @@ export const topicMethods = {
   },
   'topic-forget': {
     describes:
-      'Stops retaining a topic and deletes it. With `reader`, it deletes only the cursors of that name.',
+      'Stops retaining a topic and deletes it. With `reader`, it deletes only the cursors and dead letters of that name.',
     caller: 'whole',
     params: { topic, reader: optional(shortText) },
     member: { name: 'forget', args: ['topic'] },

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FeatureHost } from '@myelin/feature'
 import { Consumer, type ConsumerParts } from '../consumer.ts'
+import { topicError } from '../errors.ts'
 import { type ReaderName, ReaderRows } from '../reader-rows.ts'
 import type { Retention } from '../retained-list.ts'
 import { StoredLog } from '../stored-log.ts'
@@ -77,7 +78,9 @@ export class TopicStore {
   deleteReader(name: ReaderName): void {
     const consumer = this.#consumers.get(keyOf(name))
     this.#consumers.delete(keyOf(name))
-    ;(consumer ?? new ReaderRows(this.database, name)).delete()
+    const message = `the reader "${name.name}" of "${name.topic}" was forgotten; open it again to begin anew`
+    if (consumer === undefined) new ReaderRows(this.database, name).delete()
+    else consumer.delete(topicError('TOPIC_UNKNOWN', message))
   }
 
   async close(failure?: Error): Promise<void> {

@@ -56,11 +56,11 @@ bothWays(
       () => agent.topics.forget('news', { reader: 'default' }),
     ]
     for (const call of calls) outcomes.push(await codeOf(call))
-    return [...outcomes, await reader.next({ timeoutMs: 10_000 })]
+    return [...outcomes, await codeOf(() => reader.next({ timeoutMs: 10_000 }))]
   },
   [
     ...[1, 2, 3, { reason: 'dropped', count: 1 }, true, 'FABRIC_MAIL_ENDED', 2, 0, 'ok'],
-    ...['TOPIC_UNKNOWN', 'TOPIC_INPUT', 'FABRIC_TOPIC', 'TOPIC_UNKNOWN', 'ok', undefined],
+    ...['TOPIC_UNKNOWN', 'TOPIC_INPUT', 'FABRIC_TOPIC', 'TOPIC_UNKNOWN', 'ok', 'TOPIC_UNKNOWN'],
   ],
 )
 

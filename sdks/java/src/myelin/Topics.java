@@ -24,7 +24,10 @@ public final class Topics {
         return links.call("topic-list", Map.of(), TopicListResult::read);
     }
 
-    /** Stops retaining a topic and deletes it. With {@code reader}, it deletes only the cursors of that name. */
+    /**
+     * Stops retaining a topic and deletes it. With {@code reader}, it deletes only the cursors and dead letters
+     * of that name.
+     */
     public CompletableFuture<Void> forget(TopicForgetParams params) {
         return links.call("topic-forget", params.fields, result -> null);
     }

@@ -1829,8 +1829,8 @@ class Methods(Caller):
         topic: str,
         reader: str | None = None,
     ) -> None:
-        """Stops retaining a topic and deletes it. With ``reader``, it deletes only the cursors of that
-        name.
+        """Stops retaining a topic and deletes it. With ``reader``, it deletes only the cursors and dead
+        letters of that name.
 
         :param topic: A topic, or a prefix such as ``news/*``.
         """

@@ -48,5 +48,5 @@ class Topics:
         return await self._methods.topic_list()
 
     async def forget(self, topic: str, *, reader: str | None = None) -> None:
-        """Stops retaining a topic and deletes it. With ``reader``, it deletes only its cursors."""
+        """Stops retaining a topic and deletes it. With ``reader``, only its cursors and dead letters."""
         await self._methods.topic_forget(topic=topic, reader=reader)

@@ -36,8 +36,8 @@ impl<'a> Topics<'a> {
         self.0.call("topic-list", &())
     }
 
-    /// Stops retaining a topic and deletes it. With `reader`, it deletes only the cursors of that
-    /// name.
+    /// Stops retaining a topic and deletes it. With `reader`, it deletes only the cursors and dead
+    /// letters of that name.
     pub fn forget(&self, params: &TopicForgetParams) -> Result<(), Error> {
         self.0.call("topic-forget", params)
     }
