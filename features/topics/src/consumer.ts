@@ -32,6 +32,8 @@ export interface ConsumerParts {
   readonly log: LogReader
   /** Keeps the way to the log open, and calls `wake` when it is back. It does not throw. */
   keep(wake: () => void): Disposable
+  /** Called when a reader that has never got an answer has deleted itself. */
+  deleted(): void
 }
 
 /** Errors that asking again does not change. */
@@ -90,6 +92,7 @@ export class Consumer {
     if (deadLetters === true) return this.#deadQueue().reader({ attemptsMax: Infinity, present })
     if (state.start === undefined) {
       const now = start === 'now' && (await log.read(start, false, new AbortController().signal))
+      this.#rows.create()
       state.start ??= now ? now.end : start
     }
     const reader = this.#queue.reader({
@@ -204,6 +207,12 @@ export class Consumer {
     this.#failure = error
     this.#fetching = undefined
     this.#queue.wake()
+    // A mistyped topic must not leave a cursor. Only a position from the log has a time.
+    const { start } = this.#rows.state
+    if (Object(error).code === 'TOPIC_UNKNOWN' && !Object(start).timeMs) {
+      this.delete(error)
+      this.#parts.deleted()
+    }
     return true
   }
 

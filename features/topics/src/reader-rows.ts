@@ -39,25 +39,21 @@ type Row = [number, number, number, number, AgentId, string | null, Uint8Array]
 export class ReaderRows {
   readonly state: ReaderState
   readonly #database: TopicDatabase
-  readonly #number: number
+  readonly #name: ReaderName
+  /** Null while the reader is not stored. */
+  #number: number | null
   /** What to do with each entry at the end of the transaction. */
   readonly #changes = new Map<Unfinished, 'keep' | 'delete'>()
   #isDeleted = false
 
-  constructor(database: TopicDatabase, { source, topic, name }: ReaderName) {
-    const { sql } = database
+  constructor(database: TopicDatabase, reader: ReaderName) {
     const query = 'SELECT number, state FROM readers WHERE source = ? AND topic = ? AND name = ?'
-    const select = () => sql.rows(query, [source, topic, name])[0]
-    if (select() === undefined) {
-      if (Number(sql.rows('SELECT count(*) FROM readers')[0]?.[0]) >= readersMax)
-        throw topicError('TOPIC_INPUT', `there are ${readersMax} readers; forget some first`)
-      const values = [source, topic, name, JSON.stringify({ missed: 0, isOpen: false })]
-      database.write(() => sql.run('INSERT INTO readers VALUES (NULL, ?, ?, ?, ?)', values))
-    }
-    const [number, state] = select() as [number, string]
+    const [row] = database.sql.rows(query, [reader.source, reader.topic, reader.name])
+    const [number = null, state] = (row ?? []) as [number?, string?]
     this.#database = database
+    this.#name = reader
     this.#number = number
-    this.state = JSON.parse(state)
+    this.state = state === undefined ? { missed: 0, isOpen: false } : JSON.parse(state)
   }
 
   static list(database: TopicDatabase) {
@@ -73,6 +69,18 @@ export class ReaderRows {
       ]
       return { source, topic, name, state: JSON.parse(state) as ReaderState, deadLetters }
     })
+  }
+
+  /** Stores the reader if it is new. Throws `TOPIC_INPUT` if there are too many. */
+  create(): void {
+    if (this.#number !== null) return
+    const { sql } = this.#database
+    const { source, topic, name } = this.#name
+    if (Number(sql.rows('SELECT count(*) FROM readers')[0]?.[0]) >= readersMax)
+      throw topicError('TOPIC_INPUT', `there are ${readersMax} readers; forget some first`)
+    const insert = sql.statement('INSERT INTO readers VALUES (NULL, ?, ?, ?, ?)')
+    const run = () => insert.run(source, topic, name, JSON.stringify(this.state))
+    this.#number = Number(this.#database.write(run).lastInsertRowid)
   }
 
   load(isDead: boolean): Unfinished[] {

@@ -113,6 +113,13 @@ export function storeSuite(url?: string, skip: string | false = false): void {
     const { ann, bob } = await topicScene(t, url)
     using reader = await bob.topics.inbox('nothing', { from: ann.id })
     await assert.rejects(reader.next(), { code: 'TOPIC_UNKNOWN' })
+    const late = bob.topics.inbox('nothing', { from: ann.id, after: 'now' })
+    await assert.rejects(late, { code: 'TOPIC_UNKNOWN' })
+    using _dead = await bob.topics.inbox('neither', { from: ann.id, deadLetters: true })
+    assert.deepEqual((await bob.topics.retained()).readers, [])
+    await ann.topics.retain('nothing')
+    await publish(ann, 'nothing', 1)
+    await take(await bob.topics.inbox('nothing', { from: ann.id }), 1)
   })
 
   test('a reader takes only what the roles of the publisher allow', options, async (t) => {

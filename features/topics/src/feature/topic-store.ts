@@ -68,9 +68,10 @@ export class TopicStore {
 
   consumerOf(name: ReaderName, parts: Pick<ConsumerParts, 'log' | 'keep'>): Consumer {
     const { clock, random, logger } = this.#host
+    const deleted = (): void => void this.#consumers.delete(keyOf(name))
     const consumer =
       this.#consumers.get(keyOf(name)) ??
-      new Consumer({ database: this.database, clock, random, logger, ...parts }, name)
+      new Consumer({ database: this.database, clock, random, logger, deleted, ...parts }, name)
     this.#consumers.set(keyOf(name), consumer)
     return consumer
   }
