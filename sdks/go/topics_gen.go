@@ -59,7 +59,7 @@ type TopicReaderInfo struct {
 	Topic string `json:"topic"`
 	Name  string `json:"name"`
 	From  string `json:"from,omitempty"`
-	// The last publication that it has fetched.
+	// It has ended all publications up to this cursor.
 	Cursor int64 `json:"cursor"`
 	// The publications in all its gaps.
 	Missed      int64 `json:"missed"`

@@ -35,6 +35,7 @@ export interface Unfinished extends LogEntry, QueueEntry {
 }
 
 type Row = [number, number, number, number, AgentId, string | null, Uint8Array]
+type ListRow = [string, string, string, string, number, number | null]
 
 export class ReaderRows {
   readonly state: ReaderState
@@ -58,16 +59,14 @@ export class ReaderRows {
 
   static list(database: TopicDatabase) {
     const query = `SELECT source, topic, name, state,
-      (SELECT count(*) FROM unfinished WHERE reader = number AND is_dead = 1) FROM readers`
+      (SELECT count(*) FROM unfinished WHERE reader = number AND is_dead = 1),
+      (SELECT cursor FROM unfinished WHERE reader = number AND is_dead = 0 ORDER BY id LIMIT 1) FROM readers`
     return database.sql.rows(query).map((row) => {
-      const [source, topic, name, state, deadLetters] = row as [
-        string,
-        string,
-        string,
-        string,
-        number,
-      ]
-      return { source, topic, name, state: JSON.parse(state) as ReaderState, deadLetters }
+      const [source, topic, name, text, deadLetters, oldest] = row as ListRow
+      const state = JSON.parse(text) as ReaderState
+      const fetched = typeof state.start === 'object' ? state.start.cursor : 0
+      const cursor = oldest === null ? fetched : oldest - 1
+      return { source, topic, name, state, cursor, deadLetters }
     })
   }
 

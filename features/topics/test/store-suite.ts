@@ -48,6 +48,20 @@ export function storeSuite(url?: string, skip: string | false = false): void {
     assert.ok(taken.flat().every(({ gap }) => gap === undefined))
   })
 
+  test('the list shows how far a reader is behind', options, async (t) => {
+    const { ann, bob } = await topicScene(t, url)
+    await ann.topics.retain('news')
+    await publish(ann, 'news', 1, 2, 3, 4)
+    using reader = await bob.topics.inbox('news', { from: ann.id })
+    const cursor = async () => (await bob.topics.retained()).readers[0]?.cursor
+    await take(reader, 1)
+    const stuck = await reader.next()
+    await take(reader, 2)
+    assert.equal(await cursor(), 1)
+    await stuck?.refuse()
+    assert.equal(await cursor(), 4)
+  })
+
   test('many publications in flight keep their order', options, async (t) => {
     const { ann, bob } = await topicScene(t, url)
     await ann.topics.retain('log')

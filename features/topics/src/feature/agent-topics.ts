@@ -149,7 +149,6 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       readers: ReaderRows.list(store.database).map(({ source, state, ...reader }) => ({
         ...reader,
         ...(source !== inBroker && { from: source.split(' ')[0] as AgentId }),
-        cursor: typeof state.start === 'object' ? state.start.cursor : 0,
         missed: state.missed,
       })),
     }

@@ -48,7 +48,7 @@ export interface RetainedOverview {
     readonly topic: string
     readonly name: string
     readonly from?: AgentId
-    /** The last publication that it has fetched. */
+    /** It has ended all publications up to this cursor. */
     readonly cursor: number
     /** The publications in all its gaps. */
     readonly missed: number

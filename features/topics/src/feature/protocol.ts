@@ -25,7 +25,7 @@ const reader = record(
     topic: anyText,
     name: anyText,
     from: optional(agentId),
-    cursor: about('The last publication that it has fetched.', count),
+    cursor: about('It has ended all publications up to this cursor.', count),
     missed: about('The publications in all its gaps.', count),
     deadLetters: count,
   },

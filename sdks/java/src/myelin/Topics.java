@@ -99,7 +99,7 @@ public final class Topics {
 
     /**
      * A field that is missing is null or false.
-     * @param cursor The last publication that it has fetched.
+     * @param cursor It has ended all publications up to this cursor.
      * @param missed The publications in all its gaps.
      */
     public record TopicReaderInfo(

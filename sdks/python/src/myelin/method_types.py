@@ -670,7 +670,7 @@ TopicReaderInfo = TypedDict(
         "topic": str,
         "name": str,
         "from": "NotRequired[str]",
-        # The last publication that it has fetched.
+        # It has ended all publications up to this cursor.
         "cursor": int,
         # The publications in all its gaps.
         "missed": int,

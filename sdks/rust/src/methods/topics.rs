@@ -114,7 +114,7 @@ pub struct TopicReaderInfo {
     pub topic: String,
     pub name: String,
     pub from: Option<String>,
-    /// The last publication that it has fetched.
+    /// It has ended all publications up to this cursor.
     pub cursor: u64,
     /// The publications in all its gaps.
     pub missed: u64,
