@@ -43,6 +43,8 @@ export const idlePauseMs = 20
 export const gapLogMs = 10_000
 /** How long `next` waits beyond its `timeoutMs` for publications that are known to exist, in ms. */
 export const catchUpMs = 3000
+/** How long the list of topics waits for their sizes in a broker, in ms. */
+export const listingMs = 3000
 /** The longest pause before a reader asks an absent publisher or broker again, in ms. */
 export const retryMsMax = 15_000
 /** How long a gap is a warning in the health report, in ms. */

@@ -45,6 +45,11 @@ export interface Extent {
   readonly last: number
 }
 
+/** What a log holds at present. */
+export interface Contents extends Pick<Extent, 'first' | 'last'> {
+  readonly bytes: number
+}
+
 /** The entry whose time `locate` needs. It need not exist. */
 export function anchorOf(start: Start, { last }: Extent): number {
   return start === 'now' ? last : start === 'oldest' ? 0 : start.cursor

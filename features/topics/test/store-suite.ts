@@ -60,6 +60,8 @@ export function storeSuite(url?: string, skip: string | false = false): void {
     assert.equal(await cursor(), 1)
     await stuck?.refuse()
     assert.equal(await cursor(), 4)
+    const [{ first, last, bytes = 0 } = {}] = (await ann.topics.retained()).topics
+    assert.deepEqual([first, last, bytes > 0], [1, 4, true])
   })
 
   test('many publications in flight keep their order', options, async (t) => {

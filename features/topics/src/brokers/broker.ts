@@ -1,7 +1,7 @@
 // What NATS and Redis do for a retained topic. They get only names and entries that they cannot read.
 
 import type { ReaderGap } from '@myelin/fabric'
-import type { Limits, Position, Start } from '../log.ts'
+import type { Contents, Limits, Position, Start } from '../log.ts'
 
 export interface SealedEntry extends Position {
   readonly sealed: Uint8Array
@@ -27,6 +27,8 @@ export interface Broker {
   retain(stream: string, limits: Limits): Promise<void>
   /** Resolves with the cursor when the broker has stored the entry. Creates a stream that is missing. */
   append(stream: string, limits: Limits, sealed: Uint8Array): Promise<number>
+  /** Resolves with undefined if the stream does not exist. */
+  contents(stream: string): Promise<Contents | undefined>
   delete(stream: string): Promise<void>
   reader(stream: string): ReadStream
   close(): unknown

@@ -16,12 +16,20 @@ import {
 import type { ReaderGap } from '@myelin/fabric'
 import { topicError } from '../errors.ts'
 import { brokerPageMax, pollMs } from '../limits.ts'
-import { anchorOf, type Extent, type Limits, locate, type Position, type Start } from '../log.ts'
+import {
+  anchorOf,
+  type Contents,
+  type Extent,
+  type Limits,
+  locate,
+  type Position,
+  type Start,
+} from '../log.ts'
 import type { Broker, ReadStream, SealedEntry, SealedPage } from './broker.ts'
 
 interface StreamInfo {
   readonly created: string
-  readonly state: { readonly first_seq: number; readonly last_seq: number }
+  readonly state: { readonly first_seq: number; readonly last_seq: number; readonly bytes: number }
 }
 
 interface Pulling {
@@ -75,6 +83,13 @@ export class NatsBroker implements Broker {
       this.retain(stream, limits).catch(() => {})
       throw error
     }
+  }
+
+  async contents(stream: string): Promise<Contents | undefined> {
+    const state = (await this.#info(this.#nameOf(stream)))?.state
+    return (
+      state && { first: Math.max(1, state.first_seq), last: state.last_seq, bytes: state.bytes }
+    )
   }
 
   async delete(stream: string): Promise<void> {
@@ -132,9 +147,13 @@ export class NatsBroker implements Broker {
     return { items, end: pulling.after, hasMore }
   }
 
-  async #locate(name: string, start: Start) {
+  #info(name: string): Promise<StreamInfo | undefined> {
     const asking = { subject: streamSubject('INFO', name), body: {} }
-    const info = await this.#link.call<StreamInfo>(asking, natsCodes.streamMissing)
+    return this.#link.call<StreamInfo>(asking, natsCodes.streamMissing)
+  }
+
+  async #locate(name: string, start: Start) {
+    const info = await this.#info(name)
     if (info === undefined) return undefined
     const { first_seq: first, last_seq: last } = info.state
     const extent: Extent = { createdMs: Date.parse(info.created), first: Math.max(1, first), last }

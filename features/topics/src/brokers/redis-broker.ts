@@ -3,7 +3,7 @@
 
 import type { RedisLink } from '@myelin/engines/brokers'
 import { brokerPageMax, pageBytesMax } from '../limits.ts'
-import { type Limits, locate, type Position, type Start } from '../log.ts'
+import { type Contents, type Limits, locate, type Position, type Start } from '../log.ts'
 import type { Broker, ReadStream, SealedPage } from './broker.ts'
 
 /** Redis gives up a connection that blocks for longer than its answers may take. */
@@ -72,6 +72,14 @@ while #entries < ${brokerPageMax} and bytes < ${pageBytesMax} do
 end
 return { known[1], known[2], oldest and oldest[1] or '', anchor and anchor[1] or '', entries }`
 
+/** Returns the id of the oldest entry, the last cursor and the size. */
+const contentsScript = `${prelude}
+if redis.call('EXISTS', meta) == 0 then return false end
+trim()
+local known = redis.call('HMGET', meta, 'last', 'bytes')
+local oldest = redis.call('XRANGE', stream, '-', '+', 'COUNT', 1)[1]
+return { oldest and oldest[1] or '', known[1], oldest and known[2] or '0' }`
+
 type Read = [Buffer, Buffer, Buffer, Buffer, readonly [id: Buffer, sealed: Buffer][]] | null
 
 export class RedisBroker implements Broker {
@@ -96,6 +104,13 @@ export class RedisBroker implements Broker {
   append(stream: string, { bytesMax, keepMs }: Limits, sealed: Uint8Array): Promise<number> {
     const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.length)
     return this.#run(appendScript, stream, `${bytesMax}`, `${keepMs}`, bytes)
+  }
+
+  async contents(stream: string): Promise<Contents | undefined> {
+    const found = await this.#run<[Buffer, Buffer, Buffer] | null>(contentsScript, stream)
+    if (found === null) return undefined
+    const last = Number(found[1])
+    return { first: positionOf(found[0])?.cursor ?? last + 1, last, bytes: Number(found[2]) }
   }
 
   async delete(stream: string): Promise<void> {

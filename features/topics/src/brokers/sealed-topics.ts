@@ -3,13 +3,22 @@
 //
 //   version(1) ‖ public key(32) ‖ signature(64) ‖ nonce(16) ‖ publication
 
-import { type Clock, concatBytes, hexDecode, type Logger, Mutex, type Random } from '@myelin/base'
+import {
+  type Clock,
+  concatBytes,
+  hexDecode,
+  type Logger,
+  Mutex,
+  type Random,
+  withDeadline,
+} from '@myelin/base'
 import { BrokerKey, NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
 import type { ReaderGap } from '@myelin/fabric'
 import type { FeatureHome } from '@myelin/feature'
 import { agentIdOf, statementBytes, verifyStatement } from '@myelin/identity'
 import { topicError } from '../errors.ts'
-import { type LogEntry, type LogReader, patternsOver } from '../log.ts'
+import { listingMs } from '../limits.ts'
+import { type Contents, type LogEntry, type LogReader, patternsOver } from '../log.ts'
 import type { Retention } from '../retained-list.ts'
 import type { Broker, ReadStream, SealedEntry } from './broker.ts'
 import { NatsBroker } from './nats-broker.ts'
@@ -80,6 +89,12 @@ export class SealedTopics {
       return { stored: this.broker.append(stream, retention, this.#key.seal(stream, plain)) }
     })
     return await stored
+  }
+
+  /** Resolves with undefined if the broker lacks the topic, or does not answer in time. */
+  contents({ topic }: Retention): Promise<Contents | undefined> {
+    const limit = { clock: this.#parts.clock, timeoutMs: listingMs, what: 'the broker' }
+    return withDeadline(this.broker.contents(this.#key.nameOf(topic)), limit).catch(() => undefined)
   }
 
   async delete({ topic }: Retention): Promise<void> {

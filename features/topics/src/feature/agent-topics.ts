@@ -8,7 +8,7 @@ import { withoutTextMark } from '@myelin/wire/values'
 import type { SealedTopics } from '../brokers/sealed-topics.ts'
 import { checkOptions, topicError } from '../errors.ts'
 import * as limits from '../limits.ts'
-import { includes, type LogEntry, type LogReader, type Start } from '../log.ts'
+import { type Contents, includes, type LogEntry, type LogReader, type Start } from '../log.ts'
 import { ReaderRows } from '../reader-rows.ts'
 import { ownPrefix, type RetainedList, type Retention } from '../retained-list.ts'
 import {
@@ -137,21 +137,21 @@ export class RunningTopics implements RetainedTopics, AllDuties {
   async retained(): Promise<RetainedOverview> {
     const store = this.#store
     if (!store.exists) return { topics: [], readers: [] }
-    await store.database.settled()
-    const extentOf = (retention: Retention) => {
+    const contentsOf = async (retention: Retention): Promise<Contents | undefined> => {
+      if (this.#sealed !== undefined) return await this.#sealed.contents(retention)
       const log = store.logOf(retention)
       log.trim()
       const { first, last, bytes } = log.extent
       return { first, last, bytes }
     }
-    return {
-      topics: this.#list.all.map((one) => ({ ...one, ...(!this.#sealed && extentOf(one)) })),
-      readers: ReaderRows.list(store.database).map(({ source, state, ...reader }) => ({
-        ...reader,
-        ...(source !== inBroker && { from: source.split(' ')[0] as AgentId }),
-        missed: state.missed,
-      })),
-    }
+    await store.database.settled()
+    const readers = ReaderRows.list(store.database).map(({ source, state, ...reader }) => ({
+      ...reader,
+      ...(source !== inBroker && { from: source.split(' ')[0] as AgentId }),
+      missed: state.missed,
+    }))
+    const topics = this.#list.all.map(async (one) => ({ ...one, ...(await contentsOf(one)) }))
+    return { topics: await Promise.all(topics), readers }
   }
 
   async forget(

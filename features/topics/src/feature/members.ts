@@ -39,7 +39,7 @@ export interface RetainedOverview {
     readonly topic: string
     readonly bytesMax: number
     readonly keepMs: number
-    /** The cursors of the oldest and the newest publication, and their size. A broker's are not listed. */
+    /** The cursors of the oldest and the newest publication, and their size. Missing while a broker does not answer. */
     readonly first?: number
     readonly last?: number
     readonly bytes?: number
