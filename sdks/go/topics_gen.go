@@ -64,6 +64,8 @@ type TopicReaderInfo struct {
 	// The publications in all its gaps.
 	Missed      int64 `json:"missed"`
 	DeadLetters int64 `json:"deadLetters"`
+	// The dead letters that had to make room for newer ones.
+	DeadLettersDropped int64 `json:"deadLettersDropped"`
 }
 
 // TopicListResult is a result, or a part of one.

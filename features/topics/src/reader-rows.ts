@@ -23,6 +23,8 @@ export interface ReaderState {
   gap?: ReaderGap | undefined
   /** The sum of all gaps. A reset counts as one. */
   missed: number
+  /** The dead letters that had to make room for newer ones. */
+  deadLettersDropped?: number
   /** It stays true if the process dies. */
   isOpen: boolean
 }
@@ -129,6 +131,8 @@ export class ReaderRows {
         `DELETE FROM unfinished WHERE id IN (${surplus})`,
         values,
       )
+      if (deleted > 0)
+        this.state.deadLettersDropped = (this.state.deadLettersDropped ?? 0) + deleted
       return { dead: { ...dead, id }, deleted }
     })
   }

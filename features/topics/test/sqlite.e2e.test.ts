@@ -137,5 +137,7 @@ test('the dead letters of a reader have a limit in bytes', async (t) => {
     await ann.topics.publish('news', new Uint8Array(8_000_000))
     await (await reader.next())?.refuse()
   }
-  assert.equal((await ann.topics.retained()).readers[0]?.deadLetters, 8)
+  const [{ deadLetters, deadLettersDropped } = {}] = (await ann.topics.retained()).readers
+  assert.deepEqual([deadLetters, deadLettersDropped], [8, 2])
+  assert.ok((await ann.health()).lines.some(({ says }) => says.endsWith('has deleted 2 more')))
 })

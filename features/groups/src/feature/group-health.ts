@@ -74,9 +74,10 @@ function splitLines({ id, name, rivals }: Group): HealthLine[] {
 }
 
 function deadLines(group: Group): HealthLine[] {
-  const { deadLetters } = group[internals].inbox
+  const { deadLetters, deadLettersDropped } = group[internals].inbox
   if (deadLetters === 0) return []
-  const says = `the group ${JSON.stringify(group.name)} has ${deadLetters} dead letters`
+  const dropped = deadLettersDropped > 0 ? `; the limit has deleted ${deadLettersDropped} more` : ''
+  const says = `the group ${JSON.stringify(group.name)} has ${deadLetters} dead letters${dropped}`
   const hint = 'read them with the option deadLetters of group.inbox'
   return [{ check: 'dead-letters', state: 'warning', says, mend: hint }]
 }

@@ -63,6 +63,7 @@ export class Inbox {
   #sole: Disposable | undefined
   #abandoned: Abandoned | undefined
   #lastCursor: number
+  #deadLettersDropped: number
   /** What is missing before the next message. */
   #gap: ReaderGap | undefined
   /** The changes of readers that wait for their write. */
@@ -91,6 +92,7 @@ export class Inbox {
     const documentAt = <Value>(name: string) =>
       records.decoded(loaded, name, () => documentOf<Value>(loaded, name))
     this.#lastCursor = Number(documentAt('last-cursor')) || 0
+    this.#deadLettersDropped = Number(documentAt('dead-dropped')) || 0
     this.#abandoned = documentAt('abandoned')
     this.#gap = documentAt('next-gap')
     for (const name of [...loaded.keys()].sort()) {
@@ -111,6 +113,11 @@ export class Inbox {
 
   get deadLetters(): number {
     return this.#dead.size
+  }
+
+  /** The dead letters that had to make room for newer ones. */
+  get deadLettersDropped(): number {
+    return this.#deadLettersDropped
   }
 
   get hasReader(): boolean {
@@ -213,7 +220,11 @@ export class Inbox {
     this.#dead.add({ cursor, attempts: 0, message })
     this.#save('dead', entry, changes)
     const [oldest] = this.#dead.size > deadLettersMax ? this.#dead.dropOldest() : []
-    if (oldest !== undefined) this.#delete('dead', oldest, changes)
+    if (oldest !== undefined) {
+      this.#delete('dead', oldest, changes)
+      this.#deadLettersDropped += 1
+      this.#parts.records.document('dead-dropped', this.#deadLettersDropped, changes)
+    }
     this.#dead.wake()
   }
 

@@ -149,6 +149,7 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       ...reader,
       ...(source !== inBroker && { from: source.split(' ')[0] as AgentId }),
       missed: state.missed,
+      deadLettersDropped: state.deadLettersDropped ?? 0,
     }))
     const topics = this.#list.all.map(async (one) => ({ ...one, ...(await contentsOf(one)) }))
     return { topics: await Promise.all(topics), readers }

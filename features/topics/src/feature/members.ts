@@ -53,6 +53,8 @@ export interface RetainedOverview {
     /** The publications in all its gaps. */
     readonly missed: number
     readonly deadLetters: number
+    /** The dead letters that had to make room for newer ones. */
+    readonly deadLettersDropped: number
   }[]
 }
 

@@ -28,6 +28,7 @@ const reader = record(
     cursor: about('It has ended all publications up to this cursor.', count),
     missed: about('The publications in all its gaps.', count),
     deadLetters: count,
+    deadLettersDropped: about('The dead letters that had to make room for newer ones.', count),
   },
   'TopicReaderInfo',
 )

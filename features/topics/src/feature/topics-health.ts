@@ -46,12 +46,15 @@ export function topicsHealth({ store, retained, broker, clock }: Parts): readonl
         lastGap.reason === 'dropped' ? 'raise the limits of the topic' : 'check its publishers',
       )
   }
-  for (const reader of readers.filter(({ deadLetters }) => deadLetters > 0))
+  for (const reader of readers.filter(({ deadLetters }) => deadLetters > 0)) {
+    const { deadLettersDropped } = reader.state
+    const dropped = deadLettersDropped ? `; the limit has deleted ${deadLettersDropped} more` : ''
     warn(
       'dead-letters',
-      `${named(reader)} has ${reader.deadLetters} dead letters`,
+      `${named(reader)} has ${reader.deadLetters} dead letters${dropped}`,
       'read them with the option deadLetters of topics.inbox',
     )
+  }
   const says = `retained topics: ${retained}, readers: ${readers.length}`
   return lines.length > 0 ? lines : [{ check: 'store', state: 'ok', says }]
 }

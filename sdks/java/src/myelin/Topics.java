@@ -101,6 +101,7 @@ public final class Topics {
      * A field that is missing is null or false.
      * @param cursor It has ended all publications up to this cursor.
      * @param missed The publications in all its gaps.
+     * @param deadLettersDropped The dead letters that had to make room for newer ones.
      */
     public record TopicReaderInfo(
             String topic,
@@ -108,7 +109,8 @@ public final class Topics {
             String from,
             long cursor,
             long missed,
-            long deadLetters) {
+            long deadLetters,
+            long deadLettersDropped) {
         static TopicReaderInfo read(Object json) {
             Map<String, Object> fields = Fields.object(json);
             return new TopicReaderInfo(
@@ -117,7 +119,8 @@ public final class Topics {
                     Fields.optional(fields.get("from"), Fields::text),
                     Fields.integer(fields.get("cursor")),
                     Fields.integer(fields.get("missed")),
-                    Fields.integer(fields.get("deadLetters")));
+                    Fields.integer(fields.get("deadLetters")),
+                    Fields.integer(fields.get("deadLettersDropped")));
         }
     }
 

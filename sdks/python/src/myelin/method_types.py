@@ -675,6 +675,8 @@ TopicReaderInfo = TypedDict(
         # The publications in all its gaps.
         "missed": int,
         "deadLetters": int,
+        # The dead letters that had to make room for newer ones.
+        "deadLettersDropped": int,
     },
 )
 

@@ -119,6 +119,8 @@ pub struct TopicReaderInfo {
     /// The publications in all its gaps.
     pub missed: u64,
     pub dead_letters: u64,
+    /// The dead letters that had to make room for newer ones.
+    pub dead_letters_dropped: u64,
 }
 
 impl Decode for TopicReaderInfo {
@@ -131,6 +133,7 @@ impl Decode for TopicReaderInfo {
             cursor: fields.get("cursor"),
             missed: fields.get("missed"),
             dead_letters: fields.get("deadLetters"),
+            dead_letters_dropped: fields.get("deadLettersDropped"),
         }
     }
 }

@@ -7,7 +7,7 @@ export const topicList = defineCommand({
   name: 'topic list',
   summary: 'List the topics that this agent retains, and the cursors of its readers.',
   details: [
-    'With --json, the result has topics (topic, bytesMax, keepMs, first, last, bytes) and readers (topic, name, from, cursor, missed, deadLetters).',
+    'With --json, the result has topics (topic, bytesMax, keepMs, first, last, bytes) and readers (topic, name, from, cursor, missed, deadLetters, deadLettersDropped).',
   ],
   options: agentOptions,
   examples: ['myelin topic list'],
@@ -22,11 +22,12 @@ export const topicList = defineCommand({
       `${bytes ?? '?'} of ${bytesMax}`,
       `${Number((keepMs / 3_600_000).toFixed(3))}`,
     ])
-    const readers = list.readers.map(({ topic, name, from, cursor, missed, deadLetters }) => [
+    const readers = list.readers.map(({ topic, name, from, cursor, missed, ...dead }) => [
       printable(name),
       printable(topic),
       from === undefined ? 'any' : nameOf(from),
-      ...[cursor, missed, deadLetters].map(String),
+      ...[cursor, missed].map(String),
+      `${dead.deadLetters}${dead.deadLettersDropped > 0 ? ` (${dead.deadLettersDropped} dropped)` : ''}`,
     ])
     const table = (head: string[], rows: string[][]) =>
       rows.length === 0 ? [] : ['', ...output.table([head, ...rows])]
