@@ -51,6 +51,16 @@ export async function brokerSuite(kind: BrokerKind): Promise<void> {
     },
   )
 
+  test('a publisher creates a stream again that another has deleted', options, async (t) => {
+    const { ann, bob } = await topicScene(t, server.url)
+    for (const agent of [ann, bob]) await agent.topics.retain('news')
+    await publish(ann, 'news', 'old')
+    await bob.topics.forget('news')
+    const numbers = Array.from({ length: 200 }, (_, at) => at)
+    await publish(ann, 'news', ...numbers)
+    assert.deepEqual(payloadsOf(await take(await bob.topics.inbox('news'), 200)), numbers)
+  })
+
   test('a reader outlasts the broker, and learns that it has lost its data', options, async (t) => {
     await using own = await kind.start()
     const { ann, bob } = await topicScene(t, own.url)

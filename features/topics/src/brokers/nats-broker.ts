@@ -7,6 +7,7 @@ import {
   consumerSubject,
   decodeMessage,
   deliveryOf,
+  hadNoResponder,
   type MessageAnswer,
   type NatsLink,
   nanosPerMs,
@@ -39,10 +40,17 @@ interface Pulling {
   isNew: boolean
 }
 
+interface Waiting extends PromiseWithResolvers<void> {
+  readonly serial: number
+}
+
 export class NatsBroker implements Broker {
   readonly title: string
   readonly #link: NatsLink
   readonly #space: string
+  /** For each stream that is being created again, the publications that wait for it. */
+  readonly #creating = new Map<string, Waiting[]>()
+  #serial = 0
 
   constructor(link: NatsLink, space: string) {
     this.title = link.title
@@ -72,17 +80,17 @@ export class NatsBroker implements Broker {
       const message = `${this.title} takes at most ${payloadBytesMax} bytes in a message; publish less, or raise its max_payload`
       throw topicError('TOPIC_INPUT', message)
     }
-    try {
-      const answer = await this.#link.call<{ seq: number }>({
-        subject: this.#subjectOf(stream),
-        body,
-      })
-      return (answer as { seq: number }).seq
-    } catch (error) {
-      // If the stream was lost, the next call works.
-      this.retain(stream, limits).catch(() => {})
-      throw error
-    }
+    this.#serial += 1
+    const serial = this.#serial
+    const request = { subject: this.#subjectOf(stream), body }
+    if (!this.#creating.has(stream))
+      try {
+        return ((await this.#link.call(request)) as { seq: number }).seq
+      } catch (error) {
+        if (!hadNoResponder(error)) throw error
+      }
+    await this.#recreate(stream, limits, serial)
+    return ((await this.#link.call(request)) as { seq: number }).seq
   }
 
   async contents(stream: string): Promise<Contents | undefined> {
@@ -122,6 +130,23 @@ export class NatsBroker implements Broker {
 
   close(): Promise<void> {
     return this.#link[Symbol.asyncDispose]()
+  }
+
+  /** Creates a stream that was deleted or lost. Then the publications go on in their order. */
+  #recreate(stream: string, limits: Limits, serial: number): Promise<void> {
+    const waiting = this.#creating.get(stream) ?? []
+    const own = { ...Promise.withResolvers<void>(), serial }
+    if (waiting.push(own) > 1) return own.promise
+    const settle = (end: (one: Waiting) => void): void => {
+      this.#creating.delete(stream)
+      waiting.sort((a, b) => a.serial - b.serial).forEach(end)
+    }
+    this.#creating.set(stream, waiting)
+    this.retain(stream, limits).then(
+      () => settle(({ resolve }) => resolve()),
+      (error) => settle(({ reject }) => reject(error)),
+    )
+    return own.promise
   }
 
   /** A new consumer skips only what was deleted. An older one may have lost a delivery. */

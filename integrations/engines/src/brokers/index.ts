@@ -3,7 +3,7 @@
 export type { LinkParts, Subscription } from '../broker-link.ts'
 export { readBrokerAddress, type StoreAddress } from '../key-values/store-address.ts'
 export { type NatsClient, NatsDialer } from '../nats/dialer.ts'
-export { natsCodes } from '../nats/faults.ts'
+export { hadNoResponder, natsCodes } from '../nats/faults.ts'
 export {
   consumerSubject,
   decodeMessage,

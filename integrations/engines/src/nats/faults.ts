@@ -53,6 +53,13 @@ export class JetStreamFault extends Trouble {
   }
 }
 
+class NoResponder extends Trouble {}
+
+/** Whether the server had nobody to give a request to. Then the request has had no effect. */
+export function hadNoResponder(error: unknown): boolean {
+  return error instanceof NoResponder || (error instanceof Error && hadNoResponder(error.cause))
+}
+
 export function hasCode(error: unknown, code: number): boolean {
   return error instanceof JetStreamFault && error.code === code
 }
@@ -70,7 +77,7 @@ export function readAnswer<Answer>(
   expected: readonly number[] = [],
 ): Answer | undefined {
   if (message.headers?.code === noResponders)
-    throw new Trouble('unsure', 'the stream has no leader, or JetStream is off (-js)')
+    throw new NoResponder('unsure', 'the stream has no leader, or JetStream is off (-js)')
   let error: { readonly err_code: number; readonly description: string }
   try {
     const answer = message.json<{ readonly error?: typeof error }>()

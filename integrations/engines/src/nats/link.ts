@@ -9,7 +9,14 @@ import { answerMs } from '../key-values/limits.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { refused, Trouble } from '../key-values/trouble.ts'
 import { type NatsClient, NatsDialer } from './dialer.ts'
-import { errorOfClient, faultOf, isSubscriptionLimit, nanosIn, readAnswer } from './faults.ts'
+import {
+  errorOfClient,
+  faultOf,
+  hadNoResponder,
+  isSubscriptionLimit,
+  nanosIn,
+  readAnswer,
+} from './faults.ts'
 import type { NatsSession, Outgoing } from './inbox.ts'
 import { LimitNotice } from './limit-notice.ts'
 import { NatsRequests, type PullTerms } from './requests.ts'
@@ -263,6 +270,8 @@ export class NatsLink implements AsyncDisposable {
     this.#server.doubt()
     const hasAnswered = faultOf(error) !== undefined || /raise the limit/.test(reason)
     const message = `${this.title} ${hasAnswered ? 'refuses' : 'does not answer'}: ${reason}`
-    throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable' })
+    // Other causes may contain a password.
+    const cause = hadNoResponder(error) ? { cause: error } : {}
+    throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable', ...cause })
   }
 }
