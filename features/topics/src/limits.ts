@@ -18,6 +18,12 @@ export const keepMsDefault = 7 * 24 * 3_600_000
 export const keepMsMin = 1000
 /** The longest age at which a publication is deleted, in ms. */
 export const keepMsMax = 3660 * 24 * 3_600_000
+/** Every cursor in the agent's own database is lower. */
+export const cursorsMax = 2 ** 42
+/** A restore skips at least so many cursors. */
+export const restoreLeap = 10 ** 9
+/** Forgotten topics whose last cursors are stored. Beyond that, every new topic begins behind the highest. */
+export const skipsMax = 4096
 /** The time between two searches for expired publications, in ms. Readers never get one. */
 export const sweepMs = 60_000
 

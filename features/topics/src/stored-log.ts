@@ -4,7 +4,7 @@
 import { type Clock, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { topicError } from './errors.ts'
-import { pageBytesMax, pageEntriesMax, pollMs } from './limits.ts'
+import { cursorsMax, pageBytesMax, pageEntriesMax, pollMs } from './limits.ts'
 import {
   anchorOf,
   type Extent,
@@ -15,10 +15,8 @@ import {
   type Page,
   type Start,
 } from './log.ts'
+import { type Skip, skipDeletedLog, skipEarlierLogs, skipsOf } from './skipped-cursors.ts'
 import type { TopicDatabase } from './topic-database.ts'
-
-/** The id of a row is the number of its log times this, plus its cursor. */
-const cursorsMax = 2 ** 42
 
 export interface StoredLogParts {
   readonly database: TopicDatabase
@@ -39,6 +37,8 @@ export class StoredLog implements LogReader {
   limits: Limits
   readonly #parts: StoredLogParts
   readonly #number: number
+  readonly #topic: string
+  readonly #skips: readonly Skip[]
   readonly #createdMs: number
   #first: number
   #last: number
@@ -64,7 +64,9 @@ export class StoredLog implements LogReader {
       let number = 0
       while (used.has(number)) number += 1
       const nowMs = Math.floor(clock.wallMs())
-      sql.run('INSERT INTO logs VALUES (?, ?, ?, 1, 0, ?, 0)', [number, topic, nowMs, nowMs])
+      const last = skipEarlierLogs(database, topic)
+      const values = [number, topic, nowMs, last + 1, last, nowMs]
+      sql.run('INSERT INTO logs VALUES (?, ?, ?, ?, ?, ?, 0)', values)
       return select() as State
     }
     this.#parts = parts
@@ -72,6 +74,8 @@ export class StoredLog implements LogReader {
     ;[this.#number, this.#createdMs, this.#first, this.#last, this.#lastMs, this.#bytes] =
       select() ?? database.write(create)
     this.#durable = this.#last
+    this.#topic = topic
+    this.#skips = skipsOf(database, topic)
   }
 
   get extent(): Extent & { readonly bytes: number } {
@@ -128,6 +132,7 @@ export class StoredLog implements LogReader {
     database.write(() => {
       this.#deleteUpTo(this.#last)
       database.sql.run('DELETE FROM logs WHERE number = ?', [this.#number])
+      skipDeletedLog(database, this.#topic, this.#last)
     })
     this.#end = topicError('TOPIC_UNKNOWN', 'the topic is not retained any more')
     this.#wake()
@@ -139,12 +144,11 @@ export class StoredLog implements LogReader {
     if (failure !== undefined) throw failure
     this.trim()
     const { extent } = this
-    const [anchor] = database.sql.rows('SELECT time_ms FROM publications WHERE id = ?', [
-      this.#idOf(Math.min(anchorOf(start, extent), extent.last)),
-    ])
-    const { after, gaps } = locate(start, extent, anchor?.[0] as number | undefined)
+    const { after, gaps } = this.#locate(start, extent)
+    // A page ends before skipped cursors, so that the next one begins with their gap.
+    const last = this.#skips.find((skip) => skip.after > after.cursor)?.after ?? extent.last
     const entries: LogEntry[] = []
-    const range = [this.#idOf(after.cursor), this.#idOf(extent.last), pageEntriesMax]
+    const range = [this.#idOf(after.cursor), this.#idOf(last), pageEntriesMax]
     const query = 'SELECT id, time_ms, body FROM publications WHERE id > ? AND id <= ? LIMIT ?'
     let bytes = 0
     for (const row of after.cursor < extent.last ? database.sql.iterate(query, range) : []) {
@@ -158,6 +162,20 @@ export class StoredLog implements LogReader {
     return { items: [...gaps, ...entries], end: { cursor, timeMs }, hasMore: cursor < extent.last }
   }
 
+  #locate(start: Start, extent: Extent): ReturnType<typeof locate> {
+    const [anchor] = this.#parts.database.sql.rows(
+      'SELECT time_ms FROM publications WHERE id = ?',
+      [this.#idOf(Math.min(anchorOf(start, extent), extent.last))],
+    )
+    const found = locate(start, extent, anchor?.[0] as number | undefined)
+    if (typeof start !== 'object') return found
+    const { cursor } = found.after
+    const crossed = this.#skips.findLast((skip) => start.cursor < skip.last && cursor >= skip.after)
+    if (crossed === undefined) return found
+    const behind = { cursor: crossed.last, timeMs: extent.createdMs }
+    return { after: cursor < crossed.last ? behind : found.after, gaps: [{ reason: 'reset' }] }
+  }
+
   #isOverLimit(): boolean {
     const isOld = this.#firstMs <= this.#parts.clock.wallMs() - this.limits.keepMs
     return this.#first <= this.#last && (isOld || this.#bytes > this.limits.bytesMax)
@@ -168,14 +186,18 @@ export class StoredLog implements LogReader {
     const { database, clock } = this.#parts
     const { bytesMax, keepMs } = this.limits
     const [before, expiredMs] = [this.#first, clock.wallMs() - keepMs]
-    const query = 'SELECT time_ms, length(body) FROM publications WHERE id >= ? AND id <= ?'
+    const query = 'SELECT id, time_ms, length(body) FROM publications WHERE id >= ? AND id <= ?'
+    let first = this.#last + 1
     for (const row of database.sql.iterate(query, [this.#idOf(before), this.#idOf(this.#last)])) {
-      const [timeMs, bytes] = row as [number, number]
+      const [id, timeMs, bytes] = row as [number, number, number]
       this.#firstMs = timeMs
-      if (timeMs > expiredMs && this.#bytes <= bytesMax) break
-      this.#first += 1
+      if (timeMs > expiredMs && this.#bytes <= bytesMax) {
+        first = id % cursorsMax
+        break
+      }
       this.#bytes -= bytes
     }
+    this.#first = first
     if (this.#first > before) this.#deleteUpTo(this.#first - 1)
     return this.#first > before
   }

@@ -39,7 +39,7 @@ export const uses: readonly Use[] = [
       },
       backup: { says: 'Saves the publications and cursors.' },
       restore: {
-        says: 'Readers that have later publications get a gap, and begin again.',
+        says: 'Its cursors continue far higher, and readers get a gap.',
         outcome: 'goes on',
       },
       members: { doesNotApply: 'A topic has no members.' },

@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { cpSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { restoreFolder, saveFolder } from '@myelin/node'
 import { storeSuite } from './store-suite.ts'
 import { payloadsOf, publish, take, topicScene } from './topic-scene.ts'
 
@@ -56,6 +57,56 @@ test('a publisher that goes back to an old copy makes its readers begin again', 
   const taken = await take(await bob.topics.inbox('news', { from: ann.id }), 3)
   assert.deepEqual(payloadsOf(taken), ['kept', 'second', 'third'])
   assert.deepEqual(taken[0]?.gap, { reason: 'reset' })
+})
+
+test('a restored publisher gives no cursor twice, and its readers get a gap', async (t) => {
+  let { ann, bob, boot, folder } = await topicScene(t)
+  const [home, backup] = [join(folder, 'ann'), join(folder, 'backup')]
+  const restore = async (after: string) => {
+    await ann.close()
+    renameSync(home, after)
+    await restoreFolder({ from: backup, folder: home, after })
+    ann = await boot('ann')
+  }
+  const read = async (name: string, count: number, after?: number) => {
+    using reader = await bob.topics.inbox('news', { from: ann.id, name, after })
+    const taken = await take(reader, count)
+    return taken.map(({ payload, gap }) => `${gap ? `${gap.reason} ` : ''}${payload}`).join()
+  }
+  await ann.topics.retain('news')
+  await publish(ann, 'news', 'a', 'b')
+  await read('early', 1)
+  await saveFolder({ folder: home, target: backup })
+  await publish(ann, 'news', 'lost', 'lost')
+  await read('ahead', 4)
+  await restore(join(folder, 'first'))
+  await publish(ann, 'news', 'c', 'd', 'e')
+  assert.equal(await read('saved', 3, 4), 'reset c,d,e')
+  assert.equal(await read('ahead', 3), 'reset c,d,e')
+  assert.equal(await read('early', 3), 'b,reset c,d')
+  const saved = (await ann.topics.retained()).topics[0]?.last
+  await restore(join(folder, 'second'))
+  await publish(ann, 'news', 'f')
+  assert.equal(await read('saved again', 1, saved), 'reset f')
+  await ann.topics.retain('news', { bytesMax: 1024 })
+  await publish(ann, 'news', 'x'.repeat(1000))
+  assert.match(await read('late', 1, 1), /^reset x/)
+})
+
+test('a topic that is retained again continues behind its last cursor', async (t) => {
+  const { ann } = await topicScene(t)
+  await ann.topics.retain('news/ai')
+  await publish(ann, 'news/ai', 'a', 'b')
+  await ann.topics.forget('news/ai')
+  for (const topic of ['news/*', 'other']) await ann.topics.retain(topic)
+  await publish(ann, 'news/ai', 'c', 'd', 'e')
+  const first = async (after: number) => {
+    const [one] = await take(await ann.topics.inbox('news/ai', { name: `${after}`, after }), 1)
+    return [one?.payload, one?.cursor, one?.gap]
+  }
+  assert.deepEqual(await first(2), ['c', 3, undefined])
+  assert.deepEqual(await first(1), ['c', 3, { reason: 'reset' }])
+  assert.equal((await publish(ann, 'other', 1))[0]?.cursor, 1)
 })
 
 test('a publication that kills its reader becomes a dead letter, and no other does', async (t) => {

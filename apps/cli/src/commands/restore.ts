@@ -22,6 +22,8 @@ const notes = {
     'It does not renew them, so enrol their agents with new tokens. If members share its keys, run "myelin ca recover" instead.',
   ],
 } as const
+const topicsNote =
+  'Publications that it retained after the backup are gone, so their readers get a gap, and cursors continue far higher. Its own readers get again what they have read since.'
 
 export const restore = defineCommand({
   name: 'restore',
@@ -107,6 +109,9 @@ export const restore = defineCommand({
       ...putBack.map((path) => `the settings in ${printableReason(path)} are in place`),
       ...(after === undefined ? [] : [`rights that ${after} has taken since: ${withdrawn}`]),
       ...notes[kind],
+      ...(Object.keys(restored.files).some((name) => name.startsWith('topics/'))
+        ? [topicsNote]
+        : []),
       ...steps.map((step) => printableReason(step)),
       ...(steps.length > 0 ? [`${when}, run: ${confirming}`] : []),
       ...(start === undefined ? [] : [`It is an agent of your mesh; start it with: ${start}`]),

@@ -6,7 +6,7 @@ import type { MessageReader } from '@myelin/fabric'
 import { type DoorTaken, type Feature, forwardTo } from '@myelin/feature'
 import type { RunningTopics } from './agent-topics.ts'
 import type { RetainedTopics } from './members.ts'
-import { readFlag, readType, topicsFolder } from './names.ts'
+import { databaseFile, readFlag, readType, topicsFolder } from './names.ts'
 import type { TopicMethods } from './protocol.ts'
 import type { Retaining } from './retaining.ts'
 import { settings } from './settings.ts'
@@ -25,6 +25,11 @@ export const retainedTopics: Feature<RunningTopics, typeof settings, Shape> = {
   settings,
   messageTypes: [readType],
   stores: [{ path: topicsFolder, writers: 'one', save: 'copy', restore: 'goes on' }],
+  restore: async ({ folder, names }) => {
+    if (names.includes(`${topicsFolder}/${databaseFile}`))
+      await (await import('./restore.ts')).restoreTopics(folder)
+    return []
+  },
   endWarning: 'Readers lose the retained publications that they have not fetched.',
   attach: async (host, slot) => {
     let started: Promise<Retaining> | undefined

@@ -10,7 +10,7 @@ import { type ReaderName, ReaderRows } from '../reader-rows.ts'
 import type { Retention } from '../retained-list.ts'
 import { StoredLog } from '../stored-log.ts'
 import { TopicDatabase } from '../topic-database.ts'
-import { topicsFolder } from './names.ts'
+import { databaseFile, topicsFolder } from './names.ts'
 
 type Host = Pick<FeatureHost, 'fabric' | 'home' | 'clock' | 'random' | 'logger'>
 
@@ -43,7 +43,7 @@ export class TopicStore {
     if (this.#closing !== undefined) throw this.failure ?? this.#host.fabric.closeSignal.reason
     const folder = this.#folder
     if (folder !== undefined) mkdirSync(folder, { recursive: true, mode: 0o700 })
-    this.#open = new TopicDatabase(folder && join(folder, 'topics.db'), (error) =>
+    this.#open = new TopicDatabase(folder && join(folder, databaseFile), (error) =>
       this.#fail(error),
     )
     this.failure = undefined

@@ -12,7 +12,7 @@ import { checkedAttempts, Reader } from './reader.ts'
 export interface ReaderGap {
   /**
    * `dropped`: a limit has deleted them. `forbidden`: permissions keep them from this agent.
-   * `unreadable`: they are damaged or forged. `reset`: their store was replaced, so reading has begun again.
+   * `unreadable`: they are damaged or forged. `reset`: their store was lost or restored.
    */
   readonly reason: 'dropped' | 'forbidden' | 'unreadable' | 'reset'
   /** At most so many are missing. After a `reset`, nobody knows. */
