@@ -52,3 +52,12 @@ test('what one agent publishes, another prints; without anybody who listens it f
     ],
   )
 })
+
+test('a publication of a retained topic is reported as stored', async () => {
+  const cwd = join(root, 'shop')
+  mkdirSync(cwd)
+  await runMyelin(['init', '--name', 'shop'], { cwd })
+  await runMyelin(['topic', 'retain', 'orders'], { cwd })
+  const { code, stdout } = await runMyelin(['publish', 'orders', 'A-17'], { cwd })
+  assert.deepEqual([code, stdout.split('\n')[0]], [0, 'stored under the cursor 1'])
+})

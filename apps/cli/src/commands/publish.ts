@@ -70,12 +70,14 @@ export const publish = defineCommand({
       })
     const nameOf = await agentNaming(control, output)
     output.result({ topic, type, ...outcome }, () => [
+      ...(outcome.cursor === undefined ? [] : [`stored under the cursor ${outcome.cursor}`]),
       `subscribers of ${printable(topic)} that received it: ${outcome.delivered}`,
       ...outcome.failed.map(
         ({ agent, reason }) => `not received by ${nameOf(agent)}: ${printableReason(reason)}`,
       ),
     ])
-    return outcome.delivered === 0 && outcome.failed.length > 0 ? 1 : 0
+    const isLost = outcome.delivered === 0 && outcome.cursor === undefined
+    return isLost && outcome.failed.length > 0 ? 1 : 0
   },
 })
 
