@@ -2,6 +2,7 @@
 // ones of its sender wait behind it: a message that is overtaken cannot be decrypted any more.
 
 import { isMailboxAway, KeyedMutex, sleep } from '@myelin/base'
+import { FabricError } from '@myelin/fabric'
 import { type FeatureHost, type FeatureSlot, NodeError, registerBytes } from '@myelin/feature'
 import { isLapse } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
@@ -57,9 +58,7 @@ export function handleFrames(
   }
   /** The frames of a sender that wait are handled one at a time. */
   const waiting = new KeyedMutex<AgentId>({ startsSynchronously: true })
-  registerBytes(fabric, groupFrameType)
-  fabric.handle(groupFrameType, async ({ from, payload }) => {
-    const frame = payload as Uint8Array
+  const handle = async (from: AgentId, frame: Uint8Array): Promise<void> => {
     // Attempts to open the groups can end in any order.
     const isFree = slot.running !== undefined && !waiting.isLocked(from)
     if (isFree && (await take(from, frame))) return
@@ -74,5 +73,14 @@ export function handleFrames(
       waitingCount -= 1
       if (!waiting.isLocked(from)) lapsedMs.delete(from)
     }
-  })
+  }
+  const failed = (cause: unknown): never => {
+    if (!life.closing.signal.aborted) throw cause
+    // This is no failure of the handler: the frame comes again at the next start.
+    throw new FabricError('FABRIC_CLOSED', 'the agent is closed', { kind: 'usage', cause })
+  }
+  registerBytes(fabric, groupFrameType)
+  fabric.handle(groupFrameType, ({ from, payload }) =>
+    handle(from, payload as Uint8Array).catch(failed),
+  )
 }

@@ -154,7 +154,11 @@ export class HandlerRuns {
     // With a cause, it is about a request that the handler has made.
     else if (code === 'FABRIC_ANSWER_STREAMED' && (error as Error).cause === undefined)
       answerFailure(message, code)
-    else if (this.#signals.isClosingError(error)) {
+    // A feature closes before its agent does.
+    else if (
+      this.#signals.isClosingError(error) ||
+      (code === 'FABRIC_CLOSED' && isFeatureType(this.#parts.types, message.type))
+    ) {
       message.postpone?.()
       answerFailure(message, 'FABRIC_HANDLER_FAILED', closingText)
     } else {
