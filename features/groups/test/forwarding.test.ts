@@ -135,7 +135,27 @@ test('copies for others are bounded, and a discarded one is a gap', {
   for (let i = 0; i < copiesMax; i += 1) await say(bob, `${i}`)
   assert.equal(copiesAt(ann).length, copiesMax)
   await room.run(4)
+  await room.restart(dia)
+  await room.run(40)
   assert.deepEqual([groupOf(dia, id).unread, gapsOf(dia)], [copiesMax, [[first, 'missing']]])
+})
+
+test('a member that catches up with a sender has no gap for copies that others have discarded', {
+  tags: ['slow'],
+}, async () => {
+  const { room, id, ann, bob, dia, say, gapsOf } = await team()
+  const events: unknown[] = []
+  groupOf(dia, id).watch((event) => event.kind === 'gap' && events.push(event))
+  const texts = Array.from({ length: copiesMax + 300 }, (_, i) => `${i}`)
+  room.separate(bob, dia)
+  for (const text of texts) await say(bob, text)
+  await say(ann, 'answer')
+  await room.run(6)
+  room.stalled.clear()
+  await room.settle()
+  await room.run(20)
+  assert.deepEqual([events.length, gapsOf(dia)], [0, []])
+  assert.deepEqual(await read(dia, id), [...texts, 'answer'])
 })
 
 test('a copy is deleted when all have the message, or after 30 days', async () => {

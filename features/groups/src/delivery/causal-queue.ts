@@ -29,6 +29,8 @@ export interface Arrival {
 export interface CausalQueueParts {
   /** Whether a message is for this member and has not arrived. */
   lacks(message: MessageReference): boolean
+  /** Whether earlier messages of its sender are still arriving. */
+  isLate(message: MessageReference): boolean
   deliver(arrival: Arrival, changes: Changes): void
 }
 
@@ -84,7 +86,8 @@ export class CausalQueue {
       const isFull = this.#held.length > heldMax || bytes > heldBytesMax
       const over = this.#held.find(({ untilMs }) => isFull || untilMs <= clock.monotonicMs())
       if (over === undefined) break
-      this.#giveUp(over, changes)
+      if (isFull || !this.#awaitsLateMessage(over)) this.#giveUp(over, changes)
+      else for (const one of this.#held) one.untilMs = clock.monotonicMs() + heldMs
     }
     if (this.#held.length === 0) return
     plan('held', heldRequestMs, (later) => {
@@ -93,6 +96,10 @@ export class CausalQueue {
       const members = [...new Set(unasked.map(({ via }) => via))]
       post(members, { kind: 'contact', body: emptyBytes }, later)
     })
+  }
+
+  #awaitsLateMessage(held: Held): boolean {
+    return this.#awaited(held).some((one) => this.#parts.lacks(one) && this.#parts.isLate(one))
   }
 
   /** Reports what a message waits for, directly or through other held ones, and delivers it. */

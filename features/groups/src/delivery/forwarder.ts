@@ -179,6 +179,8 @@ export class Forwarder {
   /** Sends messages in the order in which they have arrived here. Returns their number. */
   async #serve(reader: AgentId, missing: ReadonlySet<string>, changes: Changes): Promise<number> {
     const gone = [...missing].filter((key) => !this.#copies.all.has(key))
+    /** Senders with a discarded copy. The reader decides when their later messages may overtake it. */
+    const incomplete = new Set<AgentId>()
     let [count, bytes] = [0, 0]
     for (const key of this.#copies.idsFor(reader)) {
       if (!missing.has(key) || this.#served.has(`${reader} ${key}`)) continue
@@ -187,9 +189,10 @@ export class Forwarder {
       const copy = this.#copyOf(key)
       if (copy === undefined) {
         gone.push(key)
+        incomplete.add(partsOf(key).from)
         this.#copies.settle(key, reader, changes)
-        continue
       }
+      if (copy === undefined || incomplete.has(copy.from)) continue
       const header = { ...copy.header, readers: [...(this.#copies.all.get(key)?.readers ?? [])] }
       await this.#parts.sendTo(reader, encodeForwarded({ ...copy, header }), changes)
       bytes += copy.letter.length

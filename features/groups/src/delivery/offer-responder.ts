@@ -7,6 +7,7 @@ import { forwardDelayMs, heldMs, membersMax } from '../limits.ts'
 import type { GroupIdentity } from '../member.ts'
 import type { Changes } from '../storage/group-records.ts'
 import type { Confirmer } from './confirmer.ts'
+import type { DiscardedCopies } from './discarded-copies.ts'
 import { encodeSections, type Section, sectionText } from './forwarding-frames.ts'
 import type { MemberWork } from './member-work.ts'
 
@@ -14,6 +15,7 @@ export interface OfferResponderParts {
   readonly group: string
   readonly identity: GroupIdentity
   readonly confirmer: Confirmer
+  readonly discarded: DiscardedCopies
 }
 
 /** The member that was last asked for the messages of a sender, and those that had to wait for it. */
@@ -34,15 +36,16 @@ export class OfferResponder {
   }
 
   async take(from: AgentId, offered: readonly Section[], changes: Changes): Promise<void> {
-    const { self: reader, gaps } = this.#work
-    const { group, identity, confirmer } = this.#parts
+    const { self: reader } = this.#work
+    const { group, identity, confirmer, discarded } = this.#parts
     const sections: Section[] = []
     for (const { sender, receipts } of offered) {
       for (const { status, id } of receipts)
-        if (status === 'discarded' && !confirmer.has(sender, id))
-          gaps.add({ from: sender, to: reader, id, reason: 'missing' })
+        if (status === 'discarded') discarded.add(from, sender, id)
       const answers = confirmer.answer(sender, receipts)
-      const missing = answers.filter(({ status }) => status === 'missing')
+      const missing = answers.filter(
+        ({ status, id }) => status === 'missing' && discarded.mayRequest(from, sender, id),
+      )
       const known = { sender, reader, receipts: answers.filter((one) => one.status !== 'missing') }
       if (known.receipts.length > 0)
         sections.push({ ...known, signature: await identity.sign(sectionText(group, known)) })

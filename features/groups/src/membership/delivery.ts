@@ -6,6 +6,7 @@ import { verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import type { Move } from '../branches/branch.ts'
 import { Confirmer } from '../delivery/confirmer.ts'
+import { DiscardedCopies } from '../delivery/discarded-copies.ts'
 import { Forwarder } from '../delivery/forwarder.ts'
 import { decodeAwaited, decodeSections, sectionText } from '../delivery/forwarding-frames.ts'
 import { Gaps } from '../delivery/gaps.ts'
@@ -60,6 +61,7 @@ export class Delivery {
   readonly #self: GroupParts['self']
   readonly #forwarder: Forwarder
   readonly #responder: OfferResponder
+  readonly #discarded: DiscardedCopies
   readonly #epochs: Epochs
   readonly #removed: DeliveryParts['removed']
 
@@ -97,7 +99,8 @@ export class Delivery {
       resender: this.resender,
       forwarder: this.#forwarder,
     })
-    const shared = { group: state.id, confirmer: this.confirmer }
+    this.#discarded = new DiscardedCopies(work, loaded, this.confirmer)
+    const shared = { group: state.id, confirmer: this.confirmer, discarded: this.#discarded }
     this.#responder = new OfferResponder(work, { ...shared, identity: parts.self })
     const found = (by: AgentId): void => {
       parts.logger.log('warn', 'group-split', { group: state.id, by })
@@ -186,6 +189,7 @@ export class Delivery {
     this.resender.plan()
     this.#forwarder.plan()
     this.intake.queue.save(changes)
+    this.#discarded.save(changes)
     this.tenures.save(changes)
     this.gaps.save(changes)
   }

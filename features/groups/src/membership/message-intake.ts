@@ -5,6 +5,7 @@
 import type { AgentId } from '@myelin/identity'
 import { CausalQueue } from '../delivery/causal-queue.ts'
 import type { Confirmer } from '../delivery/confirmer.ts'
+import type { DiscardedCopies } from '../delivery/discarded-copies.ts'
 import type { Forwarder } from '../delivery/forwarder.ts'
 import type { MemberWork } from '../delivery/member-work.ts'
 import type { OfferResponder } from '../delivery/offer-responder.ts'
@@ -33,6 +34,7 @@ export interface IntakeParts extends Pick<GroupParts, 'hears'> {
   readonly events: MembershipEvents
   readonly tenures: Tenures
   readonly confirmer: Confirmer
+  readonly discarded: DiscardedCopies
   readonly forwarder: Forwarder
   readonly responder: OfferResponder
   /** Whether a member resends its messages. */
@@ -53,6 +55,7 @@ export class MessageIntake {
     this.queue = new CausalQueue(work, loaded, {
       lacks: (one) =>
         one.from !== work.self && one.epoch >= tenures.since && confirmer.lacks(one.from, one),
+      isLate: (one) => parts.discarded.isLate(one),
       deliver: ({ message, header }, changes) => {
         const first = epochs.all.find((epoch) => numberOf(epoch) === header?.epoch)
         events.deliver(message, this.#epochOf.get(message) ?? first ?? epochs.current, changes)
@@ -125,6 +128,7 @@ export class MessageIntake {
     if (verdict === 'later' && (via !== from || resends(from))) return 'group_letter_forbidden'
     confirmer.confirm(message, verdict === true ? 'stored' : 'refused', changes)
     gaps.close(from, id)
+    this.#parts.discarded.arrived(message, via)
     if (verdict === true) return undefined
     gaps.add({ from, to: self, id, reason: 'refused' })
     return 'group_letter_forbidden'
