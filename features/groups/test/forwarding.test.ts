@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { encodeSections } from '../src/delivery/forwarding-frames.ts'
 import { internals } from '../src/group.ts'
-import { copiesMax, unconfirmedMs } from '../src/limits.ts'
+import { copiesMax, gapsMax, unconfirmedMs } from '../src/limits.ts'
 import { encodeFrame, noEpoch } from '../src/messages/frame.ts'
 import { encodeLetter } from '../src/messages/letter.ts'
 import {
@@ -156,6 +156,18 @@ test('a member that catches up with a sender has no gap for copies that others h
   await room.run(20)
   assert.deepEqual([events.length, gapsOf(dia)], [0, []])
   assert.deepEqual(await read(dia, id), [...texts, 'answer'])
+})
+
+test('a gap is reported once, although the list is shorter', async () => {
+  const { id, bob, dia } = await team()
+  const { gaps } = groupOf(dia, id)[internals].membership.delivery
+  let count = 0
+  groupOf(dia, id).watch(({ kind }) => (count += Number(kind === 'gap')))
+  for (const reason of ['missing', 'missing', 'discarded'] as const)
+    for (let i = 0; i < 2 * gapsMax; i += 1)
+      gaps.add({ from: bob.agent, to: dia.agent, id: `${i}`, reason })
+  await groupOf(dia, id).update()
+  assert.equal(count, 2 * gapsMax)
 })
 
 test('a copy is deleted when all have the message, or after 30 days', async () => {

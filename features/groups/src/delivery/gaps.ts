@@ -1,7 +1,7 @@
 // The latest messages from or to this member that were not delivered.
 
 import type { AgentId } from '@myelin/identity'
-import { abandonedGapsMax, gapsMax } from '../limits.ts'
+import { abandonedGapsMax, gapsMax, unconfirmedMax } from '../limits.ts'
 import type { GroupParts } from '../ports.ts'
 import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
 
@@ -31,15 +31,17 @@ const quotas: Partial<Record<GroupGap['reason'], number>> = {
 }
 
 export class Gaps {
-  readonly #parts: Pick<GroupParts, 'clock' | 'logger'>
+  readonly #parts: Pick<GroupParts, 'clock' | 'logger' | 'self'>
   readonly #group: string
   readonly #records: GroupRecords
   readonly #tell: (gap: GroupGap) => void
+  /** The messages of others that were reported in this run, the oldest first. The list has fewer. */
+  readonly #reported = new Set<string>()
   #all: readonly GroupGap[]
   #written: readonly GroupGap[]
 
   constructor(
-    parts: Pick<GroupParts, 'clock' | 'logger'>,
+    parts: Pick<GroupParts, 'clock' | 'logger' | 'self'>,
     state: { id: string; records: GroupRecords; loaded: ReadonlyMap<string, Uint8Array> },
     tell: (gap: GroupGap) => void,
   ) {
@@ -57,15 +59,17 @@ export class Gaps {
     return this.#all
   }
 
-  /** Whether a message of another member is listed. */
+  /** Whether a message of another member was reported. */
   has(from: AgentId, id: string): boolean {
+    if (this.#reported.size > 0 && this.#reported.has(`${id}-${from}`)) return true
     return this.#all.some((gap) => gap.id === id && gap.from === from)
   }
 
   /** Call this when a message has arrived after all. */
   close(from: AgentId, id: string): void {
-    if (this.has(from, id))
-      this.#all = this.#all.filter((gap) => gap.id !== id || gap.from !== from)
+    if (!this.has(from, id)) return
+    this.#reported.delete(`${id}-${from}`)
+    this.#all = this.#all.filter((gap) => gap.id !== id || gap.from !== from)
   }
 
   /** Every `break` of a loop causes one, so no listener is called. */
@@ -80,12 +84,21 @@ export class Gaps {
     // The cause may become known later.
     if (known?.reason === 'missing' && found.reason !== 'missing')
       this.#all = this.#all.map((gap) => (gap === known ? { ...gap, reason: found.reason } : gap))
-    if (known !== undefined) return
+    if (known !== undefined || !this.#isNew(found)) return
     const gap = { ...found, atMs: this.#parts.clock.wallMs() }
     this.#append(gap)
     const level = gap.reason === 'refused' ? 'debug' : 'warn'
     this.#parts.logger.log(level, 'group-gap', { group: this.#group, ...found })
     this.#tell(gap)
+  }
+
+  #isNew({ from, to, id }: Omit<GroupGap, 'atMs'>): boolean {
+    if (id === undefined || to !== this.#parts.self.agent) return true
+    if (this.#reported.has(`${id}-${from}`)) return false
+    this.#reported.add(`${id}-${from}`)
+    const [oldest = ''] = this.#reported
+    if (this.#reported.size > unconfirmedMax) this.#reported.delete(oldest)
+    return true
   }
 
   #append(gap: GroupGap): void {
