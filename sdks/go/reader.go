@@ -15,7 +15,7 @@ const releaseDelayMax = 24 * time.Hour
 
 // Gap describes messages that a reader will never get.
 type Gap struct {
-	// Reason is dropped, forbidden, unreadable or reset.
+	// Reason is dropped, missing, forbidden, unreadable or reset.
 	Reason string
 	// Count is how many are missing at most. It is 0 after a reset.
 	Count int64

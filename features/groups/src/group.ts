@@ -434,9 +434,8 @@ export class Group {
   /** The inbox notes by itself what it drops. */
   #noteGap({ reason }: GroupGap): void {
     if (reason === 'unread') return
-    this.#inbox.noteGap(
-      reason === 'refused' ? 'forbidden' : reason === 'unreadable' ? reason : 'dropped',
-    )
+    if (reason === 'unreadable' || reason === 'missing') this.#inbox.noteGap(reason)
+    else this.#inbox.noteGap(reason === 'refused' ? 'forbidden' : 'dropped')
   }
 
   #store(unread: Unread, changes: Changes): void {

@@ -120,6 +120,10 @@ test('a question that no reachable member has is a gap until it arrives', async 
   await room.run(10)
   assert.deepEqual(await read(dia, id), [])
   await room.run(6)
+  {
+    using reader = groupOf(dia, id).inbox()
+    assert.deepEqual((await reader.next())?.gap, { reason: 'missing', count: 1 })
+  }
   assert.deepEqual([await read(dia, id), gapsOf(dia)], [['answer'], [[question, 'missing']]])
   room.stalled.clear()
   await room.settle()

@@ -56,7 +56,7 @@ export function encodeAnswer(answer: Answer): Uint8Array {
   writer.u53(end.cursor).u53(end.timeMs)
   for (const item of items)
     if (isEntry(item)) writer.u8(0).u53(item.cursor).u53(item.timeMs).bytes32(item.body)
-    else writer.u8(kinds.indexOf(item.reason)).u53(item.count ?? 0)
+    else writer.u8((kinds as readonly string[]).indexOf(item.reason)).u53(item.count ?? 0)
   return writer.view()
 }
 

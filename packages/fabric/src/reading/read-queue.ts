@@ -8,13 +8,14 @@ import { readAttemptsMax } from '../limits.ts'
 import { type MessageEnds, type MessageOutcome, messageEnded, messageEnds } from './ends.ts'
 import { checkedAttempts, Reader } from './reader.ts'
 
-/** Messages that a reader will never get. */
+/** Messages that a reader has not got. */
 export interface ReaderGap {
   /**
    * `dropped`: a limit has deleted them. `forbidden`: permissions keep them from this agent.
    * `unreadable`: they are damaged or forged. `reset`: their store was lost or restored.
+   * `missing`: messages of a group have not arrived in time. Only these may still come.
    */
-  readonly reason: 'dropped' | 'forbidden' | 'unreadable' | 'reset'
+  readonly reason: 'dropped' | 'missing' | 'forbidden' | 'unreadable' | 'reset'
   /** At most so many are missing. After a `reset`, nobody knows. */
   readonly count?: number
 }
@@ -318,14 +319,15 @@ export class ReadQueue<Entry extends QueueEntry> {
   }
 }
 
-/** One gap for two that follow each other. It has the reason of the first, unless the other is a reset. */
+/** One gap for two that follow each other. It has the reason of the first, unless the other is a reset or more final. */
 export function joinGaps(
   first: ReaderGap | undefined,
   second: ReaderGap | undefined,
 ): ReaderGap | undefined {
   if (first === undefined || second === undefined) return first ?? second
   if (first.count === undefined || second.count === undefined) return { reason: 'reset' }
-  return { reason: first.reason, count: first.count + second.count }
+  const { reason } = first.reason === 'missing' ? second : first
+  return { reason, count: first.count + second.count }
 }
 
 function closed(): FabricError {

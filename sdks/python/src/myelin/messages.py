@@ -135,7 +135,7 @@ class Publication(Message):
 class Gap:
     """Messages that a reader will never get."""
 
-    reason: Literal["dropped", "forbidden", "unreadable", "reset"]
+    reason: Literal["dropped", "missing", "forbidden", "unreadable", "reset"]
     count: int | None = None
     """At most so many are missing. After a reset, nobody knows."""
 
