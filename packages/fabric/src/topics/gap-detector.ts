@@ -24,6 +24,8 @@ export class GapDetector {
   readonly #records = new Map<AgentId, PublisherRecord>()
   /** Patterns that have ended. A program ends them before it closes its agent, so they are kept for a moment. */
   readonly #ended = new Set<string>()
+  /** The publishers of an earlier run that no subscription has asked for yet. */
+  readonly #earlier = new Set<AgentId>()
   #forgetting: Timer | undefined
   #size = 0
   #memory: TopicMemory | undefined
@@ -39,7 +41,19 @@ export class GapDetector {
       if (record === undefined) continue
       this.#records.set(agent, record)
       this.#size += record.size
+      if (record.sequences.size > 0) this.#earlier.add(agent)
     }
+  }
+
+  /** The peers that have published for a pattern in an earlier run, and may be called. Each is returned once. */
+  takeEarlierPublishers(pattern: string): AgentId[] {
+    if (this.#earlier.size === 0) return []
+    const isOfPattern = ({ topic }: Progress): boolean => patternsOfTopic(topic).includes(pattern)
+    const found = [...this.#earlier].filter((agent) =>
+      this.#records.get(agent)?.sequences.values().some(isOfPattern),
+    )
+    for (const agent of found) this.#earlier.delete(agent)
+    return found.filter((agent) => this.#memory?.mayRemember(agent))
   }
 
   /** Called when a publisher has confirmed these patterns. */

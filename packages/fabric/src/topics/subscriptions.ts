@@ -72,6 +72,11 @@ export class Subscriptions {
     const listener: Listener = { handler, onGap, gaps: undefined }
     this.detector.forgetEnded()
     if (this.#table.add(pattern, listener)) this.#list.change(pattern, 'added')
+    for (const agent of this.detector.takeEarlierPublishers(pattern)) {
+      // A publisher calls its subscribers only after its own start, and this agent may not even listen.
+      const connections = this.#parts.connections()
+      if (connections.mayFind(agent)) connections.link(agent, {}).catch(() => {})
+    }
     const end = () => {
       if (!this.#table.remove(pattern, listener)) return
       this.#list.change(pattern, 'removed')

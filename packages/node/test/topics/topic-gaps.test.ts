@@ -56,6 +56,31 @@ for (const how of ['restart', 'crash'])
       assert.deepEqual(got.missed(), [['news', 'dropped', 2]])
     }))
 
+for (const isHidden of [false, true])
+  test(`a subscriber that restarts calls its publisher${isHidden ? ' unless it hides it' : ''}`, () =>
+    inWorld(async (world) => {
+      const [ann, first] = await pair(world)
+      await first.join(await (await world.start('idle')).invite())
+      await subscribed(first, 'news/*')
+      await ann.topics.publish('news/ai', 1, json)
+      await world.sleep(3000)
+      await first.close()
+      await ann.topics.publish('news/ai', 2, json)
+      const bob = await world.start('bob', { listen: [] })
+      Object.assign(bob.features, { hides: () => isHidden })
+      await subscribed(bob, 'other')
+      await world.sleep(1000)
+      assert.deepEqual(bob.peers(), [])
+      const got = await subscribed(bob, 'news/*')
+      await world.sleep(1000)
+      await ann.topics.publish('news/ai', 3, json)
+      await world.sleep(1000)
+      assert.deepEqual(
+        [bob.peers().map(({ agent }) => agent), got.rows()],
+        isHidden ? [[], []] : [[ann.id], [[3, 3, { reason: 'dropped', count: 1 }]]],
+      )
+    }))
+
 test("a publisher's restart is one gap without a count", () =>
   inWorld(async (world) => {
     const [first, bob] = await pair(world)
