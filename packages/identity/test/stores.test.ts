@@ -50,6 +50,26 @@ test('adding an agent again replaces what was known', async () => {
   assert.equal(trust.size, 1)
 })
 
+test('an entry gets a source and a time, and a malformed one is not stored', async () => {
+  const store = memoryStore()
+  const trust = await TrustStore.open(store, { wallMs: () => 1 })
+  await trust.add({ agent: alice.agent, roles: ['worker'] })
+  const faults = [{ agent: 'bob' }, { roles: undefined }, { source: 'magic' }, { name: 7 }]
+  for (const fault of [...faults, { addedMs: new Date() }, { addedMs: '1' }])
+    await assert.rejects(trust.add({ ...entry(bob), ...fault } as never), {
+      code: 'IDENTITY_TRUST',
+      message: /the entry is malformed/,
+    })
+  assert.deepEqual(trust.list(), [entry(alice)])
+  assert.deepEqual((await TrustStore.open(store)).list(), [entry(alice)])
+})
+
+test('a stored entry without a source and a time opens', async () => {
+  const store = memoryStore()
+  await store.put('trust.json', utf8Encode(JSON.stringify([{ agent: bob.agent, roles: [] }])))
+  assert.deepEqual((await TrustStore.open(store)).list(), [{ ...entry(bob, []), addedMs: 0 }])
+})
+
 test('a damaged trust store is an error, not an empty one', async () => {
   const good = entry(alice)
   const damages: unknown[] = [

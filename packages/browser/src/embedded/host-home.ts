@@ -31,7 +31,7 @@ export async function openHostHome(
   try {
     const keys = await openKeys(records, host.identity, random)
     const store = storeOver(records)
-    const trust = await TrustStore.open(store)
+    const trust = await TrustStore.open(store, systemClock)
     const journal = name === undefined ? undefined : await openRecordJournal(records, random)
     const mailStore = new MemoryMailStore(random, readKeptMax, journal)
     const close = async () => {

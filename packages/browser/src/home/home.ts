@@ -1,7 +1,7 @@
 // What an agent keeps between two visits of its page: keys, trust, addresses and mail.
 
 import type { Logger, Random, Store } from '@myelin/base'
-import { memoryStore } from '@myelin/base/system'
+import { memoryStore, systemClock } from '@myelin/base/system'
 import { type Fabric, type MailStore, MemoryMailStore, readMailsKeptMax } from '@myelin/fabric'
 import { type ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import { BrowserError } from '../errors.ts'
@@ -57,7 +57,7 @@ async function homeOver(
 ): Promise<Home> {
   const keys = await openAgentKeys(database, random)
   const store = database === undefined ? memoryStore() : databaseStore(database)
-  const trust = await TrustStore.open(store)
+  const trust = await TrustStore.open(store, systemClock)
   const journal = database && (await openMailJournal(database, random, logger))
   const mailStore = new MemoryMailStore(random, readMailsKeptMax, journal)
   return {

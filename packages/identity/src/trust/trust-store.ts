@@ -2,7 +2,7 @@
 // list are refused. The list is kept in memory, and every change is written to the store. Changes
 // by other processes are taken over.
 
-import type { Store } from '@myelin/base'
+import type { Clock, Store } from '@myelin/base'
 import { type AgentId, parseAgentId } from '../agent-id.ts'
 import { IdentityError } from '../errors.ts'
 import { rolesPerAgentMax, trustedAgentsMax } from '../limits.ts'
@@ -63,17 +63,22 @@ export class TrustStore {
   /** Agents that are trusted because of a mesh pass. They are not stored. */
   readonly #lent = new Map<AgentId, TrustEntry>()
   readonly #watchers = new Set<TrustWatcher>()
+  readonly #clock: Pick<Clock, 'wallMs'> | undefined
 
-  private constructor(document: SharedDocument<AgentId, TrustEntry>) {
+  private constructor(
+    document: SharedDocument<AgentId, TrustEntry>,
+    clock?: Pick<Clock, 'wallMs'>,
+  ) {
     this.#document = document
+    this.#clock = clock
   }
 
   /**
    * Opens the store. Throws `IDENTITY_TRUST` if the file is damaged, because neither trusting all
-   * agents nor trusting none would be right.
+   * agents nor trusting none would be right. Without a `clock`, the default of `addedMs` is 0.
    */
-  static async open(store: Store): Promise<TrustStore> {
-    return new TrustStore(await SharedDocument.open(store, form))
+  static async open(store: Store, clock?: Pick<Clock, 'wallMs'>): Promise<TrustStore> {
+    return new TrustStore(await SharedDocument.open(store, form), clock)
   }
 
   get size(): number {
@@ -92,9 +97,13 @@ export class TrustStore {
 
   /**
    * Adds or replaces an entry. Resolves when it is durable. Rejects if another process removes the
-   * agent at the same time, because the removal wins.
+   * agent at the same time, because the removal wins. By default, `source` is `manual` and
+   * `addedMs` is the present time.
    */
-  async add(entry: TrustEntry): Promise<void> {
+  async add(
+    given: Omit<TrustEntry, 'source' | 'addedMs'> & Partial<Pick<TrustEntry, 'source' | 'addedMs'>>,
+  ): Promise<void> {
+    const entry = withDefaults(given, this.#clock?.wallMs() ?? 0)
     const before = this.get(entry.agent)
     if (before === undefined && this.size >= trustedAgentsMax) {
       throw new IdentityError(
@@ -102,7 +111,7 @@ export class TrustStore {
         `the trust store is full (${trustedAgentsMax} agents); remove some`,
       )
     }
-    if (entry.roles.length > rolesPerAgentMax) {
+    if (entry.roles?.length > rolesPerAgentMax) {
       throw new IdentityError(
         'IDENTITY_TRUST',
         `an agent can have at most ${rolesPerAgentMax} roles`,
@@ -110,6 +119,11 @@ export class TrustStore {
           kind: 'usage',
         },
       )
+    }
+    if (!isTrustEntry(entry.source === 'mesh' ? { ...entry, source: 'manual' } : entry)) {
+      const message =
+        'the entry is malformed; it needs an agent id as "agent" and a list of names as "roles", and may have a text as "name", a number as "addedMs", and "manual", "token" or "configuration" as "source"'
+      throw new IdentityError('IDENTITY_TRUST', message, { kind: 'usage' })
     }
     this.#lent.delete(entry.agent)
     if (!(await this.#document.put(entry.agent, entry))) {
@@ -192,12 +206,20 @@ function parseEntries(value: unknown): TrustEntry[] {
   if (!Array.isArray(value)) throw damaged('it is not a JSON list')
   if (value.length > trustedAgentsMax)
     throw damaged(`it contains more than ${trustedAgentsMax} agents`)
-  return value.flatMap((entry, index) => {
+  return value.flatMap((stored, index) => {
+    // Up to 0.3.0, `add` stored an entry as it was given.
+    const entry = withDefaults(stored, 0)
     // Trust by a mesh pass lasts only while the pass is seen, so a stored entry counts for nothing.
-    if (entry?.source === 'mesh') return []
+    if (entry.source === 'mesh') return []
     if (!isTrustEntry(entry)) throw damaged(`entry ${index} is malformed`)
     return [entry]
   })
+}
+
+/** The result has yet to be checked. */
+function withDefaults(given: unknown, nowMs: number): TrustEntry {
+  const entry = Object(given)
+  return { ...entry, source: entry.source ?? 'manual', addedMs: entry.addedMs ?? nowMs }
 }
 
 function isTrustEntry(value: unknown): value is TrustEntry {

@@ -5,7 +5,7 @@
 import { mkdir, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Random, Store } from '@myelin/base'
-import { fileStore, memoryStore } from '@myelin/base/system'
+import { fileStore, memoryStore, systemClock } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import { type AgentKeys, JoinTokenBook, type ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import { foreignWriterOf } from '@myelin/transport'
@@ -55,7 +55,10 @@ export async function openHome(options: HomeOptions): Promise<Home> {
   const found = await openAgentKeys({ store, passphrase, random, place })
   const { keys, isNew, close: releaseKeys } = found
   opened.defer(releaseKeys)
-  const [trust, tokens] = [await TrustStore.open(store), await JoinTokenBook.open(store)]
+  const [trust, tokens] = [
+    await TrustStore.open(store, systemClock),
+    await JoinTokenBook.open(store),
+  ]
   const open = opened.move()
   return { store, keys, trust, tokens, isNew, releaseKeys, close: () => open.disposeAsync() }
 }
