@@ -2,7 +2,7 @@
 // each entry is written separately (`Store.share`). Otherwise the whole document is written on
 // every change.
 
-import { type SharedEntries, type Store, utf8Decode } from '@myelin/base'
+import { MyelinError, type SharedEntries, type Store, utf8Decode } from '@myelin/base'
 import { StoredDocument } from './stored-document.ts'
 
 /** How the entries of a document are stored. */
@@ -70,9 +70,10 @@ export class SharedDocument<Key extends string, Value> {
 
   /**
    * Adds or replaces an entry. Resolves when it is durable, or with false if another process has
-   * removed it; then it stays removed.
+   * removed it; then it stays removed. Rejects an entry with which the document could not be opened again.
    */
   async put(key: Key, value: Value): Promise<boolean> {
+    const text = this.#checkedTextOf(key, value)
     const before = this.#entries.get(key)
     const isKnown = this.#entries.delete(key)
     this.#entries.set(key, value)
@@ -81,7 +82,7 @@ export class SharedDocument<Key extends string, Value> {
       return true
     }
     try {
-      return await this.#shared.put(key, this.#textOf(key, value), { isKnown })
+      return await this.#shared.put(key, text, { isKnown })
     } catch (error) {
       // An entry that could not be stored is undone, unless it was changed again in the meantime.
       if (this.#entries.get(key) === value) {
@@ -101,6 +102,19 @@ export class SharedDocument<Key extends string, Value> {
 
   #writeWhole(): Promise<void> {
     return this.#whole.write(this.#form.encode([...this.#entries]))
+  }
+
+  #checkedTextOf(key: Key, value: Value): string {
+    const text = this.#textOf(key, value)
+    try {
+      this.#form.decode(parse(text))
+      return text
+    } catch (error) {
+      // Its message is about a damaged file.
+      if (!(error instanceof MyelinError)) throw error
+      const message = `nothing was stored in ${this.#form.path}, because a value is malformed; check the types of the arguments`
+      throw new MyelinError(error.code, message, { kind: 'usage' })
+    }
   }
 
   #textOf(key: Key, value: Value): string {

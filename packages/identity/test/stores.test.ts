@@ -206,9 +206,12 @@ test('a token that nobody could decode is not issued', async () => {
   await assert.rejects(book.issue({ ...issue, addresses: ['/'.repeat(257)] }), {
     code: 'IDENTITY_TOKEN',
   })
-  await assert.rejects(book.issue({ ...issue, roles: Array.from({ length: 17 }, () => 'x') }), {
-    code: 'IDENTITY_TOKEN',
-  })
+  const roles = Array.from({ length: 17 }, () => 'x')
+  for (const fault of [{ roles }, { roles: [7] }, { roles: 'admin' }, { lifetimeMs: Number.NaN }])
+    await assert.rejects(book.issue({ ...issue, ...fault } as never), {
+      code: 'IDENTITY_TOKEN',
+      message: /nothing was stored|at most 16 roles/,
+    })
   assert.equal(book.openCount, 0)
   const addresses = Array.from({ length: 16 }, (_, i) => `/${'x'.repeat(250)}${i}`)
   assert.ok(decodeJoinToken(await book.issue({ ...issue, addresses })).ok)
