@@ -236,7 +236,12 @@ function openService({ agent, configuration, home, clock, random, logger }: Agen
     logger,
     store,
     limits,
-    serves: (id) => home.trust.get(id) !== undefined && !agent.access.judge.isShut(id),
+    serves: (id) => {
+      const { judge: admission } = agent.access
+      // Trust by a mesh pass is not stored. Asking for its rights finds the pass in its stored record.
+      if (home.trust.get(id) === undefined) admission.grantOf(id)
+      return home.trust.get(id) !== undefined && !admission.isShut(id)
+    },
     isConnected: (id) => agent.fabric.isConnected(id),
     handOver: handOverBy(agent.fabric),
   })

@@ -11,7 +11,7 @@ import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { natsServer } from '@myelin/fixtures/servers/servers'
 import { MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import { eventually, skipWithoutTool } from '@myelin/testkit'
+import { eventually, freePort, skipWithoutTool } from '@myelin/testkit'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 
@@ -42,6 +42,40 @@ for (const [setting, roles] of [
     await ann.connect(hub.id)
     await assertRoles(ann, hub, [...roles])
   })
+
+test('a relay keeps mail for an absent member after a restart, until that is removed', async () => {
+  await using opened = new AsyncDisposableStack()
+  const start = starter(opened)
+  const home = opened.use(mkdtempDisposableSync(join(tmpdir(), 'myelin-'))).path
+  const mesh = { key: MeshKey.generate(systemRandom).toText() }
+  const own = [`/ip4/127.0.0.1/tcp/${await freePort()}`]
+  const startHub = () =>
+    start({ home: join(home, 'hub'), listen: own, mesh, relay: { isOn: true } })
+  let hub = await startHub()
+  const relay = { use: hub.addresses.slice(0, 1) }
+  const startEva = () => start({ home: join(home, 'eva'), mesh, relay })
+  const [ann, eva] = [await start({ listen, mesh, relay }), await startEva()]
+  await eva.connect(hub.id)
+  await eva.connect(ann.addresses[0] as string)
+  const restart = async (member: NodeAgent) => {
+    await member.close()
+    await hub.close()
+    hub = await startHub()
+    await eventually(() => ann.connect(hub.id).catch(() => false))
+  }
+  await restart(eva)
+  const send = (text: string) => ann.mail.send(eva.id, 'json', text, { receipt: 'none' })
+  await send('kept')
+  await eventually(() => hub.relay?.service?.use.parcels === 1)
+  const back = await startEva()
+  assert.equal((await back.mail.inbox().next())?.payload, 'kept')
+  await eventually(() => hub.relay?.service?.use.parcels === 0)
+  await hub.trust.remove(eva.id)
+  await restart(back)
+  await send('refused')
+  await eventually(() => (hub.relay?.service?.counts.refused ?? 0) > 0)
+  assert.equal(hub.relay?.service?.use.parcels, 0)
+})
 
 for (const reason of ['its token', 'a token for it', 'peers at a later start'] as const)
   test(`a relay gets its role from ${reason}`, async () => {
