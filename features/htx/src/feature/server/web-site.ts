@@ -1,7 +1,6 @@
 // The web site in front of a hidden agent: files of a folder, or another server. Those who have no ticket
 // see nothing else.
 
-import { createReadStream, statSync } from 'node:fs'
 import {
   createServer,
   type IncomingHttpHeaders,
@@ -12,13 +11,11 @@ import {
 } from 'node:http'
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2'
 import { connect, type Socket } from 'node:net'
-import { extname, join, normalize } from 'node:path'
-import { pipeline } from 'node:stream'
 import { urlToHttpOptions } from 'node:url'
-import { secretOfFile } from '@myelin/command/secret-files'
 import { contained } from '../contained.ts'
 import { requestBytesMax, visitMsMax } from '../limits.ts'
 import { type ClassicRequest, peekForm, readClassicRequest } from './classic-request.ts'
+import { answerStatus, serveFolder, type Within } from './site-folder.ts'
 
 /**
  * Looks at the first request of a connection, before the site answers it. `text` has all places of a ticket. If it
@@ -36,28 +33,10 @@ export interface WebSite extends Disposable {
   answer(asked: Http2ServerRequest, answer: Http2ServerResponse): void
 }
 
-const types: Readonly<Record<string, string>> = {
-  '.css': 'text/css',
-  '.html': 'text/html; charset=utf-8',
-  '.ico': 'image/x-icon',
-  '.jpg': 'image/jpeg',
-  '.js': 'text/javascript',
-  '.json': 'application/json',
-  '.png': 'image/png',
-  '.svg': 'image/svg+xml',
-  '.txt': 'text/plain; charset=utf-8',
-}
-
 /** They belong to one connection of HTTP/1.1, and HTTP/2 forbids them (RFC 9113 §8.2.2). */
 const hops: ReadonlySet<string> = new Set([
   ...['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'],
 ])
-
-/** Returns a handler that ends the visit if it throws. */
-type Within = <Given extends readonly unknown[]>(
-  visit: { destroy(): void },
-  handler: (...given: Given) => unknown,
-) => (...given: Given) => void
 
 /**
  * `place` is a folder, or the http address of another server. Connections end after `idleMsMax` of silence.
@@ -76,7 +55,7 @@ export function webSite(
   if (place?.startsWith('http://'))
     return otherServer(urlToHttpOptions(new URL(place)), idleMsMax, within)
   const respond = (asked: IncomingMessage, answer: ServerResponse) =>
-    place === undefined ? notFound(answer) : serve(place, asked, answer, within)
+    place === undefined ? answerStatus(answer, 404) : serveFolder(place, asked, answer, within)
   const looks = new WeakMap<Socket, FirstLook>()
   const server = createServer((asked, answer) => {
     const look = looks.get(asked.socket)
@@ -160,51 +139,6 @@ function relay(socket: Socket, onward: Socket, look: FirstLook | undefined, with
   onward.pipe(socket)
 }
 
-function serve(
-  folder: string,
-  asked: IncomingMessage,
-  answer: ServerResponse,
-  within: Within,
-): void {
-  const { url = '/', method } = asked
-  // A page needs no content from its visitor, so none is kept.
-  asked.resume()
-  const found = findFile(folder, url)
-  if (found === undefined) {
-    notFound(answer)
-    return
-  }
-  const type = types[extname(found.path)] ?? 'application/octet-stream'
-  answer.writeHead(200, { 'content-type': type, 'content-length': found.size })
-  // This closes the file also if the visitor leaves early.
-  const send = () => {
-    if (!hasLeft(answer)) pipeline(createReadStream(found.path), answer, () => {})
-  }
-  if (method === 'HEAD') answer.end()
-  // An answer that waits behind another one is not told when the visitor leaves, so it opens no file yet.
-  else if (answer.socket === null) answer.once('socket', within(answer, send))
-  else send()
-}
-
-/** A visitor can hang up, or break the protocol, in the same packet as its request. */
-function hasLeft(answer: ServerResponse | Http2ServerResponse): boolean {
-  return 'stream' in answer ? answer.stream.destroyed : answer.destroyed || answer.closed
-}
-
-/** Visitors send what they like: whatever is no file within the folder is not found, nor is a secret. */
-function findFile(folder: string, url: string): { path: string; size: number } | undefined {
-  try {
-    const [asked = '/'] = url.split('?')
-    // An absolute path does not lead above its root.
-    const below = normalize(`/${decodeURIComponent(asked)}`)
-    const path = join(folder, below, asked.endsWith('/') ? 'index.html' : '')
-    const info = statSync(path)
-    return info.isFile() && secretOfFile(path) === undefined ? { path, size: info.size } : undefined
-  } catch {
-    return undefined
-  }
-}
-
 function passOn(
   server: RequestOptions,
   asked: Http2ServerRequest,
@@ -250,8 +184,4 @@ function classicHeaders({ headers }: Http2ServerRequest): IncomingHttpHeaders {
   const { ':authority': host } = headers
   const named = Object.entries(headers).filter(([name]) => !name.startsWith(':'))
   return { ...(host !== undefined && { host }), ...Object.fromEntries(named) }
-}
-
-function notFound(answer: ServerResponse): void {
-  answer.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' }).end('Not found\n')
 }
