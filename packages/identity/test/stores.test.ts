@@ -64,6 +64,12 @@ test('an entry gets a source and a time, and a malformed one is not stored', asy
   assert.deepEqual((await TrustStore.open(store)).list(), [entry(alice)])
 })
 
+test('removing what is no agent id changes nothing', async () => {
+  const trust = await TrustStore.open(memoryStore())
+  using _watch = trust.watch(() => assert.fail('a watcher was called'))
+  assert.equal(await trust.remove('bob' as never), false)
+})
+
 test('a stored entry without a source and a time opens', async () => {
   const store = memoryStore()
   await store.put('trust.json', utf8Encode(JSON.stringify([{ agent: bob.agent, roles: [] }])))

@@ -184,6 +184,8 @@ export class TrustStore {
   }
 
   async #end(agent: AgentId, change: TrustChange): Promise<boolean> {
+    // Watchers would store a block of it.
+    if (typeof agent !== 'string' || !parseAgentId(agent).ok) return false
     const before = this.get(agent)
     const wasLent = this.#lent.delete(agent)
     const { wasThere, durable } = this.#document.remove(agent)
