@@ -1,7 +1,7 @@
 // A broker that has been checked on this connection, with its clock and with what is wrong with it.
 
 import type { Clock, Logger } from '@myelin/base'
-import type { BrokerKey } from '@myelin/engines/brokers'
+import type { BrokerKey } from '@myelin/engines/broker-key'
 import type { Transit } from '../backend.ts'
 import { closed, hasCode, jobError } from '../errors.ts'
 import { startGraceMs } from '../limits.ts'
