@@ -72,7 +72,7 @@ export const uses: readonly Use[] = [
         },
       },
       removal: {
-        says: 'Revokes the keys that were made for the name or id of the peer.',
+        says: 'Revokes the keys that were made for the name or id of the peer. Forgets the address of a called domain.',
         ends: 'dark domain',
         give: ({ ann, last }) => ann.call('dark-invite', { name, caller: last.id }),
         hasPart: async ({ ann, last }) => (await domainOf(ann)).callers.includes(last.id),

@@ -72,6 +72,8 @@ export interface Attachment {
   readonly transports?: readonly StreamTransport[]
   /** Asked while the feature is not open, for what runs in a process of its own. */
   health?(): Promise<readonly HealthLine[]>
+  /** Deletes what the attachment has stored of a removed peer, whether the feature is open or not. @internal */
+  forgetPeer?(peer: AgentId): Promise<void>
   /** Admits a peer that nothing else supports. */
   vouch?(peer: AgentId): Pick<Standing, 'by' | 'roles'> | undefined
   /**

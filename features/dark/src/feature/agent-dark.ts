@@ -3,56 +3,38 @@
 
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describeError, RecentMap } from '@myelin/base'
+import { describeError } from '@myelin/base'
 import { checkOptions } from '@myelin/base/options'
 import { fileNameFault, fileStore } from '@myelin/base/system'
-import { FabricError } from '@myelin/fabric'
-import type { FeatureHost, IsolatedCalls, Isolation } from '@myelin/feature'
+import type { FeatureHost, IsolatedCalls } from '@myelin/feature'
 import { peerFault, quoted } from '@myelin/feature'
 import type { Standing } from '@myelin/guard'
-import { type AgentId, agentIdOf, agentNameRule, readAgentName } from '@myelin/identity'
+import { type AgentId, agentNameRule, readAgentName } from '@myelin/identity'
 import { darkAddress } from '@myelin/transport/hidden-address'
-import {
-  type DarkName,
-  type DarkNameFault,
-  decodeDarkName,
-  encodeDarkName,
-  isDarkName,
-} from '../address.ts'
+import type { CalledDomains, CallingCore } from './called-domains.ts'
 import type { CarriedDomain, DomainCore } from './dark-domain.ts'
 import type { DarkDomainOptions, DarkDomains, DarkResolution, DomainAgent } from './dark-domains.ts'
 import { domainRules } from './dark-domains.ts'
 import type { DarkNetwork } from './dark-network.ts'
 import { DarkTransport } from './dark-transport.ts'
 import type { Callers } from './domain-file.ts'
+import { domainsFolder } from './store-names.ts'
 
-export interface DarkCore extends DomainCore {
-  /** Undefined unless the agent is in a domain itself. */
-  readonly isolation: Isolation | undefined
+export interface DarkCore extends DomainCore, CallingCore {
   /** Throws if the owner refuses anonymous paths, and warns once of requirements that do not reach this one. */
   checkAnonymousPath(path: string, hasKeyRule: boolean): void
 }
 
 type DarkHost = FeatureHost<object, DarkCore>
 
-/** In the home of an agent, with the home of each domain that it carries. */
-export const domainsFolder = 'dark'
-
 /** The role of a domain that this agent has called. */
 const calledRoles = ['service']
-const namesMax = 4096
-
-const nameMends: Readonly<Record<DarkNameFault, string>> = {
-  dark_name_form: 'copy it whole: 56 letters and digits before ".dark"',
-  dark_name_version: 'it is of a newer version: update this agent',
-  dark_name_checksum: 'a letter is missing or changed: copy it whole',
-  dark_name_key: 'no domain can have this name: ask for the right one',
-}
 
 export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
   readonly transport: DarkTransport
+  readonly called: CalledDomains
   readonly calls: IsolatedCalls = {
-    callerKeyOf: (agent) => this.#called.peek(agent)?.callerKey,
+    callerKeyOf: (agent) => this.called.nameOf(agent).callerKey,
     worn: (agent) => this.#renew(agent),
   }
   /** Stored domains that the daemon could not open, with the reason. */
@@ -60,14 +42,13 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
   /** A daemon sets it, to stop what it runs for a domain that is removed. */
   stopService: ((name: string) => Promise<void>) | undefined
   readonly #host: DarkHost
-  /** Agents that were called by their names, with the keys of this caller. */
-  readonly #called = new RecentMap<AgentId, DarkName>(namesMax)
   readonly #domains = new Map<string, CarriedDomain>()
   readonly #open: () => Promise<DarkNetwork>
   #isClosed = false
 
   /** `open` opens the feature. */
-  constructor(host: DarkHost, open: () => Promise<DarkNetwork>) {
+  constructor(host: DarkHost, called: CalledDomains, open: () => Promise<DarkNetwork>) {
+    this.called = called
     this.#host = host
     this.#open = open
     this.transport = new DarkTransport({ clock: host.clock, network: open, ...this.calls })
@@ -75,12 +56,6 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
 
   get domains(): readonly CarriedDomain[] {
     return [...this.#domains.values()]
-  }
-
-  /** Call this when the agent exists. */
-  start(): void {
-    const { fabric } = this.#host
-    fabric.findBy((name) => (isDarkName(name) ? this.learn(name) : undefined))
   }
 
   async open(options: DarkDomainOptions<DomainAgent>): Promise<CarriedDomain> {
@@ -171,41 +146,18 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
   }
 
   async resolve(text: string): Promise<DarkResolution> {
-    const agent = this.learn(text)
+    const agent = this.called.learn(text)
     const { directory } = await this.#open()
-    const found = await directory.find(this.#called.peek(agent) as DarkName)
+    const found = await directory.find(this.called.nameOf(agent))
     const { points = [], workBits = 0 } = found.ok ? found.value : {}
     return { agent, fault: found.ok ? undefined : found.fault, points: points.length, workBits }
-  }
-
-  /** Returns the agent that a name stands for. Throws `FABRIC_PEER_UNKNOWN` for a name that is damaged. */
-  learn(text: string): AgentId {
-    const name = decodeDarkName(text)
-    if (!name.ok) {
-      const message = `a dark name cannot be read (${name.fault}); ${nameMends[name.fault]}`
-      throw new FabricError('FABRIC_PEER_UNKNOWN', message, { kind: 'usage' })
-    }
-    const { publicKey, callerKey } = name.value
-    const agent = agentIdOf(publicKey)
-    const before = this.#called.peek(agent)
-    if (before !== undefined && (callerKey === undefined || before.callerKey !== undefined))
-      return agent
-    this.#called.delete(agent)
-    this.#called.take(agent, () => name.value)
-    const { fabric } = this.#host
-    const addresses = [darkAddress(agent)]
-    // The name without the key of the caller, which is a secret.
-    fabric.learn({ agent, addresses, name: encodeDarkName({ publicKey }) })
-    // Whatever addresses the domain names, this agent does not call them.
-    fabric.pin(agent, addresses)
-    return agent
   }
 
   /** Why a peer is admitted that nothing else supports: it was called by its name, or all may call this agent. */
   vouch(agent: AgentId): Pick<Standing, 'by' | 'roles'> | undefined {
     const guests = this.#host.core.isolation?.roles
     if (guests !== undefined) return { by: 'guest', roles: guests }
-    return this.#called.peek(agent) && { by: 'name', roles: calledRoles }
+    return this.called.has(agent) ? { by: 'name', roles: calledRoles } : undefined
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

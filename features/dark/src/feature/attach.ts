@@ -6,19 +6,21 @@ import { onionRoutes } from '@myelin/onion/feature'
 import { darkAddress } from '@myelin/transport/hidden-address'
 import { isDarkName } from '../address.ts'
 import { AgentDark, type DarkCore } from './agent-dark.ts'
+import { CalledDomains } from './called-domains.ts'
 import type { DarkNetwork } from './dark-network.ts'
 
-export function attachDark(
+export async function attachDark(
   host: HostOf<Record<never, never>, { readonly core: DarkCore }>,
   slot: Pick<FeatureSlot<{ readonly calling: DarkNetwork }>, 'open'>,
-): Attachment & { readonly network: { readonly dark: AgentDark } } {
+): Promise<Attachment & { readonly network: { readonly dark: AgentDark } }> {
   const {
     fabric,
     clock,
     core: { isolation },
   } = host
-  const dark = new AgentDark(host, async () => (await slot.open()).calling)
-  dark.start()
+  const network = async (): Promise<DarkNetwork> => (await slot.open()).calling
+  const called = await CalledDomains.open(host, network)
+  const dark = new AgentDark(host, called, network)
   host.use(onionRoutes).attached.openPlace = async () => {
     const { MeetingPlace } = await import('../meeting-place.ts')
     return new MeetingPlace({ agent: publicKeyOf(fabric.id), clock })
@@ -32,5 +34,8 @@ export function attachDark(
     },
     isKeyName: isDarkName,
     vouch: (peer) => dark.vouch(peer),
+    health: async () => called.health(),
+    forgetPeer: (peer) => called.forget(peer),
+    close: () => called[Symbol.asyncDispose](),
   }
 }

@@ -12,6 +12,7 @@ import type { CarryingDaemon, DarkDaemons } from './dark-daemons.ts'
 import type { DarkDomains } from './dark-domains.ts'
 import type { DarkNetwork as Calling } from './dark-network.ts'
 import type { DarkMethods } from './protocol.ts'
+import { calledNamesPath, domainsFolder } from './store-names.ts'
 
 export interface DarkNetwork<Member, Settings> {
   /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/guides/onion-services.md). */
@@ -36,7 +37,22 @@ export const darkDomains: Feature<{ readonly calling: Calling }, Record<never, n
   name: 'dark',
   needs: [onionRoutes],
   stores: [
-    { path: 'dark', holdsHomes: true, writers: 'own lock', save: 'copy', restore: 'goes on' },
+    {
+      path: domainsFolder,
+      holdsHomes: true,
+      writers: 'own lock',
+      save: 'copy',
+      restore: 'goes on',
+    },
+    // Without the names, mail that still waits could take another path.
+    {
+      path: calledNamesPath,
+      opensFeature: false,
+      outlivesEnd: true,
+      writers: 'several',
+      save: 'copy',
+      restore: 'goes on',
+    },
   ],
   restore: async (restoring) =>
     restoring.names.includes(isolationFileName)

@@ -4,8 +4,8 @@ import { basename, dirname } from 'node:path'
 import { shellWord } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import type { Restoring } from '@myelin/feature'
-import { domainsFolder } from './agent-dark.ts'
 import { heldBack, heldIn, readDomainFile, writeDomainFile } from './domain-file.ts'
+import { domainsFolder } from './store-names.ts'
 
 /** `folder` is the home of the domain. */
 export async function restoreDomain({ folder }: Restoring): Promise<readonly string[]> {

@@ -106,6 +106,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       return { judgement, awaitsSession: isUnshown(judgement) }
     },
     rememberedPeers: () => state.memory.list().map((one) => one.agent),
+    rememberedAddresses: (peer: AgentId) => state.memory.get(peer)?.addresses ?? [],
     admitsNamed: (peer: AgentId) => access.judge.admitsNamed(peer),
     past: access.judge.past,
     checkAnonymousPath: anonymousPathCheck({ ...state, guard: access.guard }),

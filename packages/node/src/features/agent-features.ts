@@ -178,7 +178,10 @@ export class FeatureRunner implements AgentFeatures {
     const all: RemainingParts[] = []
     for (const slot of this.#slots) {
       const kind = slot.feature.partKind ?? slot.feature.name
-      const forget = async () => await (await slot.openIfUsed())?.forgetPeer?.(peer, options)
+      const forget = async () => {
+        await slot.attached.forgetPeer?.(peer)
+        return await (await slot.openIfUsed())?.forgetPeer?.(peer, options)
+      }
       const parts = await limited(`reading the members of the ${kind}`, forget).catch((error) => ({
         remaining: [],
         unchecked: [{ kind, reason: describeError(error) }],
