@@ -45,6 +45,8 @@ export interface GuardOptions extends RuleChanges {
    * broadcasts or news of the network. Call `refresh` when the answer changes.
    */
   readonly isAddressedOnly?: ((agent: AgentId) => boolean) | undefined
+  /** Whether a peer takes no part in the mesh, whatever its roles allow. @internal */
+  readonly isOutsider?: ((agent: AgentId) => boolean) | undefined
   /** Makes the final decision about each new session. */
   readonly engine?: PolicyEngine | undefined
   /** Called when a peer sends a message type for the first time in a session or under new rules. */
@@ -91,6 +93,7 @@ export class Guard {
       used,
       engine,
       isAddressedOnly = () => false,
+      isOutsider,
       ...others
     } = options
     const { grantOf = () => undefined, isShut = () => false, ...rules } = others
@@ -106,6 +109,7 @@ export class Guard {
       grantOf,
       isShut,
       isAddressedOnly,
+      isOutsider,
       admissionChanged: () => this.#tell(),
     })
     this.#gateParts = {

@@ -11,7 +11,7 @@ import {
 } from '@myelin/identity'
 import { wholeTypeOf } from '@myelin/wire/values'
 import { NetworkList } from './policy/network-list.ts'
-import { isNetworkPattern, networkTypes } from './policy/network-types.ts'
+import { isMeshType, isNetworkPattern, isNetworkType } from './policy/network-types.ts'
 import { allows, checkPolicy, type Direction, maskOf, matches, ruleOf } from './policy/policy.ts'
 import { requiredCapabilities, type TypeRegister } from './policy/required-capabilities.ts'
 import type { Rules } from './policy/rules.ts'
@@ -38,6 +38,8 @@ export interface Right {
   readonly lender: Right | undefined
   /** It covers no message to many, and nothing that this agent tells by itself. */
   readonly isAddressedOnly?: boolean
+  /** It covers nothing about the mesh. */
+  readonly isOutsider?: boolean
 }
 
 export type TypeVerdict = 'allowed' | 'forbidden' | 'incapable'
@@ -56,6 +58,8 @@ export interface RulebookParts {
   isShut(agent: AgentId): boolean
   /** Whether the own roles of a peer cover only messages that are addressed to it. */
   isAddressedOnly(agent: AgentId): boolean
+  /** Whether a peer is outside of the mesh, whatever its roles are. */
+  isOutsider?: ((agent: AgentId) => boolean) | undefined
   /** Called when some peers may have lost or gained the right to a session. */
   admissionChanged(): void
 }
@@ -118,7 +122,8 @@ export class Rulebook {
     if (restraint === 'block') return []
     const ceiling = restraint === 'quarantine' ? noCapabilities : capabilities
     const isAddressedOnly = this.#parts.isAddressedOnly(agent)
-    const own = { roles, ceiling, within: '', lender: undefined, isAddressedOnly }
+    const isOutsider = this.#parts.isOutsider?.(agent) === true
+    const own = { roles, ceiling, within: '', lender: undefined, isAddressedOnly, isOutsider }
     if (restraint === 'quarantine') return [own]
     const lent = this.loans.of(agent).flatMap((access) => this.#lentBy(access, ceiling) ?? [])
     return lent.length === 0 ? [own] : [own, ...lent]
@@ -165,9 +170,9 @@ export class Rulebook {
   }
 
   #allows(right: Right, direction: Direction, type: string, resource?: string): boolean {
-    const { roles, within, lender, isAddressedOnly } = right
-    const isNetwork = () => networkTypes.some((pattern) => matches(pattern, type))
-    if (isAddressedOnly === true && direction === 'receives' && isNetwork()) return false
+    const { roles, within, lender, isAddressedOnly, isOutsider } = right
+    if (isAddressedOnly === true && direction === 'receives' && isNetworkType(type)) return false
+    if (isOutsider === true && isMeshType(type)) return false
     if (resource !== undefined && !coversResource(within, resource)) return false
     if (!allows(this.#rules.policy, roles, direction, type, resource)) return false
     return lender === undefined || this.#allows(lender, direction, type, resource)

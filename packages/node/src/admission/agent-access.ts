@@ -90,6 +90,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     grantOf: (issuer) => judge.grantOf(issuer),
     isShut: (agent) => judge.isShut(agent),
     isAddressedOnly: (agent) => judge.isAddressedOnly(agent),
+    isOutsider: (agent) => parts.vouch(agent)?.by === 'name',
     used: (agent, type) => watching.anomalies?.used(agent, type, clock.monotonicMs()),
   })
   const revoked = await keepRevokedAgents(guard, home.store, parts)
