@@ -54,3 +54,23 @@ test('a domain that is trusted as a member learns nothing about the mesh', slow,
   })
   await assert.rejects(complete(shop.agent.request(ann.id, 'mesh-record', new Uint8Array(32))))
 })
+
+test('trust add gives a domain a name and no rights, also after a removal', slow, async () => {
+  const { simulation, shop, received, controlOf, agent, complete, stop, start } = await withShop()
+  const call = controlOf(agent('ann')).call
+  await complete(call('trust-remove', { agent: shop.address }))
+  const added = await complete(call('trust-add', { agent: shop.address, name: 'store' }))
+  assert.deepEqual([added.agent, added.roles], [shop.agent.id, ['service']])
+  await stop('ann')
+  const ann = await start('ann')
+  await complete(ann.request('store', 'echo', Uint8Array.of(1)))
+  await complete(ann.broadcast('json', 'for members'))
+  await simulation.advance(10_000)
+  assert.deepEqual(received, [])
+  await assert.rejects(complete(shop.agent.request(ann.id, 'echo', Uint8Array.of(1))))
+  for (const other of [agent('ben'), agent('cem')])
+    assert.deepEqual(
+      [other.sessions.known(shop.agent.id), other.mesh?.member(shop.agent.id)],
+      [undefined, undefined],
+    )
+})

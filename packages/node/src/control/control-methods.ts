@@ -25,6 +25,7 @@ import type { ControlCertificate } from './control-results.ts'
 import { payloadOf, publishAndFlush, send } from './control-send.ts'
 import { statusOf } from './control-status.ts'
 import {
+  agentOfKeyName,
   anyAgent,
   areLocal,
   awaitTarget,
@@ -81,7 +82,8 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
     entries: agent.trust.list().map((entry) => {
       const ownName = agent.sessions.known(entry.agent)?.name
       const source = entry.introducedBy === undefined ? entry.source : 'introduction'
-      return { ...entry, source, ...(ownName && { ownName }), ...pinOf(agent, entry.agent) }
+      const roles = rolesOf(agent, entry)
+      return { ...entry, roles, source, ...(ownName && { ownName }), ...pinOf(agent, entry.agent) }
     }),
     ...otherPins(agent),
     ...(agent.security.postQuantumKey && { ownPostQuantumKey: agent.security.postQuantumKey }),
@@ -217,7 +219,8 @@ async function trustAdd(
   { agent: written, name, roles, postQuantumKey }: ControlMethods['trust-add']['params'],
   { agent, clock }: CallParts,
 ): Promise<ControlMethods['trust-add']['result']> {
-  const { id, address } = parsePeer(written)
+  const keyed = agentOfKeyName(agent, written)
+  const { id, address } = keyed === undefined ? parsePeer(written) : { id: keyed }
   if (id === agent.id) throw peerFault(`${id} is this agent itself; name another agent`)
   const old = agent.trust.get(id)
   requireRoles(agent, roles ?? [])
@@ -225,19 +228,26 @@ async function trustAdd(
   const entry: TrustEntry = {
     agent: id,
     ...(kept === undefined ? {} : { name: kept }),
-    roles: roles ?? old?.roles ?? ['member'],
+    roles: roles ?? old?.roles ?? (keyed === undefined ? ['member'] : []),
     source: 'manual',
     addedMs: clock.wallMs(),
   }
   // The pin comes first, so that the agent is never trusted without it.
   if (postQuantumKey !== undefined) await setPin(agent, id, postQuantumKey)
   await agent.trust.add(entry)
+  // The name of an agent that was removed is stored only now.
+  agentOfKeyName(agent, written)
   if (address !== undefined) {
     agent.sessions.learn({ agent: id, addresses: [address] })
     const known = agent.sessions.known(id)
     if (known !== undefined) await agent.memory.remember(known)
   }
-  return { ...entry, ...pinOf(agent, id) }
+  return { ...entry, roles: rolesOf(agent, entry), ...pinOf(agent, id) }
+}
+
+/** An entry without roles leaves an onion service those that its name gives it. */
+function rolesOf(agent: CallParts['agent'], entry: TrustEntry): readonly string[] {
+  return (entry.roles.length === 0 && runnerOf(agent).vouch(entry.agent)?.roles) || entry.roles
 }
 
 async function trustPin(
@@ -264,7 +274,7 @@ function otherPins({ security, trust }: CallParts['agent']) {
 }
 
 function otherAgent(agent: CallParts['agent'], written: string): AgentId {
-  const target = anyAgent(agent, written)
+  const target = agentOfKeyName(agent, written) ?? anyAgent(agent, written)
   if (target === undefined) {
     const mend = 'see "myelin trust list" for names, or use the agent id'
     throw peerFault(`no trusted agent is called ${quoted(written)}; ${mend}`)

@@ -31,7 +31,8 @@ export function targetOf(agent: NodeAgent, written: string): AgentId {
   if (isAddress) parsePeer(written)
   // An id, even an invalid one, is never taken for a name, because an agent may use the id of another as its name.
   // Writing a name that is the key of its agent shows trust in that agent.
-  if (!isAddress && runnerOf(agent).isKeyName(written)) return agent.sessions.resolve(written)
+  const keyed = agentOfKeyName(agent, written)
+  if (keyed !== undefined) return keyed
   const own = isAddress ? undefined : idIn(written)
   const isName = !isAddress && own === undefined
   const to = own ?? (isAddress ? (readAddress(written) ?? written) : agentNameText(written))
@@ -49,6 +50,12 @@ export function targetOf(agent: NodeAgent, written: string): AgentId {
     throw peerFault(`${problem}; if you trust it, run: myelin trust add ${id}`)
   }
   return id
+}
+
+/** Learns a name that contains the key of its agent, such as that of an onion service. Undefined for other texts. */
+export function agentOfKeyName(agent: NodeAgent, written: string): AgentId | undefined {
+  const isKeyName = !hasPeer(written) && runnerOf(agent).isKeyName(written)
+  return isKeyName ? agent.sessions.resolve(written) : undefined
 }
 
 function isKnown(agent: NodeAgent, id: AgentId): boolean {

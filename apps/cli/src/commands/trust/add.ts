@@ -9,6 +9,7 @@ export const trustAdd = defineCommand({
   summary: 'Trust an agent, or change its name or roles.',
   details: [
     'Both agents must trust each other before they can talk. If you give an address that ends in /p2p/<agent id>, it is stored, and later the name or id is enough.',
+    'With the address of an onion service (….dark) and no --role, it only stores that address and a name. The service may answer you, and gets only what you address to it.',
     'If the agent is trusted already, only what you give is changed. New roles end its session and apply from the next one.',
   ],
   options: {
@@ -33,7 +34,11 @@ export const trustAdd = defineCommand({
     },
     ...agentOptions,
   },
-  operands: { agent: { describes: 'Agent id (12D3KooW…), or an address that ends in it.' } },
+  operands: {
+    agent: {
+      describes: 'Agent id (12D3KooW…), an address that ends in it, or that of an onion service.',
+    },
+  },
   examples: [
     'myelin trust add 12D3KooW… --name bob',
     'myelin trust add /ip4/192.0.2.1/tcp/4001/p2p/12D3KooW… --role worker',

@@ -17,7 +17,11 @@ export const trustRemove = defineCommand({
     ...agentOptions,
     'keep-memberships': { kind: 'flag', describes: 'End no membership; only list them.' },
   },
-  operands: { agent: { describes: 'Any agent id, or a name in "myelin trust list".' } },
+  operands: {
+    agent: {
+      describes: 'Any agent id, the address of an onion service, or a name in "myelin trust list".',
+    },
+  },
   examples: ['myelin trust remove bob'],
   run: async ({ operands, options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
