@@ -1,6 +1,8 @@
 // The record that an agent shows of itself. It is signed again when the agent's addresses have
 // changed, or when half of its validity is over. A key in memory signs at once. A key in a provider
 // and a hybrid key take longer, and the last valid record is shown in the meantime.
+//
+// The record of an onion service depends only on its keys and on the date, so it does not tell when its host started.
 
 import { type Clock, describeError, type Logger } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
@@ -25,6 +27,8 @@ export interface OwnRecordParts {
   addresses(): readonly string[]
   /** Undefined for an agent that cannot receive encrypted mail. */
   readonly mailKeys?: MailKeys | undefined
+  /** True for the agent of an onion service. */
+  readonly isHidden?: boolean
   /** The agent's pass in a mesh, with the end of its validity. */
   readonly pass?: ((expiresMs: number) => Uint8Array) | undefined
 }
@@ -37,6 +41,7 @@ const mailKeysLookMs = 3_600_000
 const passLifetimeMs = 31 * 24 * 3_600_000
 /** Number of addresses in a record, beginning with the first. */
 const addressesMax = 16
+const dayMs = 86_400_000
 
 export class OwnRecord {
   readonly #parts: OwnRecordParts
@@ -46,7 +51,8 @@ export class OwnRecord {
   #failure: { readonly error: unknown; readonly retryAtMs: number } | undefined
 
   constructor(parts: OwnRecordParts) {
-    this.#parts = parts
+    // No relay or mix carries mail to an onion service, and the weeks of a mail key begin with a start of the host.
+    this.#parts = parts.isHidden ? { ...parts, mailKeys: undefined } : parts
   }
 
   /**
@@ -73,19 +79,22 @@ export class OwnRecord {
   }
 
   #refresh(): void {
-    const { keys, hybridKey, clock, name } = this.#parts
-    const nowMs = clock.wallMs()
+    const { keys, hybridKey, clock, name, isHidden } = this.#parts
+    const nowMs = isHidden ? Math.floor(clock.wallMs() / dayMs) * dayMs : clock.wallMs()
     const addresses = this.#parts
       .addresses()
       .slice(0, addressesMax)
       .map((address) => splitPeer(address).address)
     this.#renewMailKeys(nowMs)
     const mailKeys = this.#parts.mailKeys === undefined ? [] : [this.#parts.mailKeys.current]
-    const isSame = this.#current?.keys[0]?.publicKey === mailKeys[0]?.publicKey
+    const isSame =
+      this.#current?.keys[0]?.publicKey === mailKeys[0]?.publicKey &&
+      (!isHidden || this.#current?.issuedMs === nowMs)
     if (this.#signing !== undefined || (isSame && isFresh(this.#current, nowMs, addresses))) return
     if (clock.monotonicMs() < (this.#failure?.retryAtMs ?? Number.NEGATIVE_INFINITY)) return
     const { publicKey: staticKey } = keys.staticKey
-    const sequence = Math.floor(nowMs)
+    // The end of the day is above the exact times in the records of earlier versions.
+    const sequence = isHidden ? nowMs + dayMs : Math.floor(nowMs)
     const pass = this.#parts.pass?.(nowMs + passLifetimeMs)
     const fields = { sequence, nowMs, staticKey, name, addresses, keys: mailKeys, pass }
     if (keys instanceof AgentKeys && hybridKey === undefined)
