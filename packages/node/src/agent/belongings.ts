@@ -176,7 +176,7 @@ async function requireIsolation({ store }: Home, isIsolated: boolean): Promise<v
 }
 
 function recordPartsOf(
-  { configuration, clock, logger, agent }: Creation,
+  { configuration, options, clock, logger, agent }: Creation,
   { home, mailKeys, meshTrust }: Pick<Belongings, 'home' | 'mailKeys' | 'meshTrust'>,
   hybridKey: SigningKey | undefined,
 ): OwnRecordParts {
@@ -186,6 +186,7 @@ function recordPartsOf(
     clock,
     logger,
     name: configuration.name,
+    isHidden: options.isolation !== undefined,
     addresses: () => [
       ...termsInRecord(configuration),
       ...relaysInRecord(configuration),
