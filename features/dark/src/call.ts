@@ -109,6 +109,8 @@ export interface AnswerParts {
   readonly sealKeys: readonly XWingKeyPair[]
   readonly workBits: number
   readonly nowMs: number
+  /** How much the clock of a caller may differ, in ms, if that is more than five minutes. */
+  readonly clockWindowMs?: number | undefined
   readonly random: Random
 }
 
@@ -129,7 +131,8 @@ export class CallJudge {
     this.#seen.take(mark, () => true)
     const reader = new ByteReader(plain)
     const ageMs = nowMs - reader.u53()
-    if (Math.abs(ageMs) > introductionAgeMsMax) return err('call_old')
+    if (Math.abs(ageMs) > Math.max(introductionAgeMsMax, parts.clockWindowMs ?? 0))
+      return err('call_old')
     const [meetingAgent, cookie] = [reader.take(keyBytes), reader.take(keyBytes)]
     const [secret, theirs] = [reader.take(keyBytes), reader.take(keyBytes)]
     using ephemeral = X25519KeyPair.generate(random)

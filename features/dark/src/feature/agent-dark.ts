@@ -18,9 +18,16 @@ import { domainRules } from './dark-domains.ts'
 import type { DarkNetwork } from './dark-network.ts'
 import { DarkTransport } from './dark-transport.ts'
 import type { Callers } from './domain-file.ts'
+import {
+  type DomainConfiguration,
+  loadDomainSettings,
+  refuseWaysOut,
+  type SettingsCore,
+} from './domain-settings.ts'
 import { domainsFolder } from './store-names.ts'
 
-export interface DarkCore extends DomainCore, CallingCore {
+export interface DarkCore extends DomainCore, CallingCore, Omit<SettingsCore, 'configuration'> {
+  readonly configuration: CallingCore['configuration'] & DomainConfiguration
   /** Throws if the owner refuses anonymous paths, and warns once of requirements that do not reach this one. */
   checkAnonymousPath(path: string, hasKeyRule: boolean): void
 }
@@ -59,6 +66,7 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
   }
 
   async open(options: DarkDomainOptions<DomainAgent>): Promise<CarriedDomain> {
+    refuseWaysOut(options)
     checkOptions('dark.open', options, domainRules)
     const {
       home: { path: home, passphrase },
@@ -72,9 +80,12 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
     if (name === undefined)
       throw peerFault(`"${options.name}" cannot be the name of a domain; use ${agentNameRule}`)
     if (this.#domains.has(name)) throw peerFault(`the domain "${name}" is open already`)
-    const hasKeyRule = Object(options.session).postQuantumPeers !== undefined
-    core.checkAnonymousPath('the callers of a dark domain', hasKeyRule)
     const folder = home === undefined ? undefined : domainFolder(home, name)
+    const settings = await loadDomainSettings(core, folder, options)
+    const hasKeyRule =
+      Object(options.session).postQuantumPeers !== undefined ||
+      settings.session.postQuantumPeers !== 'pin'
+    core.checkAnonymousPath('the callers of a dark domain', hasKeyRule)
     if (folder !== undefined) {
       const fault = await fileNameFault(folder, name)
       if (fault !== undefined) throw peerFault(`${fault}; choose another name for the domain`)
@@ -89,6 +100,7 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
       random,
       passphrase,
       options: { ...options, name },
+      settings,
       home: folder,
       network: this.#open,
     })

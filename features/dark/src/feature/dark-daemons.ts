@@ -4,6 +4,11 @@
 import { describeError, type Logger } from '@myelin/base'
 import { type AgentDark, domainFolder } from './agent-dark.ts'
 import type { DarkDomain, DomainAgent } from './dark-domains.ts'
+import {
+  type DomainConfiguration,
+  loadDomainSettings,
+  type SettingsCore,
+} from './domain-settings.ts'
 import type { DarkMethods } from './protocol.ts'
 
 interface Service {
@@ -15,9 +20,11 @@ export interface CarryingDaemon {
   readonly home: string
   /** Resolves when it has started. It never does if the start fails. */
   readonly started: Promise<void>
-  /** Starts a further daemon in this process, with the default settings and the agent that `create` returns. */
+  /** Starts a further daemon in this process, with the agent that `create` returns. */
   startInside(inner: {
     readonly home: string
+    readonly configuration: DomainConfiguration
+    readAgain(): Promise<DomainConfiguration>
     create(options: { readonly prepare: (agent: DomainAgent) => void }): Promise<DomainAgent>
   }): Promise<Service>
 }
@@ -25,6 +32,7 @@ export interface CarryingDaemon {
 export interface DarkDaemonParts {
   readonly dark: AgentDark
   readonly daemon: CarryingDaemon
+  readonly core: SettingsCore
   readonly logger: Logger
 }
 
@@ -55,11 +63,15 @@ export class DarkDaemons implements AsyncDisposable {
     name,
     isPrivate,
   }: DarkMethods['dark-create']['params']): Promise<DarkDomain<DomainAgent>> {
-    const { dark, daemon } = this.#parts
+    const { dark, daemon, core } = this.#parts
     const logger = this.#parts.logger.child({ domain: name })
     let domain: DarkDomain<DomainAgent> | undefined
+    const home = domainFolder(daemon.home, name)
+    const readAgain = (): Promise<DomainConfiguration> => loadDomainSettings(core, home)
     const service = await daemon.startInside({
-      home: domainFolder(daemon.home, name),
+      home,
+      configuration: await readAgain(),
+      readAgain,
       create: async ({ prepare }) => {
         domain = await dark.open({ name, isPrivate, logger, prepare })
         return domain.agent

@@ -18,8 +18,7 @@ import type { AgentKeys } from '@myelin/identity'
 import { settlingMs } from '@myelin/onion/routes'
 import type { DatagramTransport } from '@myelin/transport'
 import { callerKeyBytes, encodeDarkName } from '../address.ts'
-import type { DomainAgent } from './dark-domains.ts'
-import { type DarkDomain, type DarkDomainOptions, domainSettings } from './dark-domains.ts'
+import type { DarkDomain, DarkDomainOptions, DomainAgent } from './dark-domains.ts'
 import type { DarkNetwork } from './dark-network.ts'
 import type { DarkService, DarkServiceState } from './dark-service.ts'
 import { DarkTransport, noDatagrams } from './dark-transport.ts'
@@ -35,6 +34,7 @@ import {
   revoked,
   writeDomainFile,
 } from './domain-file.ts'
+import type { DomainConfiguration } from './domain-settings.ts'
 
 /** What the agent of a domain is created with, besides its settings. */
 interface DomainAgentOptions {
@@ -46,6 +46,8 @@ interface DomainAgentOptions {
   readonly logger?: Logger
   readonly store?: Store
   readonly home?: string
+  readonly control?: boolean
+  readonly log: undefined
   readonly prepare?: (agent: DomainAgent) => void
   readonly datagramTransport: DatagramTransport
   readonly isolation: Isolation
@@ -60,6 +62,7 @@ export interface DomainCore {
 
 export interface DomainParts {
   readonly options: DarkDomainOptions<DomainAgent>
+  readonly settings: DomainConfiguration
   /** The folder of the domain. Undefined keeps it in memory. */
   readonly home: string | undefined
   readonly passphrase: string | undefined
@@ -191,10 +194,8 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
   }
 
   async #open(): Promise<void> {
-    const { options, home, passphrase, clock, random, network, core } = this.#parts
-    const { name, policy, prepare, logger } = options
-    // Others may be there, too, if they come from a program without types.
-    const own = Object.fromEntries(domainSettings.map((key) => [key, options[key] ?? {}]))
+    const { options, settings, home, passphrase, clock, random, network, core } = this.#parts
+    const { name, policy, prepare, logger, control } = options
     const transport: Isolation['transport'] = (calls) =>
       new DarkTransport({
         ...calls,
@@ -206,6 +207,7 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
             publicKey: this.#keys.publicKey,
             callerKeys: () => this.#callerKeys(),
             called,
+            clockWindowMs: settings.session.timestampWindowMs,
           })
           this.#service = service
           await service.start()
@@ -214,7 +216,7 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
       })
     const { roles } = this.#file
     this.#agent = await core.createAgent({
-      ...own,
+      ...settings,
       name,
       policy,
       clock,
@@ -222,6 +224,9 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
       passphrase,
       ...(prepare && { prepare }),
       ...(logger && { logger }),
+      ...(control && { control }),
+      // With this group, an agent would open a log of its own.
+      log: undefined,
       ...(home === undefined ? { store: this.#store } : { home }),
       datagramTransport: noDatagrams,
       isolation: { transport, roles },

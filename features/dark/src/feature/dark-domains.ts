@@ -6,22 +6,7 @@ import type { HealthLine } from '@myelin/feature'
 import type { Policy } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { DarkServiceState } from './dark-service.ts'
-
-/** The settings that a domain can have. None of the others could work without a network outside of it. */
-export const domainSettings = [
-  'limits',
-  'session',
-  'bandwidth',
-  'pool',
-  'delivery',
-  'mailbox',
-  'compression',
-  'request',
-  'access',
-  'response',
-  'rates',
-  'shutdown',
-] as const
+import { domainSettings } from './domain-settings.ts'
 
 /** What the carrier of a domain uses of its agent. */
 export interface DomainAgent {
@@ -56,6 +41,8 @@ interface DomainTerms<Member> {
   readonly random?: Random
   /** Where the domain keeps its keys, instead of a folder in the home of the agent that carries it. */
   readonly store?: Store
+  /** Lets commands and attached programs reach the domain through its home, for example to share a port. */
+  readonly control?: boolean
   /** Called before anyone can call the domain, to add handlers. */
   readonly prepare?: (agent: Member) => void
 }
@@ -117,5 +104,6 @@ export const domainRules: OptionRules<DarkDomainOptions<DomainAgent>> = {
   clock: is.object,
   random: is.object,
   store: is.object,
+  control: is.flag,
   prepare: is.callback,
 }

@@ -26,7 +26,7 @@ export interface DarkNetworkParts {
   agent(): RelayHost
 }
 
-type OwnParts = 'callerKeys' | 'called' | 'publicKey' | 'seed'
+type OwnParts = 'callerKeys' | 'called' | 'clockWindowMs' | 'publicKey' | 'seed'
 
 export class DarkNetwork {
   readonly directory: DescriptorDirectory

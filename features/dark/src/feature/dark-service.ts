@@ -29,6 +29,8 @@ export interface DarkServiceParts {
   readonly directory: DescriptorDirectory
   readonly rotateMs: number
   readonly idleMs: number
+  /** How much the clocks of callers may differ, in ms. */
+  readonly clockWindowMs?: number
   /** The private and the public key of the domain. The seed belongs to the caller, who wipes it at the end. */
   readonly seed: Uint8Array
   readonly publicKey: Uint8Array
@@ -250,6 +252,7 @@ export class DarkService implements Disposable {
           random,
           workBits: this.#level.bitsMin,
           nowMs: clock.wallMs(),
+          clockWindowMs: this.#parts.clockWindowMs,
         })
     // Calls without the work cost a hash. If they counted, they would raise the work of honest callers without end.
     const isCheap = !answered.ok && cheapFaults.includes(answered.fault)

@@ -60,9 +60,9 @@ export const darkDomains: Feature<{ readonly calling: Calling }, Record<never, n
       : [],
   attach: async (host, slot) => (await import('./attach.ts')).attachDark(host, slot),
   open: async (host, { network }) => await (await import('./open.ts')).openDark(host, network.dark),
-  serve: async ({ host: { logger }, slot, daemon }) => {
+  serve: async ({ host: { logger, core }, slot, daemon }) => {
     const { DarkDaemons } = await import('./dark-daemons.ts')
-    return new DarkDaemons({ dark: slot.attached.network.dark, daemon, logger })
+    return new DarkDaemons({ dark: slot.attached.network.dark, daemon, core, logger })
   },
   control: async () => (await import('./control.ts')).darkControl,
   commandGroups: { dark: 'Onion services (dark domains), whose location stays hidden' },

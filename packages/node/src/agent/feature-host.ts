@@ -25,6 +25,7 @@ import type { PeerMemory } from '../home/peer-memory.ts'
 import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
+import type { InnerSources } from '../requirements/inner-settings.ts'
 import type { AgentMembers } from './agent-members.ts'
 import { rememberPeer } from './agent-peers.ts'
 import type { Underlay } from './agent-transports.ts'
@@ -130,6 +131,8 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     mailKeys: state.mailKeys,
     isolation: state.isolation,
     createAgent: state.create,
+    loadInnerSettings: async (sources: InnerSources) =>
+      await (await import('../requirements/inner-settings.ts')).loadInnerSettings(sources),
     openKeys: (store: Store) => openAgentKeys({ store, passphrase, random, place: undefined }),
     get mesh() {
       return agent.mesh?.plain

@@ -16,7 +16,6 @@ import type { CreateAgentOptions } from '../agent/create-options.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { stopReturningTo } from '../agent/peer-return.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { loadConfiguration } from '../configuration/configuration.ts'
 import { explicitValue } from '../configuration/defaults.ts'
 import { connectControl } from '../control/control-client.ts'
 import { ControlListeners, type NamedMessage } from '../control/control-listeners.ts'
@@ -122,8 +121,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   let metrics: MetricsServer | undefined
   const started = Promise.withResolvers<void>()
   const shared = { passphrase, clock, random, logger }
-  const startInside = (inner: InnerDaemon) =>
-    startDaemon({ ...shared, configuration: defaults(), ...inner } as DaemonOptions)
+  const startInside = (inner: InnerDaemon) => startDaemon({ ...shared, ...inner } as DaemonOptions)
   const own: OwnDaemon = { home, started: started.promise, startInside }
   const door = openDoor(agent, { logger })
   try {
@@ -168,12 +166,6 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
     return closing
   }
   return { agent, control, door, reload, close, [Symbol.asyncDispose]: close }
-}
-
-function defaults(): Configuration {
-  const loaded = loadConfiguration({ code: {} })
-  if (!loaded.ok) throw new NodeError('NODE_CONFIGURATION', 'the default settings have errors')
-  return loaded.value
 }
 
 interface ReloadParts

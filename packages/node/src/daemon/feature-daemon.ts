@@ -19,6 +19,8 @@ import { ProgressBoard } from './shared-progress.ts'
 /** A further daemon in this process, whose agent a feature creates. */
 export interface InnerDaemon {
   readonly home: string
+  readonly configuration: object
+  readAgain(): Promise<object>
   create(options: never): Promise<object>
 }
 
