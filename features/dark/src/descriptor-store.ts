@@ -4,7 +4,7 @@
 import { compareBytes, concatBytes, err, hexEncode, ok, type Result } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type DescriptorFault, inspectDescriptor } from './descriptor.ts'
-import { descriptorLifetimeMs, descriptorsMax } from './limits.ts'
+import { descriptorLifetimeMs, descriptorsMax, periodOverlapMs } from './limits.ts'
 
 interface Kept {
   readonly key: Uint8Array
@@ -44,7 +44,8 @@ export class DescriptorStore {
     const { key, madeMs } = inspected.value
     const name = hexEncode(key)
     const before = this.#kept.get(name)
-    if (before !== undefined && before.madeMs >= madeMs) return err('descriptor_replaced')
+    if (before !== undefined && isFresh(before, nowMs) && before.madeMs >= madeMs)
+      return err('descriptor_replaced')
     if (before === undefined && !this.#makeRoom(key, nowMs)) return err('descriptor_far')
     const own = bytes.slice()
     this.#kept.set(name, { key: own.subarray(1, 1 + key.length), bytes: own, madeMs })
@@ -72,8 +73,9 @@ export class DescriptorStore {
   }
 }
 
+/** After a step back of the clock, a descriptor lies in the future, where no caller takes it. */
 function isFresh({ madeMs }: Kept, nowMs: number): boolean {
-  return nowMs - madeMs <= descriptorLifetimeMs
+  return nowMs - madeMs <= descriptorLifetimeMs && madeMs - nowMs <= periodOverlapMs
 }
 
 function distanceOf(place: Uint8Array, agent: Uint8Array): Uint8Array {
