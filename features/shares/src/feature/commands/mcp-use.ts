@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { MyelinError, shellWord } from '@myelin/base'
+import { MyelinError, redactAddresses, shellWord } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { agentOptions, printableReason } from '@myelin/command'
 import { ShareError } from '../../errors.ts'
@@ -65,7 +65,8 @@ export const mcpUse = define({
       return link as Link
     }
     const server: RemoteServer = new RemoteServer({
-      title: operands.share,
+      // The address of a private onion service contains a key.
+      title: redactAddresses(operands.share),
       client: pipeLink(process.stdin, process.stdout),
       clock: systemClock,
       open,

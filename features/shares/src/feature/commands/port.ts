@@ -1,5 +1,6 @@
 // myelin port share and myelin port use: the two ends of a forwarded port.
 
+import { redactAddresses } from '@myelin/base'
 import { numberOption, printableReason, usageError } from '@myelin/command'
 import type { PortTarget } from '../../port-service.ts'
 import { define, keepRunning, lifetime } from './agent-calls.ts'
@@ -52,14 +53,11 @@ export const portUse = define({
   run: async (context) => {
     const { operands, options, output } = context
     const port = numberOption('port', options.port, { min: 0, max: 65_535 }) ?? 0
+    // The address of a private onion service contains a key.
+    const shown = redactAddresses(operands.share)
     let params = { ...remoteOf(operands.share), port }
     if (options.store)
-      return await store(
-        context,
-        'share-forward',
-        params,
-        ({ peers }) => `to ${operands.share} (${peers})`,
-      )
+      return await store(context, 'share-forward', params, ({ peers }) => `to ${shown} (${peers})`)
     await keepRunning(context, async (agent) => {
       for await (const event of await follow(agent, 'share-forward', params, context)) {
         if (event.event === 'stored') continue
@@ -69,7 +67,7 @@ export const portUse = define({
         }
         output.record(event, () =>
           event.event === 'listening'
-            ? `listening on 127.0.0.1:${event.port} for ${operands.share}`
+            ? `listening on 127.0.0.1:${event.port} for ${shown}`
             : `cannot forward: ${printableReason(event.text)}`,
         )
       }
