@@ -19,7 +19,7 @@ test('an outage does not use up the three repeats of a keeper', async () => {
   await round(replicas, [ann, bob], [ann])
   for (const asked of [[bob], [bob], [bob], []])
     assert.deepEqual(await round(replicas, [ann, bob], [ann]), asked)
-  assert.equal(replicas.count, 1)
+  assert.equal(replicas.keepers.length, 1)
 })
 
 test('a keeper that was away gets the descriptor again, and the others do not', async () => {
@@ -27,7 +27,7 @@ test('a keeper that was away gets the descriptor again, and the others do not', 
   await round(replicas, [ann, bob], [ann, bob])
   assert.deepEqual(await round(replicas, [ann], [ann]), [])
   assert.deepEqual(await round(replicas, [ann, bob], [ann, bob]), [bob])
-  assert.equal(replicas.count, 2)
+  assert.equal(replicas.keepers.length, 2)
 })
 
 test('a keeper that fails for long is asked ever more rarely, until it has the descriptor', async () => {
@@ -38,5 +38,5 @@ test('a keeper that fails for long is asked ever more rarely, until it has the d
     if (asked.includes(bob)) askedIn.push(i)
   }
   assert.deepEqual(askedIn, [1, 2, 3, 4, 8, 16, 32])
-  assert.equal(replicas.count, 2)
+  assert.equal(replicas.keepers.length, 2)
 })

@@ -98,7 +98,7 @@ export class DarkCaller {
   }
 
   async #find(name: DarkName, turn = 0, signal?: AbortSignal): Promise<Descriptor> {
-    const found = await this.#parts.directory.find(name, turn, signal)
+    const found = await this.#parts.directory.find(name, { turn, signal })
     if (found.ok) return found.value
     throw new Error(faults[found.fault])
   }

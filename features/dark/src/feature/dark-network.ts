@@ -20,6 +20,7 @@ export interface DarkNetworkParts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
+  readonly hops: number
   readonly rotateMs: number
   readonly idleMs: number
   readonly delayMs: number
@@ -43,13 +44,21 @@ export class DarkNetwork {
   /** Lets a domain be called over the routes of this agent. */
   serve(own: Pick<DarkServiceParts, OwnParts>): DarkService {
     const { onion, agent, random } = this.#parts
+    const host = agent().fabric.id
+    const mesh = this.#mesh()
     return new DarkService({
       ...this.#parts,
       ...own,
-      ...this.#mesh(),
+      ...mesh,
+      host,
       circuits: onion.circuits,
       directory: this.directory,
-      relays: () => relayAgents(agent(), { service: 'onion' }, random),
+      candidates: () => 1 + (agent().mesh?.members() ?? []).filter(isLiving).length,
+      relays: async () => {
+        const others = await relayAgents(agent(), { service: 'onion' }, random)
+        const self = await mesh.relayOf(host)
+        return self === undefined ? others : [...others, self]
+      },
     })
   }
 

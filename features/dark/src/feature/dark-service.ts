@@ -1,50 +1,40 @@
 // What lets a dark domain be called: introduction points where it waits for callers, descriptors that name
-// them, and a route to each caller. Points that are lost are replaced.
+// them, and a route to each caller. It checks that it can be reached.
 
-import {
-  type Clock,
-  choreClock,
-  describeError,
-  type Logger,
-  type Random,
-  type Timer,
-} from '@myelin/base'
-import { Ed25519KeyPair, XWingKeyPair } from '@myelin/crypto'
-import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
-import type { Circuits, OnionCircuit, RelayAgent } from '@myelin/onion/routes'
+import { choreClock, describeError, type Logger, type Timer } from '@myelin/base'
+import { equalConstantTime, XWingKeyPair } from '@myelin/crypto'
+import { type AgentId, agentIdOf } from '@myelin/identity'
 import { OnionStream } from '@myelin/onion/routes'
 import { type CallFault, CallJudge, type DarkAnswer } from '../call.ts'
 import { openDayKey, periodsAround } from '../day-key.ts'
-import { encodeDescriptor } from '../descriptor.ts'
-import { attendanceText } from '../meeting-place.ts'
+import { encodeDescriptor, type IntroductionPoint } from '../descriptor.ts'
+import { descriptorTime, slotAt } from '../descriptor-time.ts'
+import { descriptorLifetimeMs, periodOverlapMs } from '../limits.ts'
 import { WorkLevel } from '../work-level.ts'
 import type { DescriptorDirectory } from './descriptor-directory.ts'
 import { DescriptorReplicas } from './descriptor-replicas.ts'
+import { IntroductionPoints, type PointParts } from './introduction-points.ts'
+import { jittered, ReachCheck, type ReachParts } from './reach-check.ts'
 
-export interface DarkServiceParts {
-  readonly clock: Clock
-  readonly random: Random
+export interface DarkServiceParts extends PointParts, ReachParts {
   readonly logger: Logger
-  readonly circuits: Pick<Circuits, 'build'>
   readonly directory: DescriptorDirectory
-  readonly rotateMs: number
-  readonly idleMs: number
+  /** Agents on a route. */
+  readonly hops: number
   /** How much the clocks of callers may differ, in ms. */
   readonly clockWindowMs?: number
-  /** The private and the public key of the domain. The seed belongs to the caller, who wipes it at the end. */
-  readonly seed: Uint8Array
-  readonly publicKey: Uint8Array
-  /** The keys of those who may call; undefined for a domain that everyone who knows its name may call. */
-  callerKeys(): readonly Uint8Array[] | undefined
-  /** Members that are there, apart from this one, in random order. */
-  relays(): Promise<readonly RelayAgent[]>
-  /** Returns undefined for an agent that is not in the mesh. */
-  relayOf(agent: AgentId): Promise<RelayAgent | undefined>
+  isSuspect(agent: AgentId): boolean
+  /** The number of living members with the host, also of those that carry no routes. */
+  candidates(): number
   /** Takes the bytes between the domain and a caller. */
   called(stream: OnionStream): void
 }
 
 export interface DarkServiceState {
+  /** Why the domain cannot be called now. Undefined if it can. */
+  readonly fault: string | undefined
+  /** The number of members that could be its host, as far as a caller can tell. */
+  readonly candidates: number
   /** Agents where the domain waits for callers. */
   readonly points: number
   /** Members of the mesh that keep its descriptor. */
@@ -55,27 +45,13 @@ export interface DarkServiceState {
   readonly refused: Readonly<Partial<Record<CallFault | 'call_busy' | 'call_unreachable', number>>>
 }
 
-interface Point {
-  readonly relay: RelayAgent
-  readonly key: Ed25519KeyPair
-  circuit: OnionCircuit
-  sinceMs: number
-  keptAliveMs: number
-}
-
-const pointsWanted = 3
-/** Agents that are asked in one turn to be introduction points. */
-const triedMax = 9
 /** Callers that are being answered at once. */
 const answeringMax = 32
 /** How often the domain looks whether something has to be renewed. */
 const lookMs = 15_000
-/** Each keep-alive fills a cell on every hop. */
-const keepAliveMsMax = 60_000
 const retryMs = 2_000
-/** A descriptor lives for three hours. */
-const renewMs = 3_600_000
-const nothing = new Uint8Array(0)
+/** The key with which callers encrypt is replaced at each full hour. */
+const sealKeyMs = 3_600_000
 const cheapFaults: readonly string[] = ['call_malformed', 'call_work', 'call_repeated']
 const busy = { ok: false, fault: 'call_busy' } as const
 
@@ -83,17 +59,19 @@ export class DarkService implements Disposable {
   readonly #parts: DarkServiceParts
   readonly #judge = new CallJudge()
   readonly #level: WorkLevel
-  readonly #points = new Map<AgentId, Point>()
+  readonly #points: IntroductionPoints
+  readonly #check: ReachCheck
   readonly #refused = new Map<string, number>()
   readonly #replicas = new DescriptorReplicas()
   /** The newest first. Callers may still have the descriptor with the one before. */
   #sealKeys: readonly XWingKeyPair[]
-  #publishedMs = Number.NEGATIVE_INFINITY
+  #sealKeyHour: number
+  /** The slot of the last publication, and the time in the last descriptor. */
+  #slot = Number.NaN
+  #madeMs = 0
   /** As of the last publication. Members still have the descriptor before while the next is sent. */
-  #keepers = 0
+  #keepers: readonly AgentId[] = []
   #isStale = true
-  /** In a small mesh there are fewer agents for introduction points. */
-  #wanted = pointsWanted
   #answering = 0
   #answered = 0
   #working: Promise<void> | undefined
@@ -104,12 +82,24 @@ export class DarkService implements Disposable {
     this.#parts = parts
     this.#level = new WorkLevel(parts.clock)
     this.#sealKeys = [this.#newSealKey()]
+    this.#sealKeyHour = Math.floor(parts.clock.wallMs() / sealKeyMs)
+    this.#check = new ReachCheck(parts, (point) => this.#checkFailed(point))
+    this.#points = new IntroductionPoints(parts, {
+      introduced: (pointKey, announcement) => this.#introduced(pointKey, announcement),
+      changed: () => {
+        this.#isStale = true
+      },
+      lost: () => this.#lookLater(0),
+      log: (event, error) => this.#log(event, error),
+    })
   }
 
   get state(): DarkServiceState {
     return {
+      fault: this.#fault(),
+      candidates: this.#parts.candidates(),
       points: this.#points.size,
-      keepers: this.#keepers,
+      keepers: this.#keepers.length,
       workBits: this.#level.bits,
       answered: this.#answered,
       refused: Object.fromEntries(this.#refused),
@@ -124,7 +114,6 @@ export class DarkService implements Disposable {
   /** Those who are not among the callers any more cannot call again, as all keys are new. */
   async renew(): Promise<void> {
     this.#sealKeys = [this.#newSealKey()]
-    for (const { circuit } of this.#points.values()) circuit.cut()
     this.#points.clear()
     await this.#working
     await this.#look()
@@ -133,8 +122,36 @@ export class DarkService implements Disposable {
   [Symbol.dispose](): void {
     this.#isOver = true
     this.#timer?.cancel()
-    for (const { circuit } of this.#points.values()) circuit.cut()
-    this.#points.clear()
+    this.#check[Symbol.dispose]()
+    this.#points[Symbol.dispose]()
+  }
+
+  #fault(): string | undefined {
+    const { clock, host, hops } = this.#parts
+    const others = this.#othersAlive()
+    if (others < hops)
+      return `its routes need ${hops} other members of the mesh, and its host has links to ${others}`
+    if (this.#points.size === 0) return 'no member serves as its introduction point'
+    if (this.#keepers.every((keeper) => keeper === host))
+      return 'no other member has taken its descriptor'
+    const ageMs = clock.wallMs() - this.#madeMs
+    if (ageMs > descriptorLifetimeMs || ageMs < -periodOverlapMs)
+      return 'the clock has jumped, and its descriptor is not renewed yet'
+    return this.#check.fault
+  }
+
+  #othersAlive(): number {
+    const { members, isSuspect, host } = this.#parts
+    return members().filter((agent) => agent !== host && !isSuspect(agent)).length
+  }
+
+  #checkFailed(point: IntroductionPoint | undefined): void {
+    // The key tells whether it is still in use, because a member may have handed out an old descriptor.
+    const isInUse = (one: IntroductionPoint): boolean =>
+      this.#points.list().some(({ key }) => equalConstantTime(key, one.key))
+    if (point !== undefined && isInUse(point)) this.#points.replace(agentIdOf(point.agent))
+    this.#isStale = true
+    this.#lookLater(0)
   }
 
   #look(): Promise<void> {
@@ -142,8 +159,8 @@ export class DarkService implements Disposable {
       .catch((error) => this.#log('dark-domain-unreachable', error))
       .finally(() => {
         this.#working = undefined
-        const isWhole = this.#points.size >= this.#wanted && this.#keepers > 0
-        this.#lookLater(isWhole && !this.#isStale ? lookMs : retryMs)
+        const isWhole = this.#points.isComplete && this.#keepers.length > 0
+        this.#lookLater(isWhole && !this.#isStale ? jittered(lookMs, this.#parts.random) : retryMs)
       })
     return this.#working
   }
@@ -155,105 +172,28 @@ export class DarkService implements Disposable {
   }
 
   async #maintain(): Promise<void> {
-    const { clock, rotateMs } = this.#parts
-    for (const point of this.#points.values()) {
-      this.#keepAlive(point)
-      if (clock.monotonicMs() - point.sinceMs >= rotateMs) await this.#reroute(point)
-    }
-    await this.#fill()
+    // With fewer, the host could reach only itself, and would be the only introduction point.
+    if (this.#points.size === 0 && this.#othersAlive() < this.#parts.hops) return
+    await this.#points.maintain()
     if (this.#level.rest()) this.#isStale = true
     if (this.#points.size > 0) await this.#publish()
+    this.#points.closeRetired()
   }
 
-  /** A route on which nothing travels is ended. */
-  #keepAlive(point: Point): void {
-    const { clock, idleMs } = this.#parts
-    const nowMs = clock.monotonicMs()
-    if (nowMs - point.keptAliveMs < Math.min(keepAliveMsMax, idleMs / 3)) return
-    point.keptAliveMs = nowMs
-    point.circuit.send({ kind: 'drop', data: nothing })
-  }
-
-  async #fill(): Promise<void> {
-    const relays = await this.#parts.relays()
-    const free = relays.filter(({ agent }) => !this.#points.has(agent)).slice(0, triedMax)
-    this.#wanted = Math.min(pointsWanted, relays.length)
-    while (free.length > 0 && this.#points.size < this.#wanted) {
-      const tried = free.splice(0, this.#wanted - this.#points.size)
-      await Promise.all(tried.map((relay) => this.#settle(relay)))
-    }
-  }
-
-  async #settle(relay: RelayAgent): Promise<void> {
-    const key = Ed25519KeyPair.generate(this.#parts.random)
-    try {
-      const circuit = await this.#attend(relay, key)
-      const sinceMs = this.#parts.clock.monotonicMs()
-      const point = { relay, key, circuit, sinceMs, keptAliveMs: sinceMs }
-      this.#points.set(relay.agent, point)
-      this.#isStale = true
-      void this.#listen(point, circuit)
-    } catch (error) {
-      this.#log('dark-introduction-point-lost', error)
-    }
-  }
-
-  /** Waits at the same agent under the same key, but on another route. Callers do not notice. */
-  async #reroute(point: Point): Promise<void> {
-    const before = point.circuit
-    try {
-      point.circuit = await this.#attend(point.relay, point.key)
-      point.sinceMs = this.#parts.clock.monotonicMs()
-      void this.#listen(point, point.circuit)
-      before.cut()
-    } catch (error) {
-      this.#log('dark-route-stays', error)
-    }
-  }
-
-  async #attend(relay: RelayAgent, key: Ed25519KeyPair): Promise<OnionCircuit> {
-    const circuit = await this.#parts.circuits.build({ last: relay })
-    try {
-      if (this.#isOver) throw new Error('the domain is closed')
-      const signature = key.sign(attendanceText(publicKeyOf(relay.agent)))
-      const data = new Uint8Array([...key.publicKey, ...signature])
-      await circuit.ask({ kind: 'attend', data }, 'done')
-      return circuit
-    } catch (error) {
-      circuit.cut()
-      throw error
-    }
-  }
-
-  async #listen(point: Point, circuit: OnionCircuit): Promise<void> {
-    try {
-      for (;;) {
-        const command = await circuit.receive()
-        if (command === undefined) break
-        if (command.kind === 'introduce') this.#introduced(point, command.data)
-      }
-    } catch {
-      // The route has ended.
-    }
-    if (point.circuit !== circuit || this.#points.get(point.relay.agent) !== point) return
-    this.#points.delete(point.relay.agent)
-    this.#isStale = true
-    this.#lookLater(0)
-  }
-
-  #introduced(point: Point, announcement: Uint8Array): void {
+  #introduced(pointKey: Uint8Array, announcement: Uint8Array): void {
     const { clock, random } = this.#parts
     const isBusy = this.#answering >= answeringMax
     const answered = isBusy
       ? busy
       : this.#judge.answer(announcement, {
-          pointKey: point.key.publicKey,
+          pointKey,
           sealKeys: this.#sealKeys,
           random,
           workBits: this.#level.bitsMin,
           nowMs: clock.wallMs(),
           clockWindowMs: this.#parts.clockWindowMs,
         })
+    if (answered.ok && this.#check.take(answered.value.cookie)) return
     // Calls without the work cost a hash. If they counted, they would raise the work of honest callers without end.
     const isCheap = !answered.ok && cheapFaults.includes(answered.fault)
     if (!isCheap && this.#level.called()) {
@@ -300,26 +240,28 @@ export class DarkService implements Disposable {
       const day = open.use(openDayKey(seed, publicKey, period))
       return { period, day, keepers: directory.keepersOf(day.publicKey) }
     })
-    if (clock.monotonicMs() - this.#publishedMs >= renewMs) {
+    // Renewals follow the calendar. Counted from the start, they would tell when that was.
+    const [hour, slot] = [Math.floor(nowMs / sealKeyMs), slotAt(nowMs)]
+    if (hour !== this.#sealKeyHour)
       this.#sealKeys = [this.#newSealKey(), ...this.#sealKeys.slice(0, 1)]
-      this.#isStale = true
-    }
-    if (this.#isStale) this.#publishedMs = clock.monotonicMs()
-    this.#replicas.plan(days, this.#isStale)
+    this.#replicas.plan(days, this.#isStale || slot !== this.#slot)
+    this.#sealKeyHour = hour
+    this.#slot = slot
     this.#isStale = false
-    const points = [...this.#points.values()].map(({ relay, key }) => {
-      return { agent: publicKeyOf(relay.agent), key: key.publicKey }
-    })
+    const points = this.#points.list()
     const { publicKey: sealKey } = this.#sealKeys[0] as XWingKeyPair
     const said = { sealKey, points, workBits: this.#level.bits, callerKeys: callerKeys() }
     for (const { period, day } of days) {
       let bytes: Uint8Array | undefined
       await this.#replicas.send(period, (keeper) => {
-        bytes ??= encodeDescriptor({ ...said, publicKey, day, period, nowMs, random })
+        if (bytes === undefined) {
+          this.#madeMs = descriptorTime(seed, nowMs, this.#madeMs)
+          bytes = encodeDescriptor({ ...said, publicKey, day, period, nowMs: this.#madeMs, random })
+        }
         return directory.storeAt(keeper, bytes)
       })
     }
-    this.#keepers = this.#replicas.count
+    this.#keepers = this.#replicas.keepers
   }
 
   #newSealKey(): XWingKeyPair {

@@ -24,6 +24,13 @@ export type Found =
   | { readonly ok: true; readonly value: Descriptor }
   | { readonly ok: false; readonly fault: DescriptorFault | 'descriptor_absent' }
 
+interface Search {
+  readonly turn?: number
+  readonly signal?: AbortSignal | undefined
+  /** A member that is not asked. */
+  readonly without?: AgentId
+}
+
 /** Members that keep a descriptor. */
 const keepersMax = 4
 
@@ -58,13 +65,13 @@ export class DescriptorDirectory {
    * Asks one member after another until one has a descriptor that can be read. Each `turn` begins
    * with the next member, because one may have missed the latest descriptor. Suspects come last.
    */
-  async find(name: DarkName, turn = 0, signal?: AbortSignal): Promise<Found> {
+  async find(name: DarkName, { turn = 0, signal, without }: Search = {}): Promise<Found> {
     const { clock, isSuspect } = this.#parts
     const nowMs = clock.wallMs()
     let fault: (Found & { readonly ok: false })['fault'] = 'descriptor_absent'
     for (const period of periodsAround(nowMs)) {
       const key = dayKeyOf(name.publicKey, period)
-      const keepers = this.keepersOf(key)
+      const keepers = this.keepersOf(key).filter((agent) => agent !== without)
       const start = turn % keepers.length
       const rotated = [...keepers.slice(start), ...keepers.slice(0, start)]
       for (const agent of rotated.sort((a, b) => Number(isSuspect(a)) - Number(isSuspect(b)))) {

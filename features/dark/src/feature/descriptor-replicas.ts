@@ -21,9 +21,9 @@ const eagerRounds = 4
 export class DescriptorReplicas {
   #replicas: readonly Replica[] = []
 
-  /** The copies that members have taken. */
-  get count(): number {
-    return this.#replicas.filter(({ isStored }) => isStored).length
+  /** The member of each copy that was taken. */
+  get keepers(): readonly AgentId[] {
+    return this.#replicas.filter(({ isStored }) => isStored).map(({ keeper }) => keeper)
   }
 
   /** A member that leaves the keepers is forgotten, because it may come back without its copy. */

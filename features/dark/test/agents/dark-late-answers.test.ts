@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { OnionCircuit } from '../../../onion/src/feature/onion-circuit.ts'
+import { ReachCheck } from '../../src/feature/reach-check.ts'
 
 const slow = { tags: ['slow'] }
 
@@ -30,9 +31,12 @@ test('a caller takes the answer of the domain while it is still announcing', slo
     return answer
   }
   const { mock } = t.mock.method(OnionCircuit.prototype, 'ask', askSlowly)
+  const taken = t.mock.method(ReachCheck.prototype, 'take').mock
   assert.equal(await call(), 'pong')
   await simulation.advance(90_000)
-  assert.equal(mock.calls.filter((one) => one.arguments[0].kind === 'introduce').length, 1)
+  const announced = mock.calls.filter((one) => one.arguments[0].kind === 'introduce')
+  const ownChecks = taken.calls.filter(({ result }) => result)
+  assert.equal(announced.length - ownChecks.length, 1)
 })
 
 for (const [side, name] of [
