@@ -5,6 +5,7 @@ import type { Fabric, Handler } from '@myelin/fabric'
 import type { Gate, Guard, Judgement } from '@myelin/guard'
 import type { AgentId, AgentKeys, ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
+import type { HealthLine } from './duties.ts'
 
 /** Where the agent keeps its state. */
 export interface FeatureHome {
@@ -64,4 +65,6 @@ export interface Isolation {
   transport(caller: IsolatedCalls): StreamTransport
   /** The roles of all who call it. */
   readonly roles: readonly string[]
+  /** What only its host knows: whether it can be reached, and among how many members it hides. */
+  health?(): readonly HealthLine[]
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { describeError } from '@myelin/base'
 import { checkOptions } from '@myelin/base/options'
 import { fileNameFault, fileStore } from '@myelin/base/system'
-import type { FeatureHost, IsolatedCalls } from '@myelin/feature'
+import type { FeatureHost, HealthLine, IsolatedCalls } from '@myelin/feature'
 import { peerFault, quoted } from '@myelin/feature'
 import type { Standing } from '@myelin/guard'
 import { type AgentId, agentNameRule, readAgentName } from '@myelin/identity'
@@ -163,6 +163,11 @@ export class AgentDark implements DarkDomains<DomainAgent>, AsyncDisposable {
     const found = await directory.find(this.called.nameOf(agent))
     const { points = [], workBits = 0 } = found.ok ? found.value : {}
     return { agent, fault: found.ok ? undefined : found.fault, points: points.length, workBits }
+  }
+
+  /** The lines on the agent itself, without the domains that it carries. */
+  ownHealth(): readonly HealthLine[] {
+    return [...(this.#host.core.isolation?.health?.() ?? []), ...this.called.health()]
   }
 
   /** Why a peer is admitted that nothing else supports: it was called by its name, or all may call this agent. */

@@ -34,7 +34,7 @@ export async function attachDark(
     },
     isKeyName: isDarkName,
     vouch: (peer) => dark.vouch(peer),
-    health: async () => called.health(),
+    health: async () => dark.ownHealth(),
     forgetPeer: (peer) => called.forget(peer),
     close: () => called[Symbol.asyncDispose](),
   }

@@ -2,9 +2,11 @@
 
 import { type MethodCalls, peerFault, quoted } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
+import { anonymityHealth } from '@myelin/onion/routes'
 import type { AgentDark } from './agent-dark.ts'
 import type { DarkDaemons } from './dark-daemons.ts'
 import type { DarkDomain, DomainAgent } from './dark-domains.ts'
+import type { DarkServiceState } from './dark-service.ts'
 import { callersIn, confirmed, heldIn } from './domain-file.ts'
 import { type ControlDarkDomain, type DarkMethods, darkMethods } from './protocol.ts'
 
@@ -81,9 +83,19 @@ function describe(domain: DarkDomain<DomainAgent>): ControlDarkDomain {
     isPrivate,
     callers,
     ...(held.length > 0 && { held }),
-    points: state?.points ?? 0,
+    ...reachOf(state),
     answered: state?.answered ?? 0,
     refused,
     workBits: state?.workBits ?? 0,
   }
+}
+
+function reachOf(
+  state: DarkServiceState | undefined,
+): Pick<ControlDarkDomain, 'points' | 'fault' | 'anonymity'> {
+  if (state === undefined) return { points: 0 }
+  const { points, fault, candidates } = state
+  if (fault !== undefined) return { points: 0, fault }
+  const line = anonymityHealth('its host', candidates)
+  return { points, anonymity: { candidates, isEnough: line.state === 'ok', says: line.says } }
 }

@@ -19,6 +19,7 @@ import { settlingMs } from '@myelin/onion/routes'
 import type { DatagramTransport } from '@myelin/transport'
 import { callerKeyBytes, encodeDarkName } from '../address.ts'
 import type { DarkDomain, DarkDomainOptions, DomainAgent } from './dark-domains.ts'
+import { reachHealth } from './dark-health.ts'
 import type { DarkNetwork } from './dark-network.ts'
 import type { DarkService, DarkServiceState } from './dark-service.ts'
 import { DarkTransport, noDatagrams } from './dark-transport.ts'
@@ -229,7 +230,7 @@ export class CarriedDomain implements DarkDomain<DomainAgent> {
       log: undefined,
       ...(home === undefined ? { store: this.#store } : { home }),
       datagramTransport: noDatagrams,
-      isolation: { transport, roles },
+      isolation: { transport, roles, health: () => reachHealth(this) },
     })
   }
 

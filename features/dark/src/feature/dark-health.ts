@@ -2,13 +2,25 @@
 
 import { shellWord } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
-import type { CarriedDomain } from './dark-domain.ts'
+import { anonymityHealth } from '@myelin/onion/routes'
+import type { DarkDomain, DomainAgent } from './dark-domains.ts'
+
+type CarriedDomain = DarkDomain<DomainAgent> & { readonly isSettled: boolean }
+
+/** The agent of a domain has these lines from its host. */
+const reachChecks: readonly (string | undefined)[] = ['domain', 'anonymity']
 
 /** Whether it can be called, and the troubles of its agent. */
 export async function domainHealth(domain: CarriedDomain): Promise<readonly HealthLine[]> {
   const { lines } = await domain.agent.health()
-  const troubles = lines.filter(({ state }) => state !== 'ok')
-  return [reachOf(domain), ...heldOf(domain), ...troubles.map((line) => innerLine(domain, line))]
+  const troubles = lines.filter(
+    ({ state, check }) => state !== 'ok' && !reachChecks.includes(check),
+  )
+  return [
+    ...reachHealth(domain),
+    ...heldOf(domain),
+    ...troubles.map((line) => innerLine(domain, line)),
+  ]
 }
 
 export function unopenedHealth(name: string, reason: string): HealthLine {
@@ -17,21 +29,21 @@ export function unopenedHealth(name: string, reason: string): HealthLine {
   return { check: 'domain', state: 'fault', says, mend }
 }
 
-function reachOf({ name, state, isSettled }: CarriedDomain): HealthLine {
-  const { points = 0, keepers = 0, workBits = 0 } = state ?? {}
-  const isReached = points > 0 && keepers > 0
+export function reachHealth({ name, state, isSettled }: CarriedDomain): readonly HealthLine[] {
+  if (state === undefined) return []
+  const { fault, points, workBits, candidates } = state
   const line = { check: 'domain', figures: { work_bits: workBits } }
-  if (isReached)
-    return {
-      ...line,
-      state: 'ok',
-      says: `the domain ${name} waits for callers at ${points} members`,
-    }
+  if (fault === undefined)
+    return [
+      { ...line, state: 'ok', says: `the domain ${name} waits for callers at ${points} members` },
+      anonymityHealth(`the host of the domain ${name}`, candidates),
+    ]
   if (!isSettled)
-    return { ...line, state: 'ok', says: `the domain ${name} is looking for members of the mesh` }
-  const says = `the domain ${name} cannot be called, because too few members of the mesh are there`
-  const mend = 'keep at least four members of the mesh running, with mesh.isOn and onion.isOn'
-  return { ...line, state: 'fault', says, mend }
+    return [{ ...line, state: 'ok', says: `the domain ${name} is looking for members of the mesh` }]
+  const says = `the domain ${name} cannot be called: ${fault}`
+  const mend =
+    'keep at least four members of the mesh connected, with mesh.isOn and onion.isOn, and check their clocks'
+  return [{ ...line, state: 'fault', says, mend }]
 }
 
 function heldOf({ name, held }: CarriedDomain): readonly HealthLine[] {

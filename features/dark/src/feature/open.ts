@@ -20,7 +20,7 @@ export async function openDark(
   return {
     calling: new DarkNetwork(parts),
     health: async () => [
-      ...dark.called.health(),
+      ...dark.ownHealth(),
       ...(await Promise.all(dark.domains.map(domainHealth))).flat(),
       ...[...dark.unopened].map(([name, reason]) => unopenedHealth(name, reason)),
     ],

@@ -25,6 +25,14 @@ export interface ControlDarkDomain {
   readonly held?: readonly string[]
   /** Agents where it waits for callers. Without any, it cannot be called now. */
   readonly points: number
+  /** Why it cannot be called now. Missing if it can. */
+  readonly fault?: string
+  /** Among how many members its host hides, with a warning if they are few. Missing while it cannot be called. */
+  readonly anonymity?: {
+    readonly candidates: number
+    readonly isEnough: boolean
+    readonly says: string
+  }
   /** Callers that came through, and those that were refused. */
   readonly answered: number
   readonly refused: number

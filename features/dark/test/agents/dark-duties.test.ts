@@ -87,7 +87,7 @@ test('the health of a carrier has its domains and the troubles of their agents',
     assert.ok(!JSON.stringify(lines).includes(shop.address))
     return lines.filter(({ about }) => about === 'dark').map((one) => `${one.check} ${one.state}`)
   }
-  assert.deepEqual(await states(), ['domain ok'])
+  assert.deepEqual(await states(), ['domain ok', 'anonymity ok'])
   const lost = shop.agent.mail.send(agent('ann').id, 'data', Uint8Array.of(1), { ttlMs: 1000 })
   lost.catch(() => {})
   for (const other of agents.values()) if (other !== fay) await complete(other.close(), 'the end')

@@ -1,14 +1,14 @@
 // myelin dark create: creates a dark domain.
 
 import { shellWord } from '@myelin/base'
-import { agentOptions, defineCommand, printable } from '@myelin/command'
+import { agentOptions, defineCommand, printable, printableReason } from '@myelin/command'
 import type { DarkMethods } from '../protocol.ts'
 
 export const darkCreate = defineCommand({
   name: 'dark create',
   summary: 'Create an onion service (dark domain), whose location stays hidden.',
   details: [
-    'The domain has a home of its own, which the command prints. Name it with --home to use the domain as any other agent: to listen, to send, or to read its inbox. It opens again whenever this agent runs.',
+    'The domain has a home of its own, which the command prints. Name it with --home to use the domain as any other agent: to share a port, to listen, or to read its inbox. Its settings are in myelin.toml in that home. It opens again whenever this agent runs.',
     'With --private, only those can call it for whom you create a name with "myelin dark invite".',
   ],
   options: {
@@ -28,10 +28,14 @@ export const darkCreate = defineCommand({
     output.result(created, function* () {
       yield created.address
       if (created.points === 0)
-        yield 'nobody can call it yet: that takes at least three other members of the mesh'
+        yield `nobody can call it yet: ${printableReason(created.fault ?? 'that takes at least three other members of the mesh')}`
+      if (created.anonymity !== undefined)
+        yield `${created.anonymity.isEnough ? '' : 'warning: '}${created.anonymity.says}`
       if (created.isPrivate) yield `let a caller in with: myelin dark invite ${name} CALLER`
-      if (created.home !== undefined)
-        yield `see what arrives with: myelin listen --home ${shellWord(created.home)}`
+      if (created.home === undefined) return
+      const home = `--home ${shellWord(created.home)}`
+      yield `serve a port with: myelin port share web 8080 --role guest --store ${home}`
+      yield `see what arrives with: myelin listen ${home}`
     })
     return 0
   },

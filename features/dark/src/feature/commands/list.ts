@@ -28,6 +28,9 @@ export const darkList = defineCommand({
         domain.address,
       ])
       yield* output.table([['NAME', 'STATE', 'FOR', 'CALLS', 'REFUSED', 'ADDRESS'], ...rows])
+      for (const { name, fault } of found.domains)
+        if (fault !== undefined)
+          yield `${printable(name)} cannot be called: ${printableReason(fault)}`
     })
     return 0
   },
