@@ -3,6 +3,7 @@
 
 import { plantedDagBugs } from './dag-bugs.ts'
 import { plantedGateBugs } from './gate-bugs.ts'
+import { plantedHidingBugs } from './hiding-bugs.ts'
 import { plantedJobBugs } from './job-bugs.ts'
 import { plantedLieBugs } from './lie-bugs.ts'
 import { plantedPbftBugs } from './pbft-bugs.ts'
@@ -552,6 +553,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...plantedStoreBugs,
   ...plantedDagBugs,
   ...plantedVaultBugs,
+  ...plantedHidingBugs,
   ...plantedLieBugs,
   ...plantedJobBugs,
   ...plantedGateBugs,
