@@ -5,7 +5,7 @@ import { RecentMap } from '@myelin/base'
 import { type AgentId, type PeerRecord, parseAgentId, readAgentId } from '@myelin/identity'
 import { NewestRecords, type RecordMark } from '@myelin/session'
 import { splitPeer } from '@myelin/transport'
-import { isCamouflaged } from '@myelin/transport/hidden-address'
+import { darkTransportName, isCamouflaged } from '@myelin/transport/hidden-address'
 import { FabricError } from '../errors.ts'
 import { knownPeersMax } from '../limits.ts'
 import { isNearAddress } from './near-address.ts'
@@ -57,6 +57,8 @@ export class AddressBook {
   readonly #isNear = new RecentMap<AgentId, boolean | undefined>(knownPeersMax)
   /** Peers that are reached only at these addresses, whatever else is known. */
   readonly #pinned = new Map<AgentId, readonly string[]>()
+  /** Agents that have had a session in another way than as a dark domain. */
+  readonly #metOpenly = new RecentMap<AgentId, true>(knownPeersMax)
   #hasNeighbours = false
   #room = anyPeer
 
@@ -78,6 +80,10 @@ export class AddressBook {
     const known = this.#peers.get(agent)
     const addresses = this.#pinned.get(agent)
     return addresses === undefined ? known : { ...known, agent, addresses }
+  }
+
+  wasMetOpenly(agent: AgentId): boolean {
+    return this.#metOpenly.peek(agent) === true
   }
 
   pinned(agent: AgentId): readonly string[] | undefined {
@@ -130,6 +136,7 @@ export class AddressBook {
 
   /** Called before the information that a session has proved is learned. */
   met(agent: AgentId, meeting: Meeting): void {
+    if (meeting.transport !== darkTransportName) this.#metOpenly.set(agent, true)
     const isNear = isNearby(meeting)
     const known = this.#isNear.peek(agent)
     // An agent that has called from this machine is on it, whichever way it connects later.

@@ -7,7 +7,7 @@ import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import { darkAddress, isCamouflaged, onionAddress } from '@myelin/transport/hidden-address'
 import { hiddenError } from '../errors.ts'
 import type { AddressBook } from './address-book.ts'
-import { onlyMixesEntry } from './record-entries.ts'
+import { isCallable, onlyMixesEntry } from './record-entries.ts'
 
 /** The only way to a peer: onion routes to a member, or the routes of a dark domain. */
 export type HiddenRoute = 'onion' | 'dark'
@@ -19,21 +19,21 @@ export class Hiding {
   readonly sources: ((peer: AgentId) => boolean)[] = []
   /** The record of a peer from an earlier run. */
   storedRecord: (peer: AgentId) => PeerRecord | undefined = () => undefined
-  readonly #known: Pick<AddressBook, 'get' | 'pinned'>
+  readonly #known: Pick<AddressBook, 'get' | 'pinned' | 'wasMetOpenly'>
   /** What the owners of records ask for. Each mail needs it. */
   readonly #terms = new WeakMap<PeerRecord, 'dark' | 'mix' | 'none'>()
 
-  constructor(known: Pick<AddressBook, 'get' | 'pinned'>, isCamouflaged = false) {
+  constructor(known: Pick<AddressBook, 'get' | 'pinned' | 'wasMetOpenly'>, isCamouflaged = false) {
     this.#known = known
     this.isCamouflaged = isCamouflaged
   }
 
   routeTo(peer: AgentId): HiddenRoute | undefined {
     const pinned = this.#known.pinned(peer)?.[0]
-    if (this.#termOf(peer) === 'dark') return 'dark'
-    if (pinned === undefined) return undefined
-    if (pinned === darkAddress(peer)) return 'dark'
-    return pinned === onionAddress(peer) ? 'onion' : undefined
+    if (pinned !== undefined && pinned === darkAddress(peer)) return 'dark'
+    if (pinned !== undefined && pinned === onionAddress(peer)) return 'onion'
+    // Any agent can write that address into its record, to get around the mixes of its senders.
+    return this.#termOf(peer) === 'dark' && !this.#known.wasMetOpenly(peer) ? 'dark' : undefined
   }
 
   /** Whether others must not learn that this agent talks with the peer. */
@@ -107,7 +107,7 @@ export class Hiding {
     let term = this.#terms.get(record)
     if (term === undefined) {
       const { addresses } = record
-      if (addresses.includes(darkAddress(peer))) term = 'dark'
+      if (addresses.filter(isCallable).join() === darkAddress(peer)) term = 'dark'
       else term = addresses.includes(onlyMixesEntry) ? 'mix' : 'none'
       this.#terms.set(record, term)
     }

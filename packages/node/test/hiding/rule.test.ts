@@ -125,3 +125,21 @@ test('a mesh that is too small to hide in says among how many an end hides', asy
     assert.deepEqual([line?.state, line?.figures], ['warning', { candidates: 3 }])
   }
 })
+
+for (const listen of [[], ['/memory/gil.1']])
+  test(`a peer that calls openly is no dark domain, whatever its record says: ${listen.length} other addresses`, async () => {
+    const { simulation, complete, ann } = await swarm((name) =>
+      name === 'ann' ? { mix: { mode: 'strict' } } : {},
+    )
+    const { ports } = simulation.host('gil')
+    const first = await complete(createAgent(ports))
+    await complete(first.close())
+    const gil = await complete(
+      createAgent({ ...ports, listen, announce: [`/dark/p2p/${first.id}`] }),
+    )
+    await complete(gil.join(await complete(ann.invite())))
+    await complete(ann.mail.send(gil.id, 'json', 'through mixes', { receipt: 'none' }))
+    await simulation.advance(20_000)
+    assert.equal(gil.mail.box.stats.accepted, 0)
+    await assert.rejects(complete(ann.network.onion.hide(gil.id)))
+  })
