@@ -10,8 +10,10 @@ export interface MailChoice {
 }
 
 export function takesMixes({ agent, mode, trust }: MailChoice, to: AgentId): boolean {
-  // The offer of a member that is there may be newer than its record.
-  const isAsked = offerBy(agent, to)?.isStrict ?? agent.fabric.hiding.wantsMixes(to)
+  // A bounded view has no mixes, and no setting gives it any. Members of 0.3 ask only in their offers.
+  const isAsked =
+    agent.mesh?.isBounded !== true &&
+    (agent.fabric.hiding.wantsMixes(to) || offerBy(agent, to)?.isStrict === true)
   if (mode === 'strict' || isAsked) return true
   if (mode === 'performance') return false
   const entry = trust.get(to)

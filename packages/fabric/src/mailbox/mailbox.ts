@@ -259,15 +259,16 @@ export class Mailbox {
     const [letter] = this.deadLetters(number - 1, 1)
     if (letter?.number !== number) return false
     const { side, peer, mail } = letter
+    const path = this.#contents.dead.pathOf(number) ?? this.usualPath(peer)
     if (side === 'out') {
+      if (path !== undefined) this.#paths.requireFit(peer, path, mail.payload.length)
       this.#contents.outgoing.requireRecipient(peer)
       this.#contents.outgoing.requireRoom(peer, mail.payload)
     }
-    const path = this.#contents.dead.pathOf(number)
     this.#contents.dead.take(number)
     if (side === 'out') {
       const { type, payload, priority } = mail
-      await this.send(peer, type, payload, { receipt: 'none', priority, path })
+      await this.#contents.outgoing.send(peer, type, payload, { receipt: 'none', priority, path })
       return true
     }
     const { clock, options } = this.#parts

@@ -143,3 +143,34 @@ for (const listen of [[], ['/memory/gil.1']])
     assert.equal(gil.mail.box.stats.accepted, 0)
     await assert.rejects(complete(ann.network.onion.hide(gil.id)))
   })
+
+test('mail obeys a recipient that returns as strict, and a letter that is too large for that stays', async () => {
+  const { simulation, complete, ann, eva } = await swarm(() => ({}))
+  await complete(eva.close())
+  const large = new Uint8Array(5_000_000)
+  await complete(ann.mail.send(eva.id, 'data', large, { receipt: 'none' }))
+  const settings = {
+    listen: ['/memory/eva.1'],
+    mesh: { isOn: true },
+    mix: { mode: 'strict' },
+  } as const
+  const strict = await complete(createAgent({ ...simulation.host('eva').ports, ...settings }))
+  strict.mesh?.join(ann.addresses)
+  assert.ok(await simulation.until(() => ann.mail.box.deadLetters().length > 0, 60_000))
+  assert.equal(strict.mail.box.stats.accepted, 0)
+  const [letter] = ann.mail.box.deadLetters()
+  await assert.rejects(complete(ann.mail.box.revive(letter?.number ?? 0)), {
+    code: 'FABRIC_MAIL_FAILED',
+  })
+  assert.equal(ann.mail.box.deadLetters().length, 1)
+})
+
+test('a member of a bounded mesh writes to a strict recipient in a session', async () => {
+  const { simulation, complete, eva } = await swarm((name) =>
+    name === 'eva' ? { mix: { mode: 'strict' } } : {},
+  )
+  const mesh = { isOn: true, view: 'bounded' } as const
+  const gil = await complete(createAgent({ ...simulation.host('gil').ports, mesh }))
+  await complete(gil.join(await complete(eva.invite())))
+  assert.equal((await complete(gil.mail.send(eva.id, 'json', 'hello')))?.signer, eva.id)
+})
