@@ -30,12 +30,15 @@ export function darkTarget(address: string): AgentId | undefined {
   return id.ok ? id.value : undefined
 }
 
-const siteAddress = /\/tcp\/\d+(?:\/tls)?(?:\/wss?)?\/htx(?:\/|$)/
+const siteAddress = /\/tcp\/\d+(?:\/tls|\/tls\/ws|\/wss)?\/htx(?:\/|$)/
+/** It has no TLS of its own. */
+const behindLocalProxy =
+  /^\/(?:ip4\/127\.[\d.]+|ip6\/::1|dns[46]?\/localhost)\/tcp\/\d+\/ws\/htx(?:\/|$)/
 const withinMachineOrSessions = /^\/(?:unix|shm|memory|tunnel|onion|dark)\//
 
 /** Whether an observer of the network sees nothing of a connection to this address but a visit to a web site. */
 export function isCamouflaged(address: string): boolean {
-  return siteAddress.test(address) || withinMachineOrSessions.test(address)
+  return [siteAddress, behindLocalProxy, withinMachineOrSessions].some((form) => form.test(address))
 }
 
 /** Whether an address contains the secret with which an agent is found behind its web site. */

@@ -118,7 +118,9 @@ export class AddressBook {
     const isOlder = mark !== undefined && mark.sequence < (known?.sequence ?? 0)
     const [newer, old] = isOlder ? [known, peer] : [peer, known]
     // A call to an address from before its camouflage would show the peer.
-    const isHidden = !isOlder && peer.record?.addresses.includes(onlyCamouflagedEntry) === true
+    const record = newer?.record ?? old?.record
+    const isReported = peer.record !== undefined || peer.heardFrom !== undefined
+    const isHidden = isReported && record?.addresses.includes(onlyCamouflagedEntry) === true
     const all = [...new Set([...peer.addresses, ...(known?.addresses ?? [])])]
     const addresses = (isHidden ? all.filter(isCamouflaged) : all).slice(0, 16)
     this.#peers.delete(peer.agent)
@@ -130,7 +132,7 @@ export class AddressBook {
       staticKey: newer?.staticKey ?? old?.staticKey,
       sequence: newer?.sequence ?? newer?.record?.sequence ?? old?.sequence,
       name: peer.name ?? known?.name,
-      record: newer?.record ?? old?.record,
+      record,
     })
   }
 

@@ -30,6 +30,10 @@ export const exposingSettings: Readonly<Record<string, Exposes>> = {
   'jobs.at': isPlainServer,
   'topics.broker': isPlainServer,
   'traces.url': isPlainServer,
+  'audit.rekorUrl': isPlainServer,
+  'audit.witnesses': (urls, configuration) =>
+    (urls as string[]).some((url) => isPlainServer(url, configuration)),
+  'keys.address': isPlainServer,
   'metrics.host': (host, { metrics }) => metrics.port !== 0 && !localHost.test(String(host)),
   'libp2p.isOn': isSet,
   'nnp.listen': isSet,

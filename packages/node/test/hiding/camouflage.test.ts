@@ -18,7 +18,7 @@ const peer = `${plain}/p2p/12D3KooWP3gz8FF5tN3YZ9gtrTVwrE9BkwdGeymFuz4eJRQ6vYXy`
 
 const exposing: Readonly<Record<string, CreateAgentOptions>> = {
   listen: { listen: ['/ip4/127.0.0.1/udp/0/quic-v1/htx'] },
-  announce: { announce: [plain] },
+  announce: { announce: [`${plain}/ws/htx/${'B'.repeat(53)}A`] },
   peers: { peers: [peer] },
   'discovery.bootstrap': { discovery: { bootstrap: [peer] } },
   'relay.use': { relay: { use: [peer] } },
@@ -26,6 +26,13 @@ const exposing: Readonly<Record<string, CreateAgentOptions>> = {
   'jobs.at': { jobs: { at: 'redis://192.0.2.1:6379' } },
   'topics.broker': { topics: { broker: 'nats://192.0.2.1:4222' } },
   'traces.url': { traces: { url: 'http://192.0.2.1:4318' } },
+  'audit.rekorUrl': {
+    audit: { mode: 'best-effort', rekorUrl: 'http://192.0.2.1', rekorKeyFile: 'key.pem' },
+  },
+  'audit.witnesses': {
+    audit: { mode: 'best-effort', witnesses: ['http://192.0.2.1#witness+00000000+AAAA'] },
+  },
+  'keys.address': { keys: { address: 'http://192.0.2.1:8200' } },
   'metrics.host': { metrics: { host: '0.0.0.0', port: 9464 } },
   'libp2p.isOn': { libp2p: { isOn: true } },
   'nnp.listen': { nnp: { listen: ['/ip4/127.0.0.1/tcp/0/tls'] } },
@@ -74,6 +81,7 @@ test('a peer that learns of the camouflage forgets the plain addresses from befo
   ann.sessions.learn({ agent: hub.id, addresses: ['/ip4/127.0.0.1/tcp/1'] })
   const record = hub.security.record()
   ann.sessions.learn({ agent: hub.id, addresses: record.addresses, record })
+  ann.sessions.learn({ agent: hub.id, addresses: [plain], heardFrom: ann.id })
   assert.deepEqual(ann.sessions.known(hub.id)?.addresses, record.addresses.slice(1))
 })
 
