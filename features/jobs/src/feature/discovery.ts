@@ -183,8 +183,6 @@ function callable(host: JobsHost): readonly AgentId[] {
 
 /** Members of a mesh are called only when they have announced jobs. */
 function isCallable({ home, fabric }: JobsHost, agent: AgentId): boolean {
-  const source = home.trust.get(agent)?.source
-  return (
-    source !== undefined && source !== 'mesh' && (fabric.known(agent)?.addresses.length ?? 0) > 0
-  )
+  const { source, roles = [] } = home.trust.get(agent) ?? {}
+  return roles.length > 0 && source !== 'mesh' && (fabric.known(agent)?.addresses.length ?? 0) > 0
 }

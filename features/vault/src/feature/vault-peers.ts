@@ -16,12 +16,12 @@ export class VaultPeers {
   /** Anyone can call a dark domain or run one, with a new key each time, so these peers may not. */
   mayOffer(peer: AgentId): boolean {
     if (this.isRemoved(peer)) return false
-    if (this.#trust.get(peer) !== undefined) return true
+    if (this.#hasRoles(peer)) return true
     return this.#access.judge.of(peer).isAdmitted && !this.isAnonymous(peer)
   }
 
   isAnonymous(peer: AgentId): boolean {
-    if (this.#trust.get(peer) !== undefined) return false
+    if (this.#hasRoles(peer)) return false
     const judgement = this.#access.judge.of(peer)
     return judgement.isAdmitted && (judgement.by === 'guest' || judgement.by === 'name')
   }
@@ -36,5 +36,10 @@ export class VaultPeers {
   isListed(peer: AgentId): boolean {
     const entry = this.#trust.get(peer)
     return entry !== undefined && entry.source !== 'mesh'
+  }
+
+  /** An entry without roles only gives an onion service a name. */
+  #hasRoles(peer: AgentId): boolean {
+    return (this.#trust.get(peer)?.roles.length ?? 0) > 0
   }
 }

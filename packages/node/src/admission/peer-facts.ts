@@ -154,7 +154,7 @@ function trustOf(parts: FactParts, agent: AgentId): PeerFacts['trusted'] {
   const entry = parts.trust.get(agent)
   if (entry === undefined || !isIntroducerGood(parts, entry)) return undefined
   // Such an entry only gives an onion service a name.
-  if (entry.roles.length === 0 && parts.vouch?.(agent) !== undefined) return undefined
+  if (entry.roles.length === 0 && parts.vouch?.(agent)?.by === 'name') return undefined
   const granted = entry.introducedBy && parts.trust.get(entry.introducedBy)?.roles
   // An introducer passes on its roles, so those that it has lost are lost for the others, too.
   const isCovered = granted === undefined || entry.roles.every((role) => granted.includes(role))

@@ -353,7 +353,8 @@ async function publish(
       const { clock } = parts
       const bounds = { clock, signal, timeoutMs: subscriberWaitMs, what: 'the peer' }
       // A peer that does not answer delays no other.
-      const reached = agent.trust.list().map((entry) => withDeadline(reach(entry.agent), bounds))
+      const trusted = agent.trust.list().filter(({ roles }) => roles.length > 0)
+      const reached = trusted.map((entry) => withDeadline(reach(entry.agent), bounds))
       await Promise.allSettled(reached)
       return await publishAndFlush(parts, () =>
         commandMembers(agent).topics.publish(topic, value, { type, signal }),

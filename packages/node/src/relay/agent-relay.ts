@@ -240,7 +240,7 @@ function openService({ agent, configuration, home, clock, random, logger }: Agen
       const { judge: admission } = agent.access
       // Trust by a mesh pass is not stored. Asking for its rights finds the pass in its stored record.
       if (home.trust.get(id) === undefined) admission.grantOf(id)
-      return home.trust.get(id) !== undefined && !admission.isShut(id)
+      return (home.trust.get(id)?.roles.length ?? 0) > 0 && !admission.isShut(id)
     },
     isConnected: (id) => agent.fabric.isConnected(id),
     handOver: handOverBy(agent.fabric),
