@@ -6,7 +6,7 @@ import { FabricError } from '@myelin/fabric'
 import type { FeatureHost, HealthLine, Isolation } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
-import { darkAddress } from '@myelin/transport/hidden-address'
+import { darkAddress, darkTransportName } from '@myelin/transport/hidden-address'
 import {
   type DarkName,
   type DarkNameFault,
@@ -43,7 +43,7 @@ export class CalledDomains implements AsyncDisposable {
   readonly #host: CallingHost
   readonly #names: CalledNames
   readonly #network: () => Promise<DarkNetwork>
-  readonly #watching: Disposable
+  readonly #watching = new DisposableStack()
   /** Ordinary agents that were named as domains. A stored pin would cut them off for good. */
   readonly #ordinary = new Set<AgentId>()
   #timer: Timer | undefined
@@ -53,10 +53,18 @@ export class CalledDomains implements AsyncDisposable {
     this.#host = host
     this.#names = names
     this.#network = network
-    this.#watching = host.home.trust.watch((agent, _before, change, isOurs) => {
-      if (!isOurs) this.#refresh()
-      else if (change === 'removed') names.forget(agent).catch(() => {})
-    })
+    this.#watching.use(
+      host.fabric.watchPeers((event) => {
+        if (event.kind === 'connected' && event.peer.transport === darkTransportName)
+          names.confirm(event.peer.agent)
+      }),
+    )
+    this.#watching.use(
+      host.home.trust.watch((agent, _before, change, isOurs) => {
+        if (!isOurs) this.#refresh()
+        else if (change === 'removed') names.forget(agent).catch(() => {})
+      }),
+    )
   }
 
   /** Throws `NODE_HOME` if the stored names are damaged. */
@@ -145,6 +153,9 @@ export class CalledDomains implements AsyncDisposable {
     if (blockOf(guard, agent) !== 'removed')
       this.#names.add(agent, callerKey, { isStored: !this.#ordinary.has(agent) })
     if (isNew) this.#pin(agent)
+    const isDark = ({ transport }: { readonly transport: string }): boolean =>
+      transport === darkTransportName
+    if (fabric.sessionsWith(agent).some(isDark)) this.#names.confirm(agent)
   }
 
   #refresh(): void {
@@ -190,7 +201,12 @@ export class CalledDomains implements AsyncDisposable {
       ...(fabric.known(agent)?.addresses ?? []),
       ...core.rememberedAddresses(agent),
     ]
-    return recipients.filter((agent) => waiting.has(agent) && addressesOf(agent).length === 0)
+    // A search for an ordinary agent would show the keepers of descriptors that there is mail for it.
+    const isOrdinary = (agent: AgentId): boolean =>
+      fabric.hiding.storedRecord(agent) !== undefined && fabric.hiding.routeTo(agent) !== 'dark'
+    return recipients.filter(
+      (agent) => waiting.has(agent) && addressesOf(agent).length === 0 && !isOrdinary(agent),
+    )
   }
 }
 

@@ -26,6 +26,8 @@ export interface CalledNamesParts {
 interface StoredName {
   readonly agent: AgentId
   readonly callerKey?: ReturnType<typeof sealSecret> | undefined
+  /** True until the domain has answered. Anyone can write the id of an ordinary agent as a dark name. */
+  readonly isUnproved?: boolean | undefined
 }
 
 /** Beyond this number, the names that were learned first make room. */
@@ -53,7 +55,8 @@ export class CalledNames {
   private constructor(parts: CalledNamesParts, document: SharedDocument<AgentId, StoredName>) {
     this.#parts = parts
     this.#document = document
-    for (const agent of document.entries.keys()) this.#read(agent)
+    for (const [agent, { isUnproved }] of document.entries)
+      if (isUnproved !== true || parts.isNeeded(agent)) this.#read(agent)
   }
 
   /** Throws `NODE_HOME` if the document is damaged. */
@@ -87,6 +90,7 @@ export class CalledNames {
 
   /** A new key replaces the one before, and a name without a key keeps it. */
   add(agent: AgentId, callerKey: Uint8Array | undefined, { isStored = true } = {}): void {
+    if (!this.has(agent)) this.#read(agent)
     const before = callerKey && this.callerKeyOf(agent)
     const isSame = callerKey === undefined || (before && equalConstantTime(before, callerKey))
     if (this.has(agent) && isSame) return
@@ -95,7 +99,19 @@ export class CalledNames {
     this.#faults.delete(agent)
     if (!isStored) return
     const sealed = callerKey && sealSecret(callerKey, this.#sealing(agent))
-    this.#write(this.#document.put(agent, { agent, callerKey: sealed })).catch((error) => {
+    const { isUnproved } = this.#document.entries.get(agent) ?? { isUnproved: true }
+    this.#store({ agent, callerKey: sealed, isUnproved })
+  }
+
+  /** Call it when a domain has answered, so that its name is loaded at each start. */
+  confirm(agent: AgentId): void {
+    const stored = this.#document.entries.get(agent)
+    if (stored?.isUnproved) this.#store({ ...stored, isUnproved: undefined })
+  }
+
+  #store(name: StoredName): void {
+    const { agent } = name
+    this.#write(this.#document.put(agent, name)).catch((error) => {
       const reason = describeError(error)
       this.#faults.set(agent, `the address of an onion service is not stored: ${reason}`)
       this.#parts.logger.log('warn', 'dark-name-not-stored', { reason })

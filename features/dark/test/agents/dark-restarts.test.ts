@@ -89,6 +89,8 @@ test('the latest caller key is sealed, and outlasts a backup', slow, async (t) =
   await restoreFolder({ from, folder })
   await confirmRestore(folder)
   await using again = await createAgent({ home: folder, passphrase })
+  // The domain has never answered, so it is loaded when it is named, here without the key.
+  again.sessions.resolve(encodeDarkName({ publicKey }))
   assert.deepEqual(again.sessions.known(id)?.addresses, [darkAddress(id)])
   assert.deepEqual(new Uint8Array(keyAt(again, id) ?? []), callerKey)
 })

@@ -5,8 +5,10 @@ import { test } from 'node:test'
 import { MemoryMailStore } from '@myelin/fabric'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { type Name, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
+import { publicKeyOf } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
+import { encodeDarkName } from '../../../../features/dark/src/address.ts'
 
 async function swarm(options: (name: Name) => CreateAgentOptions) {
   const simulation = new Simulation({ seed: 1 })
@@ -173,4 +175,17 @@ test('a member of a bounded mesh writes to a strict recipient in a session', asy
   const gil = await complete(createAgent({ ...simulation.host('gil').ports, mesh }))
   await complete(gil.join(await complete(eva.invite())))
   assert.equal((await complete(gil.mail.send(eva.id, 'json', 'hello')))?.signer, eva.id)
+})
+
+test('the id of an ordinary agent, written as a dark name, cuts it off only until a restart', async () => {
+  const simulation = new Simulation({ seed: 4 })
+  const complete = <Value>(work: Promise<Value>) => simulation.complete(work, 120_000, 'the work')
+  const gil = await complete(
+    createAgent({ ...simulation.host('gil').ports, listen: ['/memory/gil.1'] }),
+  )
+  const first = await complete(createAgent(simulation.host('ann').ports))
+  first.sessions.resolve(encodeDarkName({ publicKey: publicKeyOf(gil.id) }))
+  await complete(first.close())
+  const ann = await complete(createAgent(simulation.host('ann').ports))
+  assert.equal(await complete(ann.join(await complete(gil.invite()))), gil.id)
 })
