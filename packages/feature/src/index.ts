@@ -130,6 +130,7 @@ export {
 } from './settings/schema.ts'
 export type { StateCopiesCore, StateCopy } from './state-copies.ts'
 export {
+  calledNamesPath,
   type FeatureStore,
   hiddenFolder,
   isInStore,

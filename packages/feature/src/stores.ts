@@ -4,6 +4,8 @@
 export const isolationFileName = 'dark.json'
 /** In the home, with an empty file for each peer that must not see the agent's address. */
 export const hiddenFolder = 'hidden-peers'
+/** The document with the dark names that the agent has called. It lies in the database of the home, if that has one. */
+export const calledNamesPath = 'myelin-dark-names.json'
 
 export interface FeatureStore {
   /** A file or folder in the home, with slashes. Built-in features may have one `*` in the name of a file. */

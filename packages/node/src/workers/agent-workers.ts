@@ -11,7 +11,8 @@ import { availableParallelism } from 'node:os'
 import { silentLogger, utf8Encode } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { NodeError } from '@myelin/feature'
+import { calledNamesPath, hiddenFolder, NodeError } from '@myelin/feature'
+import type { DocumentForm } from '@myelin/identity'
 import { MailKeys, SharedDocument } from '@myelin/identity'
 import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
@@ -61,6 +62,13 @@ export type { AgentWorkers }
 /** The documents of a home that a worker gets. */
 const sharedDocuments = [keyFileName, staticKeyFileName, 'mail.key'] as const
 
+/** The feature checks the entries in each worker. */
+const calledNamesForm: DocumentForm<string, { readonly agent: string }> = {
+  path: calledNamesPath,
+  decode: (names) => (names as { agent: string }[]).map((name) => [name.agent, name]),
+  encode: (entries) => entries.map(([, name]) => name),
+}
+
 /**
  * Starts an agent on several threads. It listens only on TCP, because other ports cannot be shared.
  * Throws `NODE_CONFIGURATION` and the other errors of `createAgent`, after all workers have ended.
@@ -99,6 +107,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   const documents = new Map<string, Uint8Array>()
   // Each worker gets the secret that a TPM has sealed.
   const sealed = await home.store.list('tpm/')
+  const hidden = await home.store.list(`${hiddenFolder}/`)
   await openHybridKey({ ...mailKeys, passphrase }, configuration.keys?.hybridRecords)
   await openPostQuantumKey({ ...mailKeys, passphrase }, configuration.keys?.postQuantum)
   const pins = await PostQuantumPins.open(home.store)
@@ -107,7 +116,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
       home.store.list(prefix),
     ),
   )
-  for (const key of [...sharedDocuments, ...sealed, ...hybrid.flat()]) {
+  for (const key of [...sharedDocuments, ...sealed, ...hidden, ...hybrid.flat()]) {
     const bytes = await home.store.get(key)
     if (bytes !== undefined) documents.set(key, bytes)
   }
@@ -116,6 +125,8 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   const revoked = await SharedDocument.open(home.store, revokedAgentsForm)
   const shutOut = revokedAgentsForm.encode([...revoked.entries])
   documents.set(revokedAgentsForm.path, utf8Encode(JSON.stringify(shutOut)))
+  const called = await SharedDocument.open(home.store, calledNamesForm)
+  documents.set(calledNamesPath, utf8Encode(JSON.stringify([...called.entries.values()])))
   // Each worker opens the provider of the identity key itself.
   await home.releaseKeys()
   // The home belongs to the main thread. A worker keeps the data that it gets in memory.

@@ -1,8 +1,12 @@
 // One agent on several threads: they share keys, trust and the port, and each has sessions of its own.
 
 import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { threadId } from 'node:worker_threads'
+import { calledNamesPath, hiddenFolder } from '@myelin/feature'
 import {
   type AgentWorkers,
   createAgent,
@@ -121,4 +125,26 @@ test('what cannot work is refused with its reason, and leaves no thread', async 
   await assert.rejects(audited, { code: 'NODE_CONFIGURATION', message: /no audit log/ })
   const missing = startAgentWorkers({ module: new URL('./nowhere.ts', module), workers: 2, listen })
   await assert.rejects(missing, { code: 'NODE_WORKER', message: /nowhere/ })
+})
+
+test('workers call no peer directly that their home hides', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-'))
+  const home = folder.path
+  await using eva = await createAgent({ listen })
+  await using shop = await createAgent({ listen })
+  await using open = await createAgent({ listen })
+  mkdirSync(join(home, hiddenFolder), { mode: 0o700 })
+  writeFileSync(join(home, hiddenFolder, eva.id), '', { mode: 0o600 })
+  writeFileSync(join(home, calledNamesPath), JSON.stringify([{ agent: shop.id }]), { mode: 0o600 })
+  await using workers = await startAgentWorkers({ home, module, workers: 1, listen })
+  await using asker = await client(workers)
+  const outcomes: string[] = []
+  for (const peer of [eva, shop, open]) {
+    await peer.trust.add({ agent: workers.id, roles: ['member'] })
+    await workers.trust.add({ agent: peer.id, roles: ['member'] })
+    const address = new TextEncoder().encode(peer.addresses[0])
+    const { payload } = await asker.request(workers.id, 'call', address)
+    outcomes.push(new TextDecoder().decode(payload as Uint8Array))
+  }
+  assert.deepEqual(outcomes, ['refused', 'refused', 'connected'])
 })
