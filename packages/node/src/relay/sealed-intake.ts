@@ -137,9 +137,9 @@ function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost
 }
 
 /** A question for one record alone would show who has written through the mixes. */
-async function askForAllRecords({ mesh }: RelayHost): Promise<void> {
+function askForAllRecords({ mesh }: RelayHost): void {
   const alive = mesh?.members().filter(({ state }) => state === 'alive') ?? []
-  await Promise.all(alive.map(({ agent }) => mesh?.record(agent)))
+  for (const { agent } of alive) mesh?.record(agent).catch(() => {})
 }
 
 export async function take(
@@ -180,7 +180,7 @@ export async function take(
   let taken = await attempt(false)
   let isUndecided = false
   if (stranger !== undefined) {
-    if (isMixed) await askForAllRecords(agent)
+    if (isMixed) askForAllRecords(agent)
     // If we have not met an agent, or not recently, others have its record and certificate.
     await agent.mesh?.introduce(stranger)
     if (bringer !== undefined) isUndecided = await askRelay(agent, bringer, stranger)
