@@ -11,6 +11,7 @@ import {
   groupSwitches,
   isRequirement,
   isStricter,
+  lastingSettings,
   requiredOptions,
   requiredSettings,
 } from './requirement-list.ts'
@@ -84,7 +85,7 @@ export class HomeRequirements {
       !stated.has(path) &&
       !stated.has(requiredOptions[path] ?? path) &&
       !groupsOff.includes(groupOf(path)) &&
-      !isThisStart(source) &&
+      (!isThisStart(source) || lastingSettings.includes(path)) &&
       // The agent's own certificate restricts nobody.
       (path !== 'certificates.chainFile' || existsSync(String(value)))
     return new Map([...this.#required].filter(isInherited))

@@ -33,6 +33,9 @@ export const requiredOptions: Readonly<Record<string, string | undefined>> = {
   policyEngine: 'access.cedarFile',
 }
 
+/** One start without such a setting would undo its purpose, so leaving it out of a start does not withdraw it. */
+export const lastingSettings: readonly string[] = ['htx.isRequired']
+
 /** With its default, such a setting turns off its whole group. */
 export const groupSwitches: readonly string[] = ['audit.mode', 'certificates.admission']
 

@@ -8,6 +8,7 @@ import { provenanceOf } from '../configuration/configuration.ts'
 import { withSettings } from '../configuration/setting-paths.ts'
 import { declaresSetting } from '../features/later-names.ts'
 import { HomeRequirements } from './home-requirements.ts'
+import { isRequirement, lastingSettings } from './requirement-list.ts'
 import { describeSource, forgetCommand, isOwnHome, type Requirements } from './settings-record.ts'
 import { isThisStart, statedIn } from './stated.ts'
 
@@ -25,7 +26,7 @@ export interface Start<Options> {
 }
 
 /**
- * What a command gives the agent of one call holds for that call alone. Throws `NODE_CONFIGURATION`
+ * What a command gives the agent of one call holds for that call alone, unless it is a lasting setting. Throws `NODE_CONFIGURATION`
  * for a requirement that this start cannot meet.
  */
 export async function withRequirements<Options extends StartOptions>(
@@ -59,8 +60,11 @@ export async function withRequirements<Options extends StartOptions>(
       else if (isThisStart(source) && !stated.has(setting))
         logger.log('warn', 'requirement-withdrawn', fields)
     }
+    const lasting = [...stated].filter(
+      ([path, { value }]) => lastingSettings.includes(path) && isRequirement(path, value),
+    )
     const noted = isForOneCall
-      ? all.remember(new Map())
+      ? all.remember(new Map(lasting))
       : all.remember(stated, provenanceOf(options)?.files)
     // An agent also runs on a disk that is full or read-only.
     await noted.catch((error) =>

@@ -1,7 +1,7 @@
 // The setting htx.isRequired, and the code of a site in what strangers can read.
 
 import assert from 'node:assert/strict'
-import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -10,6 +10,7 @@ import { MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, inMesh } from '@myelin/node'
 import { configurationOf } from '../../src/agent/agent-options.ts'
 import { checkCamouflage, exposingSettings } from '../../src/agent/camouflage.ts'
+import { createAgentForOneCall } from '../../src/create-agent.ts'
 
 const htx = { isRequired: true }
 const behindProxy = '/ip4/127.0.0.1/tcp/0/ws/htx'
@@ -63,14 +64,18 @@ test('with htx.isRequired, the defaults of a mesh open nothing, and a plain peer
   await assert.rejects(agent.udp.createGroup(group), { code: 'FABRIC_HIDDEN' })
 })
 
-test('a home remembers htx.isRequired', async () => {
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-'))
-  await (await createAgent({ home: folder.path, htx })).close()
-  assert.match(
-    readFileSync(join(folder.path, 'myelin-requirements.json'), 'utf8'),
-    /htx\.isRequired/,
-  )
-})
+for (const create of [createAgent, createAgentForOneCall])
+  test(`a home keeps htx.isRequired of ${create.name} until it is set to false`, async () => {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-'))
+    const home = folder.path
+    await (await create({ home, htx })).close()
+    const seen: boolean[] = []
+    for (const options of [{}, {}, { htx: { isRequired: false } }, {}]) {
+      await using agent = await createAgent({ home, ...options })
+      seen.push(agent.configuration.htx.isRequired)
+    }
+    assert.deepEqual(seen, [true, true, false, false])
+  })
 
 test('a peer that learns of the camouflage forgets the plain addresses from before', async () => {
   await using hub = await createAgent({
