@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { rootCertificates } from 'node:tls'
 import { assert } from '@myelin/base'
-import type { PeerInfo } from '@myelin/fabric'
+import { onlyCamouflagedEntry, type PeerInfo } from '@myelin/fabric'
 import { type AllDuties, type FeatureHost, NodeError, type ValueOf } from '@myelin/feature'
 import { openHomeKey } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
@@ -126,6 +126,9 @@ function exposureOf({ fabric, core }: HtxHost): ExposureFacts {
   const isPlain = ({ transport }: PeerInfo) => !quietTransports.includes(transport)
   return {
     isBehindSiteOnly: networked.length > 0 && networked.every(isCamouflaged),
+    hasStrictPeer: [...fabric.sessions().values()].some(({ peer }) =>
+      peer.addresses.includes(onlyCamouflagedEntry),
+    ),
     isRequired: hiding.isCamouflaged,
     isInMesh: core.mesh !== undefined,
     plainSessions: fabric.peers().filter(isPlain).length,

@@ -31,6 +31,8 @@ export function siteHealth(facts: SiteFacts): readonly HealthLine[] {
 export interface ExposureFacts {
   /** Whether each address on which the agent listens is behind the site. */
   readonly isBehindSiteOnly: boolean
+  /** Whether the record of a peer behind a site asks for camouflage. */
+  readonly hasStrictPeer: boolean
   readonly isRequired: boolean
   readonly isInMesh: boolean
   /** Open sessions that an observer of the network can recognise. */
@@ -42,8 +44,12 @@ export function exposureHealth(facts: ExposureFacts): readonly HealthLine[] {
   const { plainSessions } = facts
   const line = { check: 'camouflage', figures: { plain_sessions: plainSessions } }
   if (facts.isRequired) return [{ ...line, state: 'ok', says: 'all connections are camouflaged' }]
-  if (!facts.isBehindSiteOnly || (plainSessions === 0 && !facts.isInMesh)) return []
-  const says = `the agent listens only behind a web site, but calls others without camouflage; such sessions now: ${plainSessions}`
+  if (!(facts.isBehindSiteOnly || facts.hasStrictPeer) || (plainSessions === 0 && !facts.isInMesh))
+    return []
+  const reason = facts.isBehindSiteOnly
+    ? 'the agent listens only behind a web site'
+    : 'a peer requires camouflage'
+  const says = `${reason}, but this agent calls others without camouflage; such sessions now: ${plainSessions}`
   return [
     { ...line, state: 'warning', says, mend: 'set htx.isRequired to true, here and at its peers' },
   ]

@@ -101,3 +101,11 @@ test('an agent that listens only behind a site warns of its plain sessions', asy
     ['warning', { plain_sessions: 1 }],
   )
 })
+
+test('a member that calls a camouflaged agent without htx.isRequired is warned', async () => {
+  await using hub = await createAgent({ htx, listen: [behindProxy] })
+  await using ann = await createAgent({ mesh: { isOn: true } })
+  await ann.join(await hub.invite())
+  const line = (await ann.health()).lines.find(({ check }) => check === 'camouflage')
+  assert.equal(line?.state, 'warning')
+})
