@@ -2,7 +2,7 @@
 
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { anonymityHealth } from '@myelin/onion/routes'
+import { anonymityHealth, candidatesMin } from '@myelin/onion/routes'
 import { type MixState, mixesOnPath } from './mix-paths.ts'
 
 /** No path passes its own ends, so a layer needs a third mix for mail between two of its own. */
@@ -41,8 +41,9 @@ export function mixHealth(facts: MixFacts): readonly HealthLine[] {
     lines.push({ check: 'loops', state: 'warning', says, mend: 'myelin mix status --probe' })
   }
   // The first mix can rule out itself and the second. The last one knows as much.
-  if (isSettled && facts.isWanted)
-    lines.push(anonymityHealth('for a mix, the other end of a mail', Math.max(1, mixes.length - 2)))
+  const candidates = Math.max(1, mixes.length - 2)
+  if ((isSettled || candidates >= candidatesMin) && facts.isWanted)
+    lines.push(anonymityHealth('for a mix, the other end of a mail', candidates))
   return lines
 }
 

@@ -30,7 +30,7 @@ export function onionHealth(facts: OnionFacts): readonly HealthLine[] {
   const candidates = Math.max(1, others - Math.min(hops - 1, 2))
   const lines = [
     routes,
-    ...(isSettled && hidden > 0
+    ...((isSettled || candidates >= candidatesMin) && hidden > 0
       ? [anonymityHealth('for a hop, the other end of a route', candidates)]
       : []),
   ]

@@ -158,6 +158,10 @@ export class PathChoice {
     })
     const waits = (reason: string): PathExplanation => ({ agent, path: undefined, reason, paths })
     const obstacle = wanted === 'auto' ? undefined : this.obstacle(agent, wanted, faults)
+    if (obstacle !== undefined && wanted === 'direct' && asked !== wanted)
+      return waits(
+        `mail waits for a session, because a carrier would show what is hidden: ${obstacle}`,
+      )
     if (obstacle !== undefined) return waits(`mail waits for the path ${wanted}: ${obstacle}`)
     const chosen = this.choose(agent, wanted)
     if (chosen === undefined)
