@@ -125,7 +125,7 @@ export const send = defineCommand({
         output.note(
           isStored
             ? kept
-            : `"myelin outbox" lists no mail for ${who}, which may not have been found yet`,
+            : `"myelin outbox" lists no mail for ${who}: it has left already, or no such agent was found`,
         )
         throw error
       })
