@@ -54,7 +54,7 @@ interface Admission {
 type RequestHandler = (asked: Http2ServerRequest, answer: Http2ServerResponse) => void
 
 /** Protocols of the site, the preferred one first. */
-export const siteProtocols: readonly string[] = ['h2', 'http/1.1']
+export const siteProtocols: readonly string[] = ['h2', 'http/1.1', 'http/1.0']
 
 export class Visitors {
   readonly #parts: VisitorParts
