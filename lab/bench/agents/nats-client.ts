@@ -1,8 +1,9 @@
-// nats.js without encryption. Mail is a JetStream stream in files, with a durable consumer that
-// acknowledges each message.
+// nats.js without encryption. Mail and a retained topic are a JetStream stream in files, with a durable
+// consumer that acknowledges each message.
 
 import { load } from '../rivals/rivals.ts'
 import type { Client, Operation, Terms } from './client.ts'
+import { isStored } from './traffic.ts'
 
 interface Message {
   readonly data: Uint8Array
@@ -53,7 +54,7 @@ export const client: Client = {
   async openReceiver(terms, _invitation, take) {
     const { call, size } = terms.traffic
     const connection = await connect(terms)
-    if (call === 'mail') await consume(connection, take)
+    if (isStored(terms.traffic)) await consume(connection, take)
     else
       connection.subscribe(subject, {
         callback: (_error, message) => {
@@ -77,7 +78,7 @@ async function operationOf(connection: Connection, { traffic }: Terms): Promise<
   const { call, size } = traffic
   if (call === 'request')
     return async (payload) => (await connection.request(subject, payload, patience)).data
-  if (call === 'mail') {
+  if (isStored(traffic)) {
     const { jetstream, jetstreamManager } = await load<JetStream>('@nats-io/jetstream')
     const { streams } = await jetstreamManager(connection)
     await streams.add({ name: subject, subjects: [subject], storage: 'file' })

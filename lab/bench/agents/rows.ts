@@ -128,6 +128,13 @@ export const rows: readonly Row[] = [
     goals: times(0.85, floor),
   },
   {
+    title: 'retained topic, 100 in flight',
+    unit: 'messages/s',
+    traffic: { call: 'retain', size: kib, inFlight: 100 },
+    rivals: [synced, unsynced],
+    goals: times(1, synced),
+  },
+  {
     title: 'mail, 1 in flight',
     unit: 'mails/s',
     traffic: { call: 'mail', size: kib },

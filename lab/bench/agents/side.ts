@@ -4,7 +4,14 @@
 import { median } from '../harness.ts'
 import type { Client, Operation, Sender, Terms } from './client.ts'
 import { Tally } from './tally.ts'
-import { batchLength, isSamePayload, type Payloads, payloadsFor, type Traffic } from './traffic.ts'
+import {
+  batchLength,
+  isSamePayload,
+  isStored,
+  type Payloads,
+  payloadsFor,
+  type Traffic,
+} from './traffic.ts'
 
 export interface Turn {
   /** Messages since the process began. */
@@ -44,7 +51,7 @@ const orders = {
   async run(durationMs: number): Promise<Turn> {
     const endMs = performance.now() + durationMs
     const timesUs: number[] = []
-    if (traffic.call === 'request' || traffic.call === 'mail')
+    if (traffic.call === 'request' || isStored(traffic))
       await Promise.all(Array.from({ length: traffic.inFlight ?? 1 }, () => ask(endMs, timesUs)))
     else await pour(endMs)
     return { sent, callUs: timesUs.length > 0 && !traffic.inFlight ? median(timesUs) : 0 }

@@ -9,7 +9,7 @@ import { processorUsOf } from '../peers/processor-time.ts'
 import { startServer } from '../rivals/nats.ts'
 import type { Terms } from './client.ts'
 import type { Orders } from './side.ts'
-import type { Traffic } from './traffic.ts'
+import { isStored, type Traffic } from './traffic.ts'
 
 export interface Figures {
   /** Messages that each receiver has got and checked, from the first call until the last arrival. */
@@ -46,7 +46,7 @@ export async function openTeam(entrant: Entrant, stage: Stage): Promise<Team> {
   const folder = mkdtempSync(join(stage.folder, `${product}-`))
   opened.defer(() => rmSync(folder, { recursive: true, force: true }))
   const store = `jetstream {\nstore_dir: ${JSON.stringify(folder)}\n${jetStream}\n}\n`
-  const settings = traffic.call === 'mail' ? store : ''
+  const settings = isStored(traffic) ? store : ''
   const broker = product === 'nats' ? await startServer(settings, hosts.far) : undefined
   opened.defer(async () => await broker?.stop())
   const start = (host: Host) => opened.use(new Side(product, host, stage.folder))

@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto'
 
-export type Call = 'send' | 'sendMany' | 'request' | 'publish' | 'mail'
+export type Call = 'send' | 'sendMany' | 'request' | 'publish' | 'mail' | 'retain'
 
 export interface Traffic {
   readonly call: Call
@@ -15,6 +15,11 @@ export interface Traffic {
   readonly receivers?: number
   /** Myelin sleeps between messages, as its rivals do. */
   readonly isSleeping?: boolean
+}
+
+/** Whether a call resolves only when its message is on a disk. */
+export function isStored({ call }: Traffic): boolean {
+  return call === 'mail' || call === 'retain'
 }
 
 /** The payload of the message with this number. */
