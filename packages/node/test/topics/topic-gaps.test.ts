@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Fabric } from '@myelin/fabric'
 import { defaultPolicy } from '@myelin/guard'
 import { SeededRandom } from '@myelin/testkit'
 import { inWorld, json, pair, seen, subscribed } from './topic-world.ts'
@@ -67,7 +68,7 @@ for (const isHidden of [false, true])
       await first.close()
       await ann.topics.publish('news/ai', 2, json)
       const bob = await world.start('bob', { listen: [] })
-      Object.assign(bob.features, { hides: () => isHidden })
+      ;(bob as unknown as { fabric: Fabric }).fabric.hiding.sources.push(() => isHidden)
       await subscribed(bob, 'other')
       await world.sleep(1000)
       assert.deepEqual(bob.peers(), [])
