@@ -32,7 +32,8 @@ test('calls by id, name and prefix, mail and a broadcast reach members that were
   await done(ann.mail.send(recipient.id, 'data', hello))
   await simulation.advance(1000)
   assert.deepEqual(heard.splice(0), [recipient.name])
-  await simulation.advance(70_000)
+  // The lookups of other members open sessions at times of their own.
+  await simulation.until(() => ann.peers().length === ann.members.neighbours().length, 90_000)
   const opened = new Set(ann.peers().map(({ agent }) => agent))
   assert.deepEqual(opened, new Set(ann.members.neighbours()), 'only neighbours keep a session')
   await done(ann.members.broadcast('data', hello))
