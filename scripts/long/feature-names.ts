@@ -45,7 +45,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   'features/stages': ['\\bstages: [{tf]', command('stage', 'list'), 'stage-list'],
   'features/tables': [],
   'features/threshold': ['threshold', command('ca', 'approve', 'members', 'reshare')],
-  'features/topics': [word('retain(?:ed)?'), command('topic')],
+  'features/topics': [word('retain(?:ed)?'), command('topic'), '\\btopics: [{tf]'],
   'features/vault': ['vault'],
   'integrations/attestation': ['attest', 'evidence'],
   'integrations/bbs': ['bbs', 'anonymous'],
