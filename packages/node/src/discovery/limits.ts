@@ -24,3 +24,5 @@ export const earlierHoldersMax = 8
 /** With a bounded view: how long the lookup of a name counts, and the pause between two while a call waits, in ms. */
 export const lookupValidMs = 30_000
 export const lookupPauseMs = 1_000
+/** How long the lookup of a name is repeated while there are sessions, but no member answers, in ms. */
+export const unansweredLookupsMs = 45_000

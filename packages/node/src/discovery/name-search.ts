@@ -16,6 +16,11 @@ export interface NameSearchParts extends Omit<NameClaimParts, 'isUnreachable'> {
   isDiscovering(): boolean
 }
 
+interface BoundedNames {
+  lookUp(name: string): Promise<void>
+  isAnswered(name: string): boolean
+}
+
 interface Search {
   callers: number
   done?: Promise<void>
@@ -96,7 +101,7 @@ export class NameSearch implements NameResolver {
     while (search.callers > 0) {
       const validMs = this.#toProbe(name, wait) ? limits.lookupPauseMs : limits.lookupValidMs
       if (this.#claims.isLookupDue(name, validMs)) {
-        const lookup = agent.mesh?.bounded?.names.lookUp(name)
+        const lookup = agent.mesh?.bounded && this.#lookUp(name, agent.mesh.bounded.names)
         search.lookup ??= lookup
         await lookup
       }
@@ -110,6 +115,21 @@ export class NameSearch implements NameResolver {
       const probes = open.filter((id) => !this.#probing.has(id)).slice(0, room)
       const pause = sleep(clock, limits.nameLookMs, agent.fabric.closeSignal)
       await Promise.race([pause, ...probes.map((id) => this.#probe(id))])
+    }
+  }
+
+  /** On a slow link, the first questions run out of time although members are connected. */
+  async #lookUp(name: string, names: BoundedNames): Promise<void> {
+    const { agent, clock } = this.#parts
+    const endMs = clock.monotonicMs() + limits.unansweredLookupsMs
+    await names.lookUp(name)
+    while (
+      !names.isAnswered(name) &&
+      agent.fabric.sessions().size > 0 &&
+      clock.monotonicMs() < endMs
+    ) {
+      await sleep(clock, limits.lookupPauseMs, agent.fabric.closeSignal)
+      await names.lookUp(name)
     }
   }
 
