@@ -66,8 +66,7 @@ import type {
   TopicReader,
   TopicReaderOptions,
 } from './topics/ports.ts'
-import { encodePublication, type PublicationFrame } from './topics/publication-codec.ts'
-import { requireTopic } from './topics/topic.ts'
+import { publishRetained } from './topics/retained-publication.ts'
 
 /** Counters of acknowledged messages in both directions. */
 export interface DeliveryStats extends DeliveryCounts {
@@ -338,9 +337,15 @@ export class Fabric extends FabricPeers implements Agent {
       this.shedding.requireRoom(options.priority, () => false)
       const { type = 'data' } = options
       const message = { topic, type, payload: encodePayload(this.types, type, payload) }
+      const { clock, publisher } = this.#parts
       const retain = this.retentionOf?.(topic, type)
-      if (retain !== undefined) return this.#publishRetained(retain, message, options)
-      return Promise.resolve(this.#parts.publisher.publish(message, options))
+      if (retain !== undefined)
+        return publishRetained(
+          { clock, publisher, retain, closing: this.closeSignal },
+          message,
+          options,
+        )
+      return Promise.resolve(publisher.publish(message, options))
     } catch (error) {
       return Promise.reject(error)
     }
@@ -350,26 +355,6 @@ export class Fabric extends FabricPeers implements Agent {
   rememberTopicsIn(memory: TopicMemory): void {
     this.#parts.publisher.expected.restore(memory)
     this.#parts.subscriptions.detector.restore(memory)
-  }
-
-  /** Subscribers get only what is stored. */
-  async #publishRetained(
-    retain: Retain,
-    message: PublicationFrame,
-    options: PublishOptions,
-  ): Promise<PublishOutcome> {
-    const { topic, type, payload } = message
-    const { signal } = options
-    requireRetainable(topic, options)
-    const bytes = encodePublication(message)
-    const storing = retain(bytes)
-    const limit = signal && { clock: this.#parts.clock, signal, what: 'the store' }
-    const cursor = await (limit ? withDeadline(storing, limit) : storing)
-    if (this.closeSignal.aborted) return { delivered: 0, failed: [], cursor }
-    const stored = { topic, type, payload: bytes.subarray(bytes.length - payload.length) }
-    const outcome = this.#parts.publisher.publish(stored, { ...options, ifUnheard: 'ignore' })
-    const { delivered, failed } = outcome instanceof Promise ? await outcome : outcome
-    return { delivered, failed, cursor }
   }
 
   subscribe(
@@ -431,12 +416,4 @@ export class Fabric extends FabricPeers implements Agent {
   #requireOpen(): void {
     this.#closing.signal.throwIfAborted()
   }
-}
-
-function requireRetainable(topic: string, { isFor, signal }: PublishOptions): void {
-  requireTopic(topic)
-  signal?.throwIfAborted()
-  if (isFor === undefined) return
-  const message = `"${topic}" is retained for all its readers, so a publication cannot be for some peers only`
-  throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
 }
