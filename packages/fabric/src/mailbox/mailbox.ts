@@ -8,6 +8,7 @@ import { mailReceiptsTypeName } from '@myelin/wire'
 import { checkOptions } from '../errors.ts'
 import type { SenderFilter } from './backlog.ts'
 import { type Contents, type MailboxParts, readContents } from './contents.ts'
+import { explainMail, nextPathsOf } from './explanation.ts'
 import { keepAnswerPath, keptAnswerPaths, ruledPath } from './hidden-paths.ts'
 import type { MailCounts, MailJudge } from './incoming.ts'
 import { answerPathsMax, mailTtlMs } from './limits.ts'
@@ -26,7 +27,7 @@ import type {
 import { MailReader, type ReaderOptions } from './reader.ts'
 import type { Receipt } from './receipt.ts'
 import type { ReceiptFault } from './receipts.ts'
-import { faultsOf, type Recipient, waitingMails } from './recipient.ts'
+import { faultsOf, waitingMails } from './recipient.ts'
 
 export type { MailboxOptions, MailboxParts } from './contents.ts'
 
@@ -155,33 +156,14 @@ export class Mailbox {
   /** Tells which path mail to an agent takes at the moment, and why. */
   explain(agent: AgentId): PathExplanation {
     const recipient = this.#contents.outgoing.recipient(agent)
-    const faults = recipient && faultsOf(recipient)
-    const asked = [
-      ...(recipient ? this.#wishesOf(recipient) : []),
-      // Mail that is in flight counts too.
-      ...(recipient?.lanes.map((lane) => lane.wishes.from(0)) ?? []),
-      this.usualPath(agent),
-    ].filter((path) => path !== undefined)
-    const closed = asked.find((path) => this.#paths.obstacle(agent, path, faults) !== undefined)
-    const explained = this.#paths.explain(agent, closed ?? asked[0], faults)
-    const isCrowded = recipient?.messages && recipient.lanes.some((lane) => lane.isCrowded)
-    if (!isCrowded || explained.path === undefined) return explained
-    return { ...explained, reason: `${explained.reason}; the recipient has no room for more mail` }
+    return explainMail(this.#paths, agent, recipient, this.usualPath(agent))
   }
 
   /** For each recipient whose mail waits for this path while it is closed: why it is. */
   obstaclesOn(path: MailPathName): readonly string[] {
     return this.#contents.outgoing.recipients
-      .filter((recipient) => this.#wishesOf(recipient).includes(path))
+      .filter((recipient) => nextPathsOf(recipient).includes(path))
       .flatMap(({ agent }) => this.#paths.obstacle(agent, path) ?? [])
-  }
-
-  /** The paths that the next mail of each lane asks for. */
-  #wishesOf({ lanes }: Pick<Recipient, 'lanes'>): readonly MailPathName[] {
-    return lanes.flatMap(({ wishes, cursor }) => {
-      const wish = wishes.from(cursor)
-      return wish === undefined || wish === 'auto' ? [] : [wish]
-    })
   }
 
   /**
