@@ -37,7 +37,6 @@ import {
   topicId,
   type Verdict,
 } from '@myelin/mesh'
-import { withoutTextMark } from '@myelin/wire/values'
 import { type AgentCore, topicRecords } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
@@ -50,6 +49,7 @@ import {
   GossipNumbers,
   type PositionMessage,
 } from './gossip-numbers.ts'
+import { validatorOf } from './gossip-validation.ts'
 import { LossySender } from './lossy-sender.ts'
 import type { MeshPapers } from './mesh-papers.ts'
 import type { TopicMembers } from './topic-members.ts'
@@ -228,9 +228,10 @@ export class MeshGossip implements Disposable {
       const message = `an agent can serve at most ${announcedMax} topics, its subscriptions included; end one first`
       throw new FabricError('FABRIC_SUBSCRIPTIONS_FULL', message, { kind: 'usage' })
     }
+    const { types } = this.#parts.agent.fabric
     const listening = this.#gossip.listen(tag, {
       rate,
-      validate: validate && ((delivery) => this.#noteRefusal(topic, delivery, validate)),
+      validate: validate && validatorOf({ topic, validate, types, gaps: this.#gaps }),
       handle: (delivery) =>
         this.#deliver(delivery, topic, (one) =>
           handler(withGap(listener, one) as Publication<never>),
@@ -331,37 +332,6 @@ export class MeshGossip implements Disposable {
     const message = { ...head, payload: bytes }
     if (this.#publisher !== undefined) return this.#publisher.publish(message)
     return this.#gossip.publish(tagOf(to), await signEnvelope(message, home.keys))
-  }
-
-  /** A publication that the program's validator does not accept is no gap. */
-  #noteRefusal(
-    topic: string,
-    delivery: Delivery,
-    validate: NonNullable<MeshSubscribeOptions['validate']>,
-  ): Verdict | Promise<Verdict> {
-    const { id, type } = delivery.envelope
-    const note = (verdict: Verdict): Verdict => {
-      const numbers = verdict === 'accept' ? undefined : decodeNumbers(id)
-      if (numbers !== undefined) this.#gaps.refused(delivery.author, { ...numbers, topic, type })
-      return verdict
-    }
-    const verdict = this.#validate(topic, delivery, validate)
-    return verdict instanceof Promise ? verdict.then(note) : note(verdict)
-  }
-
-  #validate(
-    topic: string,
-    { envelope, author: from }: Delivery,
-    validate: NonNullable<MeshSubscribeOptions['validate']>,
-  ): Verdict | Promise<Verdict> {
-    const { type, timestampMs } = envelope
-    const { types } = this.#parts.agent.fabric
-    const decoded = types.get(type)?.decode(withoutTextMark(types, type, envelope.payload))
-    if (decoded === undefined) return 'ignore'
-    if (!decoded.ok) return 'reject'
-    const payload = decoded.value
-    const [kind, priority] = ['message', 'normal'] as const
-    return validate({ topic, type, payload, from, kind, timestampMs, priority })
   }
 
   /**
