@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { threadCalls } from '@myelin/base/thread-calls'
 import {
   datagramTransportCompliance,
   SeededRandom,
@@ -132,4 +133,18 @@ test('a hang is reported with its seed', async () => {
     simulation.complete(new Promise(() => {}), 1000, 'the answer'),
     /the answer did not end.*seed abc/,
   )
+})
+
+test('simulated time stands still while a call is running in another thread', async () => {
+  const simulation = new Simulation({ seed: 1 })
+  let endedMs: number | undefined
+  simulation.schedule(10, () => {
+    threadCalls.pending += 1
+    globalThis.setTimeout(() => {
+      threadCalls.pending -= 1
+      endedMs = simulation.nowMs
+    }, 20)
+  })
+  await simulation.advance(5000)
+  assert.equal(endedMs, 10)
 })

@@ -7,6 +7,7 @@
 // one, if the equation is true without the cofactor.
 
 import { hexDecode, inspectCustom, type Random } from '@myelin/base'
+import { threadCalls } from '@myelin/base/thread-calls'
 import {
   createPrivateKey,
   createPublicKey,
@@ -135,9 +136,13 @@ export function verifyEd25519Apart(
   signature: Uint8Array,
 ): Promise<boolean> {
   const key = keyFor(publicKey, signature)
+  if (key === undefined) return Promise.resolve(false)
   const { promise, resolve } = Promise.withResolvers<boolean>()
-  if (key === undefined) resolve(false)
-  else verify(null, message, key, signature, (error, isGenuine) => resolve(!error && isGenuine))
+  verify(null, message, key, signature, (error, isGenuine) => {
+    threadCalls.pending -= 1
+    resolve(!error && isGenuine)
+  })
+  threadCalls.pending += 1
   return promise
 }
 

@@ -3,6 +3,7 @@
 // yet durable, and a network that delays, loses, duplicates, reorders and cuts. The trace records
 // everything that happens.
 
+import { threadCalls } from '@myelin/base/thread-calls'
 import { EventHeap, type SimulatedEvent } from './event-heap.ts'
 import { Host } from './host.ts'
 import { type LinkQuality, perfectLink } from './link-quality.ts'
@@ -168,8 +169,12 @@ export class Simulation {
 }
 
 /**
- * Waits until everything that an event caused has run: first the promises, then the deferred calls.
+ * Waits until everything that an event caused has run: first the promises, then the deferred calls,
+ * and the calls in other threads.
  */
 function settle(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
+  return new Promise((resolve) => {
+    const look = (): unknown => (threadCalls.pending > 0 ? setImmediate(look) : resolve())
+    setImmediate(look)
+  })
 }
