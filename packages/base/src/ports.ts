@@ -92,17 +92,22 @@ export const silentLogger: Logger = {
 export interface TraceSpan {
   /**
    * The context for later steps, in the form of the header `traceparent` (W3C Trace Context). It is
-   * that of the parent if nothing is recorded.
+   * that of the parent if there is no SDK.
    */
   readonly trace: string | undefined
+  /** Calls `work` with this span as the active one, which it stays across `await`. Does not end it. */
+  run<Value>(work: () => Value): Value
   /** Ends the step, with an error if it has failed. */
   end(error?: unknown): void
 }
 
 /** Options of `Tracer.begin`. */
 export interface TraceSpanOptions {
-  readonly kind: 'producer' | 'consumer' | 'client' | 'server'
-  /** The context of the step that led to this one. */
+  readonly kind: 'producer' | 'consumer' | 'client' | 'server' | 'internal'
+  /**
+   * The context of the step that led to this one. The default is the active span, except for
+   * `consumer` and `server`, which then begin a trace: their cause is outside the process.
+   */
   readonly parent?: string | undefined
   /** Facts by their names in the conventions of OpenTelemetry. They never contain payloads. */
   readonly attributes?: Readonly<Record<string, string | number | boolean>> | undefined
@@ -111,9 +116,17 @@ export interface TraceSpanOptions {
 /** Records what happens to a message across processes. */
 export interface Tracer {
   begin(name: string, options: TraceSpanOptions): TraceSpan
+  /** The `traceparent` of the program's active span, if there is one. */
+  active(): string | undefined
+  /** Calls `work` inside a span that is recorded elsewhere, or outside any span for undefined. */
+  run<Value>(trace: string | undefined, work: () => Value): Value
 }
+
+const noSpan: TraceSpan = { trace: undefined, run: (work) => work(), end: () => {} }
 
 /** Records nothing, and passes on the context of the caller. */
 export const noTracer: Tracer = {
-  begin: (_name, { parent }) => ({ trace: parent, end: () => {} }),
+  begin: (_name, { parent }) => (parent === undefined ? noSpan : { ...noSpan, trace: parent }),
+  active: () => undefined,
+  run: (_trace, work) => work(),
 }

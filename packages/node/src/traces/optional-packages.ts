@@ -9,14 +9,6 @@ export interface TracesSdk {
   readonly resources: typeof import('@opentelemetry/resources')
 }
 
-export async function importTracesApi(): Promise<typeof import('@opentelemetry/api')> {
-  try {
-    return await import(/* turbopackOptional: true */ '@opentelemetry/api')
-  } catch (error) {
-    throw error
-  }
-}
-
 export async function importTracesSdk(): Promise<TracesSdk> {
   try {
     return {

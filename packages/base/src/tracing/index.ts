@@ -1,0 +1,2 @@
+export { isTraceparent } from './traceparent.ts'
+export { programTracer, tracerOf } from './tracer.ts'
