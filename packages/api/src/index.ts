@@ -2,6 +2,7 @@
 
 export type { AgentAssistants, Newcomer } from '@myelin/assistants/feature'
 export { MyelinError } from '@myelin/base'
+export { type Contract, contract } from '@myelin/base/contracts'
 export { nearestName } from '@myelin/base/options'
 export type { AgentClaims, ClaimsStatus, Spending } from '@myelin/claims/feature'
 export type {

@@ -37,3 +37,12 @@ export const shownCausesMax = 4
 
 /** Exceptions that an agent without a logger prints. A peer decides how often a handler runs. */
 export const printedExceptions = { perSecond: 1, burst: 50 } as const
+
+/** How many fields the refusal by a contract names. It counts the others. */
+export const contractIssuesMax = 5
+/** The characters of one field's path, and of its reason, in such a refusal. */
+export const contractPathLengthMax = 60
+export const contractReasonLengthMax = 100
+/** How many parts of a refused value are looked for in a reason, and from which length. */
+export const quotedValuesMax = 64
+export const quotedLengthMin = 4

@@ -14,6 +14,7 @@
 from ._msgpack import Extension
 from .agent import Agent
 from .channels import Inbox, Reader, Reply, Stream, Topic
+from .contracts import Contract, contract
 from .errors import AgentGone, MyelinError, Refused
 from .groups import Group
 from .history import HistoryEntry
@@ -32,6 +33,7 @@ __all__ = [
     "Agent",
     "AgentGone",
     "BroadcastOutcome",
+    "Contract",
     "DeadLetter",
     "Extension",
     "Gap",
@@ -65,4 +67,5 @@ __all__ = [
     "TrustEntry",
     "Vault",
     "Worker",
+    "contract",
 ]

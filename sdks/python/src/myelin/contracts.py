@@ -1,0 +1,114 @@
+"""Contracts: the types of the input and the output of a message type or a queue.
+
+A sender checks a value and sends it as it was given, a model as its JSON. Only the receiver uses the parsed
+value. Pydantic is imported when the first contract with a type is made.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import Any, Generic, Literal, TypeVar, overload
+
+from ._contract_issues import describe_issues
+from ._plain import plain
+from .errors import MyelinError, Refused
+
+Input = TypeVar("Input")
+Output = TypeVar("Output")
+Side = Literal["input", "output"]
+
+
+class _Misfit(Refused):
+    """A value does not fit a contract. The text names the fields, and another attempt would fail too."""
+
+
+class Contract(Generic[Input, Output]):
+    """The name of a message type or a queue, with the types of its input and its output."""
+
+    __slots__ = ("_adapters", "input", "name", "output")
+
+    def __init__(self, name: str, input: Any = Any, output: Any = Any) -> None:
+        if not isinstance(name, str) or not name:
+            raise TypeError("contract needs the name of a message type or a queue")
+        self.name = name
+        self.input = input
+        self.output = output
+        self._adapters = {"input": _adapter_of(input), "output": _adapter_of(output)}
+
+    def __repr__(self) -> str:
+        return f"contract({self.name!r}, input={self.input!r}, output={self.output!r})"
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Contract, (self.name, self.input, self.output)
+
+    def _dump(self, side: Side, value: Any, noun: str | None = None) -> Any:
+        """The plain value to send, checked as its receiver will check it. Raises ``_Misfit``."""
+        if self._adapters[side] is None:
+            return value
+        sent = _plain_form(value)
+        self._parse(side, sent, noun)
+        return sent
+
+    def _parse(self, side: Side, value: Any, noun: str | None = None) -> Any:
+        """The typed form of a plain value that has arrived. Raises ``_Misfit``, which calls it ``noun``."""
+        if (adapter := self._adapters[side]) is None:
+            return value
+        from pydantic import ValidationError
+
+        try:
+            # A strict model takes a date as text only from JSON.
+            text = _json_of(value)
+            return adapter.validate_python(value) if text is None else adapter.validate_json(text)
+        except ValidationError as error:
+            issues = describe_issues(error.errors(include_url=False))
+        noun = noun or ("input" if side == "input" else "answer")
+        # It is raised here, so that it has no context: Pydantic's error quotes the value.
+        raise _Misfit(f'the {noun} of "{self.name}" does not fit its contract: {issues}')
+
+
+@overload
+def contract(name: str, *, input: type[Input], output: type[Output]) -> Contract[Input, Output]: ...
+@overload
+def contract(name: str, *, input: type[Input], output: Any = ...) -> Contract[Input, Any]: ...
+@overload
+def contract(name: str, *, input: Any = ..., output: type[Output]) -> Contract[Any, Output]: ...
+@overload
+def contract(name: str, *, input: Any = ..., output: Any = ...) -> Contract[Any, Any]: ...
+def contract(name: str, *, input: Any = Any, output: Any = Any) -> Contract[Any, Any]:
+    """Declares the input and the output of a message type or a queue. Pass the result in place of the name.
+
+    Each side is a Pydantic 2 model, or any type that ``pydantic.TypeAdapter`` takes. A side that you leave
+    out takes every value. A value that does not fit is refused with the names of its fields.
+    """
+    return Contract(name, input, output)
+
+
+def _adapter_of(kind: Any) -> Any:
+    if kind is Any:
+        return None
+    try:
+        from pydantic import TypeAdapter
+    except ImportError:
+        message = 'a contract needs Pydantic 2; install it with: pip install "pydantic>=2"'
+        raise MyelinError("BASE_OPTION", message, "usage") from None
+    return TypeAdapter(kind)
+
+
+def _plain_form(value: Any) -> Any:
+    """Fields have their aliases, which the receiver expects, and computed fields are left out."""
+    from pydantic_core import to_jsonable_python
+
+    if _json_of(value) is not None:
+        return value
+    try:
+        return to_jsonable_python(value, by_alias=True, round_trip=True)
+    except ValueError:
+        # Bytes that are no text have no JSON, but a job can store them.
+        return plain(value, is_converted=True)
+
+
+def _json_of(value: Any) -> str | None:
+    try:
+        return json.dumps(value)
+    except (TypeError, ValueError):
+        return None
