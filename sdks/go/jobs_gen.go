@@ -33,6 +33,7 @@ type JobSubmitParams struct {
 	OrderingKey    string `json:"orderingKey,omitempty"`
 	KeepMs         int64  `json:"keepMs,omitempty"`
 	IdempotencyKey string `json:"idempotencyKey,omitempty"`
+	Labels         any    `json:"labels,omitempty"`
 	Cron           string `json:"cron,omitempty"`
 	TimeZone       string `json:"timeZone,omitempty"`
 	// It is one of submitter, queue.
@@ -146,7 +147,9 @@ type JobAnswerParams struct {
 	At        string `json:"at,omitempty"`
 	Wait      string `json:"wait"`
 	Digest    string `json:"digest,omitempty"`
-	Value     any    `json:"value,omitempty"`
+	// The person who answers.
+	By    string `json:"by,omitempty"`
+	Value any    `json:"value,omitempty"`
 }
 
 // History gives the steps, waits and children of a job in pages.
@@ -160,6 +163,18 @@ type JobHistoryParams struct {
 	TimeoutMs   *int64 `json:"timeoutMs,omitempty"`
 	At          string `json:"at,omitempty"`
 	WithResults bool   `json:"withResults,omitempty"`
+}
+
+// Export gives a job with its input and its steps as one text in pages, for replayOf of job-work.
+func (s Jobs) Export(ctx context.Context, params JobExportParams) (*Items[JobExportResult], error) {
+	return follow[JobExportResult](ctx, s.agent, "job-export", params)
+}
+
+// JobExportParams are the parameters of [Jobs.Export].
+type JobExportParams struct {
+	ID        string `json:"id"`
+	TimeoutMs *int64 `json:"timeoutMs,omitempty"`
+	At        string `json:"at,omitempty"`
 }
 
 // Delete deletes the job id, or else all that fit queue, state and olderThanMs.
@@ -189,9 +204,13 @@ type JobListParams struct {
 	At        string `json:"at,omitempty"`
 	Queue     string `json:"queue,omitempty"`
 	// It is one of waiting, delayed, running, done, dead, cancelled.
-	State  string `json:"state,omitempty"`
-	Before string `json:"before,omitempty"`
-	Limit  int    `json:"limit,omitempty"`
+	State          string `json:"state,omitempty"`
+	Before         string `json:"before,omitempty"`
+	IdempotencyKey string `json:"idempotencyKey,omitempty"`
+	Labels         any    `json:"labels,omitempty"`
+	Search         string `json:"search,omitempty"`
+	Version        int    `json:"version,omitempty"`
+	Limit          int    `json:"limit,omitempty"`
 }
 
 // Queues lists the queues, each with the number of its jobs in each state, and with its workers.
@@ -257,8 +276,14 @@ type JobWorkParams struct {
 	CleansUp    bool   `json:"cleansUp,omitempty"`
 	SkipsTime   bool   `json:"skipsTime,omitempty"`
 	LegacySteps bool   `json:"legacySteps,omitempty"`
+	Version     int    `json:"version,omitempty"`
+	// It is one of warn, wait.
+	OnChangedCode string `json:"onChangedCode,omitempty"`
 	// How long the program may be silent before its jobs go to other workers.
 	LeaseMs *int64 `json:"leaseMs,omitempty"`
+	// A text of job-export. The worker then replays only that job, runs no step, and ends with an
+	// error if its code does not fit.
+	ReplayOf *string `json:"replayOf,omitempty"`
 }
 
 // Yield stores parts of a run, or of one of its steps.
@@ -299,15 +324,17 @@ type JobStepParams struct {
 	// True if no further attempt can succeed.
 	IsFinal bool `json:"isFinal,omitempty"`
 	// It is one of begin, finish, sleep, receive, child, deliver, observe, suspend, retry, due, again,
-	// postpone, abandon.
-	Action    string         `json:"action"`
-	Name      string         `json:"name,omitempty"`
-	Value     any            `json:"value,omitempty"`
-	Queue     string         `json:"queue,omitempty"`
-	Options   map[string]any `json:"options,omitempty"`
-	DelayMs   *int64         `json:"delayMs,omitempty"`
-	Delivered *int64         `json:"delivered,omitempty"`
-	IsOfSteps bool           `json:"isOfSteps,omitempty"`
+	// postpone, abandon, misfit.
+	Action  string         `json:"action"`
+	Name    string         `json:"name,omitempty"`
+	Value   any            `json:"value,omitempty"`
+	Queue   string         `json:"queue,omitempty"`
+	Options map[string]any `json:"options,omitempty"`
+	// The span that leads to a child.
+	Trace     string `json:"trace,omitempty"`
+	DelayMs   *int64 `json:"delayMs,omitempty"`
+	Delivered *int64 `json:"delivered,omitempty"`
+	IsOfSteps bool   `json:"isOfSteps,omitempty"`
 	// True if the program takes news and open steps.
 	IsLive bool `json:"isLive,omitempty"`
 	// True if its handler can continue after this sleep.
@@ -384,7 +411,7 @@ type JobStatus struct {
 	Submitter string `json:"submitter"`
 	// The agent of the last attempt.
 	Worker string `json:"worker,omitempty"`
-	// How many workers serve the queue now.
+	// How many workers of the queue can run it now.
 	Workers  int `json:"workers"`
 	Priority int `json:"priority"`
 	// How many attempts have begun.
@@ -402,14 +429,18 @@ type JobStatus struct {
 	Schedule  *JobSchedule `json:"schedule,omitempty"`
 	Parts     int64        `json:"parts"`
 	// Why the last attempt has failed.
-	Error     string `json:"error,omitempty"`
-	Stack     string `json:"stack,omitempty"`
-	CreatedMs int64  `json:"createdMs"`
-	StartedMs *int64 `json:"startedMs,omitempty"`
-	DueMs     *int64 `json:"dueMs,omitempty"`
-	EndedMs   *int64 `json:"endedMs,omitempty"`
-	ExpiresMs *int64 `json:"expiresMs,omitempty"`
-	Trace     string `json:"trace,omitempty"`
+	Error          string         `json:"error,omitempty"`
+	Stack          string         `json:"stack,omitempty"`
+	CreatedMs      int64          `json:"createdMs"`
+	StartedMs      *int64         `json:"startedMs,omitempty"`
+	DueMs          *int64         `json:"dueMs,omitempty"`
+	EndedMs        *int64         `json:"endedMs,omitempty"`
+	ExpiresMs      *int64         `json:"expiresMs,omitempty"`
+	Trace          string         `json:"trace,omitempty"`
+	IdempotencyKey string         `json:"idempotencyKey,omitempty"`
+	Labels         map[string]any `json:"labels,omitempty"`
+	// The version of the workers that it needs.
+	Version *int `json:"version,omitempty"`
 }
 
 // JobResult is a result, or a part of one.
@@ -453,9 +484,11 @@ type JobHistoryEntry struct {
 	Failures  []JobFailure    `json:"failures,omitempty"`
 	Value     json.RawMessage `json:"value,omitempty"`
 	From      string          `json:"from,omitempty"`
+	By        string          `json:"by,omitempty"`
 	Type      string          `json:"type,omitempty"`
 	Question  json.RawMessage `json:"question,omitempty"`
 	Digest    string          `json:"digest,omitempty"`
+	Choices   []string        `json:"choices,omitempty"`
 	Child     string          `json:"child,omitempty"`
 }
 
@@ -467,6 +500,11 @@ type JobWaitsResult struct {
 // JobHistoryResult is a result, or a part of one.
 type JobHistoryResult struct {
 	Entries []JobHistoryEntry `json:"entries"`
+}
+
+// JobExportResult is a result, or a part of one.
+type JobExportResult struct {
+	Text string `json:"text"`
 }
 
 // JobDeleteResult is a result, or a part of one.
@@ -492,6 +530,7 @@ type JobQueueWorker struct {
 	Running     int    `json:"running"`
 	IsFailing   bool   `json:"isFailing"`
 	IsDraining  bool   `json:"isDraining"`
+	Version     *int   `json:"version,omitempty"`
 }
 
 // JobQueue is a result, or a part of one.

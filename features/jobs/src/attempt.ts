@@ -1,19 +1,19 @@
 // One attempt of a job at its worker, from its lease to its last report.
 
-import type { Timer, Tracer, TraceSpan } from '@myelin/base'
+import type { Timer, TraceSpan } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { Admission, Applicant } from './admission.ts'
 import type { AttemptRelay, Interruption, RelayedEnd, RelayHost } from './attempt-relay.ts'
 import { AttemptReports, type Ending, type Reports } from './attempt-reports.ts'
 import type { Lease, LeasedAttempt } from './backend.ts'
-import type { ChildWaits } from './child-waits.ts'
 import { hasCode, jobError, lostLease } from './errors.ts'
 import { detailsOf, reasonOf, revealsCause } from './handler-errors.ts'
 import { type HandlerHost, HandlerRun, type HandlerTerms, type RunEnd } from './handler-run.ts'
 import type { KeptRuns } from './kept-runs.ts'
 import { callMsDefault, lossGraceMs, reasonLengthMax } from './limits.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
+import { spanFacts } from './spans.ts'
 import type { Suspension } from './steps/run-journal.ts'
 import { acceptsSender } from './steps/senders.ts'
 import { warnOfKeptRun, warnOfSharedCause } from './warnings.ts'
@@ -23,13 +23,12 @@ export interface AttemptParts extends HandlerTerms {
   readonly concurrency: number
   /** Shared by the workers whose handlers run in one process. */
   readonly admission: Admission
-  readonly waits: Pick<ChildWaits, 'parent'>
+  readonly waits: { readonly parent: { run<Value>(id: string, work: () => Value): Value } }
   readonly kept: KeptRuns
   /** Undefined if the program has not chosen it, and so may not expect a run to stay in memory. */
   readonly keepRunsMs?: number | undefined
   /** The agent of the worker. */
   readonly self?: string | undefined
-  readonly tracer: Tracer
   /** Set in an agent for the worker of an attached program. It is called instead of `handler`. */
   readonly relay?: ((host: RelayHost) => AttemptRelay) | undefined
   /** Set in an attached program, whose reports go to its agent. */
@@ -99,6 +98,15 @@ export class Attempt implements LeasedAttempt {
   /** False once its handler has ended or sleeps. */
   get isRunning(): boolean {
     return this.#isRunning
+  }
+
+  get lease(): Lease {
+    return this.#lease
+  }
+
+  /** Whether its job has a parent, or sleeps for a child. */
+  get isInTree(): boolean {
+    return this.#lease.hasParent === true || (this.ending?.sleep?.children ?? 0) > 0
   }
 
   get hasResult(): boolean {
@@ -227,7 +235,7 @@ export class Attempt implements LeasedAttempt {
     if (this.#aborted !== undefined) return ended(undefined)
     const run = new HandlerRun(this.#parts, host)
     this.#handler = run
-    void this.#parts.waits.parent.run(this.id, () => run.start())
+    void this.#parts.waits.parent.run(this.id, () => this.#span.run(() => run.start()))
   }
 
   async #endingOf(end: End): Promise<Ending> {
@@ -332,15 +340,6 @@ export class Attempt implements LeasedAttempt {
     // The reason may quote the input, which no span contains.
     this.#span.end(outcome === 'done' || outcome === 'asleep' ? undefined : outcome)
     ended(this, outcome, clock.monotonicMs() - this.#startMs)
-  }
-}
-
-/** By the conventions of OpenTelemetry for messaging. */
-export function spanFacts(queue: string, id: string): Record<string, string> {
-  return {
-    'messaging.system': 'myelin',
-    'messaging.destination.name': queue,
-    'messaging.message.id': id,
   }
 }
 

@@ -5,6 +5,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { JobError } from './errors.ts'
+import type { Labels } from './job-names.ts'
 import type {
   Expected,
   JournalEntry,
@@ -12,6 +13,8 @@ import type {
   JournalQuery,
   JournalView,
   NewEntry,
+  SenderFacts,
+  SenderStanding,
   SentAnswer,
   SentMessage,
   Sleep,
@@ -56,6 +59,7 @@ export interface JobOrder {
   /** 0 without affinity. */
   readonly lane: number
   readonly idempotencyKey: string | undefined
+  readonly labels?: Labels | undefined
   readonly orderingKey?: string | undefined
   readonly schedule?: Schedule | undefined
   readonly trace: string | undefined
@@ -69,7 +73,7 @@ export interface JobStatus {
   readonly submitter: AgentId
   /** The agent of the last attempt. */
   readonly worker: AgentId | undefined
-  /** How many workers serve the queue now. With 0, a waiting job waits for the first. */
+  /** How many workers of the queue can run the job now. With 0, a waiting job waits for the first. */
   readonly workers: number
   readonly priority: number
   /** How many attempts have begun. It can exceed `attempts`, because not every attempt counts. */
@@ -110,6 +114,11 @@ export interface JobStatus {
   readonly expiresMs: number | undefined
   /** The trace of the job, as the header `traceparent` has it. */
   readonly trace: string | undefined
+  /** The options of its submit. */
+  readonly idempotencyKey?: string | undefined
+  readonly labels?: Labels | undefined
+  /** The version of the workers that it needs, once it has stored a step or a wait. */
+  readonly version?: number | undefined
 }
 
 /** The jobs of a queue by their states, and who serves it. */
@@ -126,6 +135,8 @@ export interface QueueStatus extends Readonly<Record<JobState, number>> {
     readonly isFailing: boolean
     /** Whether it only finishes its running jobs. */
     readonly isDraining: boolean
+    /** That of its workflow, unless it is the first. */
+    readonly version?: number | undefined
   }[]
 }
 
@@ -189,6 +200,8 @@ export interface Assignment {
   readonly isolation: Isolation | undefined
   /** Undefined if the keeper has a version without steps. */
   readonly journal?: JournalView | undefined
+  /** Undefined if the keeper cannot skip the time of a tree of jobs. */
+  readonly hasParent?: boolean | undefined
 }
 
 /**
@@ -252,7 +265,7 @@ export interface ChildResult {
   readonly proof?: Uint8Array | undefined
 }
 
-export interface SenderQuery {
+export interface SenderQuery extends Pick<SenderFacts, 'pass' | 'certificate'> {
   readonly sender: AgentId
   /** Whether the sender is in the option `from` of the wait. */
   readonly isNamed: boolean
@@ -271,6 +284,12 @@ export interface Lease extends Assignment {
   entries(index: number): Promise<readonly JournalEntry[]>
   /** Applies a rule to an agent, with the certificate that the backend has of it. */
   readonly admits?: ((agent: AgentId, isAllowed: () => boolean) => Promise<boolean>) | undefined
+  /** Set for the replay of an exported job, in which no step may run. */
+  readonly isTrial?: boolean | undefined
+  /** See `skipTreeTime`. It also works after the attempt. */
+  readonly skipTree?: (() => Promise<string | undefined>) | undefined
+  /** Asks about a sender that this agent does not know. */
+  readonly standingOf?: ((sender: AgentId) => Promise<SenderStanding>) | undefined
   /** Set in an attached program, whose agent decides if the message of a sender counts. */
   readonly acceptsSender?: ((query: SenderQuery) => Promise<boolean>) | undefined
   /** Set in an attached program: how long its agent had the lease before it. */
@@ -302,6 +321,8 @@ export interface Consumer {
   readonly concurrency: number
   /** Tells the workers of one agent apart. After a restart, the same numbers are used again. */
   readonly number: number
+  /** That of its workflow. The default is the first. */
+  readonly version?: number | undefined
   take(source: JobSource, lease: Lease): LeasedAttempt
   /** Says whether jobs wait at the source that this worker has not asked for. */
   hasMore(source: JobSource, hasMore: boolean): void

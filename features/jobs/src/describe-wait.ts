@@ -13,6 +13,7 @@ export function describeWait({
   dueMs,
   isBlocked,
   schedule,
+  version,
 }: JobStatus): string {
   if (schedule !== undefined && dueMs !== undefined)
     return `it is the schedule "${schedule.cron}" in ${schedule.timeZone}, next at ${new Date(dueMs).toISOString()}`
@@ -28,5 +29,6 @@ export function describeWait({
     return error === undefined ? 'it is delayed' : `it waits for its next attempt, after: ${error}`
   if (state !== 'waiting') return `it is ${state}`
   if (isPaused) return `the queue "${queue}" is paused`
-  return workers === 0 ? `no worker serves the queue "${queue}"` : 'it waits for its turn'
+  if (workers > 0) return 'it waits for its turn'
+  return `no worker serves the queue "${queue}"${version === undefined ? '' : ` in version ${version}`}`
 }

@@ -60,6 +60,18 @@ export function hasCode(error: unknown, ...codes: readonly JobErrorCode[]): erro
   return error instanceof JobError && codes.includes(error.code)
 }
 
+const misfits = new WeakSet<JobError>()
+
+/** Marks the error of a call that does not fit what its job has stored. A worker with other code may not have it. */
+export function asMisfit(error: JobError): JobError {
+  misfits.add(error)
+  return error
+}
+
+export function isMisfit(error: unknown): error is JobError {
+  return misfits.has(error as JobError)
+}
+
 export function unknownJob(id: string): JobError {
   const mend =
     'it may have expired or been deleted, or be kept elsewhere: name that place with "at"'

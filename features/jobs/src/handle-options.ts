@@ -1,7 +1,7 @@
 // The options of the calls of a job's handle.
 
 import { is, type OptionRules } from '@myelin/base/options'
-import { text, type WaitOptions, waitRules } from './options.ts'
+import { stepName, text, type WaitOptions, waitRules } from './options.ts'
 
 export interface EventOptions {
   readonly after?: string | undefined
@@ -30,6 +30,13 @@ export const partRules: OptionRules<PartOptions> = {
   signal,
   onRewind: is.callback,
 }
+export interface AnswerOptions extends WaitOptions {
+  /** The person who answers, for the history. It is the word of this agent, and gives no right. */
+  readonly by?: string | undefined
+}
+
+export const answerRules: OptionRules<AnswerOptions> = { ...waitRules, by: stepName }
+
 export const historyRules: OptionRules<HistoryOptions> = { ...waitRules, withResults: is.flag }
 export const digestRule = text(
   'the digest of a wait, which has 32 hexadecimal digits',

@@ -1,15 +1,18 @@
 // One call of a handler. It lasts for one attempt, or for several if it stays in memory while its job sleeps.
 
 import { getEventListeners } from 'node:events'
-import { equalBytes } from '@myelin/base'
+import { equalBytes, type Tracer } from '@myelin/base'
+import type { Contract } from '@myelin/base/contracts'
 import { Refusal } from '@myelin/fabric'
 import { hasCode, jobError } from './errors.ts'
 import type { RunningJob } from './handler.ts'
 import { isParts, type PartSink, streamParts } from './part-stream.ts'
-import { HandlerSteps, stepMethods } from './steps/handler-steps.ts'
+import { checkBy, parsedBy, refusal } from './queue-contracts.ts'
+import { HandlerSteps } from './steps/handler-steps.ts'
 import { Replay, type Verdict } from './steps/replay.ts'
 import type { RunHost, RunTerms } from './steps/run-journal.ts'
 import { currentStep } from './steps/step-execution.ts'
+import { stepMethods } from './steps/step-methods.ts'
 import { decodeValue, encodeValue, type ValueKind } from './values.ts'
 import { warnOfUnawaitedCall } from './warnings.ts'
 
@@ -19,9 +22,13 @@ export interface Door {
   /** Called when the run goes to sleep and stays in memory, and when it goes on. */
   onSleep?: () => void
   onWake?: () => void
+  /** Called in place of a warning in this process. */
+  onChange?: (reason: string) => void
 }
 
 export interface HandlerTerms extends RunTerms {
+  readonly tracer: Tracer
+  readonly contract?: Contract | undefined
   /** Only one with `decode` gets the second argument. */
   handler(job: RunningJob, door?: Door): unknown
   /** What the handler gets for its input and checkpoint. */
@@ -131,19 +138,33 @@ export class HandlerRun {
   }
 
   async #work(): Promise<Uint8Array> {
-    const { handler, decode } = this.#terms
+    const { handler, decode, contract } = this.#terms
     if (this.#host.lease.journal?.length) await this.#openReplay().load()
     if (this.#aborted !== undefined) throw this.#aborted.reason
     const job = this.#describe()
+    if (contract !== undefined)
+      Object.assign(job, { input: await this.#parsed(contract, job.input) })
     const returned = await (decode ? handler(job, this.#door) : handler(job))
     const value = isParts(returned) ? await streamParts(returned, this.#sink()) : returned
     this.#act()
     this.#steps?.checkReturn()
+    if (this.#replay !== undefined && !this.#steps?.isRetrying) await this.#replay.checkEnd()
     const result = encodeOrRefuse('result', value)
+    if (contract !== undefined && !this.#steps?.isRetrying)
+      await checkBy(contract, ['output', result], refusal)
     // A step that has lost a race may still be running.
     if (this.#steps?.isRetrying) await this.#steps.drain({ hasFailed: false })
     this.#steps?.stop()
     return result
+  }
+
+  async #parsed(contract: Contract, input: unknown): Promise<unknown> {
+    try {
+      return await parsedBy(contract, ['input', input], refusal)
+    } catch (error) {
+      if (error instanceof Refusal) await this.#replay?.refuseInput(error.message)
+      throw error
+    }
   }
 
   /** A handler that goes on by itself during a sleep has awaited something that the journal does not have. */
@@ -245,7 +266,11 @@ export class HandlerRun {
 
   #openReplay(): Replay {
     this.#act()
-    this.#replay ??= new Replay(this.#terms, this.#host)
+    this.#replay ??= new Replay(
+      this.#terms,
+      this.#host,
+      this.#terms.decode && ((reason) => this.#door.onChange?.(reason)),
+    )
     return this.#replay
   }
 
@@ -255,6 +280,8 @@ export class HandlerRun {
       id: this.#host.lease.id,
       replay,
       clock: this.#terms.clock,
+      tracer: this.#terms.tracer,
+      trace: () => this.#host.trace,
       // A worker that cleans up was written for the current rules.
       legacySteps: this.#terms.legacySteps ?? (this.#terms.cleansUp ? false : undefined),
       isResumable: () => {

@@ -1,5 +1,12 @@
 // The function that a program gives to `agent.jobs.work`.
 
+import type {
+  CallerInput,
+  CallerOutput,
+  Contract,
+  HandlerOutput,
+  HandlerPayload,
+} from '@myelin/base/contracts'
 import type { AgentId } from '@myelin/identity'
 import type { ChildOptions, ReceiveOptions, StepOptions } from './options.ts'
 
@@ -65,6 +72,18 @@ export interface JobSteps {
    * It rejects as `sleep` does.
    *
    * @example
+   * const answer = await job.receive('approval', { question: 'Refund?', choices: ['yes', 'no'] })
+   */
+  receive<const Choice extends string>(
+    name: string,
+    options: ReceiveOptions & { readonly choices: readonly Choice[] },
+  ): Promise<JobMessage<Choice> | undefined>
+  /**
+   * Without `choices`, the message can have any value.
+   *
+   * It rejects as `sleep` does.
+   *
+   * @example
    * const answer = await job.receive<string>('approval', { timeoutMs: 86_400_000 })
    */
   receive<Value = unknown>(
@@ -86,6 +105,20 @@ export interface JobSteps {
     input?: unknown,
     options?: ChildOptions,
   ): Promise<Result>
+  /**
+   * Does the same in the queue of a contract. An input that does not fit makes this job dead.
+   *
+   * It also rejects with a `Refusal` for a result that does not fit.
+   *
+   * @example
+   * const { risk } = await job.child('assess', assess, job.input)
+   */
+  child<Of extends Contract>(
+    name: string,
+    contract: Of,
+    input: CallerInput<Of>,
+    options?: ChildOptions,
+  ): Promise<CallerOutput<Of>>
   /**
    * Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step
    * that calls it runs again.
@@ -134,3 +167,14 @@ export interface RunningJob<Input = unknown, Saved = unknown> extends JobSteps {
 export type JobHandler<Input = unknown, Saved = unknown> = (
   job: RunningJob<Input, Saved>,
 ) => unknown
+
+type Returned<Result> =
+  | Result
+  | PromiseLike<Result>
+  | Generator<unknown, Result>
+  | AsyncGenerator<unknown, Result>
+
+/** The handler for the queue of a contract. */
+export type ContractHandler<Of extends Contract, Saved = unknown> = (
+  job: RunningJob<HandlerPayload<Of>, Saved>,
+) => Returned<HandlerOutput<Of>>

@@ -1,9 +1,10 @@
 // The attempts that a worker has from one source, until each has ended there.
 
 import type { Clock, Timer } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import type { Assignment, Consumer, JobSource, Lease, LeasedAttempt, Report } from './backend.ts'
 import { hasCode, type JobError, lostLease } from './errors.ts'
-import type { JournalEntry, StepServices } from './journal.ts'
+import type { JournalEntry, SenderStanding, StepServices } from './journal.ts'
 import { retentionMs } from './limits.ts'
 import type { Hold } from './rpc/records.ts'
 
@@ -15,6 +16,8 @@ export interface HoldCalls {
   services?(hold: Hold): StepServices
   readonly checkChild?: Lease['checkChild']
   readonly admits?: Lease['admits']
+  standingOf?(hold: Hold, sender: AgentId): Promise<SenderStanding>
+  skipTree?(id: string): Promise<string | undefined>
   report(hold: Hold, report: Report): Promise<void>
   pipeline?(hold: Hold, report: Report): Promise<boolean> | undefined
 }
@@ -69,6 +72,8 @@ export class Holds {
       services: calls.services && (() => calls.services?.({ id, fence }) as StepServices),
       checkChild: calls.checkChild,
       admits: calls.admits,
+      standingOf: async (sender) => (await calls.standingOf?.({ id, fence }, sender)) ?? 'unknown',
+      skipTree: async () => await calls.skipTree?.(id),
       report,
       pipeline: (given) => calls.pipeline?.(held, given),
     })

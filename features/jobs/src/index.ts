@@ -14,4 +14,4 @@ export type {
 } from './options.ts'
 export { type ProofFault, type ProvenResult, verifyJobResult } from './result-proof.ts'
 export type { HistoryEntry } from './steps/history.ts'
-export { createTestJob } from './test-job.ts'
+export { createTestJob, replayJob } from './test-job.ts'

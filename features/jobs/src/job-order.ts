@@ -28,6 +28,7 @@ export function termsOf(queue: string, input: unknown, options: SubmitOptions): 
     timeLimitMs: options.timeLimitMs,
     lane: laneOf(options.affinity),
     idempotencyKey: options.idempotencyKey,
+    labels: Object.keys(options.labels ?? {}).length > 0 ? { ...options.labels } : undefined,
     orderingKey: options.orderingKey,
     schedule: scheduleOf(options),
     trace: options.trace,

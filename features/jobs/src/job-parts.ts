@@ -1,5 +1,6 @@
 // What the handle of a job is made of.
 
+import type { Contract } from '@myelin/base/contracts'
 import type { QueueBackend } from './backend.ts'
 import type { Retrier } from './retrier.ts'
 import type { MessageSigner } from './steps/signed-message.ts'
@@ -8,6 +9,8 @@ import type { decodeValue } from './values.ts'
 export interface JobParts {
   readonly id: string
   readonly queue: string
+  /** It parses the result. */
+  readonly contract?: Contract | undefined
   /** The digest of the input, if this handle has submitted it. */
   readonly task: Uint8Array | undefined
   readonly backend: QueueBackend

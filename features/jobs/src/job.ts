@@ -13,6 +13,8 @@ import {
   unknownJob,
 } from './errors.ts'
 import {
+  type AnswerOptions,
+  answerRules,
   cursorPattern,
   digestRule,
   type EventOptions,
@@ -33,6 +35,7 @@ import {
   type WaitOptions,
   waitRules,
 } from './options.ts'
+import { parsedBy } from './queue-contracts.ts'
 import { checkResult } from './result-proof.ts'
 import type { HistoryEntry } from './steps/history.ts'
 import { signMessage } from './steps/signed-message.ts'
@@ -103,8 +106,10 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
       let end = this.#done
       while (end === undefined) end = (await this.#read(undefined, options)).end
       const { result, worker, proof } = this.#check(end)
-      const { decode = decodeValue } = this.#parts
-      return { value: decode('result', result) as Result, worker, proof: proof.slice() }
+      const { decode = decodeValue, contract } = this.#parts
+      const stored = decode('result', result)
+      const value = contract === undefined ? stored : await parsedBy(contract, ['output', stored])
+      return { value: value as Result, worker, proof: proof.slice() }
     } catch (error) {
       throw hasCode(error, 'JOB_TIMEOUT') ? await this.#explain(error, options) : error
     }
@@ -227,6 +232,19 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   }
 
   /**
+   * Returns the job with its input and its steps as a text, which `replayJob` takes in a test.
+   *
+   * It rejects with `JOB_FORBIDDEN` if this agent may not read the input, and otherwise as `status` does.
+   *
+   * @example
+   * await writeFile('refund.json', await job.export())
+   */
+  async export(options: WaitOptions = {}): Promise<string> {
+    checkOptions('job.export', options, waitRules)
+    return await this.#reader(options).export()
+  }
+
+  /**
    * Returns the waits of the job that still need a message, with their questions.
    *
    * It rejects as `status` does.
@@ -252,14 +270,14 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
   async answer(
     wait: string | WaitReference,
     value?: unknown,
-    options: WaitOptions = {},
+    options: AnswerOptions = {},
   ): Promise<void> {
     const { name, digest } =
       typeof wait === 'object' && wait !== null ? wait : { name: wait, digest: undefined }
     check('the name of a wait', stepName, name)
     if (digest !== undefined) check('"digest"', digestRule, digest)
-    checkOptions('job.answer', options, waitRules)
-    await this.#reader(options).answer({ name, digest }, encodeValue('message', value))
+    checkOptions('job.answer', options, answerRules)
+    await this.#reader(options).answer({ name, digest }, encodeValue('message', value), options.by)
   }
 
   /**

@@ -1,9 +1,11 @@
 // What a handle does with the journal of its job: it reads the history, answers a wait and retries from a step.
 
+import { emptyBytes } from '@myelin/base'
 import { isEnd, type JobStatus } from './backend.ts'
 import { type JobError, jobError } from './errors.ts'
+import { encodeExport } from './exported-job.ts'
 import type { JobParts } from './job-parts.ts'
-import type { JournalQuery } from './journal.ts'
+import type { JournalQuery, JournalView } from './journal.ts'
 import type { WaitOptions } from './options.ts'
 import {
   askDigest,
@@ -12,7 +14,7 @@ import {
   isAsking,
   type ReadJournal,
 } from './steps/history.ts'
-import { Inbox } from './steps/inbox.ts'
+import { choicesText, Inbox, isChoice } from './steps/inbox.ts'
 import { type CallRecord, JournalIndex } from './steps/journal-index.ts'
 import { questionDigest, signMessage, verifyMessage } from './steps/signed-message.ts'
 import { decodeValue } from './values.ts'
@@ -41,6 +43,16 @@ export class JournalReader {
     return openWaits(journal, historyOf(journal, false))
   }
 
+  async export(): Promise<string> {
+    const { id, backend, retrier } = this.#parts
+    const reading = retrier.call(backend, () => backend.input({ id, isWhole: true }), this.#options)
+    const [input = emptyBytes, { status, index, view }] = await Promise.all([
+      reading,
+      this.#read('results'),
+    ])
+    return encodeExport(status, { ...view, input, entries: index.entries })
+  }
+
   async retry(from: string | undefined): Promise<JobStatus> {
     const { id, backend, retrier } = this.#parts
     if (from !== undefined) await this.#requireCall(from)
@@ -55,12 +67,14 @@ export class JournalReader {
       throw jobError('JOB_CONFLICT', `the job ${status.id} has stored no step or wait "${name}"`)
   }
 
-  async answer(wait: WaitReference, value: Uint8Array): Promise<void> {
+  async answer(wait: WaitReference, value: Uint8Array, by: string | undefined): Promise<void> {
     const { id, backend, retrier, signer } = this.#parts
     let journal = await this.#read('waits')
     await this.#wakeForOverlooked(journal, wait.name)
     const ask = this.#openAsk(journal, wait)
-    const { type, from } = ask
+    const { type, from, choices } = ask
+    if (!isChoice(choices, value))
+      throw jobError('JOB_INPUT', `the wait "${wait.name}" takes only ${choicesText(choices)}`)
     const addressee = { id, task: journal.task }
     const message = await signMessage(
       addressee,
@@ -76,7 +90,7 @@ export class JournalReader {
     for (;;) {
       const { entries, calls } = journal.index
       const untilMs = calls.get(wait.name)?.deadlineMs
-      const answer = { ...message, wait: wait.name, since: entries.length, untilMs }
+      const answer = { ...message, wait: wait.name, since: entries.length, untilMs, by }
       const terms = { ...this.#options, doubt: '; the answer may have been stored' }
       if (await retrier.call(backend, () => backend.answer(answer), terms)) return
       journal = await this.#read('waits')
@@ -123,7 +137,7 @@ export class JournalReader {
 
   async #read(
     detail: JournalQuery['detail'],
-  ): Promise<ReadJournal & { readonly task: Uint8Array }> {
+  ): Promise<ReadJournal & { readonly task: Uint8Array; readonly view: JournalView }> {
     const { id, backend, retrier, decode = decodeValue } = this.#parts
     const call = <Value>(ask: () => Promise<Value>): Promise<Value> =>
       retrier.call(backend, ask, this.#options)
@@ -137,7 +151,7 @@ export class JournalReader {
     await index.load({ ...first, attempt: status.attempt }, async (at) =>
       at === 0 ? first.entries : (await pageAt(at)).entries,
     )
-    return { status, task, index, inbox: new Inbox({ id, task }, index), decode }
+    return { status, task, index, inbox: new Inbox({ id, task }, index), decode, view: first }
   }
 }
 

@@ -31,10 +31,23 @@ export interface JournalEntry extends NewEntry {
   readonly atMs: number
 }
 
+/** What the journal keeps about the sender of a message. None of it is signed with the message. */
+export interface SenderFacts {
+  /** Its mesh pass and its certificate, by which a worker that has never met it checks its right. */
+  readonly pass?: Uint8Array | undefined
+  readonly certificate?: Uint8Array | undefined
+  /** The person whom it names. */
+  readonly by?: string | undefined
+}
+
+/** A manager may manage the queue by the word of the keeper, or in a broker by that of the submitter. */
+export const senderStandings = ['unknown', 'manager', 'shut'] as const
+export type SenderStanding = (typeof senderStandings)[number]
+
 export type SentMessage = Omit<NewEntry, 'kind'> & { readonly id: string }
 
 /** A message for one wait, whose sender has read the journal up to the length `since`. */
-export interface SentAnswer extends SentMessage {
+export interface SentAnswer extends SentMessage, Pick<SenderFacts, 'by'> {
   readonly wait: string
   readonly since: number
   /** The deadline of the wait. */

@@ -76,6 +76,8 @@ export const stepPartBytes = 12
 /** The messages to one job, and the bytes of each. */
 export const messagesMax = 1000
 export const messageBytesMax = 64 * kib
+/** Bytes of the mesh pass and of the certificate that are stored with a message. */
+export const credentialBytesMax = 64 * kib
 /** Bytes of what a wait asks. */
 export const questionBytesMax = 64 * kib
 /** Bytes of what a failed step keeps of its error, and the characters of each of its fields. */
@@ -110,6 +112,26 @@ export const pageEntriesMax = 1024
 /** The longest delay of `retryAfter` in ms, and how often it is free without a new step. */
 export const retryAfterMsMax = day
 export const freeRetriesMax = 100
+
+/** The version of a worker without that option, and the highest one. */
+export const firstVersion = 1
+export const versionMax = 2 ** 31 - 1
+/** The first and the longest time after which a job whose code has changed tries a worker again, in ms. */
+export const changedCodeMs = { first: second, max: 60 * second } as const
+/** The stored calls that a report of changed code names. It counts the others. */
+export const namedCallsMax = 5
+/** The choices of one wait. Each is as long as a name. */
+export const choicesMax = 16
+/** The first and the longest pause between two looks at a tree of jobs whose time is skipped, in ms. */
+export const treeLookMs = { first: 10, max: 200 } as const
+
+/** The labels of one job, and the bytes of the name and of the value of each. */
+export const labelsMax = 16
+export const labelNameBytesMax = 64
+export const labelBytesMax = 256
+/** The digits from which a search finds an id by its start, and by its end. */
+export const idStartLengthMin = 4
+export const idEndLengthMin = 8
 
 /** The starts of a rate limit, and its period in ms. */
 export const rateStartsMax = 1_000_000

@@ -12,6 +12,7 @@ import {
 } from '@myelin/base/options'
 import { type JobState, jobStates, type RateLimit } from './backend.ts'
 import { jobError } from './errors.ts'
+import type { JobQuery, Labels } from './job-names.ts'
 import { jobIdPattern } from './job-rules.ts'
 import * as limits from './limits.ts'
 
@@ -43,6 +44,8 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
   readonly keepMs?: number | undefined
   /** While a job of this agent with this key is kept in the queue, it is returned in place of a new one. */
   readonly idempotencyKey?: string | undefined
+  /** Texts by which lists show the job, and searches find it. */
+  readonly labels?: Labels | undefined
   /** Jobs with the same key go to the same worker, as long as the workers stay the same. */
   readonly affinity?: string | undefined
   /** Jobs of the queue with the same key run one at a time, in the order of their submission. */
@@ -69,6 +72,13 @@ export interface WorkOptions extends PlaceOptions {
   readonly keepRunsMs?: number | undefined
   /** A job that is cancelled after its first step or wait still runs its steps with `isCleanUp`. */
   readonly cleansUp?: boolean | undefined
+  /** New jobs go to the highest version among the workers, and stay with it from their first step or wait. The default is 1. */
+  readonly version?: number | undefined
+  /**
+   * What a job does whose stored steps the handler no longer comes to. With `'wait'`, it waits for a
+   * person or for a worker whose code fits. The default, `'warn'`, reports that and continues.
+   */
+  readonly onChangedCode?: 'warn' | 'wait' | undefined
   /** For tests: sleeps, timeouts and the delays of steps end at once when a job has nothing else to do. */
   readonly skipsTime?: boolean | undefined
   /**
@@ -78,7 +88,7 @@ export interface WorkOptions extends PlaceOptions {
   readonly legacySteps?: boolean | undefined
 }
 
-export interface ListOptions extends PlaceOptions, WaitOptions {
+export interface ListOptions extends PlaceOptions, WaitOptions, JobQuery {
   readonly queue?: string | undefined
   readonly state?: JobState | undefined
   /** The id of the last job of the page before. */
@@ -123,6 +133,8 @@ export interface RetryOptions extends WaitOptions {
 export interface ReceiveOptions {
   /** What is to be decided. The wait then takes only an answer that signs it, and no plain message. */
   readonly question?: unknown
+  /** The only values that the wait takes. The dashboard shows them as buttons. */
+  readonly choices?: readonly string[] | undefined
   /** The type of the message. The default is the name of the wait. */
   readonly type?: string | undefined
   /** The ids of the agents whose message counts. By default, the roles at the worker decide. */
@@ -152,6 +164,7 @@ export const queueRule = text(
   queuePattern,
   limits.queueBytesMax,
 )
+export const traceRule = text('the value of a header traceparent', tracePattern)
 export const span = whole(0, limits.spanMsMax)
 
 export const waitRules: OptionRules<WaitOptions> = {
@@ -168,6 +181,21 @@ export const stepName = text(
   limits.stepNameBytesMax,
 )
 
+export const labelNamePattern = /^(?!__proto__$)[\p{L}\p{N}_][\p{L}\p{M}\p{N}_./-]*$/u
+const labelName = text('a name', labelNamePattern, limits.labelNameBytesMax)
+const labelValue = text('a value', namePattern, limits.labelBytesMax)
+const labels = custom<Labels>(
+  `an object with up to ${limits.labelsMax} names of letters, digits and _ . / -, each with one line of text of up to ${limits.labelBytesMax} bytes`,
+  (given) => {
+    const isObject = Object.prototype.toString.call(given) === '[object Object]'
+    const pairs = isObject ? Object.entries(given as object) : undefined
+    const isLabel = ([name, value]: [string, unknown]): boolean =>
+      labelName.accepts(name) && labelValue.accepts(value)
+    return pairs !== undefined && pairs.length <= limits.labelsMax && pairs.every(isLabel)
+  },
+)
+const version = whole(limits.firstVersion, limits.versionMax)
+
 export const storable = where(
   anything,
   (value) => typeof value !== 'symbol' && typeof value !== 'function',
@@ -177,6 +205,15 @@ export const storable = where(
 export const receiveRules: OptionRules<ReceiveOptions> = {
   type: stepName,
   question: storable,
+  choices: custom(
+    `a list of 1 to ${limits.choicesMax} different texts, each ${stepName.expects}`,
+    (all) =>
+      Array.isArray(all) &&
+      all.length > 0 &&
+      all.length <= limits.choicesMax &&
+      new Set(all).size === all.length &&
+      all.every(stepName.accepts),
+  ),
   from: custom(
     'a list of one or more agent ids',
     (ids) => Array.isArray(ids) && ids.length > 0 && ids.every((one) => agentPattern.test(one)),
@@ -209,6 +246,7 @@ export const submitRules: OptionRules<SubmitOptions> = {
   ...childRules,
   keepMs: whole(limits.keepMsMin, limits.spanMsMax),
   idempotencyKey: key,
+  labels,
   cron: text(
     `a cron expression of up to ${limits.cronBytesMax} bytes with five or six fields, such as "30 2 * * *"`,
     cronPattern,
@@ -220,7 +258,7 @@ export const submitRules: OptionRules<SubmitOptions> = {
     limits.cronBytesMax,
   ),
   keyScope: is.oneOf(...keyScopes),
-  trace: text('the value of a header traceparent', tracePattern),
+  trace: traceRule,
 }
 
 export const workRules: OptionRules<WorkOptions> = {
@@ -231,6 +269,8 @@ export const workRules: OptionRules<WorkOptions> = {
   cleansUp: optional(is.flag, false),
   skipsTime: optional(is.flag, false),
   legacySteps: is.flag,
+  version,
+  onChangedCode: is.oneOf('warn', 'wait'),
 }
 
 export const listRules: OptionRules<ListOptions> = {
@@ -238,6 +278,10 @@ export const listRules: OptionRules<ListOptions> = {
   queue: queueRule,
   state: is.oneOf(...jobStates),
   before: idRule,
+  idempotencyKey: key,
+  labels,
+  search: key,
+  version,
   limit: whole(1, limits.listedMax),
 }
 

@@ -7,5 +7,7 @@ import type { WorkOptions } from './options.ts'
 export function runOptionsOf(options: WorkOptions) {
   const { concurrency = 1, graceMs = graceMsDefault, cleansUp, skipsTime, legacySteps } = options
   const { keepRunsMs = legacySteps ? 0 : undefined } = options
-  return { concurrency, graceMs, keepRunsMs, cleansUp, skipsTime, legacySteps }
+  const { version, onChangedCode } = options
+  const steps = { keepRunsMs, cleansUp, skipsTime, legacySteps, onChangedCode }
+  return { concurrency, graceMs, version, ...steps }
 }

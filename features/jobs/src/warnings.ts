@@ -59,3 +59,13 @@ export function warnOfUnawaitedCall(): void {
     'a handler has ended before one of its steps or waits had succeeded, and that call is dropped; await each of them',
   )
 }
+
+export function changedCodeText(queue: string, reason: string): string {
+  const advice =
+    'give changed workflows a new version, or set onChangedCode of the worker to "wait"'
+  return `the code of "${queue}" does not fit a job, which continues: ${reason}; ${advice}`
+}
+
+export function warnOfChangedCode(queue: string, reason: string): void {
+  warnOnce('JOB_CODE_CHANGED', changedCodeText(queue, reason))
+}

@@ -12,6 +12,8 @@ export interface Candidate {
   readonly key: string
   readonly standing: Standing
   readonly hasRoom: boolean
+  /** That of its workflow. */
+  readonly version?: number
 }
 
 /** A lower rank is the better choice for a job. */
@@ -35,7 +37,9 @@ export function takesRetry(
   const tried = isAtLastFailure(job) ? failedAt : [...failedAt, ...lostAt]
   const rankOf = ({ key, standing }: Candidate) =>
     ranks[tried.includes(key) ? 'tried' : 'untried'][standing]
-  const better = others.filter((other) => rankOf(other) < rankOf(worker))
+  const better = others.filter(
+    (other) => other.version === worker.version && rankOf(other) < rankOf(worker),
+  )
   // The clock may have been set back.
   const waitedMs = Math.abs(nowMs - readyMs)
   if (better.length === 0 || waitedMs >= preferenceMs.busy) return true

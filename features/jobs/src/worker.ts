@@ -12,11 +12,13 @@ import type { ChildWaits } from './child-waits.ts'
 import { closed, jobError } from './errors.ts'
 import { KeptRuns } from './kept-runs.ts'
 import { farewellMs, keepRunsMsDefault, reservationMs } from './limits.ts'
+import { TreeSkipper } from './tree-skipper.ts'
 import { FailureStreak } from './worker-choice.ts'
 
 export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended' | 'kept' | 'reports'> {
   readonly waits: ChildWaits
   readonly number: number
+  readonly version?: number | undefined
   ended(outcome: AttemptOutcome, durationMs: number): void
 }
 
@@ -38,6 +40,8 @@ export class QueueWorker implements Consumer {
   readonly queue: string
   readonly concurrency: number
   readonly number: number
+  readonly version: number | undefined
+  readonly #skipper: TreeSkipper | undefined
   readonly #parts: AttemptParts & Pick<WorkerParts, 'waits'>
   /** In the order of their turns. */
   readonly #shares = new Map<JobSource, Share>()
@@ -57,6 +61,8 @@ export class QueueWorker implements Consumer {
     this.queue = parts.queue
     this.concurrency = parts.concurrency
     this.number = parts.number
+    this.version = parts.version
+    this.#skipper = parts.skipsTime ? new TreeSkipper(parts.clock) : undefined
     this.#parts = {
       ...parts,
       kept: new KeptRuns(parts.clock, parts.keepRunsMs ?? keepRunsMsDefault),
@@ -71,6 +77,7 @@ export class QueueWorker implements Consumer {
           this.#streak.succeeded()
         if (outcome !== 'done' && attempt.ending?.outcome === 'failed')
           this.#streak.failed(attempt.id)
+        if (attempt.isInTree) void this.#skipper?.follow(attempt.lease)
         if (outcome !== 'returned') parts.ended(outcome, durationMs)
         this.#checkDrained()
       },
@@ -160,6 +167,7 @@ export class QueueWorker implements Consumer {
         this.#checkDrained()
       })
     this.#watch?.cancel()
+    this.#skipper?.close()
     this.#parts.kept.close()
     for (const source of this.#shares.keys()) source.drain()
     for (const attempt of this.#attempts) attempt.withdraw()

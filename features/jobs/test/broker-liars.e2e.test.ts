@@ -201,6 +201,7 @@ test(
       mayGive: () => true,
       rules: { allows: () => true, allowsWithRoles: () => false },
       peers: () => [],
+      pass: () => undefined,
       sign: signingInTurns(AgentKeys.generate(systemRandom), clock),
     })
     const forge = async () => {

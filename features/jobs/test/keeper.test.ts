@@ -50,6 +50,7 @@ function linkOf(give: (assignment: Assignment) => void = () => {}): WorkerLink {
     number: 0,
     canIsolate: true,
     canReplay: true,
+    version: 1,
     mayWork: () => true,
     give: (assignment) => void give(assignment),
     revoke: () => {},
@@ -66,7 +67,13 @@ function keepers(t: TestContext, bytesMax = 2 ** 30) {
     const path = hasHome ? file : undefined
     const parts = { self, path, bytesMax, clock, random: systemRandom, logger: silentLogger }
     opened.push(
-      new Keeper({ ...parts, isRemoved: () => false, maySubmit: () => true, waits: () => {} }),
+      new Keeper({
+        ...parts,
+        credentialsOf: () => ({}),
+        isRemoved: () => false,
+        maySubmit: () => true,
+        waits: () => {},
+      }),
     )
     return opened.at(-1) as Keeper
   }

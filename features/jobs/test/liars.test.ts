@@ -23,6 +23,7 @@ const greetingFor = (queue: string) => ({
   concurrency: 1,
   number: 0,
   insists: true,
+  version: 1,
   holds: [],
 })
 

@@ -129,6 +129,7 @@ export async function lieAsWorker(scene: Scene, { agent }: Liar, known: Known): 
       concurrency: 2,
       number: 0,
       insists: true,
+      version: 1,
       holds: [guessed],
     })
   if (random.chance(0.9)) await greet()

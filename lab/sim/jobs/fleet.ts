@@ -80,7 +80,13 @@ export class Fleet {
     const [self, path] = [this.#keeper, this.#path]
     const parts = { self, path, bytesMax: 2 ** 30, clock, random, logger: silentLogger }
     const create = () =>
-      new Keeper({ ...parts, isRemoved: () => false, maySubmit: () => true, waits: () => {} })
+      new Keeper({
+        ...parts,
+        credentialsOf: () => ({}),
+        isRemoved: () => false,
+        maySubmit: () => true,
+        waits: () => {},
+      })
     const backend = new LocalBackend({ self, isStored: () => true, create, opened: () => {} })
     const settings = { jobs: { leaseMs, servesPeers: true } }
     const host = {
@@ -141,7 +147,7 @@ export class Fleet {
       waits: new ChildWaits(clock),
       sharesStacks: false,
       random,
-      mayAnswer: (sender) => sender === this.#keeper,
+      mayAnswer: async (_, { sender }) => sender === this.#keeper,
       handler: (job) => (host.isUp ? handler(job, process) : new Promise(() => {})),
       sign: signingInTurns(keys, clock),
       ended: () => {},

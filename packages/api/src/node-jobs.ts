@@ -13,4 +13,10 @@
  * ```
  */
 
-export { createTestJob, type ProofFault, type ProvenResult, verifyJobResult } from '@myelin/jobs'
+export {
+  createTestJob,
+  type ProofFault,
+  type ProvenResult,
+  replayJob,
+  verifyJobResult,
+} from '@myelin/jobs'

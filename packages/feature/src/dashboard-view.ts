@@ -41,6 +41,8 @@ export interface ViewAction {
   readonly about: string
   /** Adds a text field with this label, whose content is passed as `given.text`. */
   readonly field?: string
+  /** Adds a field for the name of the person, which the browser remembers. It is passed as `given.by`. */
+  readonly namesPerson?: boolean
   /** The label for a second click, without which nothing happens. */
   readonly confirm?: string
 }

@@ -4,6 +4,7 @@ import type { ViewAction } from '@myelin/feature'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext, useState } from 'preact/hooks'
 import { act, type Deed, state } from '../store.ts'
+import { personLengthMax, usePerson } from './person.ts'
 import { ViewName } from './phrase.tsx'
 
 interface ButtonProps<Value> {
@@ -111,12 +112,13 @@ export function Actions({
   readonly of: readonly ViewAction[] | undefined
 }): VNode | null {
   const view = useContext(ViewName)
+  const [person, setPerson] = usePerson()
   if (of.length === 0) return null
   const keyOf = ({ name, given }: ViewAction): string => JSON.stringify([view, name, given])
   const deedOf = (action: ViewAction, typed: object = {}): Deed<string> => ({
     about: keyOf(action),
     call: 'act',
-    given: { view, name: action.name, given: { ...action.given, ...typed } },
+    given: { view, name: action.name, given: { ...action.given, ...typed, ...(action.namesPerson && { by: person }) } },
     notice: String,
   })
   return (
@@ -137,6 +139,18 @@ export function Actions({
           />
         )
       })}
+      {of.some(({ namesPerson }) => namesPerson) && (
+        <input
+          class="person"
+          dir="auto"
+          aria-label="Your name, for the history"
+          placeholder="Your name (optional)"
+          autocomplete="name"
+          maxLength={personLengthMax}
+          value={person}
+          onInput={({ currentTarget }) => setPerson(currentTarget.value)}
+        />
+      )}
       {of.map((action) => (
         <Fault key={`fault ${keyOf(action)}`} about={keyOf(action)} />
       ))}

@@ -19,7 +19,9 @@ import {
   type RateLimit,
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
+import type { JobSearch } from '../job-names.ts'
 import { belongsToQueue, resume, submittedMs } from '../job-rules.ts'
+import { countFitting } from '../job-versions.ts'
 import type {
   JournalEntry,
   JournalPage,
@@ -27,7 +29,7 @@ import type {
   SentAnswer,
   SentMessage,
 } from '../journal.ts'
-import { hasNews, hasScheduleOf, type JobEntry, statusOf } from '../keeper/job-entry.ts'
+import { hasNews, hasScheduleOf, statusOf } from '../keeper/job-entry.ts'
 import { conflict } from '../keeper/job-states.ts'
 import { viewOf } from '../keeper/journal-state.ts'
 import type { ManagedBackend, QueueOperations } from '../keeper/queue-operations.ts'
@@ -38,6 +40,7 @@ import { BrokerFamily } from './broker-family.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { BrokerOverview } from './broker-overview.ts'
 import { BrokerRates } from './broker-rates.ts'
+import { BrokerSearch } from './broker-search.ts'
 import { BrokerSource, type SourceParts } from './broker-source.ts'
 import { type AgentCredentials, CredentialExchange } from './credential-exchange.ts'
 import { pauseFlag } from './flags.ts'
@@ -61,6 +64,8 @@ export interface BrokerBackendParts
     PeerListParts {
   readonly credentials: AgentCredentials
   readonly rules: DeedRules
+  /** The mesh pass of this agent. */
+  pass(): Uint8Array | undefined
 }
 
 export class BrokerBackend implements ManagedBackend, QueueOperations {
@@ -79,6 +84,7 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
   readonly #sources = new Set<BrokerSource>()
   readonly #sends = new KeyedMutex<string>({ startsSynchronously: true })
   readonly #family: BrokerFamily
+  readonly #search: BrokerSearch
 
   constructor(link: BrokerLink, parts: BrokerBackendParts) {
     this.link = link
@@ -90,6 +96,7 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
       followUp: (found) => this.#family.followUp(found),
     })
     this.#family = new BrokerFamily(this.#records)
+    this.#search = new BrokerSearch(this.#records)
     this.#registry = new WorkerRegistry(link)
     this.#rates = new BrokerRates(link, this.#registry)
     this.overview = new BrokerOverview(
@@ -211,7 +218,7 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
           'JOB_CONFLICT',
           `the worker of the job ${id} knows no messages; upgrade it to 0.3.0`,
         )
-      states.journals.send(entry, message)
+      states.journals.send(entry, message, { pass: this.#parts.pass() })
     })
     if (after === undefined) throw unknownJob(id)
   }
@@ -231,7 +238,7 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
       if (await records.hasEntry(before, { index, dataOf: 'brief' }, concerns)) return false
       index = before.record.entry.journal?.length ?? 0
       const { states, entry, record, values, drops } = records.draft(before)
-      if (!states.journals.answer(entry, answer)) return false
+      if (!states.journals.answer(entry, answer, { pass: this.#parts.pass() })) return false
       if (await records.write({ name: before.name, before, record, values, drops })) return true
     }
   }
@@ -247,25 +254,16 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
     return { ...view, entries: detail === 'results' ? entries : entries.map(outlineOf) }
   }
 
-  async list({ before, ...filter }: JobFilter): Promise<readonly JobStatus[]> {
-    const records = this.#records
-    const describe = await this.#describer(filter.queue)
-    const listed: JobStatus[] = []
-    let seq = before === undefined ? undefined : (await this.#find(before)).record.entry.seq
-    while (listed.length < filter.limit) {
-      const limit = filter.limit - listed.length
-      const page = await this.link.use((broker) => broker.list({ ...filter, limit }, seq))
-      const found = page.flatMap((stored) => records.open(stored) ?? [])
-      for (const one of found) {
-        const { entry } = one.record
-        if (!records.isExpired(one) && entry.state === (filter.state ?? entry.state))
-          listed.push({ ...describe(entry), stack: undefined })
-      }
-      const last = found.at(-1)?.record.entry.seq
-      if (page.length < limit || last === undefined || last >= (seq ?? Infinity)) break
-      seq = last
-    }
-    return listed
+  async list({ before, limit, ...filter }: JobFilter): Promise<readonly JobStatus[]> {
+    const listed: Found[] = []
+    const pages = this.#search.pages(filter, await this.#seqOf(before), () => limit - listed.length)
+    for await (const page of pages) listed.push(...page)
+    return await this.#briefly(listed, filter.queue)
+  }
+
+  async search(query: JobSearch): Promise<readonly JobStatus[]> {
+    const found = await this.#search.find(query, await this.#seqOf(query.before))
+    return await this.#briefly(found, query.queue)
   }
 
   queues(): Promise<readonly QueueStatus[]> {
@@ -341,19 +339,31 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
     return await this.#statusOf(after)
   }
 
-  async #statusOf({ record: { entry } }: Found): Promise<JobStatus> {
-    return (await this.#describer(entry.queue))(entry)
+  async #seqOf(id: string | undefined): Promise<number | undefined> {
+    return id === undefined ? undefined : (await this.#find(id)).record.entry.seq
+  }
+
+  async #statusOf(found: Found): Promise<JobStatus> {
+    return await (await this.#describer(found.record.entry.queue))(found)
+  }
+
+  async #briefly(jobs: readonly Found[], queue: string | undefined): Promise<readonly JobStatus[]> {
+    const statuses = await Promise.all(jobs.map(await this.#describer(queue)))
+    return statuses.map((status) => ({ ...status, stack: undefined }))
   }
 
   /** Reads what the statuses of one queue, or of all, say about its workers and its pause. */
-  async #describer(queue: string | undefined): Promise<(entry: JobEntry) => JobStatus> {
+  async #describer(queue: string | undefined): Promise<(job: Found) => Promise<JobStatus>> {
     const view = await this.#registry.view()
     const workers = Map.groupBy(await this.#registry.present(view, queue), (one) => one.queue)
-    return (entry) =>
-      statusOf(entry, {
-        workers: workers.get(entry.queue)?.length ?? 0,
+    return async (found) => {
+      const { entry } = found.record
+      return statusOf(entry, {
+        ...(await this.#search.namesOf(found)),
+        workers: countFitting(entry, workers.get(entry.queue) ?? []),
         isPaused: view.flags.has(pauseFlag(entry.queue)),
       })
+    }
   }
 
   async #page(found: Found, given: Position | undefined): Promise<Page> {

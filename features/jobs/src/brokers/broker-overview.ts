@@ -2,6 +2,7 @@
 
 import { withDeadline } from '@myelin/base'
 import type { JobState, QueueStatus } from '../backend.ts'
+import { shownVersion } from '../job-versions.ts'
 import type { QueueOperations } from '../keeper/queue-operations.ts'
 import { tallyOf } from '../keeper/queue-tallies.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
@@ -105,8 +106,16 @@ export class BrokerOverview {
         isPaused: paused.includes(queue),
         rateLimit: limits[limited.indexOf(queue)],
         workers: (byQueue.get(queue) ?? []).map(
-          ({ agent, concurrency, running, standing, isDraining }) => {
-            return { agent, concurrency, running, isFailing: standing === 'failing', isDraining }
+          ({ agent, concurrency, running, standing, isDraining, version }) => {
+            const isFailing = standing === 'failing'
+            return {
+              agent,
+              concurrency,
+              running,
+              isFailing,
+              isDraining,
+              version: shownVersion(version),
+            }
           },
         ),
       }))

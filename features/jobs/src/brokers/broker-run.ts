@@ -13,6 +13,7 @@ import type { OfferTerms } from './broker.ts'
 import { signIfChild } from './broker-family.ts'
 import { signerOf } from './job-record.ts'
 import type { Found, RecordStore } from './record-store.ts'
+import { versionIn } from './worker-registry.ts'
 import type { WorkerStanding } from './worker-standing.ts'
 
 export interface RunParts {
@@ -135,7 +136,8 @@ export class BrokerRun {
 
   /** With `hasResult`, the report also counts if the job was reclaimed and no other attempt has begun. */
   async report(given: Report, { hasResult }: { readonly hasResult: boolean }): Promise<void> {
-    const { records, self, standing, sign } = this.#parts
+    const { records, self, standing, sign, registration } = this.#parts
+    const version = versionIn(registration)
     const signing = given.entries?.map((one) => signIfChild(this.#found.record.entry, one, sign))
     const report = signing ? { ...given, entries: await Promise.all(signing) } : given
     const blame = await standing
@@ -150,7 +152,7 @@ export class BrokerRun {
         try {
           if (draft.states.isRepeated(this, self, report)) return
           if (hasResult) draft.states.reinstate(this, self)
-          draft.states.report(draft.states.held(this, self), report, blame)
+          draft.states.report(draft.states.held(this, self), report, { ...blame, version })
         } catch (error) {
           objection = error
         }

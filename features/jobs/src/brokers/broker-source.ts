@@ -4,7 +4,9 @@ import { type Random, sleep, type Timer } from '@myelin/base'
 import type { Consumer, JobSource, Report, Transit } from '../backend.ts'
 import { closed, lostLease } from '../errors.ts'
 import { Holds, isPassing } from '../holds.ts'
+import { submittedMs } from '../job-rules.ts'
 import type { Hold } from '../rpc/records.ts'
+import { skipTreeTime } from '../tree-time.ts'
 import { workerKey } from '../worker-choice.ts'
 import type { Listening, OfferTerms } from './broker.ts'
 import { checkChild } from './broker-family.ts'
@@ -15,7 +17,7 @@ import * as limits from './limits.ts'
 import type { Maintenance, Member } from './maintenance.ts'
 import { PickLoop } from './pick-loop.ts'
 import type { Found } from './record-store.ts'
-import { runServices } from './run-services.ts'
+import { runServices, treeStore } from './run-services.ts'
 import type { RegistryView } from './worker-registry.ts'
 import { WorkerStanding } from './worker-standing.ts'
 
@@ -61,7 +63,7 @@ export class BrokerSource implements JobSource, Member {
     this.#holds = new Holds(consumer, this)
     const { registry, records, random, self: agent } = parts
     const { queue, number } = consumer
-    const registration = registry.newName(queue, random)
+    const registration = registry.newName(consumer, random)
     this.registration = registration
     this.#standing = new WorkerStanding({
       queue,
@@ -343,11 +345,17 @@ export class BrokerSource implements JobSource, Member {
       report,
       entries: (_, index) => run.entries(index).catch(ended),
       services: () => runServices(run, this.#parts),
+      skipTree: (id) => skipTreeTime(treeStore(records), id),
       checkChild: (child) =>
         checkChild(found.record.entry, child, (agent, atMs) =>
           rights.allows({ agent, right: 'work', queue: child.queue, atMs }, assignment.submitter),
         ),
       admits: (agent, isAllowed) => exchange.admits(agent, isAllowed),
+      standingOf: async (_, agent) => {
+        const { queue } = this.#consumer
+        const deed = { agent, right: 'manage', queue, atMs: submittedMs(run.id) } as const
+        return (await rights.allows(deed, assignment.submitter)) ? 'manager' : 'unknown'
+      },
     })
     if (beginning.isDoubted) this.#check(run)
     return true

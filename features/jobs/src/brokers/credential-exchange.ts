@@ -1,12 +1,13 @@
 // Lets the agents of one authority work together without having met. Each stores its certificate in the
 // broker, and the revocation lists and trust bundles that it has fetched. The reader checks them all.
 
-import { equalBytes, Mutex, sleep, withDeadline } from '@myelin/base'
+import { equalBytes, Mutex, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { hasCode } from '../errors.ts'
 import { queuesMax } from '../limits.ts'
 import type { BrokerLink } from './broker-link.ts'
-import { authorityMs, certificateKeptMs, credentialsMs, documentKeptMs, pollMs } from './limits.ts'
+import { certificateKeptMs, credentialsMs, documentKeptMs, pollMs } from './limits.ts'
+import { ListWait } from './list-wait.ts'
 
 /** The certificates of this agent and of others. */
 export interface AgentCredentials {
@@ -26,7 +27,9 @@ export interface AgentCredentials {
   check(agent: AgentId, certificate: Uint8Array): string | undefined
   /** The agent's rules use the certificate from now on, if it is valid. */
   learn(agent: AgentId, certificate: Uint8Array): void
-  /** Whether the agent has a certificate of that one. */
+  /** The certificate that the agent has of that one. */
+  of(agent: AgentId): Uint8Array | undefined
+  /** Whether it has one. */
   knows(agent: AgentId): boolean
   /** Why the agent's rules do not admit that one. */
   refusalOf(agent: AgentId): string | undefined
@@ -61,7 +64,7 @@ export class CredentialExchange {
   /** The last search for the certificate of each agent, by the name of that, and why it was refused. */
   readonly #lookups = new Map<string, Lookup>()
   readonly #faults = new Map<AgentId, string>()
-  readonly #followedMs = new Map<string, number>()
+  readonly #lists: ListWait
   /** What was last compared with the broker. */
   #own: Uint8Array | undefined
   #documents: AgentCredentials['documents'] = new Map()
@@ -76,6 +79,7 @@ export class CredentialExchange {
     this.#link = link
     this.#self = self
     this.#credentials = credentials
+    this.#lists = new ListWait(link.clock, credentials)
     link.resets.add(() => {
       this.#storedMs = new WeakMap()
       this.#syncedMs = Number.NEGATIVE_INFINITY
@@ -110,8 +114,7 @@ export class CredentialExchange {
       own === this.#own &&
       documents.entries().every(([url, one]) => known.has(url) && known.get(url) === one)
     if (isSame && nowMs - this.#syncedMs < credentialsMs) return this.#syncing
-    for (const url of documents.keys())
-      if (!this.#followedMs.has(url)) this.#followedMs.set(url, nowMs)
+    this.#lists.begin()
     this.#own = own
     this.#documents = documents
     this.#syncedMs = nowMs
@@ -140,7 +143,7 @@ export class CredentialExchange {
     if (isKnown) isAllowed()
     await this.sync()
     if (!this.#credentials.isVerifying || agent === this.#self) return isAllowed()
-    await this.#authorityHeard()
+    await this.#lists.fetched()
     if (!isKnown) await this.lookUp(agent, credentialsMs)
     if (this.isRevoked(agent) || !isAllowed()) await this.lookUp(agent, 0)
     return isAllowed() && !this.isRevoked(agent)
@@ -170,23 +173,13 @@ export class CredentialExchange {
     }
   }
 
-  /** A stored list may be an old one, so the first answer of the authority is worth a short wait. */
-  async #authorityHeard(): Promise<void> {
-    const { clock } = this.#link
-    for (const url of this.#credentials.documents.keys()) {
-      const endMs = (this.#followedMs.get(url) ?? clock.monotonicMs()) + authorityMs
-      while (this.#credentials.documents.get(url) === undefined && clock.monotonicMs() < endMs)
-        await sleep(clock, 10)
-    }
-  }
-
   async #learn(agent: AgentId, name: string): Promise<void> {
     const certificate = await this.#read(name)
     if (certificate === undefined) return void this.#faults.delete(agent)
     // It counts only after the lists of its issuers.
     this.#credentials.check(agent, certificate)
     await this.sync()
-    await this.#authorityHeard()
+    await this.#lists.fetched()
     const fault = this.#credentials.check(agent, certificate)
     if (fault !== undefined) return void this.#faults.set(agent, fault)
     this.#faults.delete(agent)

@@ -17,7 +17,8 @@ import { lackingRight } from './order-check.ts'
 import { noteRefusal } from './queue-schedules.ts'
 import type { Found, RecordStore } from './record-store.ts'
 import type { Deed, SignerRights } from './signer-rights.ts'
-import { isActive, type RegistryView, type WorkerRegistry } from './worker-registry.ts'
+import { VersionSources } from './version-sources.ts'
+import { isActive, type RegistryView, versionIn, type WorkerRegistry } from './worker-registry.ts'
 import type { WorkerStanding } from './worker-standing.ts'
 
 export interface PickerParts {
@@ -54,6 +55,7 @@ export class JobPicker {
   readonly #excluded = new Map<AgentId, number>()
   /** Submitters whose next retry this worker has left to a better one, and when it looks again. */
   readonly #passedOver = new Map<AgentId, number>()
+  readonly #versions: VersionSources
   #isPaused = false
   #lanes: { readonly others: string; readonly own: string } | undefined
 
@@ -61,6 +63,7 @@ export class JobPicker {
     this.#consumer = consumer
     this.#parts = parts
     this.#work = work
+    this.#versions = new VersionSources(work.registration, parts)
   }
 
   get refusal(): string | undefined {
@@ -93,7 +96,7 @@ export class JobPicker {
       if (mayGive(agent, this.#consumer.queue) && !exchange.isRevoked(agent))
         this.#excluded.delete(agent)
       else exchange.lookUp(agent, limits.pollMs).catch(() => {})
-    return this.#excluded.size + this.#passedOver.size < before
+    return this.#versions.readmit() || this.#excluded.size + this.#passedOver.size < before
   }
 
   /** Resolves with the lanes of this worker among these registrations. */
@@ -104,6 +107,8 @@ export class JobPicker {
     const others = registry
       .inQueueOf(registration)
       .filter((name) => name !== registration && isActive(view, name))
+      // The workers of each version share all lanes among themselves.
+      .filter((name) => versionIn(name) === versionIn(registration))
     this.#isPaused = view.flags.has(pauseFlag(queue))
     if (this.#lanes?.others !== others.join())
       this.#lanes = {
@@ -120,7 +125,12 @@ export class JobPicker {
     const { entry } = found.record
     const isPlain =
       entry.state === 'waiting' && entry.queue === this.#consumer.queue && filedLane(entry) === 0
-    if (!isPlain || (await lackingRight(found.record, this.#parts)) !== undefined) return false
+    if (
+      !isPlain ||
+      this.#versions.isOutdated ||
+      (await lackingRight(found.record, this.#parts)) !== undefined
+    )
+      return false
     return this.#work.beginOffered(found, terms)
   }
 
@@ -151,10 +161,12 @@ export class JobPicker {
   ): Promise<Rest> {
     const { records, registry } = this.#parts
     let lanes = this.#lanes?.own ?? (await this.learn(await registry.view()))
-    const excluded = this.#excludedSources()
+    const [excluded, foreign] = [this.#excludedSources(), this.#versions.excluded.length]
     const request = { ...terms, lanes, excluded, pauseFlag: pauseFlag(this.#consumer.queue) }
     const picked = await records.link.use(() => feed.pick(request))
     const found = await Promise.all(picked.jobs.map((stored) => records.openOrDefer(stored)))
+    // A worker of a higher version may have just come.
+    if (found.length > 0) await registry.current()
     // A worker that has just come owns some of the lanes.
     if (found.some((one) => one?.record.entry.lane))
       lanes = await this.learn(await registry.current())
@@ -166,12 +178,15 @@ export class JobPicker {
     await Promise.all(
       own.map((one, at) => (at < granted && this.#work.begin(one)) || this.#putBack(one, 0)),
     )
-    return granted < own.length ? { ...picked, hasMore: true } : picked
+    return granted < own.length || this.#versions.excluded.length > foreign
+      ? { ...picked, hasMore: true }
+      : picked
   }
 
   #excludedSources(): readonly string[] {
     const { records } = this.#parts
     return [
+      ...this.#versions.excluded,
       ...Array.from(this.#excluded.keys(), (agent) => records.sourceOf(agent, 'submitter')),
       ...[...this.#excluded.keys(), ...this.#passedOver.keys()].map((agent) =>
         records.sourceOf(agent, 'retries'),
@@ -194,6 +209,9 @@ export class JobPicker {
       })
     if (state !== 'waiting' || queue !== this.#consumer.queue)
       return await this.#putBack(found, limits.damagedMs)
+    const source = this.#versions.foreignSource(found.record.entry)
+    if (source !== undefined)
+      return await records.link.use((broker) => broker.move(found.name, source))
     const lacking = await lackingRight(found.record, this.#parts)
     if (lacking !== undefined) return await this.#refuse(found, lacking)
     const lane = waitingLane(found.record.entry)

@@ -24,6 +24,7 @@ import {
   trailing,
   whole,
 } from '../rpc/fields.ts'
+import { versionField } from '../rpc/records.ts'
 import { inlineBytesMax } from './limits.ts'
 import { emptyTail, type JournalTail, journalField, tailField } from './stored-journal.ts'
 
@@ -32,6 +33,12 @@ export interface Kept {
   readonly key: string
   readonly inline: Uint8Array | undefined
 }
+
+/**
+ * The idempotency key and the labels are a value beside the record, so that earlier agents can open that
+ * and keep them. A job that has this value says so by the key of its input.
+ */
+export const [namesKey, namedInputKey] = ['names', 'input-named']
 
 /** The parts that one attempt has stored, from `index` up to where the next stretch begins. */
 export interface Stretch extends Position {
@@ -111,19 +118,22 @@ const plainField = record<JobRecord>({
   registration: optional(word),
   tail: absent(emptyTail),
 })
-const journaledField = trailing(record({ journal: journalField, tail: tailField }))
+const journaledField = trailing(
+  record({ journal: journalField, tail: tailField, version: trailing(versionField) }),
+)
 
-/** A journal makes the record longer. Earlier versions then cannot open it, and so cannot drop the journal. */
+/** A journal makes the record longer, and so does a version. Earlier agents then cannot open it, and so cannot drop them. */
 export const recordField: Field<JobRecord> = {
   write: (writer, job) => {
     const { journal } = job.entry
     plainField.write(writer, job)
-    journaledField.write(writer, journal && { journal, tail: job.tail })
+    journaledField.write(writer, journal && { journal, tail: job.tail, version: journal.version })
   },
   read: (reader) => {
     const job = plainField.read(reader)
     const journaled = journaledField.read(reader)
-    job.entry.journal = journaled?.journal
+    const { journal, version } = journaled ?? {}
+    job.entry.journal = journal && version ? { ...journal, version } : journal
     job.tail = journaled?.tail ?? emptyTail
     return job
   },

@@ -96,3 +96,12 @@ export const monitoredJobsMax = 100_000
 
 assert(chunkBytesMin * chunksMax > valueBytesMax + kib, 'the chunks hold a sealed value')
 assert(pickMs < settleMs, 'the jobs that a lost worker has picked are back by the second poll')
+
+/** The jobs whose keys and labels an agent remembers outside of a search. */
+export const cachedNamesMax = 10_000
+/** The records that a search reads at once. */
+export const searchedBatch = 100
+/** A search expects a job to be stored within this time of its submit, in ms. */
+export const lateSubmitMs = 30_000
+/** After this time a search reads all jobs again, and so forgets those that are gone, in ms. */
+export const searchIndexMs = 3_600_000

@@ -4,7 +4,7 @@
 //   extension = version(u8) ‖ sealed history, if the job has one
 //
 // The history is bound to one record. When an agent with format 1 has replaced that, it is ignored.
-// A job has format 3 if it has a journal (job-record.ts), and otherwise format 2.
+// A job has format 3 if it has a journal (job-record.ts), 4 if that has a version, and otherwise 2.
 
 import { concatBytes, hexEncode } from '@myelin/base'
 import type { BrokerKey } from '@myelin/engines/brokers'
@@ -25,7 +25,7 @@ import {
 import { stackField } from '../rpc/records.ts'
 import type { Stored } from './broker.ts'
 
-export const formatVersion = 3
+export const formatVersion = 4
 
 const count = whole()
 const historyField = record<AttemptHistory>({
@@ -54,7 +54,7 @@ export function sealExtension(
   sealed: Uint8Array,
   { history, journal }: JobEntry,
 ): Uint8Array {
-  const versionByte = Uint8Array.of(journal === undefined ? 2 : formatVersion)
+  const versionByte = Uint8Array.of(journal === undefined ? 2 : journal.version ? 4 : 3)
   if (history === undefined) return versionByte
   return concatBytes(
     versionByte,

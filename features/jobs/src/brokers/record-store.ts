@@ -5,14 +5,23 @@ import type { AgentId } from '@myelin/identity'
 import { type AttemptPolicy, waitingLane } from '../attempt-rules.ts'
 import { isEnd, type JobInState, type JobOrder, type JobState } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
+import { hasNames } from '../job-names.ts'
 import { entryKinds, type JournalEntry } from '../journal.ts'
 import { filedLane, newEntry } from '../keeper/job-entry.ts'
 import { retryLane } from '../limits.ts'
 import { decodeField, encodeField } from '../rpc/fields.ts'
+import { namesField } from '../rpc/records.ts'
 import type { Filing, OfferTerms, Stored } from './broker.ts'
 import type { BrokerLink } from './broker-link.ts'
 import { type DraftParts, JobDraft, keep } from './job-draft.ts'
-import { isPending, type JobRecord, type Kept, recordField } from './job-record.ts'
+import {
+  isPending,
+  type JobRecord,
+  type Kept,
+  namedInputKey,
+  namesKey,
+  recordField,
+} from './job-record.ts'
 import { damagedMs, followUpMs } from './limits.ts'
 import { formatOf, formatVersion, openHistory, sealExtension } from './record-extension.ts'
 import { emptyTail, type ReadEntry, readJournal } from './stored-journal.ts'
@@ -168,13 +177,15 @@ export class RecordStore {
     const nowMs = this.link.clock.wallMs()
     const bytes = this.#parts.random.fill(new Uint8Array(9))
     const values = new Map<string, Uint8Array>()
+    const { idempotencyKey, labels } = order
+    if (hasNames(order)) values.set(namesKey, encodeField(namesField, { idempotencyKey, labels }))
     // Microseconds, with a random start in each ms, so that two submitters rarely have the same.
     this.#seq = Math.max(this.#seq + 1, nowMs * 1000 + 3 * (bytes[8] as number))
     const record: JobRecord = {
       entry: newEntry(order, this.#seq, submitter, nowMs),
       group: hexEncode(bytes.subarray(0, 8)),
       ...signed,
-      input: keep(values, 'input', order.input),
+      input: keep(values, hasNames(order) ? namedInputKey : 'input', order.input),
       stretches: [],
       checkpoint: undefined,
       result: undefined,
@@ -203,6 +214,7 @@ export class RecordStore {
     // An attempt that was cut off may have left values of which the record knows nothing.
     const hasValues =
       stretches.length > 0 ||
+      input.key === namedInputKey ||
       found.record.entry.journal !== undefined ||
       [input, checkpoint, result].some(isApart) ||
       found.record.entry.attempt > 1 ||

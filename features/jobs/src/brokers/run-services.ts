@@ -1,9 +1,12 @@
 // What the steps of a running attempt ask at a broker, where no keeper answers.
 
+import { sleep } from '@myelin/base'
 import { stepTermsOf } from '../attempt-rules.ts'
 import type { StepServices } from '../journal.ts'
 import { viewOf } from '../keeper/journal-state.ts'
+import { treeLookMs } from '../limits.ts'
 import { isNews } from '../steps/notes.ts'
+import { isUnchanged, type TreeStore } from '../tree-time.ts'
 import type { BrokerRates } from './broker-rates.ts'
 import { type BrokerRun, passing } from './broker-run.ts'
 import type { JobNews } from './job-news.ts'
@@ -29,6 +32,31 @@ export function runServices(run: BrokerRun, parts: ServiceParts): StepServices {
     },
     stepTerms: async () => stepTermsOf(run.found.record.entry, records.policy),
     takeStart: (limit) => rates.takeStart(limit).catch(rethrow),
+  }
+}
+
+export function treeStore(records: RecordStore): TreeStore {
+  const { clock } = records.link
+  const get = (id: string) => records.get(records.nameOf(id))
+  const find = async (id: string) => (await get(id))?.record.entry
+  return {
+    nowMs: () => Math.floor(clock.wallMs()),
+    find,
+    // No transaction spans the jobs, so another agent may have changed only some of them so far.
+    isSettled: async (jobs) => {
+      await sleep(clock, treeLookMs.first)
+      const again = await Promise.all(jobs.map(async (job) => isUnchanged(await find(job.id), job)))
+      return again.every(Boolean)
+    },
+    skip: async (seen, skippedMs) => {
+      const found = await get(seen.id)
+      let hasSkipped = false
+      if (found !== undefined)
+        await records.change(found, ({ states, entry }) => {
+          hasSkipped = states.journals.skip(entry, seen, skippedMs)
+        })
+      return hasSkipped
+    },
   }
 }
 

@@ -73,7 +73,7 @@ export const tailField: Field<JournalTail> = record<JournalTail>({
   startedLength: count,
 })
 
-export const journalField: Field<JournalState> = record<JournalState>({
+export const journalField: Field<JournalState> = record<Omit<JournalState, 'version'>>({
   length: count,
   bytes: count,
   steps: count,

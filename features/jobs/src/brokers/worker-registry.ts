@@ -2,8 +2,9 @@
 
 import { hexEncode, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { Consumer } from '../backend.ts'
 import { laneWeights } from '../job-rules.ts'
-import { journalLane, lanesCount } from '../limits.ts'
+import { firstVersion, journalLane, lanesCount } from '../limits.ts'
 import { decodeField, encodeField, record, whole } from '../rpc/fields.ts'
 import type { Standing } from '../worker-choice.ts'
 import type { Broker, RegistrationState } from './broker.ts'
@@ -38,6 +39,7 @@ export interface PresentWorker extends Heartbeat {
   readonly standing: Standing
   readonly isDraining: boolean
   readonly isActive: boolean
+  readonly version: number
 }
 
 /** A worker that drains or cools down takes no jobs, and owns no lanes. */
@@ -50,6 +52,11 @@ const replayMark = 'j'
 
 export function canReplay(registration: string): boolean {
   return registration.endsWith(replayMark)
+}
+
+/** The version of a worker's workflow stands before that mark, unless it is the first. */
+export function versionIn(registration: string): number {
+  return Number(/v(\d+)j$/.exec(registration)?.[1] ?? firstVersion)
 }
 
 /** Announced when a worker comes or goes, and when a flag changes who may take a job. */
@@ -82,8 +89,9 @@ export class WorkerRegistry {
     this.#link = link
   }
 
-  newName(queue: string, random: Random): string {
-    return this.#prefixOf(queue) + hexEncode(random.fill(new Uint8Array(8))) + replayMark
+  newName({ queue, version = firstVersion }: Consumer, random: Random): string {
+    const own = hexEncode(random.fill(new Uint8Array(8)))
+    return this.#prefixOf(queue) + own + (version > firstVersion ? `v${version}` : '') + replayMark
   }
 
   async beat(name: string, heartbeat: Heartbeat, held: ReadonlyMap<string, number>): Promise<void> {
@@ -159,6 +167,7 @@ export class WorkerRegistry {
           standing,
           isDraining: has('draining'),
           isActive: isActive(view, name),
+          version: versionIn(name),
         },
       ]
     }

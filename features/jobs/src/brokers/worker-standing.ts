@@ -14,7 +14,7 @@ import {
 } from '../worker-choice.ts'
 import { type WorkerFlag, workerFlag, workerFlags } from './flags.ts'
 import { tickMs } from './limits.ts'
-import type { RegistryView, WorkerRegistry } from './worker-registry.ts'
+import { type RegistryView, versionIn, type WorkerRegistry } from './worker-registry.ts'
 
 export interface StandingParts {
   readonly queue: string
@@ -49,9 +49,14 @@ export class WorkerStanding {
   }
 
   async takesRetry(job: AttemptedJob): Promise<boolean> {
-    const { key, clock } = this.#parts
+    const { key, clock, registration } = this.#parts
     const others = await this.#readOthers()
-    const own = { key, standing: this.#streak.standing, hasRoom: true }
+    const own = {
+      key,
+      standing: this.#streak.standing,
+      hasRoom: true,
+      version: versionIn(registration),
+    }
     return takesRetry(own, job, { others, nowMs: clock.wallMs() })
   }
 
@@ -80,6 +85,7 @@ export class WorkerStanding {
         .map((one) => ({
           key: workerKey(one),
           standing: one.standing,
+          version: one.version,
           hasRoom: one.isActive && one.running < one.concurrency,
         }))
       return this.#departures.including(present, atMs)

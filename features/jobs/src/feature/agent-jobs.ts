@@ -3,11 +3,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Tracer } from '@myelin/base'
+import type { CallerInput, CallerOutput, Contract } from '@myelin/base/contracts'
 import type { HealthLine, RemainingParts } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { restoreHold } from '@myelin/storage'
-import { type AttemptParts, spanFacts } from '../attempt.ts'
+import type { AttemptParts } from '../attempt.ts'
 import type { JobOrder, JobStatus, QueueBackend, QueueStatus, RateLimit } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job } from '../job.ts'
@@ -16,7 +17,7 @@ import type { JobParts } from '../job-parts.ts'
 import { keyedJobId, newJobId, queueScheduleId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
 import { LocalBackend } from '../keeper/local-backend.ts'
-import * as limits from '../limits.ts'
+import { listJobs } from '../keeper/queue-operations.ts'
 import {
   callRules,
   checkId,
@@ -34,15 +35,18 @@ import {
   type WorkOptions,
 } from '../options.ts'
 import type { Overview } from '../overview.ts'
+import { checkBy, type Queue, queueParts } from '../queue-contracts.ts'
 import { taskDigest } from '../result-proof.ts'
 import { Retrier } from '../retrier.ts'
 import type { ByteStream } from '../rpc/rpc-stream.ts'
+import { inSendSpan } from '../spans.ts'
+import { credentialsOf } from './answer-rights.ts'
 import { Backends } from './backends.ts'
 import { deleteAll } from './delete-all.ts'
 import { WorkerSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
 import { measureQueues } from './job-gauges.ts'
-import { jobsHealth } from './jobs-health.ts'
+import { jobsHealth, versionHealth } from './jobs-health.ts'
 import { KeeperServer } from './keeper-server.ts'
 import { callType, jobsFile } from './names.ts'
 import { allows } from './rights.ts'
@@ -89,6 +93,7 @@ export class Jobs {
           isRemoved: (submitter) => blockOf(host.guard, submitter) === 'removed',
           // The keeper has admitted the submitter of each job that it has.
           maySubmit: (agent, queue) => allows(host, { agent, right: 'submit', queue, atMs: 0 }),
+          credentialsOf: (sender) => credentialsOf(host, sender),
           isHeld: restoreHold(host.home.path, 'jobs'),
           waits: () => search.start(),
         }),
@@ -117,32 +122,38 @@ export class Jobs {
    * @example
    * const job = await agent.jobs.submit('summarise', text, { attempts: 3 })
    */
-  async submit<Result = unknown, Part = unknown>(
+  submit<Result = unknown, Part = unknown>(
     queue: string,
     input?: unknown,
-    options: SubmitOptions = {},
-  ): Promise<Job<Result, Part>> {
+    options?: SubmitOptions,
+  ): Promise<Job<Result, Part>>
+  /**
+   * Does the same for the queue of a contract, which types and checks the input and the result.
+   *
+   * It also rejects with `JOB_INPUT` for an input that does not fit.
+   *
+   * @example
+   * const { euros } = await (await agent.jobs.submit(refund, { order: 4711 })).result()
+   */
+  submit<Of extends Contract, Part = unknown>(
+    contract: Of,
+    input: CallerInput<Of>,
+    options?: SubmitOptions,
+  ): Promise<Job<CallerOutput<Of>, Part>>
+  async submit(given: Queue, input?: unknown, options: SubmitOptions = {}): Promise<Job> {
+    const { queue, contract } = queueParts(given)
     const order = this.#orderOf(queue, input, options)
     const { id } = order
+    if (contract !== undefined) await checkBy(contract, ['input', order.input])
     const backend = await this.backends.of(options.at, options)
-    const attributes = spanFacts(queue, id)
-    const span = this.#tracing.tracer.begin(`send ${queue}`, {
-      kind: 'producer',
-      parent: options.trace,
-      attributes,
-    })
-    const traced = { ...order, trace: span.trace }
-    try {
-      const doubt = `; the job ${id} may have been stored, so repeat it only with an idempotencyKey`
-      await this.#retrier.call(backend, () => backend.submit(traced), { ...options, doubt })
-    } catch (error) {
-      span.end(error)
-      throw error
-    }
-    span.end()
+    const doubt = `; the job ${id} may have been stored, so repeat it only with an idempotencyKey`
+    await inSendSpan(this.#tracing.tracer, { queue, id, parent: options.trace }, (trace) =>
+      this.#retrier.call(backend, () => backend.submit({ ...order, trace }), { ...options, doubt }),
+    )
     return new Job({
       ...this.#partsAt(backend, { id, queue }),
       task: taskDigest(queue, order.input),
+      contract,
     })
   }
 
@@ -189,7 +200,7 @@ export class Jobs {
 
   /**
    * Returns the statuses of jobs, the newest first. For the next page, pass the last id as
-   * `before`.
+   * `before`. With `search`, `idempotencyKey` or `labels`, it finds jobs by their names.
    *
    * It rejects with `JOB_UNKNOWN` if that job has gone, and with `JOB_UNREACHABLE` if the keeper
    * does not answer within `timeoutMs`, by default 30 s.
@@ -199,13 +210,8 @@ export class Jobs {
    */
   async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
     checkOptions('jobs.list', options, listRules)
-    const { queue, state, before, limit = limits.listedDefault } = options
     const backend = await this.backends.of(options.at, options)
-    return await this.#retrier.call(
-      backend,
-      () => backend.operations.list({ queue, state, before, limit }),
-      options,
-    )
+    return await this.#retrier.call(backend, () => listJobs(backend, options), options)
   }
 
   /**
@@ -303,18 +309,13 @@ export class Jobs {
     options: WorkOptions,
     hooks: WorkerHooks = {},
   ): Promise<StartedWorker> {
+    const terms = { ...hooks, queue, handler, options }
+    if (hooks.trial) return this.workers.start({ ...terms, backend: hooks.trial, searches: false })
     const at = options.at ?? this.#host.settings.jobs.at
     const backend = await this.backends.of(at)
     // The setting names the agent itself where all agents share one configuration.
     if (at !== undefined && backend === this.own) this.own.open()
-    return this.workers.start({
-      ...hooks,
-      queue,
-      handler,
-      options,
-      backend,
-      searches: at === undefined,
-    })
+    return this.workers.start({ ...terms, backend, searches: at === undefined })
   }
 
   /** Serves a stream that a peer has opened, until it ends. */
@@ -343,7 +344,7 @@ export class Jobs {
       nameOf,
       overviews: this.overviews(),
     })
-    return [...own, ...brokers]
+    return [...own, ...(await versionHealth(this.overviews())), ...brokers]
   }
 
   async forgetPeer(peer: AgentId): Promise<RemainingParts> {

@@ -3,6 +3,7 @@
 import { RecentMap, utf8Encode } from '@myelin/base'
 import { printable, showValue, typedValue } from '@myelin/command'
 import type { JobStatus } from '../backend.ts'
+import type { AnswerOptions } from '../handle-options.ts'
 import type { Job } from '../job.ts'
 import type { WaitReference } from '../journal-reader.ts'
 import type { HistoryEntry } from '../steps/history.ts'
@@ -58,9 +59,15 @@ export async function answerJob(jobs: Jobs, question: string, text: string): Pro
 }
 
 /** A wait of an earlier version has no digest, and takes a message of its type. */
-export async function answerWait(job: Job, wait: WaitReference, text: string): Promise<void> {
+export async function answerWait(
+  job: Job,
+  wait: WaitReference & Pick<AnswerOptions, 'by'>,
+  text: string,
+): Promise<void> {
   const value = typedValue(utf8Encode(text), undefined)
-  await (wait.digest === undefined ? job.send(wait.name, value) : job.answer(wait, value))
+  await (wait.digest === undefined
+    ? job.send(wait.name, value)
+    : job.answer(wait, value, { by: wait.by }))
 }
 
 /** Undefined if the job has woken meanwhile. */

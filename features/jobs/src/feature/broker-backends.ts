@@ -101,6 +101,7 @@ export class BrokerBackends {
       sign: signingInTurns(home.keys, clock),
       signsResults: home.keys instanceof AgentKeys,
       mayGive: (agent, queue) => allows(this.#host, { agent, right: 'give', queue }),
+      pass: () => this.#host.core.record().pass,
       rules: deedRules(this.#host),
       peers: trustedPeers(this.#host),
     })

@@ -6,6 +6,7 @@ import { type MethodCalls, NodeError } from '@myelin/feature'
 import { controlOf, type HandledMethods, memberCalls } from '@myelin/feature/methods'
 import type { JobStatus } from '../backend.ts'
 import { jobError } from '../errors.ts'
+import { pagesOf } from '../exported-job.ts'
 import { Job } from '../job.ts'
 import type { JobParts } from '../job-parts.ts'
 import { JournalReader } from '../journal-reader.ts'
@@ -20,6 +21,7 @@ import {
   span,
   workRules,
 } from '../options.ts'
+import { Trial } from '../trial.ts'
 import type { Jobs } from './agent-jobs.ts'
 import { changeAll } from './change-all.ts'
 import { lending } from './lending.ts'
@@ -67,16 +69,24 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
         yield { entries: history.slice(at, at + length) }
     })()
   },
+  'job-export': async (asked, call) => {
+    const job = new Job(await partsOf(asked, call))
+    return pagesOf(await job.export({ timeoutMs: asked.timeoutMs, signal: call.signal }))
+  },
   'job-waits': async (asked, call) => ({
     waits: await (await jobOf(asked, call)).waits({
       timeoutMs: asked.timeoutMs,
       signal: call.signal,
     }),
   }),
-  'job-answer': async ({ wait: name, digest, value: _, ...asked }, call) => {
+  'job-answer': async ({ wait: name, digest, by, value: _, ...asked }, call) => {
     const value = fromProgram('message', call.values.packed('value'))
     const job = await jobOf(asked, call)
-    await job.answer({ name, digest }, value, { timeoutMs: asked.timeoutMs, signal: call.signal })
+    await job.answer({ name, digest }, value, {
+      by,
+      timeoutMs: asked.timeoutMs,
+      signal: call.signal,
+    })
     return {}
   },
   'job-send': async ({ type, value: _, ...asked }, call) => {
@@ -108,11 +118,12 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     await job.delete({ timeoutMs: options.timeoutMs, signal: call.signal })
     return { deleted: 1 }
   },
-  'job-work': async ({ queue, isExact: __, replays = false, ...given }, call) => {
+  'job-work': async ({ queue, isExact: __, replays = false, replayOf, ...given }, call) => {
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)
     const { leaseMs, signal: _, ...options } = permitted(given, call)
-    const terms = { queue, options, leaseMs, replays }
+    const trial = replayOf === undefined ? undefined : new Trial(queue, replayOf)
+    const terms = { queue, options: trial ? Trial.options : options, leaseMs, replays, trial }
     return await new ProgramWorker(await call.slot.open(), call, terms).open()
   },
   'job-yield': async ({ run, parts, step }, call) => {

@@ -16,6 +16,7 @@ export interface JobsMesh {
 export interface JobsCore {
   readonly mesh: JobsMesh | undefined
   readonly credentials: AgentCredentials
+  record(): { readonly pass: Uint8Array | undefined }
   /** Whether an agent that the program names meets every requirement but trust. */
   admitsNamed(agent: AgentId): boolean
   /** The rights that count for what an agent has signed earlier. */
@@ -29,6 +30,8 @@ export interface JobsCore {
       | undefined
     /** The gate of a stranger, if it had these roles. */
     gateWithRoles(agent: AgentId, roles: readonly string[]): Gate | undefined
+    /** The gate of a stranger by a mesh pass that was valid at this time. */
+    gateByPass(agent: AgentId, pass: Uint8Array, atMs: number): Gate | undefined
     /** Undefined for an agent that would be refused. */
     rolesOf(agent: AgentId): readonly string[] | undefined
   }

@@ -1,8 +1,10 @@
 // Jobs as a feature of an agent.
 
+import type { Contract } from '@myelin/base/contracts'
 import { type Feature, forwardTo } from '@myelin/feature'
-import type { JobHandler } from '../handler.ts'
+import type { ContractHandler, JobHandler } from '../handler.ts'
 import type { WorkOptions } from '../options.ts'
+import { workTerms } from '../work-terms.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { AttachedJobs } from './attached/attached-jobs.ts'
 import type { JobsCore, WorkHost } from './host.ts'
@@ -51,6 +53,19 @@ export interface AgentJobs extends Pick<Jobs, (typeof methods)[number]> {
     handler: JobHandler<Input, Saved>,
     options?: WorkOptions,
   ): JobWorker
+  /**
+   * Does the same for the queue of a contract. A job whose input or result does not fit is dead at once.
+   *
+   * It throws as a worker without a contract does.
+   *
+   * @example
+   * agent.jobs.work(refund, ({ input }) => ({ euros: priceOf(input.order) }))
+   */
+  work<Of extends Contract, Saved = unknown>(
+    contract: Of,
+    handler: ContractHandler<Of, Saved>,
+    options?: WorkOptions,
+  ): JobWorker
 }
 
 export interface JobMembers {
@@ -85,8 +100,8 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
       host.fabric.handleStream(type, async (stream, from) =>
         (await slot.open()).accept(stream, from),
       )
-    const work: AgentJobs['work'] = (queue, handler, options = {}) =>
-      startWorker(() => slot.open(), { queue, handler: handler as JobHandler, options })
+    const work: AgentJobs['work'] = (queue: string | Contract, handler: unknown, options = {}) =>
+      startWorker(() => slot.open(), workTerms(queue, handler, options))
     const health = async () =>
       isBrokerAddress(host.settings.jobs.at ?? '') ? await (await slot.open()).health() : []
     return { members: { jobs: { ...forwardTo(slot, methods), work } }, health }
@@ -116,6 +131,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
     'job list': async () => (await import('./commands/list.ts')).jobList,
     'job queues': async () => (await import('./commands/queues.ts')).jobQueues,
     'job show': async () => (await import('./commands/show.ts')).jobShow,
+    'job export': async () => (await import('./commands/export.ts')).jobExport,
     'job watch': async () => (await import('./commands/watch.ts')).jobWatch,
     'job send': async () => (await import('./commands/send.ts')).jobSend,
     'job answer': async () => (await import('./commands/answer.ts')).jobAnswer,

@@ -104,8 +104,14 @@ export function rateText({ starts, periodMs }: RateLimit): string {
   return `a limit of ${starts} in ${periodMs / 1000} s`
 }
 
-export function remarkOn({ isFailing, isDraining }: QueueStatus['workers'][number]): string {
-  return isDraining ? ' (draining)' : isFailing ? ' (failing)' : ''
+export function remarkOn({
+  isFailing,
+  isDraining,
+  version,
+}: QueueStatus['workers'][number]): string {
+  const state = isDraining ? 'draining' : isFailing ? 'failing' : []
+  const remarks = [version === undefined ? [] : `version ${version}`, state].flat()
+  return remarks.length === 0 ? '' : ` (${remarks.join(', ')})`
 }
 
 function jobRow(job: JobStatus, nameOf: NameOf): Row {

@@ -1,9 +1,8 @@
 // What `agent.jobs.work` returns at once, while the feature may still be loading.
 
-import { jobError } from '../errors.ts'
-import type { JobHandler } from '../handler.ts'
 import { drainMsDefault } from '../limits.ts'
-import { checkOptions, checkQueue, span, type WorkOptions, workRules } from '../options.ts'
+import { checkOptions, span } from '../options.ts'
+import type { WorkTerms } from '../work-terms.ts'
 import type { Jobs } from './agent-jobs.ts'
 
 /** Disposing of it is `close()`. */
@@ -22,32 +21,15 @@ export interface JobWorker extends AsyncDisposable {
   close(options?: { readonly drainMs?: number | undefined }): Promise<void>
 }
 
-export interface WorkTerms {
-  readonly queue: string
-  readonly handler: JobHandler
-  readonly options: WorkOptions
-}
-
-/** Throws `JOB_INPUT`. */
 export function startWorker(open: () => Promise<Jobs>, given: WorkTerms): JobWorker {
-  checkWork(given)
   const starting = open().then((jobs) =>
-    jobs.startWorker(given.queue, given.handler, given.options),
+    jobs.startWorker(given.queue, given.handler, given.options, { contract: given.contract }),
   )
   const ready = starting.then(() => {})
   return jobWorker(ready, async (drainMs) => {
     const started = await starting.catch(() => undefined)
     await started?.close(drainMs ?? drainMsDefault, { isFixed: drainMs !== undefined })
   })
-}
-
-/** Throws `JOB_INPUT`. */
-export function checkWork({ queue, handler, options }: WorkTerms): void {
-  checkQueue(queue)
-  checkOptions('jobs.work', options, workRules)
-  if (options.legacySteps && options.cleansUp)
-    throw jobError('JOB_INPUT', 'a worker with legacySteps cannot have cleansUp')
-  if (typeof handler !== 'function') throw jobError('JOB_INPUT', 'the handler must be a function')
 }
 
 export function jobWorker(

@@ -12,6 +12,7 @@ import type { Workers } from './workers.ts'
 /** The share of `jobs.bytesMax` from which the store counts as nearly full. */
 const fullShare = 0.9
 const namedMax = 5
+const lookedMax = 20
 
 export interface HealthParts {
   readonly bytesMax: number
@@ -103,6 +104,27 @@ function* queueWarnings(
       'read the errors in the log of that worker',
     )
   }
+}
+
+/** Looks at the newest waiting jobs of queues that have workers. */
+export async function versionHealth(
+  overviews: readonly Overview[],
+): Promise<readonly HealthLine[]> {
+  const looks = overviews.flatMap(({ queues, latest }) =>
+    queues
+      .filter(({ waiting, workers }) => waiting > 0 && workers.length > 0)
+      .slice(0, namedMax)
+      .map(({ queue }) => latest(lookedMax, { queue, state: 'waiting' }).catch(() => [])),
+  )
+  const unserved = (await Promise.all(looks))
+    .flat()
+    .filter((job) => job.version && job.workers === 0)
+  const texts = unserved.map(
+    ({ queue, version }) => `jobs of "${queue}" wait for a worker of version ${version}`,
+  )
+  return [...new Set(texts)].map((says) =>
+    warning('versions', says, 'start a worker with that version'),
+  )
 }
 
 function workerHealth(worker: QueueWorker): HealthLine {

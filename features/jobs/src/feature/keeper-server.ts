@@ -20,6 +20,7 @@ import { type Answering, type ByteStream, RpcStream } from '../rpc/rpc-stream.ts
 import type { JobsHost } from './host.ts'
 import { manageType, resourceOf, submitType, workType } from './names.ts'
 import { transitOf, wideAreaBytesFrom } from './peer-transit.ts'
+import { allows } from './rights.ts'
 
 export interface KeeperServerParts {
   readonly host: JobsHost
@@ -69,7 +70,11 @@ export class KeeperServer {
       if (keeper === undefined) throw unknownJob(id)
       return keeper
     }
-    for (const call of [submitterCalls.submit, submitterCalls.submitExtended])
+    for (const call of [
+      submitterCalls.submit,
+      submitterCalls.submitExtended,
+      submitterCalls.submitLabelled,
+    ])
       rpc.serve(call, (order) => backend.open().submit(caller, order))
     rpc.serve(submitterCalls.submitCounted, (order) =>
       backend.open().submit(caller, { ...order, isAttemptsSet: true }),
@@ -171,6 +176,16 @@ export class KeeperServer {
       if (!this.#may(agent, workType, query.limit)) throw notWorker(query.limit)
       return keeper.journals.takeStart(link, query)
     })
+    rpc.serve(workerCalls.standing, (sender) => {
+      const { queue } = served().link
+      if (host.judge.isShut(sender)) return 'shut'
+      return allows(host, { agent: sender, right: 'manage', queue, atMs: 0 })
+        ? 'manager'
+        : 'unknown'
+    })
+    rpc.serve(workerCalls.skipTree, (id) =>
+      served().keeper.journals.skipTree(id, (queue) => this.#may(agent, workType, queue)),
+    )
     rpc.serve(beat, () => {})
     const lose = (loss: Loss) =>
       serving?.registration.close(alive.wasFrozen() ? keeperWasAway : loss)
@@ -182,7 +197,11 @@ export class KeeperServer {
     void rpc.ended.then(() => lose(workerLost))
   }
 
-  #linkOf(rpc: RpcStream, agent: AgentId, { queue, concurrency, number }: Greeting): WorkerLink {
+  #linkOf(
+    rpc: RpcStream,
+    agent: AgentId,
+    { queue, concurrency, number, version }: Greeting,
+  ): WorkerLink {
     const room = async () => {
       while (rpc.isFull) await rpc.room()
     }
@@ -191,6 +210,7 @@ export class KeeperServer {
       queue,
       concurrency,
       number,
+      version,
       canIsolate: rpc.version >= 2,
       canReplay: rpc.version >= 3,
       transit: () => transitOf(this.#parts.host, agent, rpc),

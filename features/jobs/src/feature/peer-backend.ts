@@ -56,6 +56,7 @@ export class PeerBackend implements ManagedBackend {
   }
 
   submit(order: JobOrder): Promise<void> {
+    if (order.labels !== undefined) return this.#call(calls.submitLabelled, order, order)
     const call =
       (order.orderingKey ?? order.schedule) === undefined ? calls.submit : calls.submitExtended
     const submit = (form: typeof call): Promise<void> =>

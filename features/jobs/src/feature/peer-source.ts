@@ -6,11 +6,11 @@ import type { AgentId } from '@myelin/identity'
 import type { Consumer, JobSource, Report, Transit } from '../backend.ts'
 import { closed, hasCode, jobError, lostLease } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
-import { callMsDefault, pipelinedBatchesMax } from '../limits.ts'
+import { callMsDefault, firstVersion, pipelinedBatchesMax } from '../limits.ts'
 import { beat, type Call, keeperNotices, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import type { Hold, LeaseTerms } from '../rpc/records.ts'
-import type { RpcStream } from '../rpc/rpc-stream.ts'
+import { isUnknownCall, type RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { resourceOf, workType } from './names.ts'
 import { explained, openRpc } from './open-rpc.ts'
@@ -61,6 +61,11 @@ export class PeerSource implements JobSource {
         stepTerms: () => this.#call(workerCalls.stepTerms, hold),
         takeStart: (limit) => this.#call(workerCalls.takeStart, { ...hold, limit }),
       }),
+      standingOf: (_, sender) =>
+        this.#call(workerCalls.standing, sender).catch((error: unknown) =>
+          isUnknownCall(error) ? 'unknown' : Promise.reject(error),
+        ),
+      skipTree: (id) => this.#call(workerCalls.skipTree, id),
       report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
       pipeline: (hold, report) => this.#pipeline(hold, report),
     }
@@ -124,7 +129,7 @@ export class PeerSource implements JobSource {
   /** Rejects when the stream ends. */
   async #serve(): Promise<void> {
     const { host, keeper, consumer, search } = this.#parts
-    const { queue, concurrency, number } = consumer
+    const { queue, concurrency, number, version = firstVersion } = consumer
     if (!host.fabric.isConnected(keeper) && search !== undefined) await host.fabric.connect(keeper)
     if (!this.#mayGive())
       throw jobError(
@@ -141,6 +146,7 @@ export class PeerSource implements JobSource {
         number,
         insists: search === undefined,
         holds: this.#holds.all,
+        version,
       }
       const limit = {
         clock: host.clock,
@@ -149,6 +155,10 @@ export class PeerSource implements JobSource {
         what: 'the answer of the keeper',
       }
       const terms = await withDeadline(rpc.call(workerCalls.serve, greeting), limit)
+      if (terms !== undefined && version > firstVersion && rpc.version < 4) {
+        this.#wasKeeper = true
+        throw jobError('JOB_PROTOCOL', 'the keeper knows no versions of workflows; upgrade it')
+      }
       this.trouble = undefined
       if (terms === undefined) return this.#holds.loseAll(lostLease)
       await this.#work(rpc, terms)

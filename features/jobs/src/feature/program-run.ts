@@ -83,7 +83,7 @@ export class ProgramRun {
       try {
         answer = await use(replay)
       } catch (error) {
-        replay.fail(error)
+        await replay.fail(error)
         throw error
       }
     }

@@ -1,7 +1,7 @@
 // The steps and waits of a handler in another program, which calls `job-step` for each.
 
 import type { CallValues } from '@myelin/feature'
-import { redactedReasonOf } from '../handler-errors.ts'
+import { reasonOf, redactedReasonOf } from '../handler-errors.ts'
 import { childTermsOf } from '../job-order.ts'
 import { abandonmentOf, type Decision, type Replay } from '../steps/replay.ts'
 import type { StepFailure } from '../steps/step-calls.ts'
@@ -32,8 +32,9 @@ const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
       packed === undefined ? options : { ...options, question: fromProgram('question', packed) },
       delivered,
     ),
-  child: (replay, { name = '', queue = '', options }, packed) =>
-    replay.child(name, childTermsOf(queue, fromProgram('input', packed), options)),
+  child: (replay, { name = '', queue = '', options, trace }, packed) =>
+    replay.child(name, { ...childTermsOf(queue, fromProgram('input', packed), options), trace }),
+  misfit: (replay, { error = '' }) => replay.refuseInput(reasonOf(error)).then(() => undefined),
   again: (replay, { name = '' }) => replay.again(name),
   postpone: (replay, { name = '' }) => void replay.postpone(name),
   abandon: (replay, { name = '' }) => replay.abandon(name).then(() => undefined),

@@ -8,7 +8,9 @@ import type { RunningJob } from '../handler.ts'
 import type { Door } from '../handler-run.ts'
 import { drainMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
+import type { Trial } from '../trial.ts'
 import type { ValueKind } from '../values.ts'
+import { changedCodeText } from '../warnings.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { JobsHost } from './host.ts'
 import { stackSeparator } from './program-failure.ts'
@@ -26,6 +28,8 @@ interface Terms {
   readonly leaseMs: number | undefined
   /** Whether the program replays steps itself, over the lease of each attempt. */
   readonly replays: boolean
+  /** Set if the worker only replays an exported job. */
+  readonly trial: Trial | undefined
 }
 
 /** Silence is counted in looks, so a pause of the agent itself is not taken for one of the program. */
@@ -83,6 +87,10 @@ export class ProgramWorker {
     this.#news.push({ kind: 'ready', worker: this.#number })
     this.#own.workers.set(this.#number, this)
     signal.addEventListener('abort', () => void this.#leave())
+    this.#terms.trial?.verdict.then(
+      () => this.#stop({}),
+      (failure: unknown) => this.#stop({ failure }),
+    )
     await this.#start()
     this.#watch()
     return this.#tell()
@@ -102,13 +110,14 @@ export class ProgramWorker {
   }
 
   #start(): Promise<StartedWorker> {
-    const { queue, options, replays } = this.#terms
+    const { queue, options, replays, trial } = this.#terms
     const started = this.#jobs.startWorker(
       queue,
       (job, door) => this.#handle(job, door as Door),
       { ...options, keepRunsMs: options.keepRunsMs ?? keepRunsMsDefault },
       {
         program: this.#own,
+        trial,
         decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
         relay: replays ? (host) => this.#relay(host) : undefined,
         ended: () => {
@@ -126,10 +135,18 @@ export class ProgramWorker {
     const { sharesStacks } = this.#call.host.settings.jobs
     const { signal, id, queue, input, from, submitter, attempt, fence, checkpoint, trace } = job
     const facts = { id, queue, input, from, submitter, attempt, fence, checkpoint, trace }
-    const terms = { stackSeparator, sharesStacks, canBeLive: true, canBlock: true }
+    const terms = {
+      stackSeparator,
+      sharesStacks,
+      canBeLive: true,
+      canBlock: true,
+      takesTrace: true,
+    }
     const number = nextNumber(this.#call.host)
     const run = new ProgramRun(job, door, () => this.#say({ kind: 'news', run: number }))
     door.onSleep = () => this.#say({ kind: 'asleep', run: number })
+    door.onChange = (reason) =>
+      this.#say({ kind: 'changed', run: number, message: changedCodeText(queue, reason) })
     door.onWake = () =>
       this.#say({
         kind: 'awake',

@@ -21,11 +21,13 @@ import {
   deferred,
   type MethodDeclarations,
   type MethodsOf,
+  objectOf,
   option,
   shortText,
 } from '@myelin/feature/methods'
 import { type JobStatus, jobStates, type QueueStatus, type RateLimit } from '../backend.ts'
 import type { JobEvent } from '../job.ts'
+import type { Labels } from '../job-names.ts'
 import { priorityMax } from '../limits.ts'
 import {
   callRules,
@@ -66,7 +68,7 @@ const status = recordFor<JobStatus>(
     state: oneOf(...jobStates),
     submitter: agentId,
     worker: about('The agent of the last attempt.', optional(agentId)),
-    workers: about('How many workers serve the queue now.', small),
+    workers: about('How many workers of the queue can run it now.', small),
     priority: whole(-priorityMax, priorityMax),
     attempt: about('How many attempts have begun.', small),
     attempts: small,
@@ -91,6 +93,9 @@ const status = recordFor<JobStatus>(
     endedMs: time,
     expiresMs: time,
     trace: maybeText,
+    idempotencyKey: maybeText,
+    labels: optional(objectOf<Labels>()),
+    version: about('The version of the workers that it needs.', optional(small)),
   },
   'JobStatus',
 )
@@ -101,6 +106,7 @@ const queueWorker = {
   running: small,
   isFailing: flag,
   isDraining: flag,
+  version: optional(small),
 }
 const queueStatus = recordFor<QueueStatus>(
   {
@@ -130,9 +136,11 @@ const entries = listOf(
       failures: optional(listOf(record({ atMs: count, error: anyText }, 'JobFailure'))),
       value,
       from: optional(agentId),
+      by: maybeText,
       type: maybeText,
       question: value,
       digest: maybeText,
+      choices: optional(listOf(anyText)),
       child: maybeText,
     },
     'JobHistoryEntry',
@@ -198,13 +206,27 @@ export const jobMethods = {
     describes:
       'Answers an open wait of a job. With its `digest`, it answers only the question that you have read.',
     caller: 'whole',
-    params: { ...aboutJob, ...deferred({ wait: shortText }), digest: someText, value, isExact },
+    params: {
+      ...aboutJob,
+      ...deferred({ wait: shortText }),
+      digest: someText,
+      by: about('The person who answers.', someText),
+      value,
+      isExact,
+    },
   },
   'job-history': {
     describes: 'Gives the steps, waits and children of a job in pages.',
     caller: 'whole',
     params: { ...aboutJob, ...deferred({ withResults: option }), isExact },
     yields: record({ entries }),
+  },
+  'job-export': {
+    describes:
+      'Gives a job with its input and its steps as one text in pages, for `replayOf` of `job-work`.',
+    caller: 'whole',
+    params: aboutJob,
+    yields: record({ text: anyText }),
   },
   'job-delete': {
     describes: 'Deletes the job `id`, or else all that fit `queue`, `state` and `olderThanMs`.',

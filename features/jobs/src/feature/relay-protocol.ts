@@ -85,7 +85,14 @@ const query = {
   news: optional(record({ after: optional(count) })),
   stepTerms: optional(flag),
   takeStart: optional(queueRule),
-  sender: optional(record({ sender: agentId, isNamed: flag, wasTaken: flag })),
+  sender: optional(
+    record({
+      sender: agentId,
+      isNamed: flag,
+      wasTaken: flag,
+      ...partial({ pass: anyBytes, certificate: anyBytes }),
+    }),
+  ),
   child: optional(
     record({ name: anyText, queue: queueRule, value: anyBytes, proof: optional(anyBytes) }),
   ),

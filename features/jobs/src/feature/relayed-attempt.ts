@@ -40,7 +40,7 @@ export class RelayedAttempt implements AttemptRelay {
     const { lease, trace, startMs } = this.#host
     const { id, submitter, input, attempt, fence, checkpoint, parts, isOnlyAttempt, journal } =
       lease
-    const stored = { input, checkpoint, parts, journal }
+    const stored = { input, checkpoint, parts, journal, hasParent: lease.hasParent }
     return {
       assignment: { id, submitter, attempt, fence, trace, isOnlyAttempt, ...stored },
       from: lease.from,

@@ -5,7 +5,6 @@ import type { AgentId } from '@myelin/identity'
 import type { ListedPeer } from '../brokers/peer-lists.ts'
 import type { DeedRules, Right } from '../brokers/signer-rights.ts'
 import { submittedMs } from '../job-rules.ts'
-import type { Answer } from '../steps/run-journal.ts'
 import type { JobsHost } from './host.ts'
 import { manageType, resourceOf, submitType, workType } from './names.ts'
 
@@ -35,6 +34,10 @@ export function allows({ fabric, judge, core }: JobsHost, claim: Claim): boolean
   return past?.gate !== undefined && atMs <= past.endMs && isGranted(past.gate)
 }
 
+export function mayManageAs(gate: Gate | undefined, queue: string): boolean {
+  return gate !== undefined && grants.manage(gate, resourceOf(queue))
+}
+
 export function deedRules(host: JobsHost): DeedRules {
   return {
     allows: (deed) => allows(host, deed),
@@ -62,15 +65,21 @@ export function trustedPeers({ home, guard, core }: JobsHost): () => readonly Li
   }
 }
 
+interface Answer {
+  readonly sender: AgentId
+  /** Whether the wait names its sender. */
+  readonly isNamed: boolean
+  /** Whether a keeper has admitted the sender to a session, or an earlier attempt has taken the message. */
+  readonly wasAdmitted: boolean
+  /** That of the job. */
+  readonly id?: string
+}
+
 /**
  * Whether a message to a job counts. Being its submitter gives no right, because the store says who that is.
  * With the `id` of the job, a certificate that had expired before the job was submitted gives none either.
  */
-export function mayAnswer(
-  host: JobsHost,
-  queue: string,
-  answer: Answer & { readonly sender: AgentId },
-): boolean {
+export function mayAnswer(host: JobsHost, queue: string, answer: Answer): boolean {
   const { sender: agent, isNamed, wasAdmitted, id } = answer
   const atMs = wasAdmitted ? (id === undefined ? 0 : submittedMs(id)) : undefined
   if (!isNamed) return allows(host, { agent, right: 'manage', queue, atMs })

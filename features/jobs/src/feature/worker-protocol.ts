@@ -30,7 +30,7 @@ import {
 import type { Outcome } from '../backend.ts'
 import type { JobSteps, RunningJob } from '../handler.ts'
 import { yieldedPartsMax } from '../limits.ts'
-import { queueRule, span, type WorkOptions, workRules } from '../options.ts'
+import { queueRule, span, traceRule, type WorkOptions, workRules } from '../options.ts'
 import { type RelayedLease, relayMethods } from './relay-protocol.ts'
 
 type OptionChecks<Options> = {
@@ -77,11 +77,13 @@ const stepCall = {
     'again',
     'postpone',
     'abandon',
+    'misfit',
   ),
   name,
   value,
   queue: name,
   options,
+  trace: about('The span that leads to a child.', optional(traceRule)),
   delayMs: time,
   delivered: optional(count),
   isOfSteps: yesOrNo,
@@ -119,6 +121,7 @@ export type WorkNews =
   | GivenJob
   | RelayedLease
   | { readonly kind: 'news' | 'asleep'; readonly run: number }
+  | { readonly kind: 'changed'; readonly run: number; readonly message: string }
   | ({ readonly kind: 'awake'; readonly run: number } & Pick<
       RunningJob,
       'attempt' | 'fence' | 'trace'
@@ -144,6 +147,10 @@ export const workerMethods = {
       leaseMs: about(
         'How long the program may be silent before its jobs go to other workers.',
         time,
+      ),
+      replayOf: about(
+        'A text of `job-export`. The worker then replays only that job, runs no step, and ends with an error if its code does not fit.',
+        optional(anyText),
       ),
       isExact,
       /** The program gets a `lease` instead of each `job`, and replays its steps itself. */

@@ -12,9 +12,9 @@ import { signingInTurns } from '../result-signing.ts'
 import type { Retrier } from '../retrier.ts'
 import { runOptionsOf } from '../run-options.ts'
 import { QueueWorker } from '../worker.ts'
+import { AnswerRights } from './answer-rights.ts'
 import { KeeperSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
-import { mayAnswer } from './rights.ts'
 
 export interface WorkersParts {
   readonly host: JobsHost
@@ -22,7 +22,9 @@ export interface WorkersParts {
   readonly retrier: Retrier
 }
 
-export interface WorkerHooks extends Pick<AttemptParts, 'decode' | 'relay'> {
+export interface WorkerHooks extends Pick<AttemptParts, 'decode' | 'relay' | 'contract'> {
+  /** Stands for the backend. */
+  readonly trial?: Pick<QueueBackend, 'serve'> | undefined
   /** Stands for the process in which the handlers run, if that is not the agent's. */
   readonly program?: object
   /** Called when the worker has closed, whoever has closed it. */
@@ -33,7 +35,7 @@ export interface WorkerTerms extends WorkerHooks {
   readonly queue: string
   readonly handler: AttemptParts['handler']
   readonly options: WorkOptions
-  readonly backend: QueueBackend
+  readonly backend: Pick<QueueBackend, 'serve'>
   /** Whether it also takes the jobs of peers. */
   readonly searches: boolean
 }
@@ -50,6 +52,7 @@ const meters = new WeakMap<object, { readonly attempts: Counter; readonly second
 export class Workers {
   readonly waits: ChildWaits
   readonly #parts: WorkersParts
+  readonly #answers: AnswerRights
   readonly #admissions = new WeakMap<object, Admission>()
   readonly sign: (leaf: Uint8Array) => Promise<Uint8Array>
   readonly #started = new Map<
@@ -60,6 +63,7 @@ export class Workers {
 
   constructor(parts: WorkersParts) {
     this.#parts = parts
+    this.#answers = new AnswerRights(parts.host)
     this.waits = new ChildWaits(parts.host.clock)
     this.sign = signingInTurns(parts.host.home.keys, parts.host.clock)
   }
@@ -96,12 +100,13 @@ export class Workers {
       tracer,
       decode,
       relay,
+      contract: terms.contract,
       clock: host.clock,
       random: host.random,
       logger: host.logger,
       sign: this.sign,
       admission,
-      mayAnswer: (sender, wait) => mayAnswer(host, queue, { sender, ...wait }),
+      mayAnswer: (lease, query) => this.#answers.accepts(queue, lease, query),
       waits: this.waits,
       self: host.fabric.id,
       sharesStacks: host.settings.jobs.sharesStacks,

@@ -16,6 +16,8 @@ export interface Caller {
 export interface Reporter {
   readonly agent: AgentId
   readonly queue: string
+  /** That of its workflow. */
+  readonly version?: number
 }
 
 /** A job that the caller may not see is unknown to it. */

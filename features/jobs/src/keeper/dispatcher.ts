@@ -5,7 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Assignment, Transit } from '../backend.ts'
 import type { JobError } from '../errors.ts'
 import { laneWeights } from '../job-rules.ts'
-import { journalLane, retriesLookedMax, retryLane, rpcBytesMax } from '../limits.ts'
+import { firstVersion, journalLane, retriesLookedMax, retryLane, rpcBytesMax } from '../limits.ts'
 import type { Hold } from '../rpc/records.ts'
 import {
   type Candidate,
@@ -23,6 +23,8 @@ export interface WorkerLink {
   readonly queue: string
   readonly concurrency: number
   readonly number: number
+  /** That of its workflow. */
+  readonly version: number
   /** False for a worker with version 1 of the protocol. */
   readonly canIsolate: boolean
   /** False before version 3. Such a worker gets no job with a journal. */
@@ -66,7 +68,8 @@ export class RegisteredWorker {
   }
 
   get candidate(): Candidate {
-    return { key: this.key, standing: this.streak.standing, hasRoom: this.room > 0 }
+    const { key, streak, link } = this
+    return { key, standing: streak.standing, hasRoom: this.room > 0, version: link.version }
   }
 
   weightFor(lane: number): number {
@@ -96,6 +99,8 @@ export class Dispatcher {
   readonly #clock: Clock
   readonly #owners = new Map<number, RegisteredWorker>()
   readonly #departures = new Departures()
+  /** The version that gets new jobs. */
+  #highest: number = firstVersion
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -127,9 +132,14 @@ export class Dispatcher {
     const isCooling = this.#updateActive()
     const all = lanes.size === 0 ? [] : [...this.workers]
     const ready = all.filter((worker) => worker.room > 0 && worker.link.mayWork())
-    const replaying = ready.filter(({ link }) => link.canReplay)
+    const bands = new Map<number, readonly RegisteredWorker[]>()
+    const ableIn = (lane: number): readonly RegisteredWorker[] => {
+      const able = bands.get(bandOf(lane)) ?? ready.filter((one) => this.#canRun(one, lane))
+      bands.set(bandOf(lane), able)
+      return able
+    }
     for (const { seq, lane } of this.#nextTurns(backlog, ready)) {
-      const able = lane < journalLane ? ready : replaying
+      const able = ableIn(lane)
       const worker = isRetryLane(lane)
         ? this.#takerOfRetry(backlog, seq, able)
         : (this.#ownerOf(lane) ?? leastBusy(able))
@@ -139,25 +149,35 @@ export class Dispatcher {
         if (this.workers.delete(worker)) this.workers.add(worker)
       }
     }
-    const plain = leftIn(lanes, 0, ready)
-    const journaled = leftIn(lanes, journalLane, replaying)
+    const shared = [...lanes].filter(isSharedLane)
+    const isPassedOver = (lane: number): boolean =>
+      isRetryLane(lane) && leastBusy(ableIn(lane)) !== undefined
+    const left = shared.filter((lane) => !isPassedOver(lane))
     // A worker would hold its slots for jobs that cannot start.
     if (backlog.isLimited()) this.#tellMore(new Set(), () => false)
-    else this.#tellMore(lanes, ({ link }) => plain.hasMore || (journaled.hasMore && link.canReplay))
-    return plain.hasPassedOver || journaled.hasPassedOver || (isCooling && lanes.size > 0)
+    else this.#tellMore(lanes, (worker) => left.some((lane) => this.#canRun(worker, lane)))
+    return left.length < shared.length || (isCooling && lanes.size > 0)
+  }
+
+  #canRun({ link }: RegisteredWorker, lane: number): boolean {
+    const band = bandOf(lane)
+    return (band === 0 || link.canReplay) && link.version === (band > 1 ? band - 1 : this.#highest)
   }
 
   /** Returns whether any worker cools down. */
   #updateActive(): boolean {
     const nowMs = this.#clock.monotonicMs()
-    let isAnyCooling = false
+    let [isAnyCooling, highest] = [false, firstVersion]
     for (const worker of this.workers) {
       const isCooling = worker.streak.isCooling(nowMs)
       const isActive = !worker.isDraining && !isCooling
       if (worker.isActive !== isActive) this.#owners.clear()
       worker.isActive = isActive
       isAnyCooling ||= isCooling
+      if (!worker.isDraining) highest = Math.max(highest, worker.link.version)
     }
+    if (highest !== this.#highest) this.#owners.clear()
+    this.#highest = highest
     return isAnyCooling
   }
 
@@ -190,11 +210,11 @@ export class Dispatcher {
 
   /** Undefined for the lanes whose jobs go to any worker. */
   #ownerOf(lane: number): RegisteredWorker | undefined {
-    if (lane % journalLane === 0 || isRetryLane(lane)) return undefined
+    if (isSharedLane(lane)) return undefined
     let owner = this.#owners.get(lane)
     if (owner !== undefined) return owner
     for (const worker of this.workers) {
-      const isAble = worker.isActive && (lane < journalLane || worker.link.canReplay)
+      const isAble = worker.isActive && this.#canRun(worker, lane)
       if (isAble && worker.weightFor(lane) >= (owner?.weightFor(lane) ?? 0)) owner = worker
     }
     if (owner !== undefined) this.#owners.set(lane, owner)
@@ -217,15 +237,14 @@ function isRetryLane(lane: number): boolean {
   return lane % journalLane === retryLane
 }
 
-/** What a deal has left in the lane `first` and in its lane of retries, which belong to no worker. */
-function leftIn(
-  lanes: ReadonlySet<number>,
-  first: number,
-  workers: readonly RegisteredWorker[],
-): { readonly hasPassedOver: boolean; readonly hasMore: boolean } {
-  const hasRetries = lanes.has(first + retryLane)
-  const hasPassedOver = hasRetries && leastBusy(workers) !== undefined
-  return { hasPassedOver, hasMore: lanes.has(first) || (hasRetries && !hasPassedOver) }
+/** Such a lane belongs to no worker. */
+function isSharedLane(lane: number): boolean {
+  return lane % journalLane === 0 || isRetryLane(lane)
+}
+
+/** 0 for jobs without a journal, 1 for those that any version may begin, and else 1 more than their version. */
+function bandOf(lane: number): number {
+  return Math.floor(lane / journalLane)
 }
 
 /** The first `count` jobs of these lanes together. Lanes that have no others are removed from the backlog. */

@@ -4,7 +4,9 @@ import type { AgentId } from '@myelin/identity'
 import { type AttemptHistory, firstHistory, historyOf, waitingLane } from '../attempt-rules.ts'
 import type { JobOrder, JobState, JobStatus, Position } from '../backend.ts'
 import { isEnd } from '../backend.ts'
+import type { JobNames } from '../job-names.ts'
 import { orderingId, resume } from '../job-rules.ts'
+import { versionOf } from '../job-versions.ts'
 import { journalLane } from '../limits.ts'
 import { emptyJournal, type JournalState } from './journal-state.ts'
 import { nextTimeMs, withHashedTimes } from './schedule-times.ts'
@@ -139,9 +141,14 @@ export function filedLane(entry: JobEntry, lane: number = waitingLane(entry)): n
   return entry.journal === undefined ? lane : journalLane + lane
 }
 
+/** The same at a keeper, where the jobs of each version have lanes of their own. */
+export function versionedLane(entry: JobEntry): number {
+  return filedLane(entry) + journalLane * (versionOf(entry) ?? 0)
+}
+
 export function statusOf(
   entry: JobEntry,
-  { workers, isPaused }: Pick<JobStatus, 'workers' | 'isPaused'>,
+  { workers, isPaused, idempotencyKey, labels }: Pick<JobStatus, 'workers' | 'isPaused'> & JobNames,
 ): JobStatus {
   const { failures, losses, handovers, stack } = historyOf(entry)
   const { id, queue, state, submitter, worker, priority, attempt, attempts, parts, error } = entry
@@ -174,6 +181,9 @@ export function statusOf(
     endedMs,
     expiresMs: isEnd(state) ? dueMs : undefined,
     trace,
+    idempotencyKey,
+    labels,
+    version: versionOf(entry),
   }
 }
 

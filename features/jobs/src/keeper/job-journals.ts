@@ -11,9 +11,18 @@ import {
 import { isEnd, type JobState, type Schedule } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { childJobId } from '../job-rules.ts'
-import type { JournalEntry, NewEntry, SentAnswer, SentMessage, Sleep } from '../journal.ts'
+import type {
+  JournalEntry,
+  NewEntry,
+  SenderFacts,
+  SentAnswer,
+  SentMessage,
+  Sleep,
+} from '../journal.ts'
+import { firstVersion } from '../limits.ts'
 import type { ChildEnd } from '../steps/entries.ts'
-import { noteEntry, noteOf } from '../steps/notes.ts'
+import { noteEntry, noteOf, senderNote } from '../steps/notes.ts'
+import { isUnchanged } from '../tree-time.ts'
 import { isBlocked, type JobEntry } from './job-entry.ts'
 import {
   childEndEntry,
@@ -41,8 +50,12 @@ export class JobJournals {
     this.#parts = parts
   }
 
-  /** The caller stores the job. */
-  append(job: JobEntry, entries: readonly NewEntry[]): JournalState {
+  /** The caller stores the job. `version` is that of the worker whose entries these are. */
+  append(
+    job: JobEntry,
+    entries: readonly NewEntry[],
+    version: number = firstVersion,
+  ): JournalState {
     const { length, steps } = job.journal ?? emptyJournal
     const atMs = this.#parts.nowMs()
     this.#parts.put(
@@ -51,6 +64,7 @@ export class JobJournals {
       entries.map((entry) => ({ ...entry, atMs })),
     )
     job.journal = withEntries(job, entries)
+    if (version > firstVersion) job.journal = { version, ...job.journal }
     if (job.journal.steps > steps) job.history = withStep(job)
     if (entries.some((entry) => noteOf(entry)?.tag === 'cleans-up'))
       job.history = withExtras(historyOf(job), { cleansUp: true })
@@ -79,7 +93,7 @@ export class JobJournals {
   }
 
   /** The caller has found no entry since that concerns the wait. Throws as `send` does. */
-  answer(job: JobEntry, answer: SentAnswer): boolean {
+  answer(job: JobEntry, answer: SentAnswer, sender: SenderFacts): boolean {
     const { wait, since, untilMs = Infinity } = answer
     const { length, retriedAt } = job.journal ?? emptyJournal
     if (retriedAt > since || length < since) return false
@@ -87,7 +101,17 @@ export class JobJournals {
       throw jobError('JOB_CONFLICT', `the job ${job.id} was cancelled, and takes no answer`)
     if (this.#parts.nowMs() > untilMs)
       throw jobError('JOB_CONFLICT', `the wait "${wait}" of the job ${job.id} has timed out`)
-    this.send(job, answer)
+    this.send(job, answer, { ...sender, by: answer.by })
+    return true
+  }
+
+  /** So many ms pass at once for a job that sleeps. False if it is no longer as it was `seen`. */
+  skip(job: JobEntry | undefined, seen: JobEntry, skippedMs: number): boolean {
+    if (!isUnchanged(job, seen)) return false
+    const dueMs = job.dueMs && job.dueMs - skippedMs
+    this.append(job, [noteEntry('skip', 'skip', skippedMs)])
+    if ((dueMs ?? Infinity) > this.#parts.nowMs()) this.#parts.move(job, 'delayed', dueMs)
+    else this.#parts.move(job, 'waiting', undefined)
     return true
   }
 
@@ -100,7 +124,7 @@ export class JobJournals {
   }
 
   /** Throws `JOB_CONFLICT` or `JOB_FULL`. */
-  send(job: JobEntry, { name, data }: SentMessage): void {
+  send(job: JobEntry, { name, data }: SentMessage, sender: SenderFacts): void {
     if (isEnd(job.state))
       throw jobError('JOB_CONFLICT', `the job ${job.id} is ${job.state}, and takes no message`)
     if (job.journal?.schedule !== undefined)
@@ -112,7 +136,10 @@ export class JobJournals {
     const excess = excessOf(withEntries(job, [entry]))
     if (excess !== undefined)
       throw jobError('JOB_FULL', `the job ${job.id} is full: with this message, ${excess}`)
-    this.#arrive(job, entry)
+    const note = senderNote(sender)
+    if (note && excessOf(withEntries(job, [note, entry])) === undefined)
+      this.#arrive(job, entry, [note])
+    else this.#arrive(job, entry)
   }
 
   /** Does nothing unless the parent still waits for this start of the child. */
@@ -177,8 +204,8 @@ export class JobJournals {
     this.#parts.move(job, job.state, job.dueMs)
   }
 
-  #arrive(job: JobEntry, entry: NewEntry): void {
-    const isWoken = wakes(this.append(job, [entry]), entry) && job.state === 'delayed'
+  #arrive(job: JobEntry, entry: NewEntry, notes: readonly NewEntry[] = []): void {
+    const isWoken = wakes(this.append(job, [...notes, entry]), entry) && job.state === 'delayed'
     if (isWoken) this.#parts.move(job, 'waiting', undefined)
     else this.#parts.move(job, job.state, job.dueMs)
   }

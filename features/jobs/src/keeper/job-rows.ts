@@ -11,6 +11,7 @@ import { type JobError, jobError } from '../errors.ts'
 import type { JobEntry } from './job-entry.ts'
 import { changingOf, entryOf, format, insert, update } from './job-schema.ts'
 import { JobValues } from './job-values.ts'
+import { NameRows } from './name-rows.ts'
 import { QueueLimits } from './queue-limits.ts'
 import { QueueTallies } from './queue-tallies.ts'
 import { type Turn, TurnCache } from './turn-cache.ts'
@@ -22,6 +23,7 @@ const scannedMax = 1000
 
 export class JobRows {
   readonly values: JobValues
+  readonly names: NameRows
   readonly limits: QueueLimits
   readonly tallies: QueueTallies
   readonly paused = new Set<string>()
@@ -53,6 +55,7 @@ export class JobRows {
     this.#lastSeq = Number(database.rows('SELECT max(seq) FROM job')[0]?.[0] ?? 0)
     this.limits = new QueueLimits(database, (sql, values) => this.#run(sql, values))
     this.#commits = new GroupCommit(parts, path === undefined ? inMemory : undefined)
+    this.names = new NameRows(database, (sql, values) => this.#run(sql, values))
     this.values = new JobValues(database, (sql, values) => this.#run(sql, values))
   }
 

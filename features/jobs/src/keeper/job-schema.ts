@@ -3,8 +3,10 @@
 import type { SQLInputValue } from 'node:sqlite'
 import type { Row } from '@myelin/storage'
 import { jobStates, type Position } from '../backend.ts'
-import { filedLane, type JobEntry } from './job-entry.ts'
+import { journalLane } from '../limits.ts'
+import { type JobEntry, versionedLane } from './job-entry.ts'
 import { journalSchema, valuesSchema } from './job-values.ts'
+import { namesSchema } from './name-rows.ts'
 import { limitsSchema } from './queue-limits.ts'
 
 /** What format 2 has added, apart from two columns of `job`. */
@@ -29,7 +31,8 @@ const schema = `
     done INTEGER, dead INTEGER, cancelled INTEGER) WITHOUT ROWID;
   ${valuesSchema};
   ${journalSchema};
-  ${limitsSchema}`
+  ${limitsSchema};
+  ${namesSchema}`
 
 const fromFormat1 = `
   ALTER TABLE job ADD COLUMN waiting_lane INTEGER;
@@ -40,10 +43,19 @@ const fromFormat1 = `
 
 const fromFormat2 = `ALTER TABLE job ADD COLUMN journal TEXT; ${journalSchema}; ${limitsSchema}`
 
+/** The jobs that have begun move to the lanes of the first version (job-versions.ts). */
+const fromFormat3 = `${namesSchema};
+  UPDATE job SET waiting_lane = waiting_lane + ${journalLane} WHERE state = 0
+    AND (journal ->> 'steps' > 0 OR journal ->> 'length' > 2 * (journal ->> 'messages'))`
+
 export const format = {
-  version: 3,
+  version: 4,
   schema,
-  migrations: { 1: `${fromFormat1}; ${fromFormat2}`, 2: fromFormat2 },
+  migrations: {
+    1: `${fromFormat1}; ${fromFormat2}; ${fromFormat3}`,
+    2: `${fromFormat2}; ${fromFormat3}`,
+    3: fromFormat3,
+  },
   unknown: (found: number): Error => new Error(`its format ${found} is that of a newer Myelin`),
 }
 
@@ -68,7 +80,7 @@ export function changingOf(entry: JobEntry): readonly SQLInputValue[] {
     entry.partBytes,
     marks.length === 0 ? null : JSON.stringify(marks),
     entry.checkpointAt ?? null,
-    filedLane(entry),
+    versionedLane(entry),
     entry.history === undefined ? null : JSON.stringify(entry.history),
     entry.journal === undefined ? null : JSON.stringify(entry.journal),
   ]

@@ -37,8 +37,9 @@ import {
 import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/records.ts'
 import { noteEntry } from '../steps/notes.ts'
+import { parentOf } from '../tree-time.ts'
 import { warnOfExtraStart } from '../warnings.ts'
-import { adopt, filedLane, hasScheduleOf, type JobEntry, newEntry } from './job-entry.ts'
+import { adopt, hasScheduleOf, type JobEntry, newEntry, versionedLane } from './job-entry.ts'
 import { JobJournals } from './job-journals.ts'
 import type { JobRows } from './job-rows.ts'
 import { emptyJournal, journalObjection, type ParentLink } from './journal-state.ts'
@@ -70,6 +71,8 @@ export interface StatesParts<Rows = JobRows> extends AttemptPolicy {
 
 /** What the backend knows about the worker of a failed attempt. */
 export type Blame = Pick<Failure, 'worker' | 'isExcused'>
+
+type Reporting = Blame & { readonly version?: number | undefined }
 
 export class JobStates<Rows extends StateRows = JobRows> {
   readonly rows: Rows
@@ -162,6 +165,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
       isOnlyAttempt: entry.attempts === 1,
       isolation,
       journal: { length, retriedAt, nowMs: entry.startedMs },
+      hasParent: parentOf(entry) !== undefined,
     }
   }
 
@@ -191,7 +195,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
   }
 
   /** A report that cannot be true ends the attempt. It then throws `JOB_LOST`. */
-  report(entry: JobEntry, report: Report, blame: Blame = {}): void {
+  report(entry: JobEntry, report: Report, { version, ...blame }: Reporting = {}): void {
     const { outcome, parts, checkpoint, result = emptyBytes, proof = emptyBytes } = report
     const bytes = parts.reduce((sum, part) => sum + part.length + 4, 0)
     const digest = (): Uint8Array =>
@@ -214,7 +218,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
       entry.checkpointAt = checkpoint.index
       entry.history = withCheckpoint(entry, checkpoint.value)
     }
-    if (report.entries?.length) this.journals.append(entry, report.entries)
+    if (report.entries?.length) this.journals.append(entry, report.entries, version)
     if (outcome === 'running') this.#move(entry, 'running', undefined)
     else if (outcome === 'asleep') this.#sleep(entry, report.sleep as Sleep, report.error)
     else if (outcome === 'failed' && report.sleep !== undefined) {
@@ -372,7 +376,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
   }
 
   #changed(entry: JobEntry, before: JobState | undefined): void {
-    if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(filedLane(entry))
+    if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(versionedLane(entry))
     this.#parts.changed(entry, before)
   }
 }

@@ -127,7 +127,7 @@ export class JobValues {
   }
 
   delete(seq: number): void {
-    for (const table of ['input', 'checkpoint', 'result', 'part', 'journal'])
+    for (const table of ['input', 'checkpoint', 'result', 'part', 'journal', 'name'])
       this.#write(`DELETE FROM ${table} WHERE seq = ?`, [seq])
   }
 

@@ -1,6 +1,7 @@
 // What readers and running attempts ask a keeper about the journal of a job.
 
 import type { Clock } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import type { AttemptPolicy } from '../attempt-rules.ts'
 import { stepTermsOf } from '../attempt-rules.ts'
 import type {
@@ -8,6 +9,7 @@ import type {
   JournalPage,
   JournalQuery,
   JournalView,
+  SenderFacts,
   SentAnswer,
   StepTerms,
 } from '../journal.ts'
@@ -16,6 +18,7 @@ import type { Hold } from '../rpc/records.ts'
 import { outlineOf } from '../steps/entries.ts'
 import { isNews } from '../steps/notes.ts'
 import { concernsAnswer } from '../steps/signed-message.ts'
+import { skipTreeTime } from '../tree-time.ts'
 import { type Caller, findFor, heldBy, type Reporter } from './caller.ts'
 import type { JobEntry } from './job-entry.ts'
 import type { JobStates } from './job-states.ts'
@@ -25,6 +28,7 @@ import { type ReopeningStore, rowBytes } from './reopening-store.ts'
 export interface JournalCallsParts extends AttemptPolicy {
   readonly clock: Clock
   store(): ReopeningStore
+  credentialsOf(sender: AgentId): SenderFacts
 }
 
 export class JournalCalls {
@@ -71,7 +75,7 @@ export class JournalCalls {
       for (const entry of states.rows.values.heads(job.seq, answer.since))
         if (concernsAnswer(entry, answer)) return false
       store.reserve(caller.agent, rowBytes + answer.data.length, 2)
-      return states.journals.answer(job, answer)
+      return states.journals.answer(job, answer, this.#parts.credentialsOf(caller.agent))
     })
   }
 
@@ -116,6 +120,18 @@ export class JournalCalls {
       limits.setRate(hold.limit, withStarts(window, 1, nowMs))
       return 0
     })
+  }
+
+  /** A worker skips the time only of a tree in all of whose queues it may work. */
+  skipTree(id: string, mayWork: (queue: string) => boolean): Promise<string | undefined> {
+    const store = this.#parts.store()
+    const find = (one: string): JobEntry | undefined => {
+      const job = store.use((states) => states.find(one))
+      return job && mayWork(job.queue) ? job : undefined
+    }
+    const skip = (seen: JobEntry, skippedMs: number): boolean =>
+      store.use((states) => states.journals.skip(states.find(seen.id), seen, skippedMs))
+    return skipTreeTime({ nowMs: () => this.#nowMs, find, skip }, id)
   }
 
   changed(job: JobEntry): void {

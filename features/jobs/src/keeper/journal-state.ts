@@ -56,6 +56,8 @@ export interface JournalState {
   readonly isReported: boolean
   readonly ordering: Ordering | undefined
   readonly schedule: JobStatus['schedule']
+  /** That of the workers that the job needs, unless it is the first (job-versions.ts). */
+  readonly version?: number
 }
 
 export interface NewChild extends ChildStart {

@@ -17,8 +17,10 @@ import {
   type Report,
 } from '../backend.ts'
 import { jobError } from '../errors.ts'
+import { hasNames, type JobSearch, namesText } from '../job-names.ts'
 import { belongsToQueue, foreignId, isIdOfOrder, isQueueScheduleId } from '../job-rules.ts'
-import type { SentMessage } from '../journal.ts'
+import { countFitting, shownVersion } from '../job-versions.ts'
+import type { SenderFacts, SentMessage } from '../journal.ts'
 import { queuesMax, sweptMax } from '../limits.ts'
 import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
@@ -27,6 +29,7 @@ import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } fro
 import type { WorkerLink } from './dispatcher.ts'
 import { hasNews, type JobEntry, statusOf } from './job-entry.ts'
 import { cancelFamily, followUp, startChildren, startScheduled } from './job-family.ts'
+import { listedJobs, searchedJobs } from './job-lists.ts'
 import type { JobStates } from './job-states.ts'
 import { JournalCalls } from './journal-calls.ts'
 import { Leases, type Registration } from './leases.ts'
@@ -43,6 +46,7 @@ export interface KeeperParts extends AttemptPolicy {
   readonly logger: Logger
   isRemoved(submitter: AgentId): boolean
   maySubmit(agent: AgentId, queue: string): boolean
+  credentialsOf(sender: AgentId): SenderFacts
   /** Whether a restore holds the jobs back, because some may have been cancelled since the backup. */
   isHeld?(): boolean
   /** Called when a job has begun to wait for its turn. */
@@ -97,8 +101,9 @@ export class Keeper {
         if (belongsToQueue(order)) states.rows.setSubmitter(order.id, agent)
         return false
       }
-      this.#store.reserve(agent, rowBytes + order.input.length)
+      this.#store.reserve(agent, rowBytes + order.input.length + 2 * namesText(order).length)
       states.add(order, agent)
+      if (hasNames(order)) states.rows.names.put((states.find(order.id) as JobEntry).seq, order)
       return true
     })
     if (isNew) this.#store.recovered()
@@ -164,27 +169,16 @@ export class Keeper {
     return this.#store.confirm((states) => {
       const entry = findFor(states, caller, message.id)
       this.#store.reserve(caller.agent, rowBytes + message.data.length, 2)
-      states.journals.send(entry, message)
+      states.journals.send(entry, message, this.#parts.credentialsOf(caller.agent))
     })
   }
 
-  async list(caller: Caller, filter: JobFilter): Promise<readonly JobStatus[]> {
-    return await this.#store.confirm((states) => {
-      const { queue, before, state } = filter
-      const { rows } = states
-      const owners = new Map<string, AgentId | undefined>()
-      for (const name of queue === undefined ? rows.tallies.names : [queue]) {
-        const reach = caller.reach(name)
-        if (reach !== 'none') owners.set(name, reach === 'own' ? caller.agent : undefined)
-      }
-      const beforeSeq =
-        before === undefined ? Number.MAX_SAFE_INTEGER : findFor(states, caller, before).seq
-      const isNamed = rows.tallies.isComplete || queue !== undefined || (state && !isEnd(state))
-      const entries = isNamed
-        ? rows.list(filter, beforeSeq, owners)
-        : rows.scan(filter, beforeSeq, (job) => maySee(caller, job))
-      return entries.map((entry) => ({ ...this.#statusOf(entry), stack: undefined }))
-    })
+  list(caller: Caller, filter: JobFilter): Promise<readonly JobStatus[]> {
+    return this.#store.confirm((states) => this.#briefly(listedJobs(states, caller, filter)))
+  }
+
+  search(caller: Caller, query: JobSearch): Promise<readonly JobStatus[]> {
+    return this.#store.confirm((states) => this.#briefly(searchedJobs(states, caller, query)))
   }
 
   async delete(caller: Caller, jobs: readonly JobInState[]): Promise<number> {
@@ -245,6 +239,7 @@ export class Keeper {
               running: jobs.size,
               isFailing: streak.standing === 'failing',
               isDraining,
+              version: shownVersion(link.version),
             }
           },
         ),
@@ -290,7 +285,10 @@ export class Keeper {
       if (bytes > 0) this.#store.reserve(worker.agent, bytes, 2)
       this.#reporting = entry.id
       try {
-        states.report(entry, report, this.#leases.assess(entry.id, assessedOutcome(entry, report)))
+        states.report(entry, report, {
+          ...this.#leases.assess(entry.id, assessedOutcome(entry, report)),
+          version: worker.version,
+        })
       } finally {
         this.#reporting = undefined
       }
@@ -336,11 +334,22 @@ export class Keeper {
     await closing
   }
 
+  #briefly(entries: readonly JobEntry[]): readonly JobStatus[] {
+    return entries.map((entry) => ({ ...this.#statusOf(entry), stack: undefined }))
+  }
+
   #statusOf(entry: JobEntry): JobStatus {
-    return statusOf(entry, {
-      workers: this.#leases.dispatchers.get(entry.queue)?.workers.size ?? 0,
-      isPaused: this.#store.use(({ rows }) => rows.paused.has(entry.queue)),
-    })
+    const workers = this.#leases.dispatchers.get(entry.queue)?.workers ?? []
+    return this.#store.use(({ rows }) =>
+      statusOf(entry, {
+        ...rows.names.of(entry.seq),
+        workers: countFitting(
+          entry,
+          Array.from(workers, ({ link }) => link),
+        ),
+        isPaused: rows.paused.has(entry.queue),
+      }),
+    )
   }
 
   #changed(entry: JobEntry, before: JobState | undefined): void {

@@ -14,6 +14,7 @@ import type {
 import { closed, hasCode, jobError, unknownJob } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
 import type { JournalPage, JournalQuery, SentAnswer, SentMessage } from '../journal.ts'
+import { firstVersion } from '../limits.ts'
 import type { Caller } from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import type { Keeper } from './keeper.ts'
@@ -164,7 +165,7 @@ class LocalSource implements JobSource {
   }
 
   start(keeper: Keeper): void {
-    const { queue, concurrency, number } = this.#consumer
+    const { queue, concurrency, number, version = firstVersion } = this.#consumer
     const from = this.#self
     const holds = new Holds(this.#consumer, this)
     const calls: HoldCalls = {
@@ -176,6 +177,7 @@ class LocalSource implements JobSource {
         stepTerms: () => keeper.journals.stepTerms(link, hold),
         takeStart: (limit) => keeper.journals.takeStart(link, { ...hold, limit }),
       }),
+      skipTree: (id) => keeper.journals.skipTree(id, () => true),
       report: (hold, report) => keeper.report(link, hold, report),
     }
     const link: WorkerLink = {
@@ -183,6 +185,7 @@ class LocalSource implements JobSource {
       queue,
       concurrency,
       number,
+      version,
       canIsolate: true,
       canReplay: true,
       mayWork: () => true,

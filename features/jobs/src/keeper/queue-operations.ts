@@ -2,8 +2,10 @@
 // keeper, from which the local backend, the backend of a peer and the keeper's server are derived.
 // A broker implements `QueueOperations` itself.
 
-import type { QueueBackend } from '../backend.ts'
+import type { JobFilter, JobStatus, QueueBackend } from '../backend.ts'
+import { hasNames } from '../job-names.ts'
 import * as limits from '../limits.ts'
+import type { ListOptions } from '../options.ts'
 import { type Call, call, versioned } from '../rpc/calls.ts'
 import { flag, listOf, nothing, optional, record } from '../rpc/fields.ts'
 import { forms, rateLimitField } from '../rpc/records.ts'
@@ -28,12 +30,20 @@ const operation = <Params, Result>(one: Operation<Params, Result>): Operation<Pa
 
 const { queue, filter, status, queueStatus } = forms
 
+const listBytes = ({ limit }: JobFilter): number => limit * (300 + 4 * limits.reasonLengthMax)
+
 export const queueOperations = {
   /** Lists jobs, the newest first. */
   list: operation({
     call: versioned((version) => call(6, filter, listOf(status(version), limits.listedMax))),
     run: (access, caller, params) => access.openIfUsed()?.list(caller, params) ?? [],
-    answerBytes: ({ limit }) => limit * (300 + 4 * limits.reasonLengthMax),
+    answerBytes: listBytes,
+  }),
+  /** The same with more conditions, which an earlier keeper would not know. */
+  search: operation({
+    call: call(40, forms.search, listOf(status(4), limits.listedMax)),
+    run: (access, caller, params) => access.openIfUsed()?.search(caller, params) ?? [],
+    answerBytes: listBytes,
   }),
   queues: operation({
     call: versioned((version) => call(7, nothing, listOf(queueStatus(version), 100_000))),
@@ -62,6 +72,22 @@ export type QueueOperations = {
 /** A backend whose queues can be listed and managed. */
 export interface ManagedBackend extends QueueBackend {
   readonly operations: QueueOperations
+}
+
+/** The options have been checked. */
+export function listJobs(
+  { operations }: ManagedBackend,
+  options: ListOptions,
+): Promise<readonly JobStatus[]> {
+  const { queue, state, before, limit = limits.listedDefault } = options
+  const { idempotencyKey, search, version } = options
+  const labels = Object.keys(options.labels ?? {}).length > 0 ? options.labels : undefined
+  const [filter, query] = [
+    { queue, state, before, limit },
+    { idempotencyKey, labels, search, version },
+  ]
+  const isSearch = hasNames(query) || (search ?? version) !== undefined
+  return isSearch ? operations.search({ ...filter, ...query }) : operations.list(filter)
 }
 
 /** Makes all operations from one way to carry them out. */

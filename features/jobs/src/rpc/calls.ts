@@ -6,6 +6,7 @@ import {
   type SentAnswer,
   type SentMessage,
   type StepTerms,
+  senderStandings,
 } from '../journal.ts'
 import * as limits from '../limits.ts'
 import {
@@ -21,6 +22,7 @@ import {
 } from './fields.ts'
 
 import {
+  addedIn4,
   type ChainedQuery,
   type Fault,
   faultField,
@@ -32,7 +34,7 @@ import {
   type Version,
 } from './records.ts'
 
-const { id, queue, count, time, span, position, hold, plainOrder, view, journalView } = forms
+const { id, agent, queue, count, time, span, position, hold, plainOrder, view, journalView } = forms
 const { entries, message, status, page, report, leaseTerms, assignment, greeting } = forms
 
 /** Without a `result`, it is a notice, which gets no answer. */
@@ -62,7 +64,15 @@ export function versioned<Params, Result>(
     version,
     legacy,
   })
-  return after(after({ ...formIn(1), version: 1 }, 2), 3)
+  return after(after(after({ ...formIn(1), version: 1 }, 2), 3), 4)
+}
+
+/** The same for a call that version 3 has added. */
+function changedIn4<Params, Result>(
+  formIn: (version: Version) => Call<Params, Result>,
+): Call<Params, Result> {
+  const legacy: Call<Params, Result> = { ...formIn(3), version: 3 }
+  return { ...formIn(4), number: legacy.number + 64, version: 4, legacy }
 }
 
 /** On a stream of the type `myelin-job-submit`, as are those of keeper/queue-operations.ts. */
@@ -89,19 +99,29 @@ export const submitterCalls = {
     record<JournalQuery>({ id, index: count, detail: oneOf(journalDetails) }),
     record<JournalPage>({ ...view, entries }),
   ),
-  answer: call(
-    36,
-    record<SentAnswer>({ ...message, wait: nameField, since: count, untilMs: time }),
-    flag,
+  answer: changedIn4((version) =>
+    call(
+      36,
+      record<SentAnswer>({
+        ...message,
+        wait: nameField,
+        since: count,
+        untilMs: time,
+        by: addedIn4(version, optional(nameField), undefined),
+      }),
+      flag,
+    ),
   ),
-  retryFrom: call(37, record({ id, from: nameField }), status(3)),
+  retryFrom: changedIn4((version) => call(37, record({ id, from: nameField }), status(version))),
+  /** For an order with labels, so that an earlier keeper refuses it. */
+  submitLabelled: call(39, forms.labelledOrder, nothing),
   input: call(38, record({ id, isWhole: flag }), optional(bytes(limits.valueBytesMax))),
 } as const
 
 /** On a stream of the type `myelin-job-work`, from the worker. */
 export const workerCalls = {
   /** Answers with nothing if the agent keeps no jobs. */
-  serve: versioned((version) => call(16, greeting, optional(leaseTerms(version)))),
+  serve: versioned((version) => call(16, greeting(version), optional(leaseTerms(version)))),
   /** How many jobs the stream may have brought in all. */
   limit: call(17, count),
   report: versioned((version) =>
@@ -124,6 +144,10 @@ export const workerCalls = {
     record<StepTerms>({ attempts: optional(whole(1, limits.attemptsMax)), backoffMs: span }),
   ),
   takeStart: call(26, record({ ...hold, limit: queue }), optional(span)),
+  /** What the keeper thinks of an agent that has sent a message to a job of the worker's queue. */
+  standing: call(27, agent, oneOf(senderStandings)),
+  /** For a job that the worker has run. It answers with the root of its tree. */
+  skipTree: call(28, id, optional(id)),
 } as const
 
 /** Both ends of that stream show that they are alive. Any other bytes do so too. */

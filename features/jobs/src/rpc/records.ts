@@ -21,6 +21,7 @@ import {
   type Schedule,
 } from '../backend.ts'
 import type { JobErrorCode } from '../errors.ts'
+import type { JobNames, JobSearch, Labels } from '../job-names.ts'
 import { jobIdPattern } from '../job-rules.ts'
 import {
   entryKinds,
@@ -33,6 +34,7 @@ import * as limits from '../limits.ts'
 import {
   agentPattern,
   cronPattern,
+  labelNamePattern,
   namePattern,
   queuePattern,
   tracePattern,
@@ -66,6 +68,8 @@ export interface Greeting {
   readonly insists: boolean
   /** The attempts that it still runs. */
   readonly holds: readonly Hold[]
+  /** That of its workflow. */
+  readonly version: number
 }
 
 export interface LeaseTerms {
@@ -108,6 +112,23 @@ export const faultField = record<Fault>({
   message: reason,
 })
 
+const label = record({
+  name: text(limits.labelNameBytesMax, labelNamePattern),
+  value: text(limits.labelBytesMax, namePattern),
+})
+const labelList = listOf(label, limits.labelsMax)
+const labels = optional<Labels>({
+  write: (writer, all) =>
+    labelList.write(
+      writer,
+      Object.entries(all).map(([name, value]) => ({ name, value })),
+    ),
+  read: (reader) => Object.fromEntries(labelList.read(reader).map((one) => [one.name, one.value])),
+})
+const key = optional(text(limits.keyBytesMax))
+export const namesField = record<JobNames>({ idempotencyKey: key, labels })
+export const versionField = whole(limits.firstVersion, limits.versionMax)
+
 const order = {
   id,
   queue,
@@ -119,7 +140,8 @@ const order = {
   timeLimitMs: optional(whole(1, limits.spanMsMax)),
   keepMs: whole(limits.keepMsMin, limits.spanMsMax),
   lane: whole(0, limits.lanesCount),
-  idempotencyKey: optional(text(limits.keyBytesMax)),
+  idempotencyKey: key,
+  labels: absent<Labels | undefined>(undefined),
   isAttemptsSet: absent<boolean | undefined>(undefined),
   trace,
 }
@@ -136,7 +158,14 @@ const plainOrder = record<JobOrder>({
 })
 export const orderField = record<JobOrder>({
   ...order,
-  orderingKey: optional(text(limits.keyBytesMax)),
+  orderingKey: key,
+  schedule: scheduleField,
+})
+const labelledOrder = record<JobOrder>({
+  ...order,
+  labels,
+  isAttemptsSet: optional(flag),
+  orderingKey: key,
   schedule: scheduleField,
 })
 
@@ -155,8 +184,8 @@ const journalView = record<JournalView>(view)
 const entries = listOf(record<JournalEntry>({ ...newEntry, atMs: count }), limits.pageEntriesMax)
 const message = { id, name: nameField, data: bytes(limits.messageBytesMax + 2 * proofBytesMax) }
 
-export type Version = 1 | 2 | 3
-export const latestVersion: Version = 3
+export type Version = 1 | 2 | 3 | 4
+export const latestVersion: Version = 4
 
 /** A field that version 2 has added, and what it is in version 1. */
 const added = <Value>(version: Version, field: Field<Value>, before: Value): Field<Value> =>
@@ -165,6 +194,13 @@ const added = <Value>(version: Version, field: Field<Value>, before: Value): Fie
 /** The same for version 3, which has steps. */
 const addedIn3 = <Value>(version: Version, field: Field<Value>, before: Value): Field<Value> =>
   version < 3 ? absent(before) : field
+
+/** The same for version 4, which has labels and the versions of workflows. */
+export const addedIn4 = <Value>(
+  version: Version,
+  field: Field<Value>,
+  before: Value,
+): Field<Value> => (version < 4 ? absent(before) : field)
 
 const status = (version: Version) =>
   record<JobStatus>({
@@ -195,6 +231,9 @@ const status = (version: Version) =>
     isBlocked: addedIn3(version, flag, false),
     schedule: addedIn3(version, scheduleField, undefined),
     parent: addedIn3(version, optional(id), undefined),
+    idempotencyKey: addedIn4(version, key, undefined),
+    labels: addedIn4(version, labels, undefined),
+    version: addedIn4(version, optional(versionField), undefined),
   })
 
 const queueStatus = (version: Version) =>
@@ -207,12 +246,13 @@ const queueStatus = (version: Version) =>
     dead: count,
     cancelled: count,
     workers: listOf(
-      record({
+      record<QueueStatus['workers'][number]>({
         agent,
         concurrency: count,
         running: count,
         isFailing: added(version, flag, false),
         isDraining: added(version, flag, false),
+        version: addedIn4(version, optional(versionField), undefined),
       }),
       100_000,
     ),
@@ -281,26 +321,38 @@ const assignment = (version: Version) =>
     isOnlyAttempt: added(version, flag, false),
     isolation: added(version, optional(isolation), undefined),
     journal: addedIn3(version, optional(journalView), undefined),
+    hasParent: addedIn4(version, optional(flag), undefined),
   })
 
-const filter = record<JobFilter>({
+const filtered = {
   queue: optional(queue),
   state: optional(oneOf(jobStates)),
   before: optional(id),
   limit: whole(1, limits.listedMax),
+}
+const filter = record<JobFilter>(filtered)
+const search = record<JobSearch>({
+  ...filtered,
+  idempotencyKey: key,
+  labels,
+  search: key,
+  version: optional(versionField),
 })
 
-const greeting = record<Greeting>({
-  queue,
-  concurrency: whole(1, limits.concurrencyMax),
-  number: count,
-  insists: flag,
-  holds: listOf(record<Hold>(hold), 10 * limits.concurrencyMax),
-})
+const greeting = (version: Version) =>
+  record<Greeting>({
+    queue,
+    concurrency: whole(1, limits.concurrencyMax),
+    number: count,
+    insists: flag,
+    holds: listOf(record<Hold>(hold), 10 * limits.concurrencyMax),
+    version: addedIn4(version, versionField, limits.firstVersion),
+  })
 
 /** What calls are made of, beside the fields that are also stored. */
 export const forms = {
   id,
+  agent,
   queue,
   count,
   time,
@@ -308,6 +360,7 @@ export const forms = {
   position,
   hold,
   plainOrder,
+  labelledOrder,
   view,
   journalView,
   entries,
@@ -319,5 +372,6 @@ export const forms = {
   leaseTerms,
   assignment,
   filter,
+  search,
   greeting,
 } as const

@@ -4,11 +4,9 @@
 // before the next. When only open calls are left, the job goes to sleep. Their promises then settle only
 // if the run stays in memory until it wakes, so a sleep runs no `catch` or `finally` of the handler.
 
-import type { Clock } from '@myelin/base'
+import type { Clock, Tracer } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import { cancelledJob, hasCode, type JobError, jobError, lostLease } from '../errors.ts'
-import type { JobSteps } from '../handler.ts'
-import { childTermsOf } from '../job-order.ts'
 import type { StepOptions } from '../options.ts'
 import { decodeValue } from '../values.ts'
 import { type StepChange, warnOfStepChange, warnOfUnawaitedCall } from '../warnings.ts'
@@ -22,6 +20,9 @@ import { currentStep, type ExecutionParts, StepExecution } from './step-executio
 interface Call extends PromiseWithResolvers<unknown> {
   readonly promise: ObservedPromise
   readonly name: string
+  /** The span in which the handler has called it. */
+  readonly trace: string | undefined
+  parse?: ((value: unknown) => Promise<unknown>) | undefined
   step?: Pick<ExecutionParts, 'work' | 'options'>
   hasBegun?: boolean
   wasOpen?: boolean
@@ -33,26 +34,15 @@ export interface StepsParts {
   readonly id: string
   readonly replay: Replay
   readonly clock: Clock
+  readonly tracer: Tracer
+  /** That of the present attempt. */
+  trace(): string | undefined
   /** Undefined if the program has not chosen, and so is warned where the rules differ. */
   readonly legacySteps: boolean | undefined
   /** Whether the handler could go on after a sleep. */
   isResumable(): boolean
   /** Called when the handler is to learn that it only cleans up. */
   cancelled(reason: JobError): void
-}
-
-/** `open` is called by each of them. */
-export function stepMethods(open: () => HandlerSteps): JobSteps {
-  return {
-    step: (name: string, work: () => unknown, options?: StepOptions) =>
-      open().step(name, work, options),
-    sleep: (name, time) => open().wait(name, (replay) => replay.sleep(name, time)),
-    receive: (name, options) =>
-      open().wait(name, (replay) => replay.receive(name, options, open().delivered)),
-    child: (name, queue, input, options) =>
-      open().wait(name, (replay) => replay.child(name, childTermsOf(queue, input, options))),
-    retryAfter: (delayMs) => open().retryAfter(delayMs),
-  } as JobSteps
 }
 
 export class HandlerSteps {
@@ -105,8 +95,16 @@ export class HandlerSteps {
     })
   }
 
-  wait(name: string, decide: (replay: Replay) => Promise<Decision>): Promise<unknown> {
-    return this.#call(name, () => decide(this.#replay))
+  /** With `parse`, the handler gets what that makes of the value. */
+  wait(
+    name: string,
+    decide: (replay: Replay, trace: string | undefined) => Promise<Decision>,
+    parse?: Call['parse'],
+  ): Promise<unknown> {
+    return this.#call(name, (call) => {
+      call.parse = parse
+      return decide(this.#replay, call.trace)
+    })
   }
 
   retryAfter(delayMs: number): Promise<unknown> {
@@ -203,7 +201,8 @@ export class HandlerSteps {
   }
 
   #newCall(name: string): Call {
-    const call = { name, ...ObservedPromise.withResolvers<unknown>() } as Call
+    const trace = this.#parts.tracer.active()
+    const call = { name, trace, ...ObservedPromise.withResolvers<unknown>() } as Call
     this.#unsettled.add(call)
     if (this.#stopped !== undefined) this.stop()
     return call
@@ -260,8 +259,14 @@ export class HandlerSteps {
     })
     call.hasBegun = true
     this.#running.add(step)
-    step.start()
+    const span = this.#parts.tracer.begin(`step ${name}`, {
+      kind: 'internal',
+      parent: call.trace ?? this.#parts.trace(),
+      attributes: { 'myelin.job.id': this.#parts.id, 'myelin.step.attempt': steps.attemptOf(name) },
+    })
+    span.run(() => step.start())
     const ending = await step.ended
+    span.end('result' in ending || step.isPostponed ? undefined : 'failed')
     if (this.#stopped !== undefined) return
     const { options } = call.step ?? {}
     call.ending = ending
@@ -277,7 +282,7 @@ export class HandlerSteps {
   }
 
   readonly #fail = (error: unknown): undefined => {
-    if (this.#stopped === undefined) this.#replay.fail(error)
+    if (this.#stopped === undefined) void this.#replay.fail(error)
   }
 
   #cancel(): void {
@@ -333,6 +338,8 @@ export class HandlerSteps {
     this.#unsettled.delete(call)
     this.#schedule()
     if (kind !== 'step' && call.wasOpen) this.#overtaken = [...this.#running]
+    if (fault === undefined && call.parse)
+      return void this.hold(call.parse(value).then(call.resolve, call.reject))
     if (fault === undefined)
       return void call.resolve(kind === 'receive' ? from && { value, from } : value)
     const { ending } = call

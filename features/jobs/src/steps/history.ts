@@ -10,7 +10,6 @@ import { awaitedTypesMax } from '../limits.ts'
 import type { decodeValue } from '../values.ts'
 import type { Inbox } from './inbox.ts'
 import type { CallRecord, JournalIndex } from './journal-index.ts'
-import type { VerifiedMessage } from './signed-message.ts'
 
 /** A step, wait or child of a job, or a message that no wait has taken. Times are Unix time in ms, by the keeper's clock. */
 export interface HistoryEntry {
@@ -30,10 +29,14 @@ export interface HistoryEntry {
   readonly value?: unknown
   /** The agent whose signature the message has. */
   readonly from?: AgentId | undefined
+  /** The person whom that agent has named with its answer. */
+  readonly by?: string | undefined
   /** The type of message that a wait takes, what it asks, and what names this asking for `answer`. */
   readonly type?: string | undefined
   readonly question?: unknown
   readonly digest?: string | undefined
+  /** The only values that it takes. */
+  readonly choices?: readonly string[] | undefined
   /** The id of a child. */
   readonly child?: string | undefined
 }
@@ -47,7 +50,7 @@ export interface ReadJournal {
 
 /** In the order in which they have begun. */
 export function historyOf(journal: ReadJournal, withResults: boolean): readonly HistoryEntry[] {
-  const { index, inbox, decode } = journal
+  const { index } = journal
   const calls = Array.from(index.calls, ([name, call]) => ({
     at: call.firstIndex,
     entry: entryOf(journal, { name, call, withResults }),
@@ -56,7 +59,7 @@ export function historyOf(journal: ReadJournal, withResults: boolean): readonly 
     .filter((at) => !index.takers.has(at))
     .map((at): { at: number; entry: HistoryEntry } => {
       const { name, atMs: startedMs } = index.entries[at] as JournalEntry
-      const signed = signedPart(inbox.at(at), decode)
+      const signed = signedPart(journal, at)
       return { at, entry: { kind: 'message', name, state: 'unread', startedMs, ...signed } }
     })
   return [...calls, ...messages].sort((a, b) => a.at - b.at).map(({ entry }) => entry)
@@ -76,9 +79,10 @@ export function isAsking({ state, sleep }: JobStatus, { ask, outcome }: CallReco
 }
 
 function entryOf(
-  { status, index, inbox, decode }: ReadJournal,
+  journal: ReadJournal,
   { name, call, withResults }: { name: string; call: CallRecord; withResults: boolean },
 ): HistoryEntry {
+  const { status, index, decode } = journal
   const { outcome, ask, deadlineMs, firstMs, failures } = call
   const kind = kindOf(call)
   const end = call.child?.end === undefined ? undefined : index.childEnd(call.child.end)
@@ -113,8 +117,9 @@ function entryOf(
     ...(failures && { failures: failures.map(({ atMs, message }) => ({ atMs, error: message })) }),
     ...(result?.length && { value: decode('step result', result) }),
     ...(ask && { type: ask.type, digest: askDigest(ask) }),
+    ...(ask?.choices && { choices: ask.choices }),
     ...(ask?.question.length && { question: decode('question', ask.question) }),
-    ...(kind === 'wait' && !isSilent && signedPart(inbox.at(outcome?.source ?? -1), decode)),
+    ...(kind === 'wait' && !isSilent && signedPart(journal, outcome?.source ?? -1)),
     ...(kind === 'child' && { child: childJobId(status, index.childName(name)) }),
   }
 }
@@ -126,9 +131,10 @@ function kindOf({ outcome, ask, isChild, failures, start }: CallRecord): History
 }
 
 function signedPart(
-  message: VerifiedMessage | undefined,
-  decode: typeof decodeValue,
-): Pick<HistoryEntry, 'from' | 'value' | 'error'> {
+  { index, inbox, decode }: ReadJournal,
+  at: number,
+): Pick<HistoryEntry, 'from' | 'by' | 'value' | 'error'> {
+  const [message, { by }] = [inbox.at(at), index.senderFacts(at)]
   if (message === undefined) return { error: 'the message lacks a valid signature' }
-  return { from: message.from, value: decode('message', message.value) }
+  return { from: message.from, ...(by && { by }), value: decode('message', message.value) }
 }

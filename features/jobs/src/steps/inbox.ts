@@ -2,6 +2,7 @@
 // believed: its signature is checked, and no copy of it is taken a second time.
 
 import type { JournalEntry } from '../journal.ts'
+import { decodeValue } from '../values.ts'
 import type { JournalIndex } from './journal-index.ts'
 import type { Ask } from './notes.ts'
 import {
@@ -14,6 +15,15 @@ import {
 /** A wait for a message. */
 export interface Wanted extends Pick<Ask, 'type' | 'question'> {
   readonly name: string
+  readonly choices?: readonly string[] | undefined
+}
+
+export function isChoice(choices: Wanted['choices'], value: Uint8Array): boolean {
+  return choices?.includes(decodeValue('message', value) as string) !== false
+}
+
+export function choicesText(choices: Wanted['choices'] = []): string {
+  return choices.map((choice) => `"${choice}"`).join(', ')
 }
 
 export class Inbox {
@@ -54,10 +64,11 @@ export class Inbox {
   }
 
   /** Why the message cannot end this wait, whoever has sent it. */
-  misfit({ name, type, question }: Wanted, index: number): string | undefined {
+  misfit({ name, type, question, choices }: Wanted, index: number): string | undefined {
     const message = this.at(index)
     if (message === undefined) return 'lacks a valid signature'
     if (message.type !== type) return `has the type "${message.type}"`
+    if (!isChoice(choices, message.value)) return `is none of the choices ${choicesText(choices)}`
     if (message.answers === undefined)
       return question.length === 0
         ? undefined

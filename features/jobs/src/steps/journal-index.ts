@@ -3,7 +3,7 @@
 import { hexEncode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type JobError, jobError } from '../errors.ts'
-import type { JournalEntry } from '../journal.ts'
+import type { JournalEntry, SenderFacts } from '../journal.ts'
 import { journalBytesMax } from '../limits.ts'
 import { decodeField, type Field } from '../rpc/fields.ts'
 import {
@@ -22,8 +22,10 @@ export interface CallRecord {
   readonly firstMs: number
   outcome?: StoredOutcome | undefined
   endedMs?: number
+  outcomeIndex?: number
   deadlineMs?: number | undefined
-  ask?: Ask & { readonly index: number }
+  ask?: Ask & { readonly index: number; readonly choices: readonly string[] | undefined }
+  nextChoices?: readonly string[] | undefined
   /** The indexes of the messages that the wait has not accepted. */
   aside?: Set<number>
   failures?: (FailedAttempt & { readonly atMs: number })[]
@@ -53,6 +55,8 @@ export class JournalIndex {
   readonly takers: Map<number, string> = new Map()
   /** The steps with `isCleanUp` that have begun. */
   readonly cleanUps: Set<string> = new Set()
+  /** The calls that the code of the handler has left out. */
+  readonly unused: Set<string> = new Set()
   lastOrder = 0
   bytes = 0
   skippedMs = 0
@@ -83,6 +87,13 @@ export class JournalIndex {
 
   childEnd(index: number): ChildEnd {
     return dataOf(childEndField, this.entries[index])
+  }
+
+  /** Of the message at this index. */
+  senderFacts(index: number): SenderFacts {
+    const before = this.entries[index - 1]
+    const note = before && noteOf(before)
+    return note?.tag === 'sender' ? note.content : {}
   }
 
   /** The name of the entries that start and end this child. */
@@ -117,6 +128,7 @@ export class JournalIndex {
     const outcome = dataOf(outcomeField, entry)
     call.outcome = outcome
     call.endedMs = entry.atMs
+    call.outcomeIndex = this.entries.length - 1
     if (this.#hasCancellation && outcome.fault?.code === 'JOB_CANCELLED') this.#cancelled.add(call)
     this.unawaited.delete(entry.name)
     this.lastOrder = Math.max(this.lastOrder, outcome.order)
@@ -136,7 +148,12 @@ export class JournalIndex {
 
   #addNote(name: string, { tag, content }: Note, counts: boolean): void {
     const index = this.entries.length - 1
-    if (tag === 'ask') this.#call(name).ask = { ...content, index }
+    if (tag === 'ask') {
+      const call = this.#call(name)
+      call.ask = { ...content, index, choices: call.nextChoices }
+      call.nextChoices = undefined
+    } else if (tag === 'choices') this.#call(name).nextChoices = content
+    else if (tag === 'unused') for (const one of content) this.unused.add(one)
     else if (tag === 'aside') this.#call(name).aside = new Set(this.#call(name).aside).add(content)
     else if (tag === 'attempt') this.#addAttempt(this.#call(name), content, counts)
     else if (tag === 'rewind') this.#rewind(this.#call(name).firstIndex)
@@ -145,7 +162,7 @@ export class JournalIndex {
     else if (tag === 'cancel') {
       this.isCancelled ||= counts
       this.#hasCancellation = true
-    } else {
+    } else if (tag === 'skip') {
       this.skippedMs += content
       for (const call of this.calls.values())
         if (call.deadlineMs !== undefined && call.outcome === undefined) call.deadlineMs -= content
@@ -176,6 +193,7 @@ export class JournalIndex {
       if (firstIndex < from) continue
       this.calls.delete(name)
       this.cleanUps.delete(name)
+      this.unused.delete(name)
       if (outcome?.call === 'receive' && outcome.source !== undefined)
         this.takers.set(outcome.source, '')
       if (!isChild) continue

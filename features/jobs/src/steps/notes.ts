@@ -3,7 +3,7 @@
 // A note is stored as a `failure` of the attempt 0, which no run has. So earlier keepers store it, and
 // earlier workers pass over it.
 
-import type { NewEntry } from '../journal.ts'
+import type { NewEntry, SenderFacts } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { agentPattern } from '../options.ts'
 import {
@@ -61,6 +61,12 @@ interface Contents {
   /** So many ms pass at once for all deadlines before it. */
   skip: number
   start: Start
+  /** It stands right before the message of that sender. */
+  sender: SenderFacts
+  /** Those of the next `ask` of the wait. */
+  choices: readonly string[]
+  /** The handler no longer comes to these calls, and that has been reported. */
+  unused: readonly string[]
 }
 
 export type Note = { [Tag in keyof Contents]: { tag: Tag; content: Contents[Tag] } }[keyof Contents]
@@ -88,6 +94,13 @@ const forms: { readonly [Tag in keyof Contents]: Field<Contents[Tag]> } = {
   cancel: nothing as Field<undefined>,
   skip: span,
   start: record<Start>({ isCleanUp: flag, isOnce: flag }),
+  sender: record<SenderFacts>({
+    pass: optional(bytes(limits.credentialBytesMax)),
+    certificate: optional(bytes(limits.credentialBytesMax)),
+    by: optional(text(limits.stepNameBytesMax)),
+  }),
+  choices: listOf(text(limits.stepNameBytesMax), limits.choicesMax),
+  unused: listOf(text(limits.stepNameBytesMax), limits.journalLengthMax),
 }
 const tags = Object.keys(forms) as readonly (keyof Contents)[]
 
@@ -110,6 +123,14 @@ export function noteEntry<Tag extends keyof Contents>(
   const value = encodeField(noteField, { tag, content } as Note)
   const outcome = { ...blankOutcome, call: 'step', order: 0, value } as const
   return { kind: 'failure', name, data: encodeField(failureField, { attempt: 0, outcome }) }
+}
+
+/** Undefined if there is nothing to keep. */
+export function senderNote({ pass, by, ...shown }: SenderFacts): NewEntry | undefined {
+  const isSmall = (shown.certificate?.length ?? 0) <= limits.credentialBytesMax
+  const certificate = isSmall ? shown.certificate : undefined
+  if ((pass ?? certificate ?? by) === undefined) return undefined
+  return noteEntry('sender', 'myelin: sender', { pass, certificate, by })
 }
 
 /** Undefined for any other entry, and for a note of a later version. */

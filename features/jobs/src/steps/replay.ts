@@ -4,7 +4,7 @@
 
 import { describeError } from '@myelin/base'
 import type { JobOrder } from '../backend.ts'
-import { hasCode, jobError } from '../errors.ts'
+import { asMisfit, hasCode, isMisfit, jobError } from '../errors.ts'
 import type { Sleep } from '../journal.ts'
 import * as limits from '../limits.ts'
 import {
@@ -16,6 +16,7 @@ import {
   stepRules,
 } from '../options.ts'
 import type { CallKind } from './entries.ts'
+import { JournalFit } from './journal-fit.ts'
 import { JournalWatch } from './journal-watch.ts'
 import { noteEntry } from './notes.ts'
 import { ReplayedParts } from './replayed-parts.ts'
@@ -54,17 +55,20 @@ export class Replay {
   onNews: (() => void) | undefined
   readonly #journal: RunJournal
   readonly #waits: WaitCalls
+  readonly #fit: JournalFit
   /** Those that have not ended, in the order of their calls. */
   readonly #calls = new Map<string, Call>()
   #watch: JournalWatch | undefined
   #declaring: Promise<void> | undefined
 
-  constructor(terms: RunTerms, host: RunHost) {
+  constructor(terms: RunTerms, host: RunHost, reportChange?: RunJournal['reportChange']) {
     const journal = new RunJournal(terms, host)
     this.#journal = journal
     this.output = new ReplayedParts(() => journal.host.reports, host.lease.checkpoint?.index ?? 0)
     this.steps = new StepCalls(journal, this.output)
     this.#waits = new WaitCalls(journal)
+    this.#fit = new JournalFit(journal, this.#waits)
+    if (reportChange !== undefined) journal.reportChange = reportChange
   }
 
   /** Whether the job was cancelled, and only cleans up. */
@@ -91,6 +95,13 @@ export class Replay {
   async load(): Promise<void> {
     const { lease, startMs } = this.#journal.host
     if (lease.journal !== undefined) await this.#journal.load(lease.journal, startMs)
+    this.#fit.begin()
+  }
+
+  /** The handler has returned. If it has left out stored calls, this may end the run. */
+  async checkEnd(): Promise<void> {
+    if (this.#fit.isComplete || this.#fit.isEnding) return
+    await this.#fit.reportUnreached(undefined).catch((error) => this.#interrupt(error))
   }
 
   /** Goes on under the lease of a wake-up. After false, it is of no more use. */
@@ -101,7 +112,19 @@ export class Replay {
   }
 
   /** Call it with whatever another method throws. A misuse would recur in each attempt, so it ends the job. */
-  fail(error: unknown): void {
+  async fail(error: unknown): Promise<void> {
+    if (!isMisfit(error) || !this.#fit.waitsForFit) this.#interrupt(error)
+    else if (!this.#fit.isEnding)
+      await this.#fit.ask(error.message).catch((other) => this.#interrupt(other))
+  }
+
+  /** The input does not fit the contract of the worker. If the job has stored calls, it has fitted another. */
+  async refuseInput(reason: string): Promise<void> {
+    const error = jobError('JOB_INPUT', reason)
+    await this.fail(this.#journal.index.calls.size > 0 ? asMisfit(error) : error)
+  }
+
+  #interrupt(error: unknown): void {
     const outcome = hasCode(error, 'JOB_INPUT') ? 'refused' : 'failed'
     const isOwn = hasCode(error, 'JOB_INPUT', 'JOB_PROTOCOL', 'JOB_FORBIDDEN')
     this.#journal.host.interrupt(
@@ -211,6 +234,11 @@ export class Replay {
   suspend({ isResumable }: { readonly isResumable: boolean }): void {
     const journal = this.#journal
     const open = [...this.#calls].flatMap(([name, { open }]) => (open ? { ...open, name } : []))
+    if (this.#fit.isEnding) return
+    const next = this.#fit.isComplete ? undefined : open.find(({ isNew }) => isNew)
+    if (next !== undefined)
+      return void this.#fit.reportUnreached(next.name).catch((error) => this.#interrupt(error))
+    if (this.#fit.isComplete) this.#fit.withdrawQuestion()
     if (open.length === 0) throw jobError('JOB_INPUT', 'the job has no open wait')
     const cleanUp = open.some(({ isHeld }) => isHeld) ? journal.unreachedCleanUp : undefined
     if (cleanUp !== undefined) {
@@ -226,7 +254,9 @@ export class Replay {
     const isDue = open.some((call) => this.#isDue(call.name, call))
     const leftMs = isDue ? 0 : Math.max(0, Math.ceil(untilMs - journal.nowMs))
     const keptMs = messages.length > 0 ? limits.skippedWaitMs : 0
-    const skips = journal.terms.skipsTime && children === 0 && !this.steps.isLimited
+    // The backend skips the time of a tree (tree-time.ts).
+    const isInTree = children > 0 || journal.host.lease.hasParent
+    const skips = journal.terms.skipsTime && !isInTree && !this.steps.isLimited
     const skippedMs = skips && leftMs < Infinity ? Math.max(0, leftMs - keptMs) : 0
     if (skippedMs > 0) void journal.append(noteEntry('skip', 'skip', skippedMs))
     const delayMs = leftMs === Infinity ? undefined : Math.min(leftMs - skippedMs, limits.spanMsMax)
@@ -240,6 +270,7 @@ export class Replay {
     terms: { readonly isOfSteps: boolean; readonly isResumable: boolean },
   ): void {
     this.#requireJournal()
+    if (this.#fit.isEnding) return
     const checkedMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
     const delayMs = this.#journal.terms.skipsTime ? 0 : checkedMs
     const { isOfSteps, isResumable } = terms
@@ -276,10 +307,15 @@ export class Replay {
     return open.untilMs() <= knownMs || open.hasNews?.() === true
   }
 
-  async #enter(name: string, look: Look, rival?: Call['rival']): Promise<Decision> {
+  async #enter(name: string, given: Look, rival?: Call['rival']): Promise<Decision> {
     const journal = this.#journal
+    const kind = journal.called.get(name) as CallKind
+    const look: Look = () => {
+      const held = this.#fit.hold(kind, name, this.onNews !== undefined)
+      return held === undefined ? given() : Promise.resolve(held)
+    }
     this.#calls.set(name, { look, open: undefined, rival })
-    if (journal.index.cleanUps.has(name)) this.onNews?.()
+    if (this.#fit.reach(name) || journal.index.cleanUps.has(name)) this.onNews?.()
     if (journal.terms.cleansUp && !journal.index.cleansUp) {
       this.#declaring ??= journal.append(noteEntry('cleans-up', 'clean-up', undefined))
       await this.#declaring
@@ -320,7 +356,7 @@ export class Replay {
       untilMs: () => open().reduce((least, call) => Math.min(least, this.#timeOf(call)), Infinity),
       listens: () => hearsCancellation() || open().some(({ type, isChild }) => type ?? isChild),
       heard: onNews,
-      failed: (error) => hasCode(error, 'JOB_PROTOCOL') && this.fail(error),
+      failed: (error) => hasCode(error, 'JOB_PROTOCOL') && this.#interrupt(error),
     })
     this.#watch.update()
   }
@@ -346,9 +382,11 @@ export class Replay {
     if (this.#journal.called.has(name))
       throw jobError('JOB_INPUT', `the name "${name}" is used twice; in a loop, add a number to it`)
     if (stored !== call)
-      throw jobError(
-        'JOB_INPUT',
-        `the ${call} "${name}" was stored as a ${stored}; give it a new name`,
+      throw asMisfit(
+        jobError(
+          'JOB_INPUT',
+          `the ${call} "${name}" was stored as a ${stored}; give it a new name`,
+        ),
       )
     if (this.#journal.called.set(name, call).size > limits.stepsMax)
       throw jobError('JOB_INPUT', `it has more than ${limits.stepsMax} steps and waits`)

@@ -3,22 +3,15 @@
 import { type Clock, equalBytes, type Logger, Mutex, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Reports } from '../attempt-reports.ts'
-import type { Lease } from '../backend.ts'
+import type { Lease, SenderQuery } from '../backend.ts'
 import { cancelledJob, type JobError } from '../errors.ts'
 import type { JournalView, NewEntry, Sleep, StepServices } from '../journal.ts'
+import type { WorkOptions } from '../options.ts'
 import { isUnknownCall } from '../rpc/rpc-stream.ts'
+import { warnOfChangedCode } from '../warnings.ts'
 import { blankOutcome, type CallKind, type StoredOutcome } from './entries.ts'
 import { JournalIndex } from './journal-index.ts'
 import { outcomeEntry, RunFailures } from './run-failures.ts'
-
-export interface Answer {
-  /** Whether the wait names its sender. */
-  readonly isNamed: boolean
-  /** Whether a keeper has admitted the sender to a session, or an earlier attempt has taken the message. */
-  readonly wasAdmitted: boolean
-  /** That of the job. */
-  readonly id?: string
-}
 
 /** What a worker gives all its runs. */
 export interface RunTerms {
@@ -31,8 +24,8 @@ export interface RunTerms {
   readonly cleansUp?: boolean | undefined
   readonly skipsTime?: boolean | undefined
   readonly legacySteps?: boolean | undefined
-  /** `isNamed` says that the sender is in the option `from` of the wait. */
-  mayAnswer(sender: AgentId, wait: Answer): boolean
+  readonly onChangedCode?: WorkOptions['onChangedCode']
+  mayAnswer(lease: Lease, query: SenderQuery): Promise<boolean>
 }
 
 /** How a run ends that has nothing left to do but wait. */
@@ -73,6 +66,8 @@ export interface OpenCall {
   readonly isChild?: boolean
   readonly isStep?: boolean
   readonly isHeld?: boolean
+  /** Whether it is new work that waits until the handler has come to all stored calls. */
+  readonly isNew?: boolean
   readonly isCleanUp?: boolean | undefined
   /** Whether only a new run of the handler can go on with it. */
   readonly needsRestart?: boolean
@@ -86,6 +81,8 @@ export class RunJournal {
   readonly index: JournalIndex = new JournalIndex()
   readonly failures: RunFailures = new RunFailures(this.index.unawaited)
   host: RunHost
+  /** Tells the programmer of the handler that its code does not fit the journal. */
+  reportChange: (reason: string) => void = (reason) => warnOfChangedCode(this.terms.queue, reason)
   /** The rights on which outcomes rest, to be checked again at each wake-up. */
   readonly rights: Map<string, () => Promise<boolean>> = new Map()
   /** The kinds of the calls that the handler has made, by their names. */

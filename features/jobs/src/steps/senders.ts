@@ -8,9 +8,5 @@ export function acceptsSender(
   { lease, reports }: Pick<RunHost, 'lease' | 'reports'>,
   query: SenderQuery,
 ): Promise<boolean> {
-  if (lease.acceptsSender !== undefined) return lease.acceptsSender(query)
-  const { sender, isNamed, wasTaken } = query
-  const wasAdmitted = wasTaken || lease.admits === undefined
-  const isAllowed = (): boolean => terms.mayAnswer(sender, { isNamed, wasAdmitted, id: lease.id })
-  return reports.insist(async () => (await lease.admits?.(sender, isAllowed)) ?? isAllowed())
+  return lease.acceptsSender?.(query) ?? reports.insist(() => terms.mayAnswer(lease, query))
 }

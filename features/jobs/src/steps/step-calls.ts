@@ -38,6 +38,8 @@ interface Step {
   refusal?: JobError | undefined
 }
 
+export const limitRemark = 'a step waits for the rate limit'
+
 export class StepCalls {
   /** The error of the last step that waits for another attempt, if that is one of the job too. */
   pendingFailure: JobError | undefined
@@ -255,7 +257,7 @@ export class StepCalls {
       if (!waitMs) return undefined
       this.#limitedMs.set(limit, journal.nowMs + waitMs)
     }
-    this.remark = `a step waits for the rate limit "${limit}"`
+    this.remark = `${limitRemark} "${limit}"`
     return this.#limitedMs.get(limit)
   }
 

@@ -1,9 +1,8 @@
 // The sleeps, waits for messages and children of one run, and whether each has ended.
 
 import { emptyBytes } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
 import type { JobOrder } from '../backend.ts'
-import { hasCode, type JobError, jobError } from '../errors.ts'
+import { asMisfit, hasCode, type JobError, jobError } from '../errors.ts'
 import type { NewEntry } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { checkOptions, type ReceiveOptions, receiveRules } from '../options.ts'
@@ -68,11 +67,13 @@ export class WaitCalls {
     const journal = this.#journal
     const { index } = journal
     const { type = name, from, timeoutMs } = options
+    const choices = options.choices && [...options.choices]
     const question = encodeValue('question', options.question ?? undefined)
     const wait: Receiving = {
       name,
       type,
       question,
+      choices,
       from,
       timeoutMs,
       refusedMs: undefined,
@@ -91,8 +92,7 @@ export class WaitCalls {
         const ended = await journal.decide('receive', name, { source })
         return { ...ended, value, ...(from && { from }) }
       }
-      const asks =
-        isAsked || this.#isAsked(wait) ? [] : [noteEntry('ask', name, { type, question, from })]
+      const asks = isAsked || this.#isAsked(wait) ? [] : askEntries(wait)
       isAsked = true
       await deadline.open(...asks)
       // Another worker or a new role may accept a message that was refused, so it looks again after pauses that double.
@@ -125,7 +125,8 @@ export class WaitCalls {
       if (unstarted !== undefined && index.calls.get(name)?.child === undefined) {
         const held = journal.heldBack()
         if (held !== undefined) return held
-        const { lease, trace } = journal.host
+        const { lease } = journal.host
+        const trace = unstarted.trace ?? journal.host.trace
         const order = { ...unstarted, id: lease.id, keepMs: limits.keepMsMin, trace }
         const data = encodeField(childStartField, { order, proof: undefined })
         await journal.goOn({ kind: 'child', name: index.childName(name), data })
@@ -162,9 +163,11 @@ export class WaitCalls {
     }
   }
 
-  #isAsked({ name, type, question, from }: Receiving): boolean {
+  #isAsked({ name, type, question, from, choices }: Receiving): boolean {
     const { ask } = this.#journal.index.calls.get(name) ?? {}
-    const isSame = ask?.type === type && `${ask.from}` === `${from}`
+    const isSame =
+      ask?.type === type &&
+      JSON.stringify([ask.from, ask.choices]) === JSON.stringify([from, choices])
     return isSame && questionDigest(ask.question) === questionDigest(question)
   }
 
@@ -175,7 +178,7 @@ export class WaitCalls {
     for (const at of inbox.candidates(wait)) {
       const misfit = inbox.misfit(wait, at)
       const message = inbox.at(at) as VerifiedMessage
-      if (misfit === undefined && (await this.#accepts(wait, message.from, false))) {
+      if (misfit === undefined && (await this.#accepts(wait, at, false))) {
         inbox.take(message, wait.name)
         this.remark = undefined
         return at
@@ -199,22 +202,24 @@ export class WaitCalls {
     if (source === undefined && wait.timeoutMs !== undefined) return bare
     if (source === undefined) throw unreplayable(wait, 'it has timed out, and now has no timeout')
     const inbox = this.#inbox
-    const misfit = inbox.misfit(wait, source)
+    const misfit = inbox.misfit({ ...wait, choices: undefined }, source)
     if (misfit !== undefined) throw unreplayable(wait, `its message ${misfit}`)
     const message = inbox.at(source) as VerifiedMessage
     if (!inbox.isFree(message, wait.name)) throw unreplayable(wait, 'another wait has its message')
     inbox.take(message, wait.name)
-    if (await this.#accepts(wait, message.from, true))
+    if (await this.#accepts(wait, source, true))
       return { ...bare, value: message.value, from: message.from }
     throw unreplayable(wait, `a message "${wait.type}" ${refusalOf(wait, message)}`)
   }
 
-  async #accepts({ from }: Receiving, sender: AgentId, isTaken: boolean): Promise<boolean> {
-    if (from?.includes(sender) === false) return false
+  async #accepts({ from }: Receiving, at: number, isTaken: boolean): Promise<boolean> {
     const journal = this.#journal
+    const sender = (this.#inbox.at(at) as VerifiedMessage).from
+    if (from?.includes(sender) === false) return false
+    const { pass, certificate } = journal.index.senderFacts(at)
     const isNamed = from !== undefined
     const accepts = (wasTaken: boolean): Promise<boolean> =>
-      acceptsSender(journal.terms, journal.host, { sender, isNamed, wasTaken })
+      acceptsSender(journal.terms, journal.host, { sender, isNamed, wasTaken, pass, certificate })
     const isAccepted = await accepts(isTaken)
     if (isAccepted) journal.rights.set(`sender ${sender} ${isNamed}`, () => accepts(true))
     return isAccepted
@@ -236,6 +241,11 @@ export class WaitCalls {
   }
 }
 
+function askEntries({ name, type, question, from, choices }: Receiving): readonly NewEntry[] {
+  const ask = noteEntry('ask', name, { type, question, from })
+  return choices === undefined ? [ask] : [noteEntry('choices', name, choices), ask]
+}
+
 function isCancellation(outcome: StoredOutcome | undefined): outcome is StoredOutcome {
   return outcome?.fault?.code === 'JOB_CANCELLED'
 }
@@ -246,7 +256,9 @@ function refusalOf({ from }: Receiving, message: VerifiedMessage): string {
 
 function unreplayable({ name }: Receiving, why: string): JobError {
   const mend = 'to ask again, retry the job from that wait'
-  return jobError('JOB_FORBIDDEN', `the wait "${name}" cannot be replayed: ${why}; ${mend}`)
+  return asMisfit(
+    jobError('JOB_FORBIDDEN', `the wait "${name}" cannot be replayed: ${why}; ${mend}`),
+  )
 }
 
 /** A time in the past is no delay. */

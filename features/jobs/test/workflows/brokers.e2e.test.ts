@@ -44,7 +44,7 @@ for (const { name, skip, server } of servers) {
     const [child] = await submitter.jobs.list({ queue: 'leaf' })
     const hand = await worker()
     // No agent can change the parent while it has a later format.
-    await insides.setFormat(key, 4)
+    await insides.setFormat(key, 5)
     hand.jobs.work('leaf', () => 7)
     await (await submitter.jobs.get(child?.id ?? '')).result()
     await hand.close()
@@ -62,7 +62,7 @@ for (const { name, skip, server } of servers) {
     const second = await submitter.jobs.submit('q', 2, { orderingKey: 'a' })
     const key = (await insides.keys()).find((one) => !known.includes(one)) ?? ''
     const hand = await worker()
-    await insides.setFormat(key, 4)
+    await insides.setFormat(key, 5)
     hand.jobs.work('q', () => {})
     await first.result()
     await hand.close()

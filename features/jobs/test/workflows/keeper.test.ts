@@ -30,12 +30,13 @@ const slow = { tags: ['slow'] }
 workflowSuite('SQLite', keeperCast, slow)
 
 test('a job in a file of an earlier format takes steps and messages', slow, async (t) => {
-  const toFormat2 = `ALTER TABLE job DROP journal; DROP TABLE journal; DROP TABLE rate; DROP TABLE ordering;
+  const toFormat3 = 'DROP TABLE name; PRAGMA user_version = 3'
+  const toFormat2 = `${toFormat3}; ALTER TABLE job DROP journal; DROP TABLE journal; DROP TABLE rate; DROP TABLE ordering;
     PRAGMA user_version = 2`
   const toFormat1 = `${toFormat2}; DROP INDEX job_turn; DROP INDEX job_age; DROP TABLE paused;
     ALTER TABLE job DROP waiting_lane; ALTER TABLE job DROP history;
     CREATE INDEX job_turn ON job (state, queue); PRAGMA user_version = 1`
-  for (const sql of [toFormat1, toFormat2]) {
+  for (const sql of [toFormat1, toFormat2, toFormat3]) {
     const { bootAtHome, folder } = scene(t)
     const before = await bootAtHome('solo')
     const { id } = await before.jobs.submit('q', 7)
@@ -247,8 +248,10 @@ test('each replay checks the right of a sender again', slow, async (t) => {
   await hasSteps(job, 1)
   await asleep(job)
   await first.close()
-  // The sender has no role at this worker.
-  ;(await guestOf(keeper, 'hand')).jobs.work('q', approveTwice)
+  // The sender has no role at this worker, where the keeper could not approve either.
+  const hand = await boot('hand')
+  await keeper.join(await hand.invite({ roles: ['coordinator'] }))
+  hand.jobs.work('q', approveTwice, { at: keeper.id })
   await job.send('approval')
   await assert.rejects(job.result(), /"first" cannot be replayed: .* does not accept/)
 })

@@ -33,6 +33,7 @@ async function firings(
     const keeper = new Keeper({
       ...parts,
       isRemoved: () => false,
+      credentialsOf: () => ({}),
       maySubmit: () => hasRight,
       waits: () => {},
     })

@@ -7,7 +7,9 @@ import { attemptCases } from './attempt-cases.ts'
 import type { Agents, Cases } from './cases.ts'
 import { childCases } from './child-cases.ts'
 import { cleanUpCases } from './clean-up-cases.ts'
+import { deployCases } from './deploy-cases.ts'
 import { liveCases } from './live-cases.ts'
+import { nameCases } from './name-cases.ts'
 import { queueCases } from './queue-cases.ts'
 import { scheduleCases } from './schedule-cases.ts'
 import { stepCases } from './step-cases.ts'
@@ -27,6 +29,8 @@ export function workflowSuite(
     ...cleanUpCases,
     ...answerCases,
     ...liveCases,
+    ...deployCases,
+    ...nameCases,
   },
 ): void {
   for (const [title, run] of Object.entries(cases))

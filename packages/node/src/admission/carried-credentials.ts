@@ -79,6 +79,10 @@ export class CarriedCredentials {
     return this.#judge.past.of(agent)?.refusal
   }
 
+  of(agent: AgentId): Uint8Array | undefined {
+    return this.#judge.credentialsOf(agent)?.encoded
+  }
+
   knows(agent: AgentId): boolean {
     return this.#judge.credentialsOf(agent) !== undefined
   }

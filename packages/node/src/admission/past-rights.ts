@@ -1,6 +1,7 @@
 // The rights that count for what an agent has signed earlier, such as the result of a job: those of a
-// certificate that has expired since, and those that another agent has given it. They admit no session
-// and no message. Blocks, revocation and all other requirements apply as they do today.
+// certificate that has expired since, those of a stored mesh pass, and those that another agent has given
+// it. They admit no session and no message.
+// Blocks, revocation and all other requirements apply as they do today.
 
 import { RecentMap } from '@myelin/base'
 import { isFipsMode } from '@myelin/crypto'
@@ -85,6 +86,18 @@ export class PastRights {
     if (!isStranger || this.of(agent)?.refusal === 'certificate_revoked') return undefined
     const trusted = { by: 'introduction', roles } as const
     return this.#admit(agent, { ...facts, trusted }, 'on the word of the submitter of a job').gate
+  }
+
+  /** The gate of a stranger by its mesh pass, if that was valid at this time. */
+  gateByPass(agent: AgentId, pass: Uint8Array, atMs: number): Gate | undefined {
+    const membership = this.#parts.meshTrust?.key.check(agent, pass, atMs)
+    const facts = this.#parts.factsOf(agent)
+    // An entry that an operator or an invitation has made has all the roles of its agent.
+    const isStranger = facts.trusted === undefined || facts.trusted.by === 'configuration'
+    if (!membership?.ok || !isStranger) return undefined
+    if (this.of(agent)?.refusal === 'certificate_revoked') return undefined
+    const trusted = { by: 'mesh', roles: membership.value.roles } as const
+    return this.#admit(agent, { ...facts, trusted }, 'by a mesh pass in the journal of a job').gate
   }
 
   /** The roles of an agent in the trust store, unless it would be refused. It logs nothing. */

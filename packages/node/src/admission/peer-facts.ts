@@ -35,7 +35,7 @@ export interface FactParts {
   readonly trust: TrustStore
   readonly clock: Clock
   /** Trusts members of the same mesh. */
-  readonly meshTrust?: Pick<MeshTrust, 'admit' | 'addedRoles'> | undefined
+  readonly meshTrust?: Pick<MeshTrust, 'admit' | 'addedRoles' | 'key'> | undefined
   /** The agents in `relay.use`. */
   readonly relays?: ReadonlySet<string | undefined> | undefined
   /** Undefined if certificates are ignored. */

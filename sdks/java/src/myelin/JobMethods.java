@@ -70,6 +70,11 @@ public abstract class JobMethods {
         return Fields.follow(links, "job-history", params.fields, JobHistoryResult::read);
     }
 
+    /** Gives a job with its input and its steps as one text in pages, for {@code replayOf} of {@code job-work}. */
+    public CompletableFuture<Values<JobExportResult>> export(JobExportParams params) {
+        return Fields.follow(links, "job-export", params.fields, JobExportResult::read);
+    }
+
     /** Deletes the job {@code id}, or else all that fit {@code queue}, {@code state} and {@code olderThanMs}. */
     public CompletableFuture<JobDeleteResult> delete(JobDeleteParams params) {
         return links.call("job-delete", params.fields, JobDeleteResult::read);
@@ -204,6 +209,11 @@ public abstract class JobMethods {
 
         public JobSubmitParams idempotencyKey(String idempotencyKey) {
             fields.put("idempotencyKey", idempotencyKey);
+            return this;
+        }
+
+        public JobSubmitParams labels(Object labels) {
+            fields.put("labels", labels);
             return this;
         }
 
@@ -417,6 +427,12 @@ public abstract class JobMethods {
             return this;
         }
 
+        /** The person who answers. */
+        public JobAnswerParams by(String by) {
+            fields.put("by", by);
+            return this;
+        }
+
         public JobAnswerParams value(Object value) {
             fields.put("value", value);
             return this;
@@ -444,6 +460,26 @@ public abstract class JobMethods {
 
         public JobHistoryParams withResults(boolean withResults) {
             fields.put("withResults", withResults);
+            return this;
+        }
+    }
+
+    /** The parameters of {@link #export}. */
+    public static final class JobExportParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /** Takes the required parameters. */
+        public JobExportParams(String id) {
+            fields.put("id", id);
+        }
+
+        public JobExportParams timeoutMs(long timeoutMs) {
+            fields.put("timeoutMs", timeoutMs);
+            return this;
+        }
+
+        public JobExportParams at(String at) {
+            fields.put("at", at);
             return this;
         }
     }
@@ -522,6 +558,26 @@ public abstract class JobMethods {
 
         public JobListParams before(String before) {
             fields.put("before", before);
+            return this;
+        }
+
+        public JobListParams idempotencyKey(String idempotencyKey) {
+            fields.put("idempotencyKey", idempotencyKey);
+            return this;
+        }
+
+        public JobListParams labels(Object labels) {
+            fields.put("labels", labels);
+            return this;
+        }
+
+        public JobListParams search(String search) {
+            fields.put("search", search);
+            return this;
+        }
+
+        public JobListParams version(long version) {
+            fields.put("version", version);
             return this;
         }
 
@@ -659,9 +715,29 @@ public abstract class JobMethods {
             return this;
         }
 
+        public JobWorkParams version(long version) {
+            fields.put("version", version);
+            return this;
+        }
+
+        /** It is one of {@code warn}, {@code wait}. */
+        public JobWorkParams onChangedCode(String onChangedCode) {
+            fields.put("onChangedCode", onChangedCode);
+            return this;
+        }
+
         /** How long the program may be silent before its jobs go to other workers. */
         public JobWorkParams leaseMs(long leaseMs) {
             fields.put("leaseMs", leaseMs);
+            return this;
+        }
+
+        /**
+         * A text of {@code job-export}. The worker then replays only that job, runs no step, and ends with an error
+         * if its code does not fit.
+         */
+        public JobWorkParams replayOf(String replayOf) {
+            fields.put("replayOf", replayOf);
             return this;
         }
     }
@@ -712,7 +788,7 @@ public abstract class JobMethods {
          * @param run The number of the run on this connection.
          * @param action It is one of {@code begin}, {@code finish}, {@code sleep}, {@code receive}, {@code child},
          * {@code deliver}, {@code observe}, {@code suspend}, {@code retry}, {@code due}, {@code again}, {@code
-         * postpone}, {@code abandon}.
+         * postpone}, {@code abandon}, {@code misfit}.
          */
         public JobStepParams(long run, String action) {
             fields.put("run", run);
@@ -747,6 +823,12 @@ public abstract class JobMethods {
 
         public JobStepParams options(Map<String, Object> options) {
             fields.put("options", options);
+            return this;
+        }
+
+        /** The span that leads to a child. */
+        public JobStepParams trace(String trace) {
+            fields.put("trace", trace);
             return this;
         }
 
@@ -892,10 +974,11 @@ public abstract class JobMethods {
      * @param state It is one of {@code waiting}, {@code delayed}, {@code running}, {@code done}, {@code dead},
      * {@code cancelled}.
      * @param worker The agent of the last attempt.
-     * @param workers How many workers serve the queue now.
+     * @param workers How many workers of the queue can run it now.
      * @param attempt How many attempts have begun.
      * @param sleep What a sleeping job waits for.
      * @param error Why the last attempt has failed.
+     * @param version The version of the workers that it needs.
      */
     public record JobStatus(
             String id,
@@ -924,7 +1007,10 @@ public abstract class JobMethods {
             Long dueMs,
             Long endedMs,
             Long expiresMs,
-            String trace) {
+            String trace,
+            String idempotencyKey,
+            Map<String, Object> labels,
+            Long version) {
         static JobStatus read(Object json) {
             Map<String, Object> fields = Fields.object(json);
             return new JobStatus(
@@ -954,7 +1040,10 @@ public abstract class JobMethods {
                     Fields.optional(fields.get("dueMs"), Fields::integer),
                     Fields.optional(fields.get("endedMs"), Fields::integer),
                     Fields.optional(fields.get("expiresMs"), Fields::integer),
-                    Fields.optional(fields.get("trace"), Fields::text));
+                    Fields.optional(fields.get("trace"), Fields::text),
+                    Fields.optional(fields.get("idempotencyKey"), Fields::text),
+                    Fields.optional(fields.get("labels"), Fields::object),
+                    Fields.optional(fields.get("version"), Fields::integer));
         }
     }
 
@@ -1027,9 +1116,11 @@ public abstract class JobMethods {
             List<JobFailure> failures,
             Object value,
             String from,
+            String by,
             String type,
             Object question,
             String digest,
+            List<String> choices,
             String child) {
         static JobHistoryEntry read(Object json) {
             Map<String, Object> fields = Fields.object(json);
@@ -1044,9 +1135,11 @@ public abstract class JobMethods {
                     Fields.optional(fields.get("failures"), value -> Fields.list(value, JobFailure::read)),
                     fields.get("value"),
                     Fields.optional(fields.get("from"), Fields::text),
+                    Fields.optional(fields.get("by"), Fields::text),
                     Fields.optional(fields.get("type"), Fields::text),
                     fields.get("question"),
                     Fields.optional(fields.get("digest"), Fields::text),
+                    Fields.optional(fields.get("choices"), value -> Fields.list(value, Fields::text)),
                     Fields.optional(fields.get("child"), Fields::text));
         }
     }
@@ -1066,6 +1159,15 @@ public abstract class JobMethods {
             Map<String, Object> fields = Fields.object(json);
             return new JobHistoryResult(
                     Fields.list(fields.get("entries"), JobHistoryEntry::read));
+        }
+    }
+
+    public record JobExportResult(
+            String text) {
+        static JobExportResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new JobExportResult(
+                    Fields.text(fields.get("text")));
         }
     }
 
@@ -1102,12 +1204,14 @@ public abstract class JobMethods {
         }
     }
 
+    /** A field that is missing is null or false. */
     public record JobQueueWorker(
             String agent,
             long concurrency,
             long running,
             boolean isFailing,
-            boolean isDraining) {
+            boolean isDraining,
+            Long version) {
         static JobQueueWorker read(Object json) {
             Map<String, Object> fields = Fields.object(json);
             return new JobQueueWorker(
@@ -1115,7 +1219,8 @@ public abstract class JobMethods {
                     Fields.integer(fields.get("concurrency")),
                     Fields.integer(fields.get("running")),
                     Fields.flag(fields.get("isFailing")),
-                    Fields.flag(fields.get("isDraining")));
+                    Fields.flag(fields.get("isDraining")),
+                    Fields.optional(fields.get("version"), Fields::integer));
         }
     }
 

@@ -514,7 +514,7 @@ class JobStatus(TypedDict):
     submitter: str
     # The agent of the last attempt.
     worker: NotRequired[str]
-    # How many workers serve the queue now.
+    # How many workers of the queue can run it now.
     workers: int
     priority: int
     # How many attempts have begun.
@@ -540,6 +540,10 @@ class JobStatus(TypedDict):
     endedMs: NotRequired[int]
     expiresMs: NotRequired[int]
     trace: NotRequired[str]
+    idempotencyKey: NotRequired[str]
+    labels: NotRequired[dict[str, Any]]
+    # The version of the workers that it needs.
+    version: NotRequired[int]
 
 
 class JobResult(TypedDict):
@@ -577,9 +581,11 @@ JobHistoryEntry = TypedDict(
         "failures": "NotRequired[list[JobFailure]]",
         "value": "NotRequired[Any]",
         "from": "NotRequired[str]",
+        "by": "NotRequired[str]",
         "type": "NotRequired[str]",
         "question": "NotRequired[Any]",
         "digest": "NotRequired[str]",
+        "choices": "NotRequired[list[str]]",
         "child": "NotRequired[str]",
     },
 )
@@ -591,6 +597,10 @@ class JobWaitsResult(TypedDict):
 
 class JobHistoryResult(TypedDict):
     entries: list[JobHistoryEntry]
+
+
+class JobExportResult(TypedDict):
+    text: str
 
 
 class JobDeleteResult(TypedDict):
@@ -612,6 +622,7 @@ class JobQueueWorker(TypedDict):
     running: int
     isFailing: bool
     isDraining: bool
+    version: NotRequired[int]
 
 
 class JobQueue(TypedDict):

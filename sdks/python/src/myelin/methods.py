@@ -1322,6 +1322,7 @@ class Methods(Caller):
         ordering_key: str | None = None,
         keep_ms: int | None = None,
         idempotency_key: str | None = None,
+        labels: Any = MISSING,
         cron: str | None = None,
         time_zone: str | None = None,
         key_scope: Literal["submitter", "queue"] | None = None,
@@ -1330,7 +1331,7 @@ class Methods(Caller):
         """Adds a job to a queue, and answers when it is stored."""
         result: t.JobSubmitResult = await self._call(
             "job-submit",
-            {"input": input},
+            {"input": input, "labels": labels},
             queue=queue,
             timeoutMs=timeout_ms,
             at=at,
@@ -1491,10 +1492,13 @@ class Methods(Caller):
         at: str | None = None,
         wait: str,
         digest: str | None = None,
+        by: str | None = None,
         value: Any = MISSING,
     ) -> None:
         """Answers an open wait of a job. With its ``digest``, it answers only the question that you
         have read.
+
+        :param by: The person who answers.
         """
         await self._call(
             "job-answer",
@@ -1504,6 +1508,7 @@ class Methods(Caller):
             at=at,
             wait=wait,
             digest=digest,
+            by=by,
         )
 
     async def job_history(
@@ -1521,6 +1526,24 @@ class Methods(Caller):
             timeoutMs=timeout_ms,
             at=at,
             withResults=with_results,
+        )
+        return result
+
+    async def job_export(
+        self,
+        *,
+        id: str,
+        timeout_ms: int | None = None,
+        at: str | None = None,
+    ) -> Flow[t.JobExportResult]:
+        """Gives a job with its input and its steps as one text in pages, for ``replayOf`` of
+        ``job-work``.
+        """
+        result: Flow[t.JobExportResult] = await self._follow(
+            "job-export",
+            id=id,
+            timeoutMs=timeout_ms,
+            at=at,
         )
         return result
 
@@ -1554,16 +1577,24 @@ class Methods(Caller):
         queue: str | None = None,
         state: Literal["waiting", "delayed", "running", "done", "dead", "cancelled"] | None = None,
         before: str | None = None,
+        idempotency_key: str | None = None,
+        labels: Any = MISSING,
+        search: str | None = None,
+        version: int | None = None,
         limit: int | None = None,
     ) -> t.JobListResult:
         """Lists jobs, the newest first. For the next page, pass the last id as ``before``."""
         result: t.JobListResult = await self._call(
             "job-list",
+            {"labels": labels},
             timeoutMs=timeout_ms,
             at=at,
             queue=queue,
             state=state,
             before=before,
+            idempotencyKey=idempotency_key,
+            search=search,
+            version=version,
             limit=limit,
         )
         return result
@@ -1642,11 +1673,16 @@ class Methods(Caller):
         cleans_up: bool | None = None,
         skips_time: bool | None = None,
         legacy_steps: bool | None = None,
+        version: int | None = None,
+        on_changed_code: Literal["warn", "wait"] | None = None,
         lease_ms: int | None = None,
+        replay_of: str | None = None,
     ) -> Flow[dict[str, Any]]:
         """Starts a worker. It gives ``ready`` first, and then each ``job`` and what happens to its run.
 
         :param lease_ms: How long the program may be silent before its jobs go to other workers.
+        :param replay_of: A text of ``job-export``. The worker then replays only that job, runs no step,
+        and ends with an error if its code does not fit.
         """
         result: Flow[dict[str, Any]] = await self._follow(
             "job-work",
@@ -1658,7 +1694,10 @@ class Methods(Caller):
             cleansUp=cleans_up,
             skipsTime=skips_time,
             legacySteps=legacy_steps,
+            version=version,
+            onChangedCode=on_changed_code,
             leaseMs=lease_ms,
+            replayOf=replay_of,
         )
         return result
 
@@ -1707,6 +1746,7 @@ class Methods(Caller):
         value: Any = MISSING,
         queue: str | None = None,
         options: dict[str, Any] | None = None,
+        trace: str | None = None,
         delay_ms: int | None = None,
         delivered: int | None = None,
         is_of_steps: bool | None = None,
@@ -1720,7 +1760,9 @@ class Methods(Caller):
         :param run: The number of the run on this connection.
         :param is_final: True if no further attempt can succeed.
         :param action: It is one of ``begin``, ``finish``, ``sleep``, ``receive``, ``child``,
-        ``deliver``, ``observe``, ``suspend``, ``retry``, ``due``, ``again``, ``postpone``, ``abandon``.
+        ``deliver``, ``observe``, ``suspend``, ``retry``, ``due``, ``again``, ``postpone``, ``abandon``,
+        ``misfit``.
+        :param trace: The span that leads to a child.
         :param is_live: True if the program takes ``news`` and open steps.
         :param is_resumable: True if its handler can continue after this sleep.
         :param is_lasting: True if another attempt of the step would fail in the same way.
@@ -1735,6 +1777,7 @@ class Methods(Caller):
             name=name,
             queue=queue,
             options=options,
+            trace=trace,
             delayMs=delay_ms,
             delivered=delivered,
             isOfSteps=is_of_steps,

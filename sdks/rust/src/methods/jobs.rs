@@ -78,6 +78,11 @@ impl<'a> Jobs<'a> {
         self.0.follow("job-history", params)
     }
 
+    /// Gives a job with its input and its steps as one text in pages, for `replayOf` of `job-work`.
+    pub fn export(&self, params: &JobExportParams) -> Result<Items<JobExportResult>, Error> {
+        self.0.follow("job-export", params)
+    }
+
     /// Deletes the job `id`, or else all that fit `queue`, `state` and `olderThanMs`.
     pub fn delete(&self, params: &JobDeleteParams) -> Result<JobDeleteResult, Error> {
         self.0.call("job-delete", params)
@@ -162,6 +167,7 @@ pub struct JobSubmitParams {
     pub ordering_key: Option<String>,
     pub keep_ms: Option<u64>,
     pub idempotency_key: Option<String>,
+    pub labels: Option<Json>,
     pub cron: Option<String>,
     pub time_zone: Option<String>,
     /// It is one of `submitter`, `queue`.
@@ -185,6 +191,7 @@ impl Encode for JobSubmitParams {
             .with("orderingKey", &self.ordering_key)
             .with("keepMs", &self.keep_ms)
             .with("idempotencyKey", &self.idempotency_key)
+            .with("labels", &self.labels)
             .with("cron", &self.cron)
             .with("timeZone", &self.time_zone)
             .with("keyScope", &self.key_scope)
@@ -339,6 +346,8 @@ pub struct JobAnswerParams {
     pub at: Option<String>,
     pub wait: String,
     pub digest: Option<String>,
+    /// The person who answers.
+    pub by: Option<String>,
     pub value: Option<Json>,
 }
 
@@ -350,6 +359,7 @@ impl Encode for JobAnswerParams {
             .with("at", &self.at)
             .with("wait", &self.wait)
             .with("digest", &self.digest)
+            .with("by", &self.by)
             .with("value", &self.value)
             .end()
     }
@@ -371,6 +381,24 @@ impl Encode for JobHistoryParams {
             .with("timeoutMs", &self.timeout_ms)
             .with("at", &self.at)
             .flag("withResults", self.with_results)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct JobExportParams {
+    pub id: String,
+    pub timeout_ms: Option<u64>,
+    pub at: Option<String>,
+}
+
+impl Encode for JobExportParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("id", &self.id)
+            .with("timeoutMs", &self.timeout_ms)
+            .with("at", &self.at)
             .end()
     }
 }
@@ -409,6 +437,10 @@ pub struct JobListParams {
     /// It is one of `waiting`, `delayed`, `running`, `done`, `dead`, `cancelled`.
     pub state: Option<String>,
     pub before: Option<String>,
+    pub idempotency_key: Option<String>,
+    pub labels: Option<Json>,
+    pub search: Option<String>,
+    pub version: Option<u64>,
     pub limit: Option<u64>,
 }
 
@@ -420,6 +452,10 @@ impl Encode for JobListParams {
             .with("queue", &self.queue)
             .with("state", &self.state)
             .with("before", &self.before)
+            .with("idempotencyKey", &self.idempotency_key)
+            .with("labels", &self.labels)
+            .with("search", &self.search)
+            .with("version", &self.version)
             .with("limit", &self.limit)
             .end()
     }
@@ -508,8 +544,14 @@ pub struct JobWorkParams {
     pub cleans_up: bool,
     pub skips_time: bool,
     pub legacy_steps: bool,
+    pub version: Option<u64>,
+    /// It is one of `warn`, `wait`.
+    pub on_changed_code: Option<String>,
     /// How long the program may be silent before its jobs go to other workers.
     pub lease_ms: Option<u64>,
+    /// A text of `job-export`. The worker then replays only that job, runs no step, and ends with
+    /// an error if its code does not fit.
+    pub replay_of: Option<String>,
 }
 
 impl Encode for JobWorkParams {
@@ -523,7 +565,10 @@ impl Encode for JobWorkParams {
             .flag("cleansUp", self.cleans_up)
             .flag("skipsTime", self.skips_time)
             .flag("legacySteps", self.legacy_steps)
+            .with("version", &self.version)
+            .with("onChangedCode", &self.on_changed_code)
             .with("leaseMs", &self.lease_ms)
+            .with("replayOf", &self.replay_of)
             .end()
     }
 }
@@ -573,12 +618,14 @@ pub struct JobStepParams {
     /// True if no further attempt can succeed.
     pub is_final: bool,
     /// It is one of `begin`, `finish`, `sleep`, `receive`, `child`, `deliver`, `observe`,
-    /// `suspend`, `retry`, `due`, `again`, `postpone`, `abandon`.
+    /// `suspend`, `retry`, `due`, `again`, `postpone`, `abandon`, `misfit`.
     pub action: String,
     pub name: Option<String>,
     pub value: Option<Json>,
     pub queue: Option<String>,
     pub options: Option<Json>,
+    /// The span that leads to a child.
+    pub trace: Option<String>,
     pub delay_ms: Option<u64>,
     pub delivered: Option<u64>,
     pub is_of_steps: bool,
@@ -602,6 +649,7 @@ impl Encode for JobStepParams {
             .with("value", &self.value)
             .with("queue", &self.queue)
             .with("options", &self.options)
+            .with("trace", &self.trace)
             .with("delayMs", &self.delay_ms)
             .with("delivered", &self.delivered)
             .flag("isOfSteps", self.is_of_steps)
@@ -734,7 +782,7 @@ pub struct JobStatus {
     pub submitter: String,
     /// The agent of the last attempt.
     pub worker: Option<String>,
-    /// How many workers serve the queue now.
+    /// How many workers of the queue can run it now.
     pub workers: u64,
     pub priority: i64,
     /// How many attempts have begun.
@@ -760,6 +808,10 @@ pub struct JobStatus {
     pub ended_ms: Option<u64>,
     pub expires_ms: Option<u64>,
     pub trace: Option<String>,
+    pub idempotency_key: Option<String>,
+    pub labels: Option<Json>,
+    /// The version of the workers that it needs.
+    pub version: Option<u64>,
 }
 
 impl Decode for JobStatus {
@@ -793,6 +845,9 @@ impl Decode for JobStatus {
             ended_ms: fields.get("endedMs"),
             expires_ms: fields.get("expiresMs"),
             trace: fields.get("trace"),
+            idempotency_key: fields.get("idempotencyKey"),
+            labels: fields.get("labels"),
+            version: fields.get("version"),
         }
     }
 }
@@ -890,9 +945,11 @@ pub struct JobHistoryEntry {
     pub failures: Option<Vec<JobFailure>>,
     pub value: Option<Json>,
     pub from: Option<String>,
+    pub by: Option<String>,
     pub r#type: Option<String>,
     pub question: Option<Json>,
     pub digest: Option<String>,
+    pub choices: Option<Vec<String>>,
     pub child: Option<String>,
 }
 
@@ -910,9 +967,11 @@ impl Decode for JobHistoryEntry {
             failures: fields.get("failures"),
             value: fields.get("value"),
             from: fields.get("from"),
+            by: fields.get("by"),
             r#type: fields.get("type"),
             question: fields.get("question"),
             digest: fields.get("digest"),
+            choices: fields.get("choices"),
             child: fields.get("child"),
         }
     }
@@ -946,6 +1005,22 @@ impl Decode for JobHistoryResult {
         let fields = Fields::of(json);
         Self {
             entries: fields.get("entries"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct JobExportResult {
+    pub text: String,
+}
+
+impl Decode for JobExportResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            text: fields.get("text"),
         }
     }
 }
@@ -1017,6 +1092,7 @@ pub struct JobQueueWorker {
     pub running: u64,
     pub is_failing: bool,
     pub is_draining: bool,
+    pub version: Option<u64>,
 }
 
 impl Decode for JobQueueWorker {
@@ -1028,6 +1104,7 @@ impl Decode for JobQueueWorker {
             running: fields.get("running"),
             is_failing: fields.get("isFailing"),
             is_draining: fields.get("isDraining"),
+            version: fields.get("version"),
         }
     }
 }

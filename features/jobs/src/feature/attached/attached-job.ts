@@ -1,9 +1,13 @@
 // The handle of a job in an attached program. Waits only read, so they go on after a restart of the agent.
 
+import type { Contract } from '@myelin/base/contracts'
 import type { ProgramDoor } from '@myelin/feature'
 import type { JobStatus } from '../../backend.ts'
 import { deadJob, hasCode, jobError, rewoundJob, unknownJob } from '../../errors.ts'
+import { joinedPages } from '../../exported-job.ts'
 import {
+  type AnswerOptions,
+  answerRules,
   type EventOptions,
   eventRules,
   type HistoryOptions,
@@ -20,6 +24,7 @@ import {
   type WaitOptions,
   waitRules,
 } from '../../options.ts'
+import { parsedBy } from '../../queue-contracts.ts'
 import { pause, Retrier } from '../../retrier.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import { decodeValue, encodeValue } from '../../values.ts'
@@ -34,18 +39,20 @@ export class AttachedJob<Result, Part> implements JobHandle<Result, Part> {
   readonly queue: string
   readonly #door: ProgramDoor<JobMethods>
   readonly #at: string | undefined
+  readonly #contract: Contract | undefined
   #isCancelledHere = false
   /** A later job with the same idempotency key has the same id, and is not this one. */
   #isDeleted = false
 
   constructor(
     door: ProgramDoor<JobMethods>,
-    job: { id: string; queue: string; at: string | undefined },
+    job: { id: string; queue: string; at: string | undefined; contract?: Contract | undefined },
   ) {
     this.#door = door
     this.id = job.id
     this.queue = job.queue
     this.#at = job.at
+    this.#contract = job.contract
   }
 
   async result(options: WaitOptions = {}): Promise<Result> {
@@ -66,7 +73,9 @@ export class AttachedJob<Result, Part> implements JobHandle<Result, Part> {
     const signed = await new Retrier(clock)
       .wait(ask, { ...options, ...limit })
       .catch(async (error: unknown) => Promise.reject(await this.#inFull(error, options.signal)))
-    return { ...signed, value: decodeValue('result', signed.value as Uint8Array) as Result }
+    const stored = decodeValue('result', signed.value as Uint8Array)
+    const value = this.#contract ? await parsedBy(this.#contract, ['output', stored]) : stored
+    return { ...signed, value: value as Result }
   }
 
   async *parts(options: PartOptions = {}): AsyncGenerator<Part, void> {
@@ -138,6 +147,19 @@ export class AttachedJob<Result, Part> implements JobHandle<Result, Part> {
     }
   }
 
+  async export(options: WaitOptions = {}): Promise<string> {
+    checkOptions('job.export', options, waitRules)
+    const { signal = new AbortController().signal, ...asked } = options
+    try {
+      const methods = await this.#door.reach(signal)
+      return await joinedPages(
+        await methods.follow('job-export', { ...asked, ...this.#named() }, signal),
+      )
+    } catch (error) {
+      throw asJobError(this.#door, error)
+    }
+  }
+
   async waits(options: WaitOptions = {}): Promise<readonly HistoryEntry[]> {
     checkOptions('job.waits', options, waitRules)
     const { waits } = await this.#call('job-waits', { ...options, isExact: true })
@@ -147,9 +169,9 @@ export class AttachedJob<Result, Part> implements JobHandle<Result, Part> {
   async answer(
     wait: string | WaitReference,
     given?: unknown,
-    options: WaitOptions = {},
+    options: AnswerOptions = {},
   ): Promise<void> {
-    checkOptions('job.answer', options, waitRules)
+    checkOptions('job.answer', options, answerRules)
     const named = typeof wait === 'string' ? { wait } : { wait: wait.name, digest: wait.digest }
     const value = encodeValue('message', given)
     await this.#call('job-answer', { ...options, ...named, value, isExact: true })

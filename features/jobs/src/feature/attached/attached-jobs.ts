@@ -1,9 +1,11 @@
 // `agent.jobs` over the methods of the door. The agent keeps the queues and leases, and signs and checks results.
 
+import type { CallerInput, CallerOutput, Contract } from '@myelin/base/contracts'
+import { programTracer } from '@myelin/base/tracing'
 import type { ProgramDoor } from '@myelin/feature'
 import { attachedMembers, type MemberNames } from '@myelin/feature/methods'
 import { jobError } from '../../errors.ts'
-import type { JobHandler } from '../../handler.ts'
+import type { ContractHandler, JobHandler } from '../../handler.ts'
 import type { JobHandle } from '../../job.ts'
 import {
   callRules,
@@ -15,9 +17,12 @@ import {
   type WaitOptions,
   type WorkOptions,
 } from '../../options.ts'
+import { checkBy, type Queue, queueParts } from '../../queue-contracts.ts'
+import { inSendSpan } from '../../spans.ts'
 import { encodeValue } from '../../values.ts'
+import { workTerms } from '../../work-terms.ts'
 import type { Jobs } from '../agent-jobs.ts'
-import { checkWork, type JobWorker, jobWorker } from '../job-worker.ts'
+import { type JobWorker, jobWorker } from '../job-worker.ts'
 import { type JobMethods, jobMethods } from '../protocol.ts'
 import { AttachedJob } from './attached-job.ts'
 import { AttachedWorker } from './attached-worker.ts'
@@ -32,12 +37,24 @@ export interface AttachedJobs extends Pick<Jobs, 'delete' | MemberNames<typeof j
     handler: JobHandler<Input, Saved>,
     options?: WorkOptions,
   ): JobWorker
+  /** Does the same for the queue of a contract. */
+  work<Of extends Contract, Saved = unknown>(
+    contract: Of,
+    handler: ContractHandler<Of, Saved>,
+    options?: WorkOptions,
+  ): JobWorker
   /** Adds a job to a queue. After `JOB_UNREACHABLE`, repeat it only with an `idempotencyKey`. */
   submit<Result = unknown, Part = unknown>(
     queue: string,
     input?: unknown,
     options?: SubmitOptions,
   ): Handle<Result, Part>
+  /** Does the same for the queue of a contract. */
+  submit<Of extends Contract, Part = unknown>(
+    contract: Of,
+    input: CallerInput<Of>,
+    options?: SubmitOptions,
+  ): Handle<CallerOutput<Of>, Part>
   /** Returns the handle of a job that was submitted earlier. */
   get<Result = unknown, Part = unknown>(
     id: string,
@@ -55,21 +72,23 @@ export function attachedJobs(door: ProgramDoor<JobMethods>): AttachedJobs {
   return {
     ...members,
     list: async (options) => (await members.list(options)).map(withAllFields),
-    submit: async (queue, value, options = {}) => {
+    submit: async (given: Queue, value?: unknown, options: SubmitOptions = {}) => {
+      const { queue, contract } = queueParts(given)
       checkOptions('jobs.submit', options, submitRules)
       const input = encodeValue('input', value)
-      const { id } = await callJobs(door, 'job-submit', { ...options, queue, input, isExact: true })
-      return new AttachedJob(door, { id, queue, at: options.at })
+      if (contract !== undefined) await checkBy(contract, ['input', input])
+      const { id } = await inSendSpan(programTracer, { queue, parent: options.trace }, (trace) =>
+        callJobs(door, 'job-submit', { ...options, queue, input, trace, isExact: true }),
+      )
+      return new AttachedJob(door, { id, queue, at: options.at, contract })
     },
     get: async (id, options = {}) => {
       checkOptions('jobs.get', options, callRules)
       const { queue } = await callJobs(door, 'job-status', { ...options, id })
       return new AttachedJob(door, { id, queue, at: options.at })
     },
-    work: (queue, given, options = {}) => {
-      const terms = { queue, handler: given as JobHandler, options }
-      checkWork(terms)
-      const worker = new AttachedWorker(door, terms)
+    work: (queue: Queue, handler: unknown, options: WorkOptions = {}) => {
+      const worker = new AttachedWorker(door, workTerms(queue, handler, options))
       return jobWorker(worker.ready, (drainMs) => worker.close(drainMs))
     },
     delete: async (options) => {

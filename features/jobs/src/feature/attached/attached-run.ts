@@ -1,8 +1,9 @@
 // One attempt in an attached program. It is the `Attempt` of a worker of `createAgent`, over a lease
 // whose calls the agent relays (feature/relayed-attempt.ts), so that both replay steps with the same code.
 
-import { emptyBytes, noTracer } from '@myelin/base'
+import { emptyBytes } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import { programTracer } from '@myelin/base/tracing'
 import type { DoorMethods, ProgramDoor } from '@myelin/feature'
 import type { Admission } from '../../admission.ts'
 import { Attempt } from '../../attempt.ts'
@@ -11,7 +12,7 @@ import { hasCode, type JobError, jobError } from '../../errors.ts'
 import type { JournalView, StepTerms } from '../../journal.ts'
 import type { KeptRuns } from '../../kept-runs.ts'
 import { runOptionsOf } from '../../run-options.ts'
-import type { WorkTerms } from '../job-worker.ts'
+import type { WorkTerms } from '../../work-terms.ts'
 import type { JobMethods } from '../protocol.ts'
 import type { LeaseQuery, RelayedLease } from '../relay-protocol.ts'
 import { asJobError, currentJob } from './job-calls.ts'
@@ -56,6 +57,7 @@ export function relayedAttempt(given: RelayedLease, parts: RunParts): Attempt {
     ...runOptionsOf(terms.options),
     queue: terms.queue,
     handler: terms.handler,
+    contract: terms.contract,
     clock: door.clock,
     logger: door.logger,
     random: systemRandom,
@@ -65,10 +67,10 @@ export function relayedAttempt(given: RelayedLease, parts: RunParts): Attempt {
     self,
     sharesStacks,
     reports,
-    // The agent records the span, signs the result and checks the senders of messages.
-    tracer: noTracer,
+    tracer: programTracer,
+    // The agent signs the result and checks the senders of messages.
     sign: async () => emptyBytes,
-    mayAnswer: () => false,
+    mayAnswer: async () => false,
     vacated: () => {
       reports.leave()
       parts.vacated()

@@ -11,7 +11,7 @@ import { type JobErrorCode, jobError } from '../../errors.ts'
 import { KeptRuns } from '../../kept-runs.ts'
 import { keepRunsMsDefault } from '../../limits.ts'
 import { runOptionsOf } from '../../run-options.ts'
-import type { WorkTerms } from '../job-worker.ts'
+import type { WorkTerms } from '../../work-terms.ts'
 import type { JobMethods } from '../protocol.ts'
 import type { WorkNews } from '../worker-protocol.ts'
 import { relayedAttempt } from './attached-run.ts'
@@ -91,7 +91,7 @@ export class AttachedWorker {
         } else if (news.kind === 'job' && !signal.aborted) {
           const stop = new AbortController()
           stepless.set(news.run, stop)
-          const parts = { methods, stop, loss, clock, logger: door.logger, handler: terms.handler }
+          const parts = { ...terms, methods, stop, loss, clock, logger: door.logger }
           void runJob(news, parts).then(() => stepless.delete(news.run))
         } else if (news.kind === 'abort') {
           const reason = jobError(news.code as JobErrorCode, news.message)

@@ -39,7 +39,7 @@ export function asJobError(door: ProgramDoor<JobMethods>, error: unknown): unkno
 }
 
 type OptionalField = {
-  [Name in keyof JobStatus]: undefined extends JobStatus[Name] ? Name : never
+  [Name in keyof JobStatus]-?: undefined extends JobStatus[Name] ? Name : never
 }[keyof JobStatus]
 
 const unsetFields: Readonly<Record<OptionalField, undefined>> = {
@@ -54,6 +54,9 @@ const unsetFields: Readonly<Record<OptionalField, undefined>> = {
   endedMs: undefined,
   expiresMs: undefined,
   trace: undefined,
+  idempotencyKey: undefined,
+  labels: undefined,
+  version: undefined,
 }
 
 /** The door leaves out the fields that are undefined. */

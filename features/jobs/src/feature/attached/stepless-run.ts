@@ -1,7 +1,9 @@
 // One call of a handler in a program that is attached to an agent of 0.3.0, which relays no lease.
 
 import { type Clock, emptyBytes, type Logger, mib } from '@myelin/base'
+import type { Contract } from '@myelin/base/contracts'
 import { exceptionFields } from '@myelin/base/exceptions'
+import { programTracer } from '@myelin/base/tracing'
 import { Refusal } from '@myelin/fabric'
 import type { DoorMethods } from '@myelin/feature'
 import { jobError } from '../../errors.ts'
@@ -9,6 +11,7 @@ import type { JobHandler, RunningJob } from '../../handler.ts'
 import { detailsOf, reasonOf } from '../../handler-errors.ts'
 import { encodeOrRefuse } from '../../handler-run.ts'
 import { isParts, streamParts } from '../../part-stream.ts'
+import { checkBy, parsedBy, refusal } from '../../queue-contracts.ts'
 import { decodeValue, encodeValue } from '../../values.ts'
 import { failureText } from '../program-failure.ts'
 import type { JobMethods } from '../protocol.ts'
@@ -24,6 +27,7 @@ interface RunParts {
   /** The reason of `stop` when the channel of the worker has ended. */
   readonly loss: Error
   readonly handler: JobHandler
+  readonly contract?: Contract | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -34,9 +38,13 @@ export async function runJob(given: GivenJob, parts: RunParts): Promise<void> {
   const { run, queue, id: job, attempt } = given
   let ending: Omit<Finishing, 'run'>
   try {
-    const result = await currentJob.run(job, () => work(given, parts))
+    const result = await currentJob.run(job, () =>
+      programTracer.run(given.trace, () => work(given, parts)),
+    )
     stop.signal.throwIfAborted()
-    ending = { result: encodeOrRefuse('result', result) }
+    const stored = encodeOrRefuse('result', result)
+    if (parts.contract !== undefined) await checkBy(parts.contract, ['output', stored], refusal)
+    ending = { result: stored }
   } catch (thrown) {
     const isFinal = thrown instanceof Refusal
     if (!isFinal && !stop.signal.aborted)
@@ -51,7 +59,7 @@ export async function runJob(given: GivenJob, parts: RunParts): Promise<void> {
 }
 
 async function work(given: GivenJob, parts: RunParts): Promise<unknown> {
-  const { methods, stop, handler, clock } = parts
+  const { methods, stop, handler, contract, clock } = parts
   const asleep = Promise.withResolvers<never>()
   const ahead = { parts: 0, bytes: 0, last: Promise.resolve() }
   const add = (value: unknown): Promise<void> | undefined => {
@@ -69,7 +77,9 @@ async function work(given: GivenJob, parts: RunParts): Promise<unknown> {
     return isFull ? ahead.last : undefined
   }
   const call = async (): Promise<unknown> => {
-    const returned = await handler(describe(given, parts, asleep))
+    const job = describe(given, parts, asleep)
+    const input = contract ? await parsedBy(contract, ['input', job.input], refusal) : job.input
+    const returned = await handler({ ...job, input })
     if (!isParts(returned)) return returned
     const result = await streamParts(returned, { clock, add, isStopped: () => stop.signal.aborted })
     await ahead.last

@@ -18,6 +18,7 @@ export const jobAnswer = defineCommand({
       value: 'DIGEST',
       describes: 'The digest of the question that you have read. A wait with a question needs it.',
     },
+    by: { kind: 'text', value: 'NAME', describes: 'The person who answers, for the history.' },
     as: asOption,
     ...placeOptions,
   },
@@ -33,7 +34,7 @@ export const jobAnswer = defineCommand({
     // Until `signal` is read, Ctrl-C ends the wait for the input.
     const value = await inputOf(operands.input, options.as)
     const { signal } = context
-    const asked = { id, at: options.at, wait, digest: options.digest, value }
+    const asked = { id, at: options.at, wait, digest: options.digest, by: options.by, value }
     await withJobs({ host, options, signal }, (calls) =>
       tellingStop(calls.call('job-answer', asked, signal), 'the answer may have been stored'),
     )

@@ -73,8 +73,10 @@ function factsOf(entry: HistoryEntry, { output, nameOf }: Terms): readonly strin
     child,
     question !== undefined &&
       (hasLines(entry) ? 'asks what stands below' : `asks: ${text(question, Infinity)}`),
+    entry.choices && state === 'open' && `choices: ${text(entry.choices.join(', '), Infinity)}`,
     question !== undefined && state === 'open' && `digest ${digest}`,
-    from !== undefined && `${nameOf(from)} has sent: ${text(value, lengthMax)}`,
+    from !== undefined &&
+      `${entry.by ? `${text(entry.by, lengthMax)} at ` : ''}${nameOf(from)} has sent: ${text(value, lengthMax)}`,
     failures !== undefined && `failed attempts: ${failures.length}`,
     error !== undefined && text(error, lengthMax),
   ].filter((fact) => typeof fact === 'string')

@@ -2,7 +2,9 @@
 
 import { defineCommand, numberOption, storedLine, usageError } from '@myelin/command'
 import { jobStates } from '../../backend.ts'
-import { listedDefault, listedMax } from '../../limits.ts'
+import { hasNames, namesText } from '../../job-names.ts'
+import { listedDefault, listedMax, versionMax } from '../../limits.ts'
+import { labelsOf } from './given-value.ts'
 import { placeOptions, withJobs } from './job-agent.ts'
 import { attemptText } from './job-output.ts'
 
@@ -17,28 +19,61 @@ export const jobList = defineCommand({
       values: jobStates,
       describes: 'Only jobs in this state.',
     },
+    search: {
+      kind: 'text',
+      value: 'TEXT',
+      describes:
+        'Only jobs with these words in their key or labels, or whose id begins or ends so.',
+    },
+    label: {
+      kind: 'text',
+      repeats: true,
+      value: 'NAME=VALUE',
+      describes: 'Only jobs with this label.',
+    },
+    'of-version': {
+      kind: 'text',
+      value: 'N',
+      describes: 'Only jobs that have not ended, and need this version of their workflow.',
+    },
     limit: { kind: 'text', value: 'N', describes: `At most so many (default: ${listedDefault}).` },
     before: { kind: 'text', value: 'JOB', describes: 'Only jobs that are older than this one.' },
     ...placeOptions,
   },
-  examples: ['myelin job list', 'myelin job list --queue shout --state dead --json'],
+  examples: [
+    'myelin job list',
+    'myelin job list --search 4711',
+    'myelin job list --queue shout --state dead --json',
+  ],
   run: async ({ options, host, output, signal }) => {
     const { queue, before, at } = options
     const limit = numberOption('limit', options.limit, { min: 1, max: listedMax }) ?? listedDefault
     const state = jobStates.find((one) => one === options.state)
     if (state !== options.state) throw usageError(`--state must be one of ${jobStates.join(', ')}`)
+    const version = numberOption('of-version', options['of-version'], { min: 1, max: versionMax })
+    const query = { search: options.search, labels: labelsOf(options.label), version }
     const found = await withJobs({ host, options, signal }, (calls) =>
-      calls.call('job-list', { queue, state, before, limit, at }, signal),
+      calls.call('job-list', { queue, state, before, limit, at, ...query }, signal),
     )
+    const hasKeys = found.jobs.some(hasNames)
     const rows = found.jobs.map((job) => [
       job.id,
       storedLine(output, job.queue),
       job.state + (job.schedule ? ' (schedule)' : job.sleep ? ' (asleep)' : ''),
       attemptText(job, '/'),
       new Date(job.createdMs).toISOString(),
+      ...(hasKeys ? [storedLine(output, namesText(job))] : []),
       job.state === 'done' ? '' : storedLine(output, job.error ?? ''),
     ])
-    const titles = ['JOB', 'QUEUE', 'STATE', 'ATTEMPT', 'SUBMITTED', 'ERROR']
+    const titles = [
+      'JOB',
+      'QUEUE',
+      'STATE',
+      'ATTEMPT',
+      'SUBMITTED',
+      ...(hasKeys ? ['KEY'] : []),
+      'ERROR',
+    ]
     const fit = { whole: 'JOB', spare: ['SUBMITTED', 'ATTEMPT'] }
     if (rows.length === 0 && !output.isJson) output.note('there are no such jobs')
     else output.result(found, () => output.table([titles, ...rows], fit))

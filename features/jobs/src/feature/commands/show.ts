@@ -12,6 +12,7 @@ import {
 } from '@myelin/command'
 import { isEnd, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
+import { namesText } from '../../job-names.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import type { AboutJob } from '../protocol.ts'
 import { withoutAgent } from './following.ts'
@@ -79,6 +80,9 @@ export const jobShow = defineCommand({
       const facts = {
         job: job.id,
         queue: job.queue,
+        key: job.idempotencyKey,
+        labels: namesText({ labels: job.labels }),
+        version: job.version?.toString(),
         state: isEnd(job.state) ? job.state : `${job.state}: ${why}`,
         attempt: attemptText(job, ' of '),
         failures: count(job.failures),

@@ -13,7 +13,7 @@ import { describeWait } from '../../describe-wait.ts'
 import * as limits from '../../limits.ts'
 import { keyScopes, tracePattern } from '../../options.ts'
 import { exitDetails, followJob, waitOption, withoutAgent } from './following.ts'
-import { inputOf } from './given-value.ts'
+import { inputOf, labelsOf } from './given-value.ts'
 import { inTurn, placeOptions, type Reaching, runningAgent, withJobs } from './job-agent.ts'
 
 const text = <Value extends string>(value: Value, describes: string) =>
@@ -38,6 +38,12 @@ export const jobSubmit = defineCommand({
     'time-limit-ms': text('MS', 'End an attempt after this time (default: never).'),
     'keep-ms': text('MS', 'Keep the job so long after its end (default: the setting jobs.keepMs).'),
     'idempotency-key': text('KEY', 'Submitting again with this key gives the same job.'),
+    label: {
+      kind: 'text',
+      repeats: true,
+      value: 'NAME=VALUE',
+      describes: 'A label by which searches find the job.',
+    },
     affinity: text('KEY', 'Jobs with this key go to the same worker.'),
     'ordering-key': text('KEY', 'Jobs with this key run one at a time, in order.'),
     cron: text(
@@ -84,6 +90,7 @@ export const jobSubmit = defineCommand({
       timeLimitMs: span('time-limit-ms', 1),
       keepMs: span('keep-ms', limits.keepMsMin),
       idempotencyKey: options['idempotency-key'],
+      labels: labelsOf(options.label),
       trace: tracePattern.exec(environment.TRACEPARENT ?? '')?.[0],
       timeoutMs,
       // Until `signal` is read, Ctrl-C ends the wait for the input.

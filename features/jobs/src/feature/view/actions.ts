@@ -6,7 +6,7 @@ import { Job } from '../../job.ts'
 import type { Jobs } from '../agent-jobs.ts'
 import { answerWait } from '../asking-rows.ts'
 import { changeAll } from '../change-all.ts'
-import { clipped, shortId } from './phrases.ts'
+import { clipped, jobTitle } from './phrases.ts'
 import type { Place } from './places.ts'
 
 type Given = Readonly<Record<string, string>>
@@ -47,19 +47,22 @@ async function actOnQueue(jobs: Jobs, { at }: Place, name: string, queue: string
 }
 
 async function actOnJob(place: Place, name: string, id: string, given: Given): Promise<string> {
-  const { state, queue, startedMs, endedMs, sleep } = await place.status(id)
+  const status = await place.status(id)
+  const { state, queue, startedMs, endedMs, sleep } = status
   const job = new Job({ ...(await place.partsOf(id)), queue })
-  const subject = `${queue} ${shortId(id)}`
+  const subject = jobTitle(status)
   const conflict = (says: string): JobError =>
     jobError('JOB_CONFLICT', `the job ${subject} ${says}`)
   if (name === 'answer') {
-    const { wait = '', digest, text = '' } = given
+    const { wait = '', digest, choice, text = choice ?? '' } = given
+    const options = { by: given.by?.trim() || undefined }
     if (
       digest === undefined &&
       (given.started !== String(startedMs) || !sleep?.messages.includes(wait))
     )
       throw conflict('no longer waits for this message')
-    await answerWait(job, { name: wait, digest }, text)
+    if (choice !== undefined) await job.answer({ name: wait, digest }, choice, options)
+    else await answerWait(job, { name: wait, digest, ...options }, text)
     return `The answer "${clipped(text, echoLengthMax)}" is stored for ${subject}.`
   }
   if (name === 'cancel') {

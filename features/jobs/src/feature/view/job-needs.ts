@@ -10,9 +10,9 @@ import {
   jobAction,
   jobAddress,
   jobLink,
+  jobTitle,
   reasonLengthMax,
   retrying,
-  shortId,
   wholeValue,
 } from './phrases.ts'
 import type { Place, ShownQueue } from './places.ts'
@@ -156,9 +156,9 @@ export function waitCards(
 }
 
 function waitCard(place: Place, job: JobStatus, wait: Wait, more: readonly ViewFact[]): ViewCard {
-  const { id, queue, error } = job
-  const { name, question, digest, startedMs = job.startedMs, dueMs } = wait
-  const about = `${queue} ${shortId(id)}, ${name}`
+  const { id, error } = job
+  const { name, question, digest, choices, startedMs = job.startedMs, dueMs } = wait
+  const about = `${jobTitle(job)}, ${name}`
   // A wait without a digest is named by the run that has begun it.
   const given = {
     at: place.name,
@@ -166,6 +166,7 @@ function waitCard(place: Place, job: JobStatus, wait: Wait, more: readonly ViewF
     wait: name,
     ...(digest === undefined ? { started: String(job.startedMs) } : { digest }),
   }
+  const answer = { name: 'answer', about, given, namesPerson: digest !== undefined }
   const context = [...more]
   if (dueMs !== undefined) context.push(['The wait ends', { atMs: dueMs }])
   if (error !== undefined)
@@ -181,12 +182,16 @@ function waitCard(place: Place, job: JobStatus, wait: Wait, more: readonly ViewF
     tone: 'active',
     atMs: startedMs,
     context,
-    actions: [{ name: 'answer', label: 'Send', field: `Answer to ${about}`, about, given }],
+    actions: choices?.map((choice) => ({
+      ...answer,
+      label: choice,
+      given: { ...given, choice },
+    })) ?? [{ ...answer, label: 'Send', field: `Answer to ${about}` }],
   }
 }
 
 function headOf(place: Place, job: JobStatus, wait?: string): Pick<ViewCard, 'title' | 'atMs'> {
-  const link = { text: `${job.queue} ${shortId(job.id)}`, to: jobAddress(place, job.id) }
+  const link = { text: jobTitle(job), to: jobAddress(place, job.id) }
   return {
     title: wait === undefined ? link : [link, ': ', wait],
     atMs: job.endedMs ?? job.startedMs,

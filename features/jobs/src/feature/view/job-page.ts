@@ -11,17 +11,19 @@ import type {
 } from '@myelin/feature'
 import { isEnd, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
+import { namesText } from '../../job-names.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import { attemptText } from '../commands/job-output.ts'
 import { rateText } from '../job-tables.ts'
 import { waitCards } from './job-needs.ts'
-import { valueLengthMax } from './job-watch.ts'
+import { type JobWatch, type Journal, valueLengthMax } from './job-watch.ts'
 import {
   clipped,
   deleting,
   jobAction,
   jobAddress,
   jobLink,
+  jobTitle,
   pauseAction,
   reasonLengthMax,
   reasonOf,
@@ -32,7 +34,7 @@ import {
 import type { Place } from './places.ts'
 import type { Reading } from './readings.ts'
 import type { StoreWatch } from './store-watch.ts'
-import { shownEntries, timelineBlock } from './timeline.ts'
+import { shownEntries, type TimelineTerms, timelineBlock } from './timeline.ts'
 
 interface Child {
   readonly entry: HistoryEntry
@@ -59,7 +61,10 @@ export async function jobPage(
     job.state === 'done' ? watch.result() : undefined,
   ])
   const { history = [] } = journal.value ?? {}
-  const children = await childrenOf(place, history, request)
+  const [children, { results, whole }] = await Promise.all([
+    childrenOf(place, history, request),
+    resultsOf(watch, journal.value, request),
+  ])
   const cards = waitCards(place, job, journal, { waitsMax, bytesMax: questionsBytesMax })
   const failure = job.stack ?? job.error
   const asking =
@@ -74,7 +79,7 @@ export async function jobPage(
           spans: [],
           empty: journal.says ?? '',
         }
-      : history.length > 0 && timelineBlock(history, { ...request, place, job }),
+      : history.length > 0 && timelineBlock(history, { ...request, place, job, results }),
     children.length > 0 && childBlock(place, children, history),
   ]
   const values: (ViewBlock | false | undefined)[] = [
@@ -117,11 +122,12 @@ export async function jobPage(
   // A long timeline would push the values out of sight.
   const blocks = [
     asking,
+    whole,
     ...(history.length > shortHistoryMax ? [...values, ...steps] : [...steps, ...values]),
   ]
   const query = { at: place.name }
   return {
-    title: [`${job.queue} ${shortId(job.id)} `, stateBadge(job)],
+    title: [`${jobTitle(job)} `, stateBadge(job)],
     parents: [
       { label: 'Jobs', to: { query } },
       { label: job.queue, to: { query: { ...query, queue: job.queue } } },
@@ -140,6 +146,28 @@ function textBlock(
   { value = '', says = 'There is none.' }: Reading<string>,
 ): ViewBlock {
   return { kind: 'text', id: title, title, text: value, empty: says, isHalf: true }
+}
+
+/** Those of the timeline's page, and as a block the one that the address names. */
+async function resultsOf(
+  watch: JobWatch,
+  journal: Journal | undefined,
+  { query }: ViewRequest,
+): Promise<Pick<TimelineTerms, 'results'> & { readonly whole: ViewBlock | undefined }> {
+  const { history = [], resultAt = new Map<string, number>() } = journal ?? {}
+  const shown = shownEntries(history, query).shown.flatMap(({ name }) => {
+    const at = resultAt.get(name)
+    return at === undefined ? [] : { name, at }
+  })
+  const chosen = resultAt.get(query.step ?? '')
+  const [{ value: starts }, text] = await Promise.all([
+    watch.stepResults(shown.map(({ at }) => at)),
+    chosen === undefined ? undefined : watch.stepResult(chosen),
+  ])
+  return {
+    results: new Map(shown.map(({ name, at }) => [name, starts?.has(at) ? starts.get(at) : null])),
+    whole: text && { ...textBlock(`Result of ${query.step}`, text), isHalf: false },
+  }
 }
 
 function actionsOf(place: Place, job: JobStatus): readonly ViewAction[] {
@@ -236,6 +264,9 @@ function factsOf(place: Place, job: JobStatus, { nameOf }: ViewRequest): readonl
     atMs === undefined ? undefined : { atMs }
   const facts = {
     Id: { text: job.id, isCode: true },
+    Key: job.idempotencyKey,
+    Labels: namesText({ labels: job.labels }),
+    Version: job.version,
     'Kept at': place.name,
     Submitter: nameOf(job.submitter),
     Worker: job.worker && nameOf(job.worker),

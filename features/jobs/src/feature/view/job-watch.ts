@@ -11,10 +11,13 @@ import { JournalIndex } from '../../steps/journal-index.ts'
 import { decodeValue } from '../../values.ts'
 import { valueText } from './phrases.ts'
 import { type Reading, Readings } from './readings.ts'
+import { StepResults } from './step-results.ts'
 
 export interface Journal {
   readonly history: readonly HistoryEntry[]
   readonly waits: readonly HistoryEntry[]
+  /** The indexes of the entries that have the results of its steps and children, by their names. */
+  readonly resultAt: ReadonlyMap<string, number>
   /** The types of messages for which it sleeps in a wait of an earlier version, which has no name. */
   readonly unnamed: readonly string[]
   /** False if the job has changed since this was read. */
@@ -42,6 +45,7 @@ const outputMsMax = 120_000
 export class JobWatch {
   readonly #parts: JobParts
   readonly #readings: Readings
+  readonly #results: StepResults
   readonly #entries: JournalEntry[] = []
   #journal: StoredJournal | undefined
   #task: Uint8Array | undefined
@@ -53,6 +57,22 @@ export class JobWatch {
   constructor(parts: JobParts) {
     this.#parts = parts
     this.#readings = new Readings(parts.retrier.clock)
+    const { backend, id } = parts
+    this.#results = new StepResults(
+      async (index) =>
+        (await this.#call(() => backend.journal({ id, index, detail: 'results' }))).entries,
+    )
+  }
+
+  /** The starts of the results at these indexes of the journal. */
+  stepResults(
+    indexes: readonly number[],
+  ): Promise<Reading<ReadonlyMap<number, string | undefined>>> {
+    return this.#readings.of('steps', undefined, () => this.#results.starts(indexes))
+  }
+
+  stepResult(index: number): Promise<Reading<string>> {
+    return this.#readings.of(`step ${index}`, '', () => this.#results.whole(index, valueLengthMax))
   }
 
   /** From a store that is far, a large input comes only with `isWhole`, because it would hold up all other reads. */
@@ -120,7 +140,13 @@ export class JobWatch {
     const unnamed = (status.sleep?.messages ?? []).filter(
       (type) => !history.some((one) => one.type === type),
     )
-    this.#journal = { of, length, history, unnamed, waits: openWaits(read, history) }
+    const resultAt = new Map<string, number>()
+    for (const { kind, name, state } of history) {
+      const { child, outcomeIndex } = index.calls.get(name) ?? {}
+      const at = kind === 'child' ? child?.end : kind === 'step' ? outcomeIndex : undefined
+      if (at !== undefined && state === 'done') resultAt.set(name, at)
+    }
+    this.#journal = { of, length, history, resultAt, unnamed, waits: openWaits(read, history) }
     return this.#journal
   }
 

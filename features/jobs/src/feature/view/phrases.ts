@@ -1,9 +1,11 @@
 // Jobs and their values in the words of the dashboard, and the actions on them. Pure.
 
 import { inspect } from 'node:util'
+import { printable } from '@myelin/command'
 import type { Phrase, Tone, ViewAction, ViewAddress, ViewFact } from '@myelin/feature'
 import { isEnd, type JobState, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
+import { namesText } from '../../job-names.ts'
 import { textOrBytes } from '../commands/job-output.ts'
 import type { Place } from './places.ts'
 
@@ -16,6 +18,7 @@ const tones: Readonly<Record<JobState, Tone>> = {
   cancelled: 'quiet',
 }
 const shortIdLength = 8
+const titleLengthMax = 80
 const factsMax = 16
 export const reasonLengthMax = 240
 
@@ -49,6 +52,12 @@ export function wholeValue(value: unknown): {
 /** The end of an id, since ids of one moment begin alike. */
 export function shortId(id: string): string {
   return `…${id.slice(-shortIdLength)}`
+}
+
+/** Its key tells a person more than its id does. */
+export function jobTitle(job: JobStatus): string {
+  const names = job.idempotencyKey ?? namesText(job)
+  return `${job.queue} ${names === '' ? shortId(job.id) : printable(names, titleLengthMax)}`
 }
 
 export function jobAddress(

@@ -5,7 +5,7 @@ import { readAgentId } from '@myelin/identity'
 import type { JobStatus } from '../../backend.ts'
 import { hasCode, jobError } from '../../errors.ts'
 import type { JobParts } from '../../job-parts.ts'
-import type { ManagedBackend } from '../../keeper/queue-operations.ts'
+import { listJobs, type ManagedBackend } from '../../keeper/queue-operations.ts'
 import { checkId, checkOptions, type ListOptions, listRules } from '../../options.ts'
 import type { QueueLoad } from '../../overview.ts'
 import { Retrier } from '../../retrier.ts'
@@ -106,8 +106,7 @@ function placeOf(jobs: Jobs, { clock }: JobsHost, { name, at, queues, trouble }:
     partsOf: (id) => jobs.partsOf(id, { at }),
     list: async (options) => {
       checkOptions('jobs.list', options, listRules)
-      const { queue, state, before, limit } = options
-      return await ask((backend) => backend.operations.list({ queue, state, before, limit }))
+      return await ask((backend) => listJobs(backend, options))
     },
     status,
     find: (id) =>

@@ -13,8 +13,18 @@ import type {
 import { pageOfList } from '@myelin/feature'
 import { type JobState, type JobStatus, jobStates } from '../../backend.ts'
 import { hasCode } from '../../errors.ts'
+import { hasNames, namesText } from '../../job-names.ts'
+import { jobIdPattern } from '../../job-rules.ts'
 import { rateText, remarkOn } from '../job-tables.ts'
-import { jobLink, pauseAction, reasonOf, stateBadge } from './phrases.ts'
+import {
+  clipped,
+  jobAddress,
+  jobLink,
+  pauseAction,
+  reasonLengthMax,
+  reasonOf,
+  stateBadge,
+} from './phrases.ts'
 import type { Place, ShownQueue } from './places.ts'
 import type { Sample } from './queue-history.ts'
 import type { StoreWatch } from './store-watch.ts'
@@ -73,8 +83,11 @@ export async function queuesPage({ place, history }: StoreWatch, look: Look): Pr
     ...(query.queue && { parents: [{ label: 'Jobs', to: { query: { at: query.at } } }] }),
     summary: [...counts, ` at ${place.name}.`, ...stores],
     actions: query.queue && total('dead') > 0 ? deadActions(place, query.queue) : [],
-    blocks:
-      query.state || query.id ? [queues, list] : [queues, ...charts(history.samples, chosen), list],
+    blocks: query.id
+      ? [list, queues]
+      : query.state
+        ? [queues, list]
+        : [queues, ...charts(history.samples, chosen), list],
   }
 }
 
@@ -160,6 +173,7 @@ async function listBlock(
 ): Promise<ViewBlock> {
   const { before, ...filter } = query
   const { jobs, says = 'No job fits.' } = await listed(place, query)
+  const hasKeys = jobs.some(hasNames)
   const pages: ViewLink[] = [
     ...(before ? [{ label: 'Newest', to: { query: filter } }] : []),
     ...(jobs.length > jobsMax
@@ -171,19 +185,30 @@ async function listBlock(
     id: 'jobs',
     title: 'Newest jobs',
     filters: [
+      { key: 'id', label: 'Key, label or id' },
       {
         key: 'queue',
         label: 'Queue',
         ...(queues.length <= choicesMax && { choices: queues.map(({ queue }) => queue) }),
       },
       { key: 'state', label: 'State', choices: jobStates },
-      { key: 'id', label: 'Whole id' },
     ],
-    columns: ['Job', 'Queue', 'State', 'Why', 'Worker', 'Submitted'],
+    columns: [
+      'Job',
+      ...(hasKeys ? ['Key and labels'] : []),
+      'Queue',
+      'State',
+      'Why',
+      'Worker',
+      'Submitted',
+    ],
     rows: jobs.slice(0, jobsMax).map((job) => ({
       key: job.id,
       cells: [
         jobLink(place, job.id),
+        ...(hasKeys
+          ? [{ text: clipped(namesText(job), reasonLengthMax), to: jobAddress(place, job.id) }]
+          : []),
         job.queue,
         stateBadge(job),
         reasonOf(job),
@@ -201,8 +226,9 @@ async function listed(
   { queue, state, before, id }: Look['query'],
 ): Promise<{ jobs: readonly JobStatus[]; says?: string }> {
   try {
-    if (id) return { jobs: [await place.status(id)] }
+    if (id && jobIdPattern.test(id)) return { jobs: [await place.status(id)] }
     const filter = {
+      search: id?.trim() || undefined,
       queue: queue || undefined,
       state: (state || undefined) as JobState | undefined,
     }

@@ -20,6 +20,8 @@ const tones: Readonly<Record<HistoryEntry['state'], Tone>> = {
 export interface TimelineTerms extends Pick<ViewRequest, 'query' | 'nameOf'> {
   readonly place: Place
   readonly job: JobStatus
+  /** The starts of the results by the names of their steps. It is null for one that has not been read. */
+  readonly results: ReadonlyMap<string, string | undefined | null>
 }
 
 /** Without `from` in the query, it shows the last entries. */
@@ -75,15 +77,25 @@ function hasFailed({ state, failures }: HistoryEntry): boolean {
 
 function spanOf(
   entry: HistoryEntry,
-  { place, job, nameOf }: TimelineTerms,
+  { place, job, nameOf, results, query }: TimelineTerms,
   repeatsWork: boolean,
 ): ViewSpan {
   const { kind, name, state, startedMs, endedMs, dueMs, question, from, value, failures, child } =
     entry
   const error = entry.error ?? failures?.at(-1)?.error
+  const result = kind === 'message' ? undefined : results.get(name)
+  const to = jobAddress(place, job.id, { only: query.only, from: query.from, step: name })
+  const isCut = result === null || (result?.length ?? 0) > reasonLengthMax
   const notes: (readonly Phrase[] | false | undefined)[] = [
     question !== undefined && ['Asks: ', valueText(question, reasonLengthMax)],
-    from !== undefined && [nameOf(from), ' has sent: ', valueText(value, reasonLengthMax)],
+    from !== undefined && [
+      entry.by === undefined ? '' : `${entry.by} at `,
+      nameOf(from),
+      ' has sent: ',
+      valueText(value, reasonLengthMax),
+    ],
+    typeof result === 'string' && ['Result: ', result],
+    isCut && [{ text: 'Show the whole result', to }],
     failures !== undefined && [`Failed attempts: ${failures.length}`],
     error !== undefined && [
       { text: clipped(error, reasonLengthMax), tone: state === 'done' ? 'quiet' : 'bad' },

@@ -1,0 +1,155 @@
+// Whether the code of a handler still fits the journal of its job.
+//
+// New work waits until the handler has come to all calls that earlier runs have stored. If the handler
+// can go no further before that, the code has changed. The run then reports that and ends. The next one
+// continues, or with `onChangedCode: 'wait'` the job asks a person, and meanwhile tries other workers.
+
+import { jobError } from '../errors.ts'
+import type { Sleep } from '../journal.ts'
+import { changedCodeMs, namedCallsMax } from '../limits.ts'
+import { decodeValue } from '../values.ts'
+import { blankOutcome, type CallKind } from './entries.ts'
+import type { CallRecord } from './journal-index.ts'
+import { noteEntry } from './notes.ts'
+import { outcomeEntry } from './run-failures.ts'
+import type { OpenCall, RunJournal } from './run-journal.ts'
+import type { WaitCalls } from './wait-calls.ts'
+
+/** The waits with which a job asks have this name and a number. */
+const questionPrefix = 'myelin: changed code '
+
+const changed = 'its code has changed: '
+
+export class JournalFit {
+  /** Set when the run ends because its code does not fit. */
+  isEnding = false
+  readonly #journal: RunJournal
+  readonly #waits: Pick<WaitCalls, 'receive'>
+  readonly #unreached = new Set<string>()
+  #questions = 0
+  #isAsking = false
+
+  constructor(journal: RunJournal, waits: Pick<WaitCalls, 'receive'>) {
+    this.#journal = journal
+    this.#waits = waits
+  }
+
+  /** Whether the job waits if the stored form of a call does not fit. */
+  get waitsForFit(): boolean {
+    const { terms, host } = this.#journal
+    return terms.onChangedCode === 'wait' && host.lease.isTrial !== true
+  }
+
+  get isComplete(): boolean {
+    return this.#unreached.size === 0 || this.#journal.index.isCancelled
+  }
+
+  /** Call it when the journal has been loaded. */
+  begin(): void {
+    const { index, host, terms } = this.#journal
+    // A handler may leave out what came before its checkpoint.
+    const isChecked = host.lease.checkpoint === undefined && !terms.legacySteps
+    for (const [name, call] of index.calls)
+      if (name.startsWith(questionPrefix)) {
+        this.#questions = Math.max(this.#questions, Number(name.slice(questionPrefix.length)) || 0)
+        this.#isAsking = call.outcome === undefined
+      } else if (isChecked && counts(call) && !index.unused.has(name) && !index.cleanUps.has(name))
+        this.#unreached.add(name)
+  }
+
+  /** Returns whether the handler has now come to all stored calls. */
+  reach(name: string): boolean {
+    return this.#unreached.delete(name) && this.#unreached.size === 0
+  }
+
+  /** Undefined if the call may proceed. With `canHold`, its caller asks again after news. */
+  hold(kind: CallKind, name: string, canHold: boolean): OpenCall | undefined {
+    const { index, host } = this.#journal
+    const isHeld = (): boolean =>
+      host.lease.isTrial === true || this.isEnding || (canHold && !this.isComplete)
+    if ((!isHeld() && !this.#isAsking) || index.outcomeOf(name) !== undefined) return undefined
+    const call = index.calls.get(name)
+    if (kind !== 'step' && (kind === 'child' ? call?.child : call) !== undefined) return undefined
+    if (!isHeld()) return void this.withdrawQuestion()
+    return { isOpen: true, isNew: true, untilMs: () => Infinity, hasNews: () => !isHeld() }
+  }
+
+  /** The code of this run fits, so no person has to decide. */
+  withdrawQuestion(): void {
+    if (!this.#isAsking) return
+    this.#isAsking = false
+    const fault = {
+      code: 'JOB_CANCELLED',
+      message: 'a worker whose code fits has the job',
+    } as const
+    const outcome = { ...blankOutcome, call: 'receive', order: 0, fault } as const
+    void this.#journal.append(outcomeEntry(`${questionPrefix}${this.#questions}`, outcome))
+  }
+
+  /** The handler would begin `next`, or else return, although it has not come to all stored calls. */
+  async reportUnreached(next: string | undefined): Promise<void> {
+    const { terms, host } = this.#journal
+    const names = [...this.#unreached]
+    const quoted = names.slice(0, namedCallsMax).map((name) => `"${name}"`)
+    if (names.length > quoted.length) quoted.push(`${names.length - quoted.length} more`)
+    const instead = next === undefined ? 'has returned' : `would begin "${next}"`
+    const reason = `the handler ${instead} without coming to what the job has stored as ${quoted.join(', ')}`
+    if (host.lease.isTrial) return this.#refuse(reason)
+    if (this.waitsForFit) return await this.ask(reason, names)
+    terms.logger.log('warn', 'job-code-changed', { queue: terms.queue, job: host.lease.id, reason })
+    this.#journal.reportChange(reason)
+    if (next !== undefined) this.#leaveOut(names)
+  }
+
+  /** Ends the run. With `unreached`, a person can let the job continue without those calls. */
+  async ask(reason: string, unreached?: readonly string[]): Promise<void> {
+    const journal = this.#journal
+    const { terms, host, index } = journal
+    this.isEnding = true
+    const name = `${questionPrefix}${this.#questions + (this.#isAsking ? 0 : 1)}`
+    const question = `The code of "${terms.queue}" does not fit this job: ${reason}.`
+    const choices = unreached === undefined ? ['fail'] : ['continue', 'fail']
+    if (!this.#isAsking)
+      terms.logger.log('warn', 'job-code-changed', {
+        queue: terms.queue,
+        job: host.lease.id,
+        reason,
+      })
+    const found = await this.#waits.receive(name, { question, choices })()
+    if (found === 'run' || 'isOpen' in found) {
+      const waitedMs = Math.ceil(journal.nowMs - (index.calls.get(name)?.firstMs ?? journal.nowMs))
+      const delayMs = Math.min(Math.max(waitedMs, changedCodeMs.first), changedCodeMs.max)
+      this.#sleep({ delayMs, messages: [name] }, changed + reason)
+    } else if (unreached && decodeValue('message', found.value) === 'continue')
+      this.#leaveOut(unreached)
+    else this.#refuse(reason)
+  }
+
+  #leaveOut(names: readonly string[]): void {
+    void this.#journal.append(noteEntry('unused', 'myelin: unused', names))
+    this.#sleep({ delayMs: 0, messages: [] }, undefined)
+  }
+
+  #sleep(until: Pick<Sleep, 'delayMs' | 'messages'>, remark: string | undefined): void {
+    const { failures, host } = this.#journal
+    this.isEnding = true
+    void this.#journal.append(...failures.keepAll(host.lease.attempt))
+    const sleep = { ...until, children: 0, isRetry: false }
+    host.suspend({ sleep, remark, failure: undefined, isResumable: false })
+  }
+
+  #refuse(reason: string): void {
+    this.isEnding = true
+    this.#journal.host.interrupt('refused', jobError('JOB_CONFLICT', changed + reason))
+  }
+}
+
+export function isChangedCode(error: string): boolean {
+  return error.startsWith(changed)
+}
+
+/** A step that has only failed may be renamed or removed, because the job has nothing of it. */
+function counts({ outcome, isCutOff, child, ask, deadlineMs, failures }: CallRecord): boolean {
+  if (outcome !== undefined || isCutOff || child !== undefined) return true
+  return failures === undefined && (ask ?? deadlineMs) !== undefined
+}
