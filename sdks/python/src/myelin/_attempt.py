@@ -27,6 +27,7 @@ from ._child import mark_logged, until
 from ._failures import reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
 from ._link import Link
+from ._msgpack import Packed
 from ._parts import pump
 from ._reports import Reports
 from ._run_facts import RunFacts
@@ -107,8 +108,13 @@ class Attempt:
         current_step.set(None)
         ending: dict[str, Any]
         try:
-            ending = {"result": pack_or_refuse("result", await self._work(handler, threads, spawn))}
+            with self._facts.span.activate():
+                await self._parse_input()
+                ending = {"result": self._pack_result(await self._work(handler, threads, spawn))}
+            self._facts.end_span()
         except Exception as error:
+            is_asleep = self._aborted is not None and self._aborted.code == "JOB_ASLEEP"
+            self._facts.end_span(None if is_asleep else error)
             if isinstance(error, subprocess.CalledProcessError) and error.returncode in _INTERRUPTIONS:
                 await self._hand_over_if_closing()
             ending = self._failure(error)
@@ -131,6 +137,27 @@ class Attempt:
                 with contextlib.suppress(MyelinError):
                     await call(self._link, "job-finish", {"run": self._run, **refusal})
 
+    async def _parse_input(self) -> None:
+        rules = self._worker.rules
+        if rules.contract is None:
+            return
+        try:
+            self.job.input = rules.contract._parse("input", self.job.input)
+        except Refused as misfit:
+            # A job that has stored steps has fitted the contract of another worker.
+            if rules.waits_for_fit:
+                await call(
+                    self._link, "job-step", {"run": self._run, "action": "misfit", "error": str(misfit)}
+                )
+            raise
+
+    def _pack_result(self, result: Any) -> Packed:
+        contract = self._worker.rules.contract
+        is_checked = contract is not None and self._aborted is None and not self._scheduler.is_retrying
+        return pack_or_refuse(
+            "result", contract._dump("output", result, "result") if contract and is_checked else result
+        )
+
     def parent_on(self, link: Link) -> str | None:
         """The ``parent`` of a wait on that connection. An agent that takes no stacks refuses it."""
         return self.job.id if link is self._link and self._stack_separator is not None else None
@@ -145,6 +172,7 @@ class Attempt:
         """Takes what the agent says about this run, other than an abort."""
         if told["kind"] == "asleep":
             self.is_asleep = True
+            self._facts.end_span()
             if not self._worker.rules.has_keep_runs:
                 warn_once("JOB_RUN_KEPT")
         elif told["kind"] == "awake":
@@ -153,6 +181,8 @@ class Attempt:
             self._scheduler.hear(has_woken=True)
         elif told["kind"] == "news":
             self._scheduler.hear()
+        elif told["kind"] == "changed":
+            log.warning("%r: %s", self.job, told["message"].replace("onChangedCode", "on_changed_code"))
 
     def _is_resumable(self) -> bool:
         return self._facts.allow_resuming and (not self.has_thread or self._worker.can_spare_thread())

@@ -7,6 +7,7 @@ import contextlib
 from collections.abc import Generator
 from typing import Any
 
+from . import _tracing
 from ._step_execution import current_step
 from .errors import MyelinError
 from .signals import Signal
@@ -37,16 +38,34 @@ class RunSignal(Signal):
             self.listeners.discard(listener)
 
 
+def span_facts(queue: str) -> dict[str, str | int]:
+    """By the conventions of OpenTelemetry for messaging."""
+    return {"messaging.system": "myelin", "messaging.destination.name": queue}
+
+
 class RunFacts:
     def __init__(self, told: dict[str, Any]) -> None:
         self.signal = RunSignal()
         self._is_read = False
+        self._queue: str = told["queue"]
+        self._id: str = told["id"]
         self.renew(told)
 
     def renew(self, told: dict[str, Any]) -> None:
         self.attempt: int = told["attempt"]
         self.fence: int = told["fence"]
-        self.trace: str | None = told.get("trace")
+        facts = {
+            **span_facts(self._queue),
+            "messaging.message.id": self._id,
+            "myelin.job.attempt": self.attempt,
+        }
+        self.span = _tracing.begin(f"process {self._queue}", "consumer", told.get("trace"), facts)
+        self.trace: str | None = self.span.trace
+
+    def end_span(self, error: BaseException | None = None) -> None:
+        """A run that sleeps has no span."""
+        span, self.span = self.span, _tracing.NO_SPAN
+        span.end(error)
 
     def read(self) -> RunFacts:
         """For the handler."""

@@ -4,8 +4,10 @@ chosen, and so is warned where releases differ."""
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
 
 from ._warnings import Code, warn_once
+from .contracts import Contract
 
 
 @dataclass(frozen=True)
@@ -14,6 +16,8 @@ class StepRules:
     legacy_steps: bool | None = None
     parallel_steps: bool | None = None
     has_keep_runs: bool = False
+    waits_for_fit: bool = False
+    contract: Contract[Any, Any] | None = None
 
     def __post_init__(self) -> None:
         for name in ("legacy_steps", "parallel_steps"):

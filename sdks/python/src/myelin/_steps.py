@@ -12,6 +12,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import Any
 
+from . import _tracing
 from ._failures import frames_of, reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
 from ._loop_steps import LoopSteps
@@ -47,6 +48,8 @@ class _Retrying:
 class Steps:
     def __init__(self, told: dict[str, Any], reports: Reports, host: RunHost, signal: Signal) -> None:
         self.scheduler = StepScheduler(reports, host, self._sleep_in_task)
+        self.takes_trace: bool = told.get("takesTrace", False)
+        """Whether the agent lets a child begin in a span of this program."""
         self._job_id: str = told["id"]
         self._stack_separator: str | None = told.get("stackSeparator") if told.get("sharesStacks") else None
         self._reports = reports
@@ -210,8 +213,10 @@ class Steps:
             if self._signal.reason is not None and not work.is_clean_up:
                 step.signal.set(self._signal.reason)
         token = current_step.set(step)
+        facts: dict[str, str | int] = {"myelin.job.id": self._job_id, "myelin.step.attempt": attempt}
         try:
-            yield step
+            with _tracing.begin(f"step {call.name}", "internal", attributes=facts):
+                yield step
             params = {} if step.is_postponed else {"value": pack_or_refuse("step result", ending["value"])}
         except BaseException as error:
             is_failure = isinstance(error, Exception)

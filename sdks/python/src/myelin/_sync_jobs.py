@@ -12,6 +12,7 @@ from ._attempt import JobHandler, current
 from ._interrupts import interrupts
 from ._job_values import span
 from ._loop import NotRunning
+from ._queue_contracts import Queue
 from ._twin import Twin, blocking
 from .job import JobEvent, OnRewind, SignedResult
 from .jobs import Function, WorkOptions
@@ -36,6 +37,7 @@ class Job(Twin[job.Job], of=job.Job):
     status = blocking(job.Job.status)
     send = blocking(job.Job.send)
     history = blocking(job.Job.history)
+    export = blocking(job.Job.export)
     waits = blocking(job.Job.waits)
     answer = blocking(job.Job.answer)
     cancel = blocking(job.Job.cancel)
@@ -107,9 +109,10 @@ class Jobs(Twin[jobs.Jobs]):
     pause = blocking(jobs.Jobs.pause)
     resume = blocking(jobs.Jobs.resume)
     set_rate_limit = blocking(jobs.Jobs.set_rate_limit)
+    replay = blocking(jobs.Jobs.replay)
     drain = blocking(jobs.Jobs.drain)
 
-    def worker(self, queue: str, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:
+    def worker(self, queue: Queue, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:
         """Decorator for the handler of a queue; see ``work``."""
         declare = self._inner.worker(queue, **options)
 
@@ -121,7 +124,7 @@ class Jobs(Twin[jobs.Jobs]):
 
         return decorate
 
-    def work(self, queue: str, handler: JobHandler, **options: Unpack[WorkOptions]) -> Worker:
+    def work(self, queue: Queue, handler: JobHandler, **options: Unpack[WorkOptions]) -> Worker:
         """Calls ``handler`` for each job of the queue. A handler of any kind may call the agent."""
         return Worker(self._bridge, self._bridge.run(self._inner.work(queue, handler, **options)))
 

@@ -110,6 +110,7 @@ class Methods(Twin[methods.Methods], of=methods.Methods):
     job_waits = blocking(methods.Methods.job_waits)
     job_answer = blocking(methods.Methods.job_answer)
     job_history = blocking(methods.Methods.job_history, Changes[t.JobHistoryResult])
+    job_export = blocking(methods.Methods.job_export, Changes[t.JobExportResult])
     job_delete = blocking(methods.Methods.job_delete)
     job_list = blocking(methods.Methods.job_list)
     job_queues = blocking(methods.Methods.job_queues)

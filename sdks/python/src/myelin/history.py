@@ -41,13 +41,19 @@ class HistoryEntry:
     """The digest of the question, which an answer signs."""
     child: str | None
     """The id of a child."""
+    choices: tuple[str, ...] | None = None
+    """The only values that a wait takes."""
+    by: str | None = None
+    """The person whom the sender has named with its answer."""
 
 
 def entry_from(told: dict[str, Any]) -> HistoryEntry:
-    names = ("kind", "name", "state", "error", "value", "type", "question", "digest", "child")
+    names = ("kind", "name", "state", "error", "value", "type", "question", "digest", "child", "by")
     fields: dict[str, Any] = {name: told.get(name) for name in names}
     for name in ("started", "ended", "due"):
         ms = told.get(f"{name}Ms")
         fields[name] = None if ms is None else ms / 1000
     failures = tuple(FailedAttempt(one["atMs"] / 1000, one["error"]) for one in told.get("failures") or ())
+    choices = told.get("choices")
+    fields["choices"] = None if choices is None else tuple(choices)
     return HistoryEntry(**fields, failures=failures, sender=told.get("from"))

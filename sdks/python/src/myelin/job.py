@@ -7,14 +7,16 @@ import asyncio
 import contextlib
 import inspect
 import time
-from collections.abc import AsyncGenerator, Callable
-from dataclasses import dataclass
+from collections.abc import AsyncGenerator, Callable, Mapping
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._attempt import current
 from ._calls import Flow, call, follow, given, needing
 from ._job_values import pack, span
+from ._queue_contracts import as_input_error
 from ._reconnect import REDIAL_SECONDS
+from .contracts import Contract
 from .errors import MyelinError, is_interruption
 from .history import HistoryEntry, entry_from
 
@@ -44,7 +46,7 @@ class JobStatus:
     worker: str | None
     """The agent of the last attempt."""
     workers: int
-    """How many workers serve the queue now. With 0, a waiting job waits for the first."""
+    """How many workers of the queue can run the job now. With 0, a waiting job waits for the first."""
     priority: int
     attempt: int
     """How many attempts have begun. It can exceed ``attempts``, because not every attempt counts."""
@@ -81,6 +83,10 @@ class JobStatus:
     cron: str | None = None
     """The times of a schedule, of which ``due`` is the next."""
     time_zone: str | None = None
+    idempotency_key: str | None = None
+    labels: Mapping[str, str] | None = field(default=None, hash=False)
+    version: int | None = None
+    """The version of the workers that it needs, once it has stored a step or a wait."""
 
 
 @dataclass(frozen=True)
@@ -107,11 +113,14 @@ class SignedResult:
 class Job:
     """A submitted job. ``async for`` reads its parts. Leaving a loop or a wait does not cancel it."""
 
-    def __init__(self, agent: Agent, id: str, queue: str, at: str | None) -> None:
+    def __init__(
+        self, agent: Agent, id: str, queue: str, at: str | None, contract: Contract[Any, Any] | None = None
+    ) -> None:
         self.id = id
         self.queue = queue
         self._agent = agent
         self._at = at
+        self._contract = contract
         self._is_cancelled_here = False
 
     def __repr__(self) -> str:
@@ -132,7 +141,7 @@ class Job:
                     timeout = await self._await_agent(timeout)
                     began = time.monotonic()
                 signed = await self._call("job-result", timeout, parent=self._parent())
-                return SignedResult(signed.get("value"), signed["worker"], signed["proof"])
+                return SignedResult(self._parsed(signed.get("value")), signed["worker"], signed["proof"])
             except MyelinError as error:
                 timeout = await self._pause_after(error, timeout, began)
 
@@ -185,20 +194,40 @@ class Job:
         async with pages:
             return [entry_from(one) async for page in pages for one in page["entries"]]
 
+    async def export(self, timeout: float | None = None) -> str:
+        """Returns the job with its input and its steps as a text, which ``jobs.replay`` takes in a test.
+        Raises ``JOB_FORBIDDEN`` if this agent may not read the input."""
+        params = given(id=self.id, at=self._at, timeoutMs=span(timeout))
+        with needing("export of jobs"):
+            pages: Flow[Any] = await follow(self._agent.link, "job-export", params, dict)
+        async with pages:
+            return "".join([page["text"] async for page in pages])
+
     async def waits(self, timeout: float | None = None) -> list[HistoryEntry]:
         """Returns the waits of the job that still need a message, with their questions."""
         with needing("history of jobs"):
             return [entry_from(one) for one in (await self._call("job-waits", timeout))["waits"]]
 
     async def answer(
-        self, wait: HistoryEntry | str, value: Any = None, *, timeout: float | None = None
+        self,
+        wait: HistoryEntry | str,
+        value: Any = None,
+        *,
+        by: str | None = None,
+        timeout: float | None = None,
     ) -> None:
         """Signs an answer to one open wait and its question, and returns when it is stored. Pass an entry of
         ``waits`` to answer exactly what you have read, or a name to answer what it asks now. Raises
-        ``JOB_CONFLICT`` if the wait is not open, has an answer or asks something else."""
+        ``JOB_CONFLICT`` if the wait is not open, has an answer or asks something else, and ``JOB_INPUT`` for
+        a value that is none of its choices.
+
+        :param by: the person who answers, for the history.
+        """
         name, digest = (wait.name, wait.digest) if isinstance(wait, HistoryEntry) else (wait, None)
         with needing("answers to waits"):
-            await self._call("job-answer", timeout, wait=name, digest=digest, value=pack("message", value))
+            await self._call(
+                "job-answer", timeout, wait=name, digest=digest, by=by, value=pack("message", value)
+            )
 
     async def cancel(self, timeout: float | None = None) -> bool:
         """Aborts the handler. False if the job is done or dead. Loops over this handle then end without
@@ -225,6 +254,10 @@ class Job:
     async def _call(self, method: str, timeout: float | None, **more: Any) -> Any:
         params = given(id=self.id, at=self._at, timeoutMs=span(timeout), **more)
         return await call(self._agent.link, method, params)
+
+    def _parsed(self, result: Any) -> Any:
+        with as_input_error():
+            return self._contract._parse("output", result, "result") if self._contract else result
 
     def _parent(self) -> str | None:
         """The job whose handler is calling, so that health can tell when a queue waits for itself."""
@@ -284,6 +317,11 @@ def status_from(told: dict[str, Any]) -> JobStatus:
     names = ("id", "queue", "state", "submitter", "workers", "priority", "attempt", "attempts", "parts")
     fields = {name: told[name] for name in names}
     fields |= {name: told.get(name) for name in ("worker", "error", "stack", "trace", "parent")}
+    fields |= {
+        "idempotency_key": told.get("idempotencyKey"),
+        "labels": told.get("labels"),
+        "version": told.get("version"),
+    }
     fields |= {name: told.get(name, 0) for name in ("failures", "losses", "handovers", "steps")}
     if schedule := told.get("schedule"):
         fields |= {"cron": schedule["cron"], "time_zone": schedule["timeZone"]}

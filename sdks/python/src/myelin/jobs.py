@@ -7,18 +7,20 @@ from __future__ import annotations
 import asyncio
 import builtins
 import logging
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 
-from . import _fork
+from . import _fork, _tracing
 from ._attempt import JobHandler, Spawn
 from ._calls import call, given
 from ._interrupts import interrupts
 from ._job_values import pack, span, span_from
+from ._queue_contracts import Queue, as_input_error, queue_parts
+from ._run_facts import span_facts
 from ._step_rules import StepRules
-from .errors import MyelinError
+from .errors import AgentGone, MyelinError
 from .job import Job, JobState, JobStatus, status_from
 from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Terms, Worker, WorkerSession
 
@@ -49,6 +51,12 @@ class WorkOptions(TypedDict, total=False):
     cleans_up: bool
     """A cancellation does not abort the handler. Its steps and waits raise ``JOB_CANCELLED``, and only steps
     with ``is_clean_up`` still run."""
+    version: int
+    """New jobs go to the highest version among the workers, and stay with it from their first step or wait.
+    The default is 1."""
+    on_changed_code: Literal["warn", "wait"]
+    """What a job does whose stored steps the handler no longer comes to. With ``"wait"``, it waits for a
+    person or for a worker whose code fits. The default, ``"warn"``, reports that and continues."""
     skips_time: bool
     """For tests: sleeps, timeouts and the delays between attempts of steps pass at once."""
     parallel_steps: bool
@@ -70,6 +78,8 @@ class QueueWorker:
     """Whether it has failed three or more different jobs since its last success."""
     is_draining: bool = False
     """Whether it only finishes its running jobs."""
+    version: int = 1
+    """That of its workflow."""
 
 
 @dataclass(frozen=True)
@@ -108,7 +118,7 @@ class Jobs:
 
     async def submit(
         self,
-        queue: str,
+        queue: Queue,
         input: Any = None,
         *,
         at: str | None = None,
@@ -119,6 +129,7 @@ class Jobs:
         time_limit: float | None = None,
         keep: float | None = None,
         idempotency_key: str | None = None,
+        labels: Mapping[str, str] | None = None,
         affinity: str | None = None,
         ordering_key: str | None = None,
         cron: str | None = None,
@@ -130,6 +141,7 @@ class Jobs:
         """Returns when the job is on the disk of its keeper. Raises ``JOB_INPUT`` for a bad value or option,
         ``JOB_FULL`` if the store is full, and ``JOB_UNREACHABLE`` after ``timeout``.
 
+        :param queue: a name, or a contract, which checks the input and parses the result.
         :param input: None, bool, int, float, str, bytes, and lists and dicts of them.
         :param priority: higher ones run first. The default is 0.
         :param attempts: how often the handler may fail. The default is 5. Lost and closed workers are
@@ -138,22 +150,27 @@ class Jobs:
         :param time_limit: how long one attempt may run.
         :param keep: how long the job is kept after its end. The default is seven days.
         :param idempotency_key: while a job with this key is kept, you get it in place of a new one.
+        :param labels: texts by which lists show the job, and searches find it.
         :param affinity: jobs with the same key go to the same worker.
         :param ordering_key: jobs of the queue with the same key run one at a time, in order.
         :param cron: makes the job a schedule, which starts a copy of it at these times until it is deleted.
             It needs an ``idempotency_key``. The default for ``time_zone`` is UTC.
         :param key_scope: with ``"queue"``, all agents that submit the key get one schedule. They need the
             right to manage the queue. The default is ``"submitter"``.
-        :param trace: the ``traceparent`` of the span that leads to the job.
+        :param trace: the ``traceparent`` of the span that leads to the job. The default is the active span.
         :param timeout: how long to try to reach the keeper. The default is 30.
         """
-        params = given(queue=queue, input=pack("input", input), at=at, priority=priority, attempts=attempts)
+        name, contract = queue_parts(queue)
+        with as_input_error():
+            packed = pack("input", contract._dump("input", input) if contract else input)
+        params = given(queue=name, input=packed, at=at, priority=priority, attempts=attempts)
         params |= given(delayMs=span(delay), backoffMs=span(backoff), keepMs=span_from(1, "keep", keep))
         params |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
-        params |= given(idempotencyKey=idempotency_key, affinity=affinity, trace=trace)
+        params |= given(idempotencyKey=idempotency_key, affinity=affinity, labels=_copy(labels))
         params |= given(orderingKey=ordering_key, cron=cron, timeZone=time_zone, keyScope=key_scope)
-        submitted = await self._call("job-submit", timeout, **params)
-        return Job(self._agent, submitted["id"], queue, at)
+        with _tracing.begin(f"send {name}", "producer", trace, span_facts(name)) as sending:
+            submitted = await self._call("job-submit", timeout, **params, trace=sending.trace)
+        return Job(self._agent, submitted["id"], name, at, contract)
 
     async def get(self, id: str, *, at: str | None = None, timeout: float | None = None) -> Job:
         """Returns the handle of a job that was submitted earlier. Raises ``JOB_UNKNOWN``."""
@@ -166,12 +183,21 @@ class Jobs:
         state: JobState | None = None,
         before: str | None = None,
         limit: int | None = None,
+        search: str | None = None,
+        idempotency_key: str | None = None,
+        labels: Mapping[str, str] | None = None,
+        version: int | None = None,
         at: str | None = None,
         timeout: float | None = None,
     ) -> builtins.list[JobStatus]:
         """Returns the newest jobs, 100 unless you set ``limit``. ``before`` is the last id of the page
-        before. Raises ``JOB_UNREACHABLE`` after ``timeout``."""
-        which = given(queue=queue, state=state, before=before, limit=limit, at=at)
+        before. Raises ``JOB_UNREACHABLE`` after ``timeout``.
+
+        :param search: whole words of the key and the labels, or the start or the end of the id.
+        :param version: only jobs that have not ended, and need a worker of this version.
+        """
+        which = given(queue=queue, state=state, before=before, limit=limit, at=at, version=version)
+        which |= given(search=search, idempotencyKey=idempotency_key, labels=_copy(labels))
         return [status_from(one) for one in (await self._call("job-list", timeout, **which))["jobs"]]
 
     async def queues(
@@ -229,7 +255,7 @@ class Jobs:
 
     # Working
 
-    def worker(self, queue: str, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:
+    def worker(self, queue: Queue, **options: Unpack[WorkOptions]) -> Callable[[Function], Function]:
         """Decorator for the handler of a queue, which works whenever the agent runs; see ``work``."""
         params, rules = _work_terms(queue, **options)
 
@@ -242,7 +268,7 @@ class Jobs:
 
         return decorate
 
-    async def work(self, queue: str, handler: JobHandler, **options: Unpack[WorkOptions]) -> Worker:
+    async def work(self, queue: Queue, handler: JobHandler, **options: Unpack[WorkOptions]) -> Worker:
         """Calls ``handler`` with a ``RunningJob`` for each job of the queue. What it returns is the result,
         and a generator yields parts first. ``raise myelin.Refused(reason)`` fails without another attempt.
 
@@ -250,6 +276,24 @@ class Jobs:
         generator is closed at its next ``yield``, and the task of an ``async`` handler is cancelled.
         """
         return await self._worker(handler, *_work_terms(queue, **options))._start()
+
+    async def replay(self, queue: Queue, handler: JobHandler, exported: str) -> None:
+        """Replays a job of ``job.export()`` against a handler, to test before a deploy that the new code fits
+        it. No step runs and nothing is stored, but the code outside of steps does run. Raises
+        ``JOB_CONFLICT`` if the handler does not come to all stored steps and waits, or fails where the job
+        has not."""
+        params, rules = _work_terms(queue, cleans_up=True, lease=None, keep_runs=0)
+        terms = Terms(handler, params | {"replayOf": exported}, self._spawn, rules)
+        session = await WorkerSession.open(terms, self._agent.link)
+        try:
+            await session.reading
+        finally:
+            session.stop()
+        await session.settle()
+        if session.failure is not None:
+            raise session.failure
+        if not session.is_complete:
+            raise AgentGone("the agent has stopped during the replay")
 
     async def serve(self, *, drain: float = DRAIN_SECONDS) -> None:
         """Starts the agent and works until Ctrl-C, SIGTERM or ``close``, also over restarts of a shared
@@ -314,7 +358,7 @@ class Jobs:
 
 
 def _work_terms(
-    queue: str,
+    queue: Queue,
     *,
     concurrency: int = 1,
     at: str | None = None,
@@ -322,18 +366,29 @@ def _work_terms(
     lease: float | None = LEASE_SECONDS,
     keep_runs: float | None = None,
     cleans_up: bool = False,
+    version: int | None = None,
+    on_changed_code: str | None = None,
     skips_time: bool = False,
     parallel_steps: bool | None = None,
     legacy_steps: bool | None = None,
 ) -> tuple[dict[str, Any], StepRules]:
     """The parameters of ``job-work``, and what only this package needs to know."""
-    if not isinstance(queue, str):
-        raise TypeError('the queue must be a text, as in: @agent.jobs.worker("summarise")')
+    name, contract = queue_parts(queue)
+    if not isinstance(name, str):
+        raise TypeError('the queue must be a text or a contract, as in: @agent.jobs.worker("summarise")')
+    if legacy_steps and on_changed_code == "wait":
+        raise ValueError("a worker with legacy_steps cannot wait for changed code")
     lease_ms = span_from(0.2, "lease", lease)
-    params = given(queue=queue, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=lease_ms)
+    params = given(queue=name, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=lease_ms)
     # An earlier agent refuses these, so the agent has their defaults.
     params |= given(keepRunsMs=span(keep_runs), cleansUp=cleans_up or None, skipsTime=skips_time or None)
-    return params, StepRules(cleans_up, legacy_steps, parallel_steps, keep_runs is not None)
+    params |= given(version=version, onChangedCode=on_changed_code)
+    has_keep_runs, waits = keep_runs is not None, on_changed_code == "wait"
+    return params, StepRules(cleans_up, legacy_steps, parallel_steps, has_keep_runs, waits, contract)
+
+
+def _copy(labels: Mapping[str, str] | None) -> Any:
+    return dict(labels) if isinstance(labels, Mapping) else labels
 
 
 def _queue_from(told: dict[str, Any]) -> QueueStatus:
@@ -346,4 +401,5 @@ def _queue_from(told: dict[str, Any]) -> QueueStatus:
 
 def _worker_from(told: dict[str, Any]) -> QueueWorker:
     is_failing, is_draining = told.get("isFailing", False), told.get("isDraining", False)
-    return QueueWorker(told["agent"], told["concurrency"], told["running"], is_failing, is_draining)
+    slots = told["concurrency"], told["running"]
+    return QueueWorker(told["agent"], *slots, is_failing, is_draining, told.get("version") or 1)

@@ -11,8 +11,10 @@ from datetime import datetime, timedelta
 from functools import partial
 from typing import Any
 
+from . import _tracing
 from ._calls import given
 from ._job_values import pack, pack_or_refuse, span, span_from
+from ._queue_contracts import Queue, as_input_error, queue_parts
 from ._reports import Reports
 from ._run_facts import RunFacts
 from ._step_execution import current_step
@@ -145,6 +147,7 @@ class RunningJob:
         *,
         type: str | None = None,
         question: Any = None,
+        choices: Sequence[str] | None = None,
         senders: Sequence[str] | None = None,
         timeout: float | timedelta | None = None,
     ) -> Any:
@@ -152,6 +155,7 @@ class RunningJob:
 
         :param type: the default is the name of the wait.
         :param question: what is to be decided. An ``answer`` signs it, and counts for no other question.
+        :param choices: the only values that the wait takes. The dashboard shows them as buttons.
         :param senders: the ids of the agents whose message counts. By default, the roles decide.
         """
         with self._steps.checking("receive"):
@@ -159,7 +163,8 @@ class RunningJob:
             named = [senders] if isinstance(senders, str) else senders
             if named is not None and not named:
                 raise ValueError("senders must have the id of an agent, or be None")
-            params = {"options": given(type=type, timeoutMs=timeout_ms, **{"from": named})}
+            offered = choices if choices is None or isinstance(choices, str) else list(choices)
+            params = {"options": given(type=type, choices=offered, timeoutMs=timeout_ms, **{"from": named})}
             asked = {} if question is None else {"value": pack("question", question)}
         if asked:
             self._steps.require_live("questions")
@@ -168,7 +173,7 @@ class RunningJob:
     def child(
         self,
         name: str,
-        queue: str,
+        queue: Queue,
         input: Any = None,
         *,
         priority: int | None = None,
@@ -185,8 +190,16 @@ class RunningJob:
         with self._steps.checking("child"):
             options |= given(delayMs=span(delay), backoffMs=span(backoff))
             options |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
-        params = {"queue": queue, "value": pack_or_refuse("input", input), "options": options}
-        return self._steps.wait("child", name, params)
+            queue, contract = queue_parts(queue)
+            with as_input_error():
+                value = contract._dump("input", input) if contract else input
+        params = {"queue": queue, "value": pack_or_refuse("input", value), "options": options}
+        params |= given(trace=_tracing.active() if self._steps.takes_trace else None)
+        if contract is None:
+            return self._steps.wait("child", name, params)
+        return self._steps.wait(
+            "child", name, params, lambda end: contract._parse("output", value_of(end), "result")
+        )
 
     def retry_after(self, seconds: float | timedelta) -> Any:
         """Ends this run, and begins the handler again after up to a day, at no cost in attempts. A step that

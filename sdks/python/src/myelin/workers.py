@@ -59,6 +59,8 @@ class WorkerSession:
         self.offers = offers
         self.failure: MyelinError | None = None
         """Why the agent has ended the worker, unless one of them has closed."""
+        self.is_complete = False
+        """Whether the agent has ended the channel in good order."""
         self._terms = terms
         self._queue: str = terms.params["queue"]
         self._number = number
@@ -120,12 +122,14 @@ class WorkerSession:
     async def _read(self) -> None:
         try:
             await self._take_offers()
+            self.is_complete = self.offers.link.is_open
             while self._pausing is not None and await self._resume():
                 await self._take_offers()
         except MyelinError as error:
             if self.offers.link.is_open and not error.code.endswith("_CLOSED"):
                 self.failure = error
-                log.error("the worker of %r has ended: %s", self._queue, error)
+                if "replayOf" not in self._terms.params:
+                    log.error("the worker of %r has ended: %s", self._queue, error)
         finally:
             self.stop()
 
@@ -249,7 +253,7 @@ class WorkerSession:
 
 async def _open_channel(terms: Terms, link: Link) -> tuple[Flow[Any], int]:
     """Starts a worker in the agent, and returns its offers and its number."""
-    with needing("keep_runs, cleans_up or skips_time"):
+    with needing("keep_runs, cleans_up, skips_time, version, on_changed_code or replay"):
         offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
     try:
         ready = await anext(offers, None)
