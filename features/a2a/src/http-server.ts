@@ -6,6 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { ServerOptions } from 'node:https'
 import { AgentCard } from '@a2a-js/sdk'
 import type { Clock, Logger } from '@myelin/base'
+import { checkedVerdict } from '@myelin/base'
 import { type HttpHandler, serveHttp, visitorFault } from '@myelin/base/http'
 import type { PublicCardKey } from './card-key.ts'
 import { headerOf, writeJson } from './http-answer.ts'
@@ -74,8 +75,8 @@ async function serve(
   if (service === undefined) return writeJson(response, 404, problem(404, 'there is no such agent'))
   if (path === cardPath && (request.method === 'GET' || request.method === 'HEAD'))
     return writeCard(request, response, service.card, modifiedMs)
-  const caller = callerOf(request)
-  if (caller === undefined) {
+  const caller = checkedVerdict('callerOf', callerOf(request))
+  if (caller === undefined || caller === false) {
     response.setHeader('www-authenticate', 'Bearer')
     return writeJson(
       response,

@@ -12,6 +12,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import {
   base64Encode,
   type Clock,
+  checkedVerdict,
   type Logger,
   MyelinError,
   silentLogger,
@@ -102,7 +103,8 @@ export async function httpBridge(options: HttpBridgeOptions): Promise<HttpBridge
   const answer: HttpHandler = async (request, response, address) => {
     const fault = visitorFault(request, { address, names })
     if (fault !== undefined) fail(response, fault.status, fault.message)
-    else if (!admits(request)) fail(response, 401, 'send "Authorization: Bearer TOKEN"')
+    else if (!checkedVerdict('admits', admits(request)))
+      fail(response, 401, 'send "Authorization: Bearer TOKEN"')
     else await serve(request, response, routes)
   }
   const limits = { requestMs: httpRequestMs, connectionsMax: httpConnectionsMax }

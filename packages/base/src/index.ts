@@ -75,6 +75,7 @@ export {
   type TraceSpan,
   type TraceSpanOptions,
 } from './ports.ts'
+export { checkedPredicate, checkedVerdict } from './predicate.ts'
 export { readDuration, readSize } from './quantity.ts'
 export { RecentMap } from './recent-map.ts'
 export { redactAddresses, redactUrls, redactValue } from './redact.ts'

@@ -5,6 +5,8 @@
 import {
   ByteReader,
   type Clock,
+  checkedPredicate,
+  checkedVerdict,
   describeError,
   type Logger,
   type Random,
@@ -155,7 +157,7 @@ export class BitChatMesh implements Disposable {
 
   /** Call this when `admits` may answer differently, so that it need not wait for the next messages. */
   review(): void {
-    const { admits } = this.#options
+    const admits = checkedPredicate('admits', this.#options.admits)
     for (const [address, { key }] of this.#peers) if (!admits(key)) this.#forget(address)
     // Those that admit this node too answer at once.
     if (!this.#isClosed && this.strangers.some(({ key }) => admits(key))) this.#announcer.start()
@@ -182,7 +184,7 @@ export class BitChatMesh implements Disposable {
 
   async #handle(message: Message, hops: number): Promise<RadioAnswer | undefined> {
     const { kind, destination, key, payload } = message
-    const isAdmitted = this.#options.admits(key)
+    const isAdmitted = checkedVerdict('admits', this.#options.admits(key))
     this.#meet(message, hops, isAdmitted)
     if (destination !== this.#address)
       return kind === 'data' && this.#queues.keep(message, isAdmitted) ? 'kept' : undefined

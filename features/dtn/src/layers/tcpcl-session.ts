@@ -3,7 +3,14 @@
 // the bundle is stored durably, so the sender may then delete it. The file stays whole because it
 // is the one state machine of that standard, whose stage every step reads.
 
-import { ByteWriter, type Clock, PoisoningMutex, type Result, type Timer } from '@myelin/base'
+import {
+  ByteWriter,
+  type Clock,
+  checkedVerdict,
+  PoisoningMutex,
+  type Result,
+  type Timer,
+} from '@myelin/base'
 import { type Endpoint, isEndpoint, nodeOf } from '../bundle/endpoint.ts'
 import { DtnError } from '../errors.ts'
 import {
@@ -226,7 +233,7 @@ export class TcpclSession {
     const { isActive, admits = () => true, opened, clock } = this.#options
     const node = isEndpoint(init.node) ? nodeOf(init.node) : undefined
     const isUnderstood = !init.extensions.some(({ isCritical }) => isCritical)
-    if (node === undefined || !isUnderstood || !admits(node)) {
+    if (node === undefined || !isUnderstood || !checkedVerdict('admits', admits(node))) {
       this.#terminate('contact_failure')
       return
     }

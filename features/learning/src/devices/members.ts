@@ -2,6 +2,7 @@
 // restart loses none. Their answers go to the attempt that is open.
 
 import type { Store } from '@myelin/base'
+import { checkedPredicate } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
 import { type AgentId, parseAgentId } from '@myelin/identity'
@@ -56,7 +57,7 @@ export class Members {
   constructor(channel: Channel, { store = memoryStore(), admits = () => true }: GatheringOptions) {
     this.#channel = channel
     this.#store = store
-    this.#admits = admits
+    this.#admits = checkedPredicate('admits', admits)
     this.#prefix = `${channel.sessionId}/members/`
   }
 

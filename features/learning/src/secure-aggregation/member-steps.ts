@@ -1,7 +1,7 @@
 // Answers the steps of one secure aggregation after the other, whatever their vectors mean. If the
 // coordinator begins another aggregation, the old one is given up.
 
-import { equalBytes, type Random, type Result } from '@myelin/base'
+import { checkedVerdict, equalBytes, type Random, type Result } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { quorumOf } from '../quorum.ts'
@@ -102,7 +102,8 @@ export class MemberSteps implements Disposable {
 
   async #enter(terms: AggregationTerms, coordinator: AgentId): Promise<Uint8Array> {
     const { signer, random, accepts } = this.#parts
-    if (!accepts(terms)) throw new Refusal('the terms are out of bounds')
+    if (!checkedVerdict('accepts', accepts(terms), terms))
+      throw new Refusal('the terms are out of bounds')
     this[Symbol.dispose]()
     const member = new AggregationMember({ terms, signer, random })
     this.#current = { coordinator, terms, member, ended: new AbortController() }

@@ -3,6 +3,7 @@
 // begins with unused keys.
 
 import type { Clock, Random, Timer } from '@myelin/base'
+import { checkedVerdict } from '@myelin/base'
 import { wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { PlainSuite } from '@myelin/session'
@@ -62,7 +63,10 @@ export class GroupOwner implements OwnedGroup {
   }
 
   allows({ session }: DatagramLink): boolean {
-    return this.#parts.options.allow?.(session.peer.agent, session.roles) ?? true
+    return (
+      checkedVerdict('allow', this.#parts.options.allow?.(session.peer.agent, session.roles)) ??
+      true
+    )
   }
 
   /**

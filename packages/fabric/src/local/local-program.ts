@@ -2,7 +2,7 @@
 // addresses to its own agent, and another program takes, goes through its loopback. Everything else
 // goes to the fabric unchanged.
 
-import { describeError } from '@myelin/base'
+import { checkedVerdict, describeError } from '@myelin/base'
 import { isFeatureType } from '@myelin/wire'
 import { checkSendOptions, deliveryRules, publishRules, topicReaderRules } from '../call-options.ts'
 import { checkOptions, FabricError } from '../errors.ts'
@@ -126,7 +126,7 @@ export class LocalProgram {
     // The mailbox refuses what is no filter.
     if (from != null && typeof from !== 'function') return this.#fabric.inbox(options)
     const isWanted: typeof from = (sender, origin?: object) =>
-      origin !== this.origin && (from == null || from(sender))
+      origin !== this.origin && (from == null || checkedVerdict('from', from(sender)))
     return this.#fabric.inbox({ ...options, from: isWanted })
   }
 
@@ -219,7 +219,8 @@ export class LocalProgram {
   ): Promise<PublishOutcome> {
     const fabric = this.#fabric
     checkOptions('topics.publish', options, publishRules)
-    if (options.isFor?.(fabric.id) === false) return await fabric.publish(topic, payload, options)
+    if (checkedVerdict('isFor', options.isFor?.(fabric.id)) === false)
+      return await fabric.publish(topic, payload, options)
     options.signal?.throwIfAborted()
     const { type = 'data' } = options
     if (fabric.retentionOf?.(topic, type) !== undefined)

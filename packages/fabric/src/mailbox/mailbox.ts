@@ -1,7 +1,7 @@
 // The mailbox of an agent: its outbox, its inbox and the paths between agents. Further paths are
 // added with `addPath` and pass the mail that they receive to `take`.
 
-import { atEndOfTurn, equalBytes, RecentMap } from '@myelin/base'
+import { atEndOfTurn, checkedPredicate, equalBytes, RecentMap } from '@myelin/base'
 import { guarantee, is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
@@ -201,7 +201,7 @@ export class Mailbox {
    */
   limitHandler(type: string, from: ((sender: AgentId) => boolean) | undefined): void {
     if (from === undefined) this.#handlerSenders.delete(type)
-    else this.#handlerSenders.set(type, from)
+    else this.#handlerSenders.set(type, checkedPredicate('from', from))
     this.#parts.clock.defer(() => this.handlersChanged())
   }
 

@@ -2,7 +2,7 @@
 // program that continues where it stopped. Mail that was taken and not acknowledged is delivered
 // again.
 
-import { type Clock, equalBytes, hexEncode } from '@myelin/base'
+import { type Clock, checkedPredicate, equalBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 import { FabricError } from '../errors.ts'
@@ -85,7 +85,11 @@ class MailSource implements ReaderSource<TakenMail> {
   constructor(parts: MailReaderParts, { types, from, attemptsMax }: ReaderOptions) {
     this.clock = parts.clock
     this.#parts = parts
-    this.#options = { types, from, attemptsMax: checkedAttempts(attemptsMax) }
+    this.#options = {
+      types,
+      from: checkedPredicate('from', from),
+      attemptsMax: checkedAttempts(attemptsMax),
+    }
   }
 
   claim(): TakenMail | Promise<TakenMail | undefined> | undefined {

@@ -7,7 +7,7 @@
 // while). Results arrive as any type that the application handles. A worker that is busy keeps a
 // request with `still-working` open, so that its session is in use and it notices a loss at once.
 
-import { type Clock, emptyBytes, type Logger, type Timer } from '@myelin/base'
+import { type Clock, checkedVerdict, emptyBytes, type Logger, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, TaskAssignment } from '@myelin/wire'
 import type { Agent } from '../agent.ts'
@@ -216,7 +216,7 @@ export class Coordinator implements Disposable {
     const isOpen = () => this.#board.verdictOn(worker, task.taskId) === 'accepted'
     let isAllowed = false
     try {
-      isAllowed = isOpen() && (await beforeTask(worker, task))
+      isAllowed = isOpen() && checkedVerdict('beforeTask', await beforeTask(worker, task))
     } finally {
       if (!isAllowed) this.giveUp(task.taskId)
     }
@@ -224,7 +224,8 @@ export class Coordinator implements Disposable {
   }
 
   #register(worker: AgentId, metadata: Uint8Array): void {
-    const verdict = this.#options.mayRegister?.(worker, metadata) ?? true
+    const verdict =
+      checkedVerdict('mayRegister', this.#options.mayRegister?.(worker, metadata)) ?? true
     if (verdict === false) throw new Refusal(notAccepted)
     if (typeof verdict === 'string') throw new Refusal(`${notAccepted}: ${verdict}`)
     if (metadata.length > workerMetadataBytesMax)
@@ -247,7 +248,10 @@ export class Coordinator implements Disposable {
   }
 
   #mayTake(worker: AgentId): boolean {
-    return this.#dismissal !== undefined || this.#options.mayTake?.(worker) !== false
+    return (
+      this.#dismissal !== undefined ||
+      checkedVerdict('mayTake', this.#options.mayTake?.(worker)) !== false
+    )
   }
 
   #tell(worker: AgentId, { task, told }: Dismissal): TaskAssignment | undefined {

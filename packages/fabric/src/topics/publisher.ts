@@ -2,7 +2,15 @@
 // all of them. Every session gets the same bytes, and copies them only into its own record, where
 // they are encrypted.
 
-import { type Clock, describeError, emptyBytes, mib, RecentMap, withDeadline } from '@myelin/base'
+import {
+  type Clock,
+  checkedVerdict,
+  describeError,
+  emptyBytes,
+  mib,
+  RecentMap,
+  withDeadline,
+} from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { publicationTypeName } from '@myelin/wire'
 import type { Connections } from '../connections/connections.ts'
@@ -206,7 +214,7 @@ export class Publisher {
         if (shared !== undefined) subscriber.positions?.exclude(shared.sequence)
         continue
       }
-      if (isFor?.(agent) === false) continue
+      if (isFor && checkedVerdict('isFor', isFor(agent)) === false) continue
       subscribers += 1
       const wait = this.#postToOne(subscriber, shared ?? next(agent), options, failed)
       if (wait === undefined) continue

@@ -1,7 +1,7 @@
 // A request to one subscriber of a topic (docs/guides/anycast.md). `Turns` chooses among the
 // subscribers, and `Failover` decides when another one may be asked.
 
-import { type Clock, type Random, withDeadline } from '@myelin/base'
+import { type Clock, checkedVerdict, type Random, withDeadline } from '@myelin/base'
 import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
 import type { AnycastOptions } from '@myelin/door'
 import {
@@ -133,7 +133,7 @@ export class Anycast {
     const members = () => {
       const peers = this.#parts.members.reachable(tag)
       const all = local?.serves(topic, type) ? [...peers, self] : peers
-      return all.filter(({ agent }) => isFor(agent))
+      return all.filter(({ agent }) => checkedVerdict('isFor', isFor(agent)))
     }
     return {
       local,

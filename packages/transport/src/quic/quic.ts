@@ -7,7 +7,7 @@
 // both ends know of the outer layer in its handshake (`channelBinding`), so an attacker that
 // terminates QUIC on the way is detected. 0-RTT is left to the session.
 
-import { silentLogger } from '@myelin/base'
+import { checkedPredicate, silentLogger } from '@myelin/base'
 import { quicEndpoint } from '../address.ts'
 import { abortedError, integerOption, optionError } from '../errors.ts'
 import { type HandshakeOptions, handshakeBounds } from '../handshake-gate.ts'
@@ -74,7 +74,7 @@ export function quicOver(
 ): StreamTransport {
   const settings = engineSettings(options)
   const { logger = silentLogger, admits } = options
-  const bounds = { ...settings, admits }
+  const bounds = { ...settings, admits: checkedPredicate('admits', admits) }
   let loading: Promise<QuicEngine> | undefined
   const load = () => {
     loading ??= loadEngine(settings)

@@ -3,6 +3,7 @@
 
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import type { Logger } from '@myelin/base'
+import { checkedPredicate } from '@myelin/base'
 import { integerOption, transportErrorOf } from '../errors.ts'
 import {
   backlogDefault,
@@ -63,7 +64,7 @@ export function listenerBounds(options: ListenerOptions): ListenerBounds {
   return {
     backlog: integerOption('backlog', backlog, 1, backlogMax),
     connectionsMax: integerOption('connectionsMax', streams, 1, connectionsMax),
-    admits: options.admits,
+    admits: checkedPredicate('admits', options.admits),
     isBalancer: balancerList(options.balancers ?? []),
   }
 }

@@ -2,6 +2,7 @@
 // always registered. `jsonType` makes a type with its own name and a check for received values.
 
 import {
+  checkedPredicate,
   err,
   isJsonTooDeep,
   jsonDepthMax,
@@ -39,7 +40,9 @@ export function jsonType<Payload = unknown>(
   options: JsonTypeOptions<Payload>,
 ): MessageType<Payload> {
   checkOptions('jsonType', options, { name: is.text, accepts: guarantee(is.callback) })
-  const { name, accepts = (_value): _value is Payload => true } = options
+  const { name, accepts: given } = options
+  const accepts =
+    checkedPredicate(`accepts of ${name}`, given) ?? ((_value): _value is Payload => true)
   const decode = (bytes: Uint8Array): Result<Payload, string> => {
     const text = utf8Decode(bytes)
     if (text === undefined) return err('json_malformed')

@@ -3,7 +3,7 @@
 // `unknown_field`. On the wire, fields have names in snake_case (`deadlineMs` is `deadline_ms`), as
 // in the envelope.
 
-import { err, ok, type Result } from '@myelin/base'
+import { checkedVerdict, err, ok, type Result } from '@myelin/base'
 import {
   bytes,
   type Check,
@@ -66,7 +66,7 @@ export function schemaType<Payload extends object>(
     for (const { field, wireName, check } of fields) {
       const value = (payload as Record<string, unknown>)[field]
       if (value === undefined && check.isOptional) continue
-      if (!check.accepts(value)) throw payloadError(name, `${field} must be ${check.expects}`)
+      if (!fits(check, value)) throw payloadError(name, `${field} must be ${check.expects}`)
       map[wireName] = value
     }
     const fault = relate?.(payload)
@@ -87,7 +87,7 @@ export function schemaType<Payload extends object>(
         return err(`${wireName}_missing`)
       }
       const value = map[wireName]
-      if (!check.accepts(value)) return err(`${wireName}_invalid`)
+      if (!fits(check, value)) return err(`${wireName}_invalid`)
       payload[field] = value
     }
     const fault = relate?.(payload as Payload)
@@ -106,6 +106,11 @@ export function schemaType<Payload extends object>(
 
 function snakeCase(field: string): string {
   return field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+}
+
+/** A program may have written the check. */
+function fits(check: Check<unknown>, value: unknown): boolean {
+  return checkedVerdict('accepts', check.accepts(value), value)
 }
 
 function payloadError(name: string, message: string): WireError {
