@@ -96,6 +96,7 @@ export const wheels: readonly Wheel[] = [
   { package: 'onnxruntime', for: 'models as ONNX' },
   { package: 'flwr', for: 'clients of Flower' },
   { package: 'pycrdt', for: 'documents in vaults' },
+  { package: 'pydantic', for: 'contracts' },
   { package: 'dp-accounting', for: 'privacy budgets' },
   { package: 'tenseal', for: 'encrypted inference' },
   { package: 'zstandard', for: 'what TenSEAL saves' },

@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
 import { type Store, silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
+import type { Agent } from '@myelin/fabric'
 import { type WorkerAgent, workLoop } from '@myelin/fabric'
 import { publicKeyOf } from '@myelin/identity'
 import {
@@ -90,7 +91,8 @@ async function begin(t: TestContext, plan: ModelPlan, model = small, store: Stor
     const watched =
       (method: 'send' | 'request') =>
       async (to: never, type: never, payload: never, how: never) => {
-        if (!isLast(type, payload)) return await agent[method](to, type, payload, how)
+        if (!isLast(type, payload))
+          return await (agent as Pick<Agent, typeof method>)[method](to, type, payload, how)
         gone.abort()
         await agent.close()
         throw new Error('gone')

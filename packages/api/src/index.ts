@@ -34,7 +34,7 @@ export type {
   AgentTopics,
   AgentUdp,
 } from '@myelin/fabric'
-export { Refusal } from '@myelin/fabric'
+export { Refusal, reply } from '@myelin/fabric'
 export { givenName, NodeError, type NodeErrorCode, registerBytes } from '@myelin/feature'
 export type { AgentGroups } from '@myelin/groups/feature'
 export type { AgentHtx, HtxKey, HtxKeyOptions } from '@myelin/htx/feature'

@@ -52,6 +52,16 @@ export {
   relayAddressText,
 } from './connections/relay-address.ts'
 export type {
+  ContractCalls,
+  ContractHandle,
+  ContractHandler,
+  ContractMail,
+  ContractMesh,
+  ContractMeshSends,
+  ContractTopics,
+} from './contracts/contract-calls.ts'
+export { acceptContracts, acceptMeshContracts } from './contracts/contract-members.ts'
+export type {
   DatagramChannel,
   DatagramStats,
   GroupOptions,

@@ -3,7 +3,13 @@
 import { silentLogger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { collectionVeto, systemClock, systemRandom } from '@myelin/base/system'
-import { type FabricParts, HolePorts, HoleTransport, Tunnels } from '@myelin/fabric'
+import {
+  acceptContracts,
+  type FabricParts,
+  HolePorts,
+  HoleTransport,
+  Tunnels,
+} from '@myelin/fabric'
 import type { AnyFeature, Group, GroupMembers, PartialValueOf } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
@@ -178,6 +184,7 @@ async function compose(
     // The features add the members that its class lacks.
     const whole = agent as ConfiguredAgent & AgentMembers
     hosting?.prepare(whole)
+    acceptContracts(whole, whole.closeSignal)
     const named = withEarlierNames(whole, { fabric: agent.fabric, memory, refreshHome })
     const isRemoved = (id: AgentId) => belongings.access.isRemoved(id)
     agent.use(

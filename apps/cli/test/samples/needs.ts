@@ -53,6 +53,11 @@ const needs: Readonly<Record<string, Need>> = {
     skip: () => spawnSync('python3', ['-c', 'import pycrdt']).status !== 0 && 'Python lacks pycrdt',
     provide: async () => {},
   },
+  'Pydantic for Python': {
+    skip: () =>
+      spawnSync('python3', ['-c', 'import pydantic']).status !== 0 && 'Python lacks Pydantic',
+    provide: async () => {},
+  },
   'a key in jobs.key': {
     skip: () => false,
     provide: async ({ folder }) =>

@@ -3,7 +3,14 @@
 import { withDeadline } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
-import type { SubscribeOptions, TakenMail, TopicReaderOptions } from '@myelin/fabric'
+import {
+  acceptContracts,
+  acceptMeshContracts,
+  type ReaderOptions,
+  type SubscribeOptions,
+  type TakenMail,
+  type TopicReaderOptions,
+} from '@myelin/fabric'
 import { type MessageEnds, Reader } from '@myelin/fabric/reading'
 import type { AnyFeature, DoorReading, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -55,7 +62,7 @@ export async function attach(
     await closing
   }
   const members = await featureMembers(attachment, types, features)
-  return {
+  const agent = {
     ...members,
     get id() {
       return attachment.greeting.agent as AgentId
@@ -83,7 +90,7 @@ export async function attach(
         checkOptions('mail.send', terms, rules.sendRules)
         return await sending.send(to, type, value, { ...terms, receipt: terms.receipt ?? 'stored' })
       }) as AttachedCore['mail']['send'],
-      inbox: (terms = {}) => {
+      inbox: (terms: Pick<ReaderOptions, 'types' | 'attemptsMax'> = {}) => {
         checkOptions('mail.inbox', terms, rules.inboxRules)
         const payloadOf = (frame: DoorFrame) => receivedOf(types, frame).payload
         const options = { types: terms.types, attemptsMax: terms.attemptsMax }
@@ -107,7 +114,10 @@ export async function attach(
     close,
     closeSignal,
     [Symbol.asyncDispose]: () => close(),
-  }
+  } as AttachedCore
+  acceptContracts(agent, closeSignal)
+  acceptMeshContracts(mesh, types)
+  return agent
 }
 
 async function featureMembers(

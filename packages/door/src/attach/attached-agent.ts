@@ -1,10 +1,16 @@
 // A running agent as a program in another process has it (docs/guides/attaching.md).
 
 import type { Logger } from '@myelin/base'
+import type { Contract } from '@myelin/base/contracts'
 import type {
   Agent,
   AgentMail,
   AgentTopics,
+  ContractCalls,
+  ContractHandler,
+  ContractMail,
+  ContractMesh,
+  ContractTopics,
   DeadLetter,
   Handler,
   HandlerInput,
@@ -118,21 +124,16 @@ export interface CommonMesh<Registered extends Registration = Registration> {
 
 export type AttachedMesh = CommonMesh<Subscription>
 
-type Messaging =
-  | 'send'
-  | 'sendMany'
-  | 'request'
-  | 'requestStream'
-  | 'stream'
-  | 'broadcast'
-  | 'messages'
+type Messaging = { readonly [Name in keyof ContractCalls]: ContractCalls[Name] & Agent[Name] }
 type Peer = Pick<ControlPeer, 'agent' | 'name' | 'roles'>
 
 /** The members that belong to no feature, with types that fit an own agent and an attached one. */
 export interface CommonCore
   extends AsyncDisposable,
-    Pick<Agent, 'id' | 'name' | 'addresses' | 'types' | Messaging> {
+    Messaging,
+    Pick<Agent, 'id' | 'name' | 'addresses' | 'types' | 'stream'> {
   /** Handles messages and requests of a type. */
+  handle<Of extends Contract>(contract: Of, handler: NoInfer<ContractHandler<Of>>): Registration
   handle<Name extends BuiltInName>(
     type: Name,
     handler: Handler<BuiltInPayloads[Name]>,
@@ -156,10 +157,10 @@ export interface CommonCore
   peers(): readonly Peer[] | Promise<readonly Peer[]>
   /** What works, what does not, and what to do about it. */
   health(): Promise<HealthReport>
-  readonly mail: CommonMail
-  readonly topics: CommonTopics
+  readonly mail: ContractMail & CommonMail
+  readonly topics: ContractTopics & CommonTopics
   /** Undefined if the agent is in no mesh. */
-  readonly mesh: CommonMesh | undefined
+  readonly mesh: (ContractMesh<Balancing, Registration> & CommonMesh) | undefined
   /** Waits up to `drainMs` for handlers and writes. An own agent then ends, and an attached program detaches. */
   close(options?: { readonly drainMs?: number | undefined }): Promise<void>
   /** Aborts with `FABRIC_CLOSED` when you call `close`. */
@@ -169,6 +170,11 @@ export interface CommonCore
 /** The members of an attached agent that belong to no feature. */
 export interface AttachedCore extends CommonCore {
   /** Handles messages and requests of a type. `ready` rejects if the agent refuses the handler. */
+  handle<Of extends Contract>(
+    contract: Of,
+    handler: NoInfer<ContractHandler<Of>>,
+    options?: Sharing,
+  ): Subscription
   handle<Name extends BuiltInName>(
     type: Name,
     handler: AttachedHandler<BuiltInPayloads[Name]>,
@@ -185,7 +191,7 @@ export interface AttachedCore extends CommonCore {
   peers(): Promise<readonly ControlPeer[]>
   /** Closes all sessions with a peer, by its id or name. */
   disconnect(agent: string): Promise<void>
-  readonly mail: AttachedMail
+  readonly mail: ContractMail & AttachedMail
   /** Undefined if the agent is in no mesh. */
-  readonly mesh: AttachedMesh | undefined
+  readonly mesh: (ContractMesh<Balancing, Subscription> & AttachedMesh) | undefined
 }

@@ -1,7 +1,7 @@
 // The members of an attached agent that call methods of the agent itself.
 
 import { systemClock as clock } from '@myelin/base/system'
-import { type DeadLetter, encodePayload } from '@myelin/fabric'
+import { type Agent, type DeadLetter, encodePayload } from '@myelin/fabric'
 import { type DoorMethods, NodeError } from '@myelin/feature'
 import { PendingRead } from '@myelin/feature/attached'
 import type { MessageTypes } from '@myelin/wire'
@@ -18,10 +18,8 @@ export type CoreMethods = DoorMethodTypes & {
   join: { params: { token: string; roles: readonly string[] | undefined }; result: ControlPeer }
 }
 
-type Calls = Pick<
-  AttachedCore,
-  'broadcast' | 'peers' | 'connect' | 'disconnect' | 'join' | 'health'
->
+type Calls = Pick<Agent, 'broadcast'> &
+  Pick<AttachedCore, 'peers' | 'connect' | 'disconnect' | 'join' | 'health'>
 
 const { checkOptions } = rules
 

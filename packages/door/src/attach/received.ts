@@ -14,7 +14,8 @@ export function receivedOf(types: MessageTypes, frame: DoorFrame, type = frame.t
   const bytes = withoutTextMark(types, type, sent)
   const decoded = types.get(type)?.decode(bytes) ?? { ok: true, value: bytes }
   if (!decoded.ok) {
-    const message = `the payload does not fit the type "${type}": ${decoded.fault}`
+    const isAnswer = frame.op === op.answer || frame.op === op.part
+    const message = `the ${isAnswer ? 'answer' : 'payload'} does not fit the type "${type}": ${decoded.fault}`
     throw new WireError('WIRE_PAYLOAD_INVALID', message, { kind: 'protocol' })
   }
   const kind =

@@ -2,7 +2,7 @@
 
 import { emptyBytes } from '@myelin/base'
 import type { IncomingMessage, ServedRequest } from '@myelin/session'
-import type { MessageTypes } from '@myelin/wire'
+import { type MessageTypes, WireError } from '@myelin/wire'
 import { FabricError, type FailureCode, failureNumbers, isTooLarge, Refusal } from '../errors.ts'
 import { TypedReply } from './message.ts'
 
@@ -95,7 +95,20 @@ export function encodeAnswer(
     throw new FabricError('FABRIC_TYPE_UNKNOWN', `the answer's type "${type}" is not registered`)
   // A handler that returns nothing confirms the request: the answer is an empty payload of the
   // neutral type.
-  return payload === undefined ? confirmation : { type, bytes: codec.encode(payload) }
+  if (payload === undefined) return confirmation
+  try {
+    return { type, bytes: codec.encode(payload) }
+  } catch (error) {
+    if (!(error instanceof WireError) || isTyped) throw error
+    const hint = 'an answer has the type of its request, unless you use a contract or reply()'
+    throw new InvalidAnswer(error.code, `the answer is refused: ${error.message}; ${hint}`, error)
+  }
 }
+
+/** What a handler has returned does not fit the type of its request. */
+export class InvalidAnswer extends WireError {}
+
+/** What the caller reads then. */
+export const invalidAnswerText = 'the handler failed: its answer does not fit the message type'
 
 const confirmation = { type: 'data', bytes: emptyBytes }

@@ -12,6 +12,8 @@ import {
   closingText,
   type Deliverable,
   encodeAnswer,
+  InvalidAnswer,
+  invalidAnswerText,
   notStartedText,
   reply,
 } from './deliverable.ts'
@@ -166,7 +168,8 @@ export class HandlerRuns {
       // A program decides for itself what a full disk means.
       if (isFeatureType(this.#parts.types, message.type) && isDiskFull(error))
         message.postpone?.(diskFullWaitMs)
-      answerFailure(message, 'FABRIC_HANDLER_FAILED')
+      const said = error instanceof InvalidAnswer ? invalidAnswerText : undefined
+      answerFailure(message, 'FABRIC_HANDLER_FAILED', said)
     }
     this.#end(message, input)
   }

@@ -11,6 +11,12 @@ import type {
   AgentTopics,
   AgentUdp,
   CloseOptions,
+  ContractCalls,
+  ContractHandle,
+  ContractMail,
+  ContractMesh,
+  ContractMeshSends,
+  ContractTopics,
 } from '@myelin/fabric'
 import type { HealthReport } from '@myelin/feature'
 import type { NnpEndpoint } from '@myelin/gateway'
@@ -25,6 +31,7 @@ import type { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'
 import type { BuiltInFeature, MembersOf, NetworkOf, TopicsOf } from '../features/feature-types.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import type { AnycastOptions } from '../mesh/anycast.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentResources } from '../resources/agent-resources.ts'
 import type { SignedEvidence } from './evidence.ts'
@@ -99,7 +106,7 @@ export interface OwnNetwork {
  */
 export interface AgentMembers extends OwnMembers, MembersOf<BuiltInFeature> {
   readonly network: AgentNetwork
-  readonly topics: AgentTopics & TopicsOf<BuiltInFeature>
+  readonly topics: ContractTopics & AgentTopics & TopicsOf<BuiltInFeature>
 }
 
 /** Those that belong to no feature. */
@@ -113,23 +120,23 @@ export interface OwnMembers extends AsyncDisposable {
   readonly types: Agent['types']
 
   /** Sends a message. Resolves when the session has taken it, or when the peer has handled it if `delivery` says so. */
-  readonly send: Agent['send']
+  readonly send: ContractCalls['send'] & Agent['send']
   /** Sends several messages of one type in order, faster than with as many calls of `send`. */
-  readonly sendMany: Agent['sendMany']
+  readonly sendMany: ContractCalls['sendMany'] & Agent['sendMany']
   /** Sends a request and resolves to its answer. Waits 60 seconds by default. */
-  readonly request: Agent['request']
+  readonly request: ContractCalls['request'] & Agent['request']
   /** Sends a request and gives you the values that its handler yields, for `for await`. */
-  readonly requestStream: Agent['requestStream']
+  readonly requestStream: ContractCalls['requestStream'] & Agent['requestStream']
   /** Opens a stream to a peer. */
   readonly stream: Agent['stream']
   /** Sends a message to all connected peers that may receive its type. */
-  readonly broadcast: Agent['broadcast']
+  readonly broadcast: ContractCalls['broadcast'] & Agent['broadcast']
   /** Handles messages and requests of a type. The handler of `*` gets what no other handler takes. */
-  readonly handle: Agent['handle']
+  readonly handle: ContractHandle & Agent['handle']
   /** Handles the streams that peers open for a type. */
   readonly handleStream: Agent['handleStream']
   /** Reads the messages of a type with `for await`, instead of handling them. */
-  readonly messages: Agent['messages']
+  readonly messages: ContractCalls['messages'] & Agent['messages']
 
   /** Creates a token with which one other agent can join. */
   invite(options?: JoinTokenOptions): Promise<string>
@@ -149,12 +156,14 @@ export interface OwnMembers extends AsyncDisposable {
   /** Aborts with `FABRIC_CLOSED` when the agent closes. */
   readonly closeSignal: AbortSignal
 
-  readonly mail: AgentMail
-  readonly topics: AgentTopics
+  readonly mail: ContractMail & AgentMail
+  readonly topics: ContractTopics & AgentTopics
   readonly udp: AgentUdp
   readonly sessions: AgentSessions
   /** The members of the mesh, if the agent is one of them (docs/concepts/mesh.md). */
-  readonly mesh: AgentMesh | undefined
+  readonly mesh:
+    | (ContractMesh<AnycastOptions, Disposable> & ContractMeshSends & AgentMesh)
+    | undefined
   readonly network: OwnNetwork
   readonly features: AgentFeatures
   /** The agents that may connect, and their roles. */
@@ -165,3 +174,6 @@ export interface OwnMembers extends AsyncDisposable {
   /** The memory and processor time of the process, and what happens when memory is short (docs/operations/resource-limits.md). */
   readonly resources: AgentResources
 }
+
+/** The members that take a contract once `acceptContracts` has replaced them. */
+export type ContractMember = keyof ContractCalls | 'handle' | 'mail' | 'topics' | 'mesh'

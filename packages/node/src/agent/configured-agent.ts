@@ -43,7 +43,7 @@ import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentResources } from '../resources/agent-resources.ts'
 import { MemoryKeeper } from '../resources/memory-keeper.ts'
 import { AgentHealth } from './agent-health.ts'
-import type { AgentSecurity, OwnMembers, OwnNetwork } from './agent-members.ts'
+import type { AgentSecurity, ContractMember, OwnMembers, OwnNetwork } from './agent-members.ts'
 import { agentMetrics } from './agent-metrics.ts'
 import { agentNnp } from './agent-nnp.ts'
 import { signEvidence } from './evidence.ts'
@@ -57,7 +57,7 @@ import { warnOfUnknownType } from './type-warning.ts'
 /** As for the fabric. */
 const drainMsByDefault = 10_000
 
-export class ConfiguredAgent implements AgentCore, OwnMembers {
+export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMember> {
   readonly fabric: Fabric
   readonly send: Agent['send']
   readonly sendMany: Agent['sendMany']

@@ -1,5 +1,6 @@
 // What an agent does once it is composed: it listens, joins its networks and looks for its peers.
 
+import { acceptMeshContracts } from '@myelin/fabric'
 import { tunnelAddress } from '@myelin/transport'
 import { topicRecords } from '../core.ts'
 import type { Introductions } from '../discovery/introductions.ts'
@@ -68,7 +69,9 @@ export async function startAgent(parts: StartParts): Promise<void> {
   for (const peer of configuration.peers) learnAddress(agent.fabric, peer)
   if (AgentMesh !== undefined) {
     await agent.listen(tunnelAddress(agent.id))
-    agent.mesh = agent.use(new AgentMesh({ agent, offers, ...state }))
+    const mesh = agent.use(new AgentMesh({ agent, offers, ...state }))
+    acceptMeshContracts(mesh, agent.types)
+    agent.mesh = mesh
     tellLinks(named, agent.fabric.audience)
   }
   await agent.features.start()

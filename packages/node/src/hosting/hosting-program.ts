@@ -17,7 +17,7 @@ export function addHostingProgram(agent: NodeAgent, isOwn: (to: string) => boole
   Object.defineProperty(agent, 'mesh', {
     get: () => mesh,
     set: (opened: AgentMesh) => {
-      mesh = programMesh(opened, program)
+      mesh = programMesh(opened, program, agent.types)
     },
   })
   // An attached program may name a type before the hosting program has registered its codec.

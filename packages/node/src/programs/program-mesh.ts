@@ -1,14 +1,20 @@
 // The mesh as one program of an agent has it: the other programs count as one further member.
 
-import type { Handler, PublicationHandler } from '@myelin/fabric'
+import { acceptMeshContracts, type Handler, type PublicationHandler } from '@myelin/fabric'
 import type { LocalProgram } from '@myelin/fabric/local'
+import type { MessageTypes } from '@myelin/wire'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { type LocalPool, localPool } from '../mesh/local-pool.ts'
 import { overlay } from './overlay.ts'
 
 type Members = 'publish' | 'broadcast' | 'subscribe' | 'serve' | 'anycast' | 'anycastStream'
 
-export function programMesh(mesh: AgentMesh, program: LocalProgram): AgentMesh {
+/** With `types`, its members take contracts. */
+export function programMesh(
+  mesh: AgentMesh,
+  program: LocalProgram,
+  types?: MessageTypes,
+): AgentMesh {
   const pool: LocalPool = {
     request: program.request,
     requestStream: program.requestStream,
@@ -49,5 +55,6 @@ export function programMesh(mesh: AgentMesh, program: LocalProgram): AgentMesh {
     anycastStream: (topic, type, payload, options) =>
       mesh.anycastStream(topic, type, payload, withPool(options)),
   }
+  if (types !== undefined) acceptMeshContracts(members, types)
   return overlay(mesh, members)
 }

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from .channels import Inbox, Loop, Reader
@@ -13,6 +14,7 @@ from .messages import Mail
 if TYPE_CHECKING:
     from ._link import Link
     from .agent import Agent
+    from .contracts import Contract
 
 
 class _Queue(Inbox):
@@ -80,7 +82,12 @@ class _QueueLoop:
 
 
 async def open_queue(
-    agent: Agent, op: int, options: dict[str, Any], subject: str = "", flag: int = 0
+    agent: Agent,
+    op: int,
+    options: dict[str, Any],
+    subject: str = "",
+    flag: int = 0,
+    contracts: Sequence[Contract[Any, Any]] = (),
 ) -> Inbox:
     """Opens a reader that counts attempts."""
     terms = {**options, "credit": 1}
@@ -91,4 +98,4 @@ async def open_queue(
             raise MyelinError("DOOR_PROTOCOL", message, "usage")
         return link.call(op, type=subject, options=terms, flags=flag, channel=reader)
 
-    return await agent._life.reader(_Queue, open)
+    return await agent._life.reader(partial(_Queue, contracts=contracts), open)

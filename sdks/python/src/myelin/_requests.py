@@ -9,11 +9,13 @@ from typing import Any
 
 from . import _frames as f
 from . import payloads
+from ._contract_messages import checked_answer, name_of
 from ._link import Channel, Link
 from ._piece_client import PieceClient, is_for_pieces
 from ._piece_server import Assembled, carries_tensors
 from ._tensor_values import is_tensors
 from .channels import Change, Reader, Reply
+from .contracts import Contract
 from .errors import AgentGone, MyelinError, Refused, error_from
 from .messages import Message
 
@@ -21,8 +23,10 @@ from .messages import Message
 _PARTS_CREDIT = 65536
 
 
-async def open_listener(link: Link, type: str, is_shared: bool, channel: Channel) -> None:
-    type = payloads.type_name(type)
+async def open_listener(
+    link: Link, type: str | Contract[Any, Any], is_shared: bool, channel: Channel
+) -> None:
+    type = name_of(type)
     wishes = {"isShared": is_shared, "isCancellable": link.has_requests}
     options: dict[str, Any] = {name: True for name, is_wished in wishes.items() if is_wished}
     if link.pieces is not None:
@@ -33,7 +37,7 @@ async def open_listener(link: Link, type: str, is_shared: bool, channel: Channel
 
 
 def answer(link: Link, number: int, message: Message, result: Any) -> None:
-    payload, type = encode_answer(result, message.type)
+    payload, type = encode_answer(checked_answer(message, result), message.type)
     if len(payload) <= f.PAYLOAD_BYTES_MAX or link.pieces is None or not is_tensors(payload):
         link.answer(number, payload, type)
     elif not message.is_request:
@@ -98,7 +102,7 @@ class Asked:
                 await self._changed.wait()
             message.signal.raise_if_set()
             try:
-                payload, type = encode_answer(await anext(values), message.type)
+                payload, type = encode_answer(checked_answer(message, await anext(values)), message.type)
             except StopAsyncIteration:
                 break
             if len(payload) > f.PAYLOAD_BYTES_MAX and is_tensors(payload):

@@ -6,8 +6,10 @@ from collections.abc import Generator
 from typing import TYPE_CHECKING, Any
 
 from . import mesh
+from ._contract_messages import NO_VALUE
 from ._twin import Twin, blocking
-from .channels import GapHandler, Handler
+from .channels import GapHandler, TypedHandler
+from .contracts import Contract, Input, Output
 
 if TYPE_CHECKING:
     from .messages import Message, Publication
@@ -30,8 +32,8 @@ class Mesh(Twin[mesh.Mesh]):
     def serve(
         self,
         topic: str,
-        type: str,
-        handler: Handler | None = None,
+        type: str | Contract[Input, Output],
+        handler: TypedHandler[Input, Output] | None = None,
         *,
         shared: bool = False,
         concurrency: int = 1,
@@ -41,14 +43,18 @@ class Mesh(Twin[mesh.Mesh]):
         serving: Serving = self._bridge.call(self._inner._enter, topic, type, handling)
         return serving
 
-    def subscribe(self, topic: str, *, on_gap: GapHandler | None = None) -> Reader[Publication]:
+    def subscribe(
+        self, topic: str, *, type: Contract[Any, Any] | None = None, on_gap: GapHandler | None = None
+    ) -> Reader[Publication]:
         """Reads what members publish under exactly this topic."""
-        reader: Reader[Publication] = self._bridge.call(self._inner.subscribe, topic, on_gap=on_gap)
+        reader: Reader[Publication] = self._bridge.call(
+            self._inner.subscribe, topic, type=type, on_gap=on_gap
+        )
         return reader
 
     def anycast_stream(
-        self, topic: str, type: str, value: Any = b"", **options: Any
-    ) -> Generator[Message, None, None]:
+        self, topic: str, type: str | Contract[Input, Output], value: Input = NO_VALUE, **options: Any
+    ) -> Generator[Message[Output], None, None]:
         """Like ``anycast``, and gives you each value that the handler yields."""
         yield from self._bridge.call(self._inner.anycast_stream, topic, type, value, **options)
 

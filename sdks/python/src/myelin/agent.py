@@ -12,6 +12,7 @@ from typing import Any, Literal, TypeVar, cast
 from . import _frames as f
 from . import payloads
 from ._calls import call, given, needing
+from ._contract_messages import NO_VALUE, name_of, outgoing, parse_answer, parse_answers
 from ._held_mail import warn_of_held_mail
 from ._launch import start_words
 from ._life import Life
@@ -22,9 +23,10 @@ from ._queues import open_queue
 from ._requests import Messages, open_listener, read_parts
 from ._transfers import TENSOR_BYTES_MAX
 from .accepting import Accepting
-from .channels import GapHandler, Handler, Inbox, Reader, Stream, Topic
+from .channels import GapHandler, Inbox, Reader, Stream, Topic, TypedHandler
 from .claims import Claims
 from .clusters import Cluster
+from .contracts import Contract, Input, Output
 from .dead_letters import DeadLetters
 from .groups import Groups
 from .handling import Handling
@@ -180,8 +182,8 @@ class Agent:
     async def send(
         self,
         to: str,
-        type: str,
-        value: Any = b"",
+        type: str | Contract[Input, Output],
+        value: Input = NO_VALUE,
         *,
         priority: Priority | None = None,
         delivery: Literal["at-most-once", "at-least-once"] | None = None,
@@ -196,7 +198,7 @@ class Agent:
         :param ttl: how long ``at-least-once`` is tried, in seconds.
         :param path: ``circuit`` takes an onion route, and ``mix`` the mixnet. Without one, nothing is sent.
         """
-        type = payloads.type_name(type)
+        type, value = outgoing(type, value)
         options = given(priority=priority, delivery=delivery, ttlMs=_ms(ttl), path=path)
         payload = payloads.encode(type, value)
         link = await self.link.reached()
@@ -207,10 +209,10 @@ class Agent:
         else:
             await link.call(f.MESSAGE, to, type, options, payload)
 
-    async def post(self, to: str, type: str, value: Any = b"") -> None:
+    async def post(self, to: str, type: str | Contract[Input, Output], value: Input = NO_VALUE) -> None:
         """Sends a message without waiting for the session to take it, which is several times faster
         for many small messages. A failure is only logged."""
-        type = payloads.type_name(type)
+        type, value = outgoing(type, value)
         payload = payloads.encode(type, value)
         if not isinstance(payload, bytes):
             payload = bytes(payload)
@@ -221,10 +223,14 @@ class Agent:
             await link.drain()
 
     async def broadcast(
-        self, type: str, value: Any = b"", *, priority: Priority | None = None
+        self,
+        type: str | Contract[Input, Output],
+        value: Input = NO_VALUE,
+        *,
+        priority: Priority | None = None,
     ) -> BroadcastOutcome:
         """Sends a message to every connected peer that may receive the type."""
-        type = payloads.type_name(type)
+        type, value = outgoing(type, value)
         params = given(type=type, payload=bytes(payloads.encode(type, value)), priority=priority)
         with needing("broadcasts of programs"):
             return cast(BroadcastOutcome, await call(self.link, "broadcast", params))
@@ -232,48 +238,52 @@ class Agent:
     async def request(
         self,
         to: str,
-        type: str,
-        value: Any = b"",
+        type: str | Contract[Input, Output],
+        value: Input = NO_VALUE,
         *,
         timeout: float | None = None,
         priority: Priority | None = None,
         path: Route | None = None,
-    ) -> Message:
+    ) -> Message[Output]:
         """Asks another agent and returns its answer. The timeout is 60 seconds unless you set it.
         Cancelling the task cancels the handler at the peer."""
-        type = payloads.type_name(type)
+        name, value = outgoing(type, value)
         is_plain = priority is None and timeout is None and path is None
         options = None if is_plain else given(priority=priority, timeoutMs=_ms(timeout), path=path)
-        payload = payloads.encode(type, value)
+        payload = payloads.encode(name, value)
         if path not in (None, "auto"):
-            return Message(*(await self.link.call(f.REQUEST, to, type, options, payload))[1])
-        return Message(*await ask(self.link, to, type, options, payload))
+            return parse_answer(
+                type, Message(*(await self.link.call(f.REQUEST, to, name, options, payload))[1])
+            )
+        return parse_answer(type, Message(*await ask(self.link, to, name, options, payload)))
 
     def request_stream(
         self,
         to: str,
-        type: str,
-        value: Any = b"",
+        type: str | Contract[Input, Output],
+        value: Input = NO_VALUE,
         *,
         timeout: float | None = None,
         priority: Priority | None = None,
         path: Route | None = None,
-    ) -> AsyncGenerator[Message, None]:
+    ) -> AsyncGenerator[Message[Output], None]:
         """Asks another agent when you begin to read, and gives you each value that its handler yields:
         ``async for part in agent.request_stream(...)``. The handler waits while you are behind, and leaving
         the loop cancels it. If you keep the result in a variable, ``aclose`` does that.
 
         :param timeout: for the whole answer. Without it, you wait at most 60 seconds for each value.
         """
-        type = payloads.type_name(type)
+        name, value = outgoing(type, value)
         options = given(priority=priority, timeoutMs=_ms(timeout), path=path)
-        return read_parts(self.link, to, type, options, bytes(payloads.encode(type, value)))
+        return parse_answers(
+            type, read_parts(self.link, to, name, options, bytes(payloads.encode(name, value)))
+        )
 
     async def mail(
         self,
         to: str,
-        type: str,
-        value: Any = b"",
+        type: str | Contract[Input, Output],
+        value: Input = NO_VALUE,
         *,
         receipt: Receipt = "stored",
         priority: Priority | None = None,
@@ -289,13 +299,13 @@ class Agent:
         :param if_key_reused: whether other content under a used key is logged (default), or raises.
         :param path: the one path that the mail takes and waits for, such as ``direct`` or ``mix``.
         """
-        type = payloads.type_name(type)
+        type, value = outgoing(type, value)
         options = given(priority=priority, ttlMs=_ms(ttl), receipt=receipt, idempotencyKey=key, path=path)
         options |= given(ifKeyReused=if_key_reused)
         _, (_, _, payload) = await self.link.call(f.MESSAGE, to, type, options, payloads.encode(type, value))
         return json.loads(bytes(payload)) if payload else None
 
-    def on(self, type: str, *, shared: bool = False) -> Callable[[Function], Function]:
+    def on(self, type: str | Contract[Any, Any], *, shared: bool = False) -> Callable[[Function], Function]:
         """Decorator for the function that handles messages and requests of a type. What it returns
         answers a request. It may be a coroutine function, whose task is cancelled with the request, or a
         generator of either kind, for ``request_stream``. Mail of the type goes there as well.
@@ -311,26 +321,39 @@ class Agent:
 
         return decorate
 
-    async def handle(self, type: str, handler: Handler, *, shared: bool = False) -> Handling:
+    async def handle(
+        self,
+        type: str | Contract[Input, Output],
+        handler: TypedHandler[Input, Output],
+        *,
+        shared: bool = False,
+    ) -> Handling:
         """Like ``on``, while the agent is running. ``remove`` and ``close`` end it."""
         return await self._life.lasting(partial(Handling.open, type, handler, shared))
 
     async def remove(self, channel: Handling) -> None:
         self._life.remove(channel)
 
-    async def messages(self, type: str, *, shared: bool = False) -> Reader[Message]:
+    async def messages(
+        self, type: str | Contract[Input, Any], *, shared: bool = False
+    ) -> Reader[Message[Input]]:
         """Reads messages of a type: ``async for message in await agent.messages("news")``."""
-        return await self._life.reader(Messages, lambda link, one: open_listener(link, type, shared, one))
+        make = partial(Messages, contracts=[type] if isinstance(type, Contract) else [])
+        return await self._life.reader(make, lambda link, one: open_listener(link, type, shared, one))
 
-    async def inbox(self, *types: str, attempts_max: int | None = None) -> Inbox:
+    async def inbox(self, *types: str | Contract[Any, Any], attempts_max: int | None = None) -> Inbox:
         """Reads mail that has no handler. Each is acknowledged when you ask for the next one. After
         ``attempts_max`` readers have failed or died with a mail, it is a dead letter; with that option,
         only a loop acknowledges for you."""
-        options = {"types": [payloads.type_name(type) for type in types]} if types else None
+        options = {"types": [name_of(type) for type in types]} if types else None
+        contracts = [type for type in types if isinstance(type, Contract)]
         if attempts_max is not None:
-            return await open_queue(self, f.INBOX, {**(options or {}), "attemptsMax": attempts_max})
+            return await open_queue(
+                self, f.INBOX, {**(options or {}), "attemptsMax": attempts_max}, contracts=contracts
+            )
         reader = await self._life.reader(
-            Inbox, lambda link, one: link.call(f.INBOX, options=options, channel=one)
+            partial(Inbox, contracts=contracts),
+            lambda link, one: link.call(f.INBOX, options=options, channel=one),
         )
         warn_of_held_mail(reader.link, options["types"] if options else ())
         return reader
@@ -340,13 +363,15 @@ class Agent:
     async def publish(
         self,
         topic: str,
-        value: Any = b"",
+        value: Input = NO_VALUE,
         *,
-        type: str = "data",
+        type: str | Contract[Input, Output] = "data",
         if_unheard: Literal["fail", "ignore"] = "fail",
     ) -> int:
         """Publishes to all connected peers that subscribe to the topic. Returns their number. Fails if
         there is none, unless ``if_unheard`` is ``ignore``."""
+        if not isinstance(type, str):
+            type, value = outgoing(type, value)
         options = given(
             type=None if type == "data" else type, ifUnheard=None if if_unheard == "fail" else if_unheard
         )
@@ -354,10 +379,14 @@ class Agent:
         _, answer = await self.link.call(f.PUBLISH, type=topic, options=options, payload=payload)
         return int(json.loads(bytes(answer[2]))["delivered"])
 
-    async def subscribe(self, topic: str, *, on_gap: GapHandler | None = None) -> Topic:
+    async def subscribe(
+        self, topic: str, *, type: Contract[Any, Any] | None = None, on_gap: GapHandler | None = None
+    ) -> Topic:
         """Reads a topic, all topics below a prefix (``news/*``) or all (``*``). ``on_gap`` is called for each
         gap, also if no publication follows. It runs in the agent's event loop, and must not block."""
-        return await self._life.reader(partial(Topic, on_gap=on_gap), partial(Topic.open, topic, {}))
+        return await self._life.reader(
+            partial(Topic, on_gap=on_gap, type=type), partial(Topic.open, topic, {})
+        )
 
     async def stream(self, to: str, type: str) -> Stream:
         """Opens a stream to a peer that accepts the type."""

@@ -10,26 +10,33 @@ import logging
 import time
 import weakref
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
 
 from . import _frames as f
 from ._change import Change as Change
+from ._contract_messages import name_of, parse_input
 from ._held_mail import HeldMail
 from ._link import CREDIT_PART, Link
 from ._piece_server import Assembled
 from ._transfers import HEAD
-from .errors import AgentGone, MyelinError, is_interruption
+from .contracts import Contract, Input, Output
+from .errors import AgentGone, MyelinError, Refused, is_interruption
 from .messages import Mail, Message, Publication, TopicGap
 from .streams import Stream as Stream
 
 if TYPE_CHECKING:
     pass
 
-Handler = Callable[[Message], Any | Awaitable[Any]]
+Handler = Callable[[Message[Any]], Any | Awaitable[Any]]
+TypedHandler = Callable[
+    [Message[Input]], Output | Awaitable[Output] | Iterator[Output] | AsyncIterator[Output]
+]
 GapHandler = Callable[[TopicGap], object]
 Item = TypeVar("Item", bound=Message)
 Item_co = TypeVar("Item_co", bound=Message, covariant=True)
+
+_VALIDATOR_RETRY_SECONDS = 10
 
 
 async def next_in(arrived: asyncio.Queue[Any], link: Link) -> Message:
@@ -131,8 +138,9 @@ class Reader(Credit, Generic[Item]):
     is_suspended = False
     """True while it waits for ``reopen``."""
 
-    def __init__(self, link: Link) -> None:
+    def __init__(self, link: Link, contracts: Sequence[Contract[Any, Any]] = ()) -> None:
         super().__init__(link)
+        self._contracts = contracts
         self._items: deque[tuple[Item, int, int]] = deque()
         self._changed = Change(link)
         self._taken: deque[tuple[Item, int, int]] = deque()
@@ -153,8 +161,29 @@ class Reader(Credit, Generic[Item]):
     def arrived(
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int
     ) -> None:
-        self._items.append((self._item(op, number, peer, type, options, payload), number, size))
+        item = self._item(op, number, peer, type, options, payload)
+        if self._contracts and (contract := self._contract_of(item)) is not None:
+            try:
+                parse_input(contract, item, is_awaited=number != 0 and not isinstance(item, Mail))
+            except Exception as error:
+                self._refuse(item, number, error)
+                return self.done(size)
+        self._items.append((item, number, size))
         self._changed.wake()
+
+    def _contract_of(self, item: Item) -> Contract[Any, Any] | None:
+        return self._contracts[0]
+
+    def _refuse(self, item: Item, number: int, error: Exception) -> None:
+        """Any error other than ``Refused`` is a fault of a validator, and says nothing about the value."""
+        is_misfit = isinstance(error, Refused)
+        if not is_misfit:
+            logging.getLogger("myelin").error("the contract of %r failed", item.type, exc_info=error)
+        if isinstance(item, Mail):
+            item.refuse() if is_misfit else item.release(_VALIDATOR_RETRY_SECONDS)
+        elif number != 0:
+            self.link.forget_channel(number)
+            self.link.fail(number, "FABRIC_HANDLER_REFUSED" if is_misfit else "PROGRAM", str(error))
 
     def ended(self, error: Exception | None) -> None:
         self.is_suspended = self._changed.outlives_link and self._end is None and is_interruption(error)
@@ -268,8 +297,10 @@ class Reader(Credit, Generic[Item]):
 
 
 class Topic(Reader[Publication]):
-    def __init__(self, link: Link, on_gap: GapHandler | None = None) -> None:
-        super().__init__(link)
+    def __init__(
+        self, link: Link, on_gap: GapHandler | None = None, type: Contract[Any, Any] | None = None
+    ) -> None:
+        super().__init__(link, () if type is None else (type,))
         self._on_gap = on_gap
         self._notices: set[asyncio.Task[None]] = set()
 
@@ -318,6 +349,9 @@ class Inbox(Reader[Mail]):
         while self._items:
             self._items.popleft()[0].release()
         self.ended(StopAsyncIteration())
+
+    def _contract_of(self, item: Mail) -> Contract[Any, Any] | None:
+        return next((one for one in self._contracts if name_of(one) == item.type), None)
 
     def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Mail:
         return Mail(peer, type, options, payload, number, self.link)

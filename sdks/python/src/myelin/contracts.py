@@ -1,4 +1,4 @@
-"""Contracts: the types of the input and the output of a message type or a queue.
+"""Contracts: the types of the input and the output of a message type or a queue (docs/guides/contracts.md).
 
 A sender checks a value and sends it as it was given, a model as its JSON. Only the receiver uses the parsed
 value. Pydantic is imported when the first contract with a type is made.
@@ -7,14 +7,21 @@ value. Pydantic is imported when the first contract with a type is made.
 from __future__ import annotations
 
 import json
-from typing import Any, Generic, Literal, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar, overload
 
 from ._contract_issues import describe_issues
 from ._plain import plain
 from .errors import MyelinError, Refused
 
-Input = TypeVar("Input")
-Output = TypeVar("Output")
+if TYPE_CHECKING:
+    import typing_extensions
+
+    # The defaults apply to a call with the name of a type. Python has them from 3.13.
+    Input = typing_extensions.TypeVar("Input", default=Any)
+    Output = typing_extensions.TypeVar("Output", default=Any)
+else:
+    Input = TypeVar("Input")
+    Output = TypeVar("Output")
 Side = Literal["input", "output"]
 
 
@@ -25,7 +32,7 @@ class _Misfit(Refused):
 class Contract(Generic[Input, Output]):
     """The name of a message type or a queue, with the types of its input and its output."""
 
-    __slots__ = ("_adapters", "input", "name", "output")
+    __slots__ = ("_adapters", "_reported", "input", "name", "output")
 
     def __init__(self, name: str, input: Any = Any, output: Any = Any) -> None:
         if not isinstance(name, str) or not name:
@@ -34,6 +41,7 @@ class Contract(Generic[Input, Output]):
         self.input = input
         self.output = output
         self._adapters = {"input": _adapter_of(input), "output": _adapter_of(output)}
+        self._reported: set[Side] = set()
 
     def __repr__(self) -> str:
         return f"contract({self.name!r}, input={self.input!r}, output={self.output!r})"
@@ -61,9 +69,12 @@ class Contract(Generic[Input, Output]):
             return adapter.validate_python(value) if text is None else adapter.validate_json(text)
         except ValidationError as error:
             issues = describe_issues(error.errors(include_url=False))
-        noun = noun or ("input" if side == "input" else "answer")
         # It is raised here, so that it has no context: Pydantic's error quotes the value.
-        raise _Misfit(f'the {noun} of "{self.name}" does not fit its contract: {issues}')
+        raise self._misfit(side, issues, noun)
+
+    def _misfit(self, side: Side, issues: str, noun: str | None = None) -> _Misfit:
+        noun = noun or ("input" if side == "input" else "answer")
+        return _Misfit(f'the {noun} of "{self.name}" does not fit its contract: {issues}')
 
 
 @overload

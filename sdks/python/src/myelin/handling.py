@@ -12,12 +12,14 @@ from typing import Any
 
 from . import _frames as f
 from ._callbacks import in_threads
+from ._contract_messages import contract_of, parse_input
 from ._later import Later
 from ._link import Link
 from ._requests import Asked, answer, open_listener
 from ._threads import Threads
 from ._transfers import HEAD
 from .channels import Credit, Handler
+from .contracts import Contract
 from .errors import AgentGone, MyelinError, Refused
 from .messages import Message
 
@@ -33,15 +35,18 @@ class _OnlyStreams(Exception):
 class Handling(Credit):
     """Calls a function for each message of a type."""
 
-    def __init__(self, link: Link, handler: Handler) -> None:
+    def __init__(self, link: Link, handler: Handler, contract: Contract[Any, Any] | None = None) -> None:
         super().__init__(link)
+        self._contract = contract
         self._handler = handler
         self.running: dict[object, Message] = {}
         """The messages whose handlers have not ended."""
 
     @classmethod
-    async def open(cls, type: str, handler: Handler, is_shared: bool, link: Link) -> Handling:
-        channel = cls(link, handler)
+    async def open(
+        cls, type: str | Contract[Any, Any], handler: Handler, is_shared: bool, link: Link
+    ) -> Handling:
+        channel = cls(link, handler, contract_of(type))
         await open_listener(link, type, is_shared, channel)
         return channel
 
@@ -54,6 +59,8 @@ class Handling(Credit):
             payload, size = whole
         message = Message(peer, type, payload, op == f.REQUEST, options)
         try:
+            if self._contract is not None:
+                parse_input(self._contract, message, is_awaited=number != 0)
             result = self._handler(message)
             # Most handlers return nothing, and the test for an awaitable is slow.
             if result is not None:

@@ -11,10 +11,12 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from . import _frames as f
 from . import payloads
+from ._contract_messages import NO_VALUE, name_of, outgoing, parse_answer, parse_answers
 from ._link import Link
 from ._piece_client import ask
 from ._requests import read_parts
-from .channels import GapHandler, Handler, Topic
+from .channels import GapHandler, Topic, TypedHandler
+from .contracts import Contract, Input, Output
 from .errors import AgentGone
 from .handling import Handling
 from .messages import Message
@@ -80,7 +82,12 @@ class Mesh:
         self._agent = agent
 
     async def serve(
-        self, topic: str, type: str, handler: Handler | None = None, *, shared: bool = False
+        self,
+        topic: str,
+        type: str | Contract[Input, Output],
+        handler: TypedHandler[Input, Output] | None = None,
+        *,
+        shared: bool = False,
     ) -> Serving:
         """Joins the pool that ``anycast`` calls under the topic.
 
@@ -90,8 +97,8 @@ class Mesh:
         handling = None if handler is None else await self._agent.handle(type, handler, shared=shared)
         return await self._enter(topic, type, handling)
 
-    async def _enter(self, topic: str, type: str, handling: Handling | None) -> Serving:
-        type = payloads.type_name(type)
+    async def _enter(self, topic: str, type: str | Contract[Any, Any], handling: Handling | None) -> Serving:
+        type = name_of(type)
         try:
             place = await self._agent._life.lasting(lambda link: self._subscribe(link, topic, serves=type))
         except BaseException:
@@ -104,15 +111,15 @@ class Mesh:
     async def anycast(
         self,
         topic: str,
-        type: str,
-        value: Any = b"",
+        type: str | Contract[Input, Output],
+        value: Input = NO_VALUE,
         *,
         balance: Balance | None = None,
         key: str | None = None,
         repeatable: bool = False,
         timeout: float | None = None,
         priority: Priority | None = None,
-    ) -> Message:
+    ) -> Message[Output]:
         """Asks one other agent that serves the topic, and another if that one cannot take the call.
 
         :param balance: how the worker is chosen; the default is the nearest of the least busy.
@@ -120,46 +127,52 @@ class Mesh:
         :param repeatable: let another worker run the call again if the first is lost in the middle of it.
         :param timeout: for all attempts together, in seconds; 60 by default.
         """
-        type = payloads.type_name(type)
+        name, value = outgoing(type, value)
         options = _options(topic, balance, key, repeatable, timeout, priority)
-        return Message(*await ask(self._agent.link, "", type, options, payloads.encode(type, value)))
+        return parse_answer(
+            type, Message(*await ask(self._agent.link, "", name, options, payloads.encode(name, value)))
+        )
 
     def anycast_stream(
         self,
         topic: str,
-        type: str,
-        value: Any = b"",
+        type: str | Contract[Input, Output],
+        value: Input = NO_VALUE,
         *,
         balance: Balance | None = None,
         key: str | None = None,
         repeatable: bool = False,
         timeout: float | None = None,
         priority: Priority | None = None,
-    ) -> AsyncGenerator[Message, None]:
+    ) -> AsyncGenerator[Message[Output], None]:
         """Like ``anycast``, and gives you each value that the handler yields, as ``request_stream`` does."""
-        type = payloads.type_name(type)
+        name, value = outgoing(type, value)
         options = _options(topic, balance, key, repeatable, timeout, priority)
-        return read_parts(self._agent.link, "", type, options, bytes(payloads.encode(type, value)))
+        return parse_answers(
+            type, read_parts(self._agent.link, "", name, options, bytes(payloads.encode(name, value)))
+        )
 
     async def publish(
         self,
         topic: str,
-        value: Any = b"",
+        value: Input = NO_VALUE,
         *,
-        type: str = "data",
+        type: str | Contract[Input, Output] = "data",
         if_unheard: Literal["fail", "ignore"] = "fail",
     ) -> int:
         """Publishes to all members that subscribe to the topic. Returns the number of those that get it
         first and forward it. Fails if there is none, unless ``if_unheard`` is ``ignore``."""
-        type = payloads.type_name(type)
+        type, value = outgoing(type, value)
         options = {"isMesh": True, "type": type, "ifUnheard": if_unheard}
         _, answer = await self._agent.link.call(f.PUBLISH, "", topic, options, payloads.encode(type, value))
         return int(json.loads(bytes(answer[2]))["delivered"])
 
-    async def subscribe(self, topic: str, *, on_gap: GapHandler | None = None) -> Topic:
+    async def subscribe(
+        self, topic: str, *, type: Contract[Any, Any] | None = None, on_gap: GapHandler | None = None
+    ) -> Topic:
         """Reads what members publish under exactly this topic. ``on_gap`` is as for ``Agent.subscribe``."""
         return await self._agent._life.reader(
-            partial(Topic, on_gap=on_gap), partial(Topic.open, topic, {"isMesh": True})
+            partial(Topic, on_gap=on_gap, type=type), partial(Topic.open, topic, {"isMesh": True})
         )
 
     async def _subscribe(self, link: Link, topic: str, **options: Any) -> Topic:

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 from . import _tensor_values, payloads, tensors
 from ._frames import Buffer, Text
@@ -19,18 +19,25 @@ from .signals import Signal
 
 if TYPE_CHECKING:
     import numpy as np
+    import typing_extensions
 
     from ._link import Link
+    from .contracts import Contract
+
+    Value = typing_extensions.TypeVar("Value", default=Any)
+else:
+    Value = TypeVar("Value")
 
 _RELEASE_DELAY_MAX = 24 * 3600
 
 
-class Message:
+class Message(Generic[Value]):
     """A message from another agent. The session has proved who sent it."""
 
     _options = b""
     _arrived = 0.0
     _is_raw = False
+    _contract: Contract[Any, Any] | None = None
 
     def __init__(
         self, sender: str, type: str, buffer: Buffer, is_request: bool = False, options: bytes = b""
@@ -90,9 +97,13 @@ class Message:
         return payloads.text_of(self.type, self.payload)
 
     @cached_property
-    def value(self) -> Any:
+    def value(self) -> Value:
         """The payload as Python values: MessagePack of a built-in type, otherwise JSON or text. Arrays
-        are where their sender had them."""
+        are where their sender had them. With a contract, it is the parsed value."""
+        value: Value = self._decoded()
+        return value
+
+    def _decoded(self) -> Any:
         if isinstance(self.buffer, Text):
             return self.text
         if _tensor_values.is_tensors(self.buffer) and self.type not in payloads.BUILT_IN:
@@ -118,7 +129,7 @@ class Message:
         return f"<{name} {self.type!r} from {self.sender}, {len(self.buffer)} bytes>"
 
 
-class Publication(Message):
+class Publication(Message[Value]):
     """A message that was published under a topic."""
 
     def __init__(self, sender: str, topic: str, options: bytes, buffer: Buffer) -> None:
@@ -148,7 +159,7 @@ class TopicGap(Gap):
     topic: str = ""
 
 
-class Mail(Message):
+class Mail(Message[Value]):
     """Mail, a message of a group or a retained publication that waits to be acknowledged. It is delivered
     again until then, even after a crash."""
 

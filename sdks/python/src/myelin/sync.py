@@ -26,6 +26,7 @@ from typing import Any, Generic, TypeVar
 from . import _fork, channels, messages, topics
 from . import agent as asynchronous
 from ._child import until
+from ._contract_messages import NO_VALUE
 from ._link import Link
 from ._loop import NotRunning
 from ._sync_core import DeadLetters, Trust
@@ -37,7 +38,8 @@ from ._sync_methods import Methods
 from ._sync_state import Claims, Cluster, Vaults
 from ._sync_streams import Stream as Stream
 from ._twin import Bridge, Twin, blocking, declare
-from .channels import Handler, Item
+from .channels import Handler, Item, TypedHandler
+from .contracts import Contract, Input, Output
 from .errors import AgentGone, MyelinError
 from .handling import Handling
 from .messages import Message, Publication
@@ -185,7 +187,9 @@ class Agent(Twin[asynchronous.Agent]):
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def on(self, type: str, *, shared: bool = False, concurrency: int = 1) -> Callable[[Function], Function]:
+    def on(
+        self, type: str | Contract[Any, Any], *, shared: bool = False, concurrency: int = 1
+    ) -> Callable[[Function], Function]:
         """Decorator for the function that handles messages and requests of a type; see ``handle``."""
 
         def decorate(function: Function) -> Function:
@@ -197,7 +201,14 @@ class Agent(Twin[asynchronous.Agent]):
 
         return decorate
 
-    def handle(self, type: str, handler: Handler, *, shared: bool = False, concurrency: int = 1) -> Any:
+    def handle(
+        self,
+        type: str | Contract[Input, Output],
+        handler: TypedHandler[Input, Output],
+        *,
+        shared: bool = False,
+        concurrency: int = 1,
+    ) -> Any:
         """Calls ``handler`` for each message and request of a type, until ``remove`` gets the result.
 
         :param concurrency: how many calls of a plain function run at once, each in a thread. With 1,
@@ -206,7 +217,7 @@ class Agent(Twin[asynchronous.Agent]):
         handling = self._inner.handle(type, self._handler(type, handler, concurrency), shared=shared)
         return self._bridge.run(handling)
 
-    def _handler(self, type: str, function: Handler, concurrency: int) -> Handler:
+    def _handler(self, type: str | Contract[Any, Any], function: Handler, concurrency: int) -> Handler:
         if not isinstance(concurrency, int) or concurrency < 1:
             raise ValueError(f"concurrency must be a whole number from 1, not {concurrency!r}")
         is_coroutine = inspect.iscoroutinefunction(function)
@@ -223,8 +234,8 @@ class Agent(Twin[asynchronous.Agent]):
         return handle
 
     def request_stream(
-        self, to: str, type: str, value: Any = b"", **options: Any
-    ) -> Generator[Message, None, None]:
+        self, to: str, type: str | Contract[Input, Output], value: Input = NO_VALUE, **options: Any
+    ) -> Generator[Message[Output], None, None]:
         """Gives you each value that the peer's handler yields. Leaving the loop cancels it; if you keep the
         result in a variable, ``close`` does that. The options are those of ``request``."""
         yield from self._bridge.call(self._inner.request_stream, to, type, value, **options)
