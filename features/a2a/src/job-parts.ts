@@ -1,6 +1,7 @@
 // Between the parts of A2A and the values of jobs (docs/reference/a2a.md). Pure.
 
 import type { Part } from '@a2a-js/sdk'
+import { isBytes, isDate } from '@myelin/base'
 import { bytesPart, textOf, textPart } from './part-text.ts'
 
 /** Text alone is a string, and one data part its value. Anything else keeps the form of its parts. */
@@ -24,7 +25,7 @@ export function jobInputOf(parts: readonly Part[]): unknown {
 
 export function partOf(value: unknown): Part {
   if (typeof value === 'string') return textPart(value)
-  if (value instanceof Uint8Array) return bytesPart(value)
+  if (isBytes(value)) return bytesPart(value)
   const mediaType = 'application/json'
   // The SDK reads a data part with null as a part without content.
   if (value === undefined || value === null) return { ...textPart('null'), mediaType }
@@ -42,11 +43,11 @@ export function repeats(result: Part, parts: readonly Part[]): boolean {
 
 /** What JSON lacks becomes a string, as in the JSON of Protocol Buffers. */
 function jsonOf(value: unknown): unknown {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64')
+  if (isBytes(value)) return Buffer.from(value).toString('base64')
   if (typeof value === 'bigint') return String(value)
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
   if (typeof value !== 'object' || value === null) return value ?? null
-  if (value instanceof Date) return value.toISOString()
+  if (isDate(value)) return value.toISOString()
   if (Array.isArray(value)) return value.map(jsonOf)
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, jsonOf(item)]))
 }

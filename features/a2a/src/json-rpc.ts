@@ -2,6 +2,7 @@
 // Myelin.
 
 import { A2A_ERROR_CODE, toJsonRpcError } from '@a2a-js/sdk/errors'
+import { isError } from '@myelin/base'
 import { isRecord } from '@myelin/base/check'
 import { type Exchange, readBody, readCall, writeJson, writeStream } from './http-answer.ts'
 import { answers, type StreamedAnswer, streams } from './operations.ts'
@@ -84,7 +85,7 @@ async function* responsesOf(
 /** `error` is one of JSON-RPC already, or whatever an operation has thrown. */
 export function failure(id: Id | undefined, error: unknown) {
   const known = error instanceof SyntaxError ? notJson : error
-  const isRpc = isRecord(known) && !(known instanceof Error)
+  const isRpc = isRecord(known) && !isError(known)
   return { jsonrpc: '2.0', id: id ?? null, error: isRpc ? known : toJsonRpcError(known) }
 }
 

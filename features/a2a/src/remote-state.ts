@@ -1,6 +1,6 @@
 // Whether an A2A agent elsewhere takes calls: as a line of health, and in the log once for each change.
 
-import { describeError, type Logger, redactUrls } from '@myelin/base'
+import { describeError, isError, type Logger, redactUrls } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 
 export interface RemoteTrouble {
@@ -25,7 +25,7 @@ export class RemoteState {
 
   /** `fetch` names the reason only in the cause of its error. */
   ofError(error: unknown): RemoteTrouble {
-    let cause = (error instanceof Error && error.cause) || error
+    let cause = (isError(error) && error.cause) || error
     if (cause instanceof AggregateError) cause = cause.errors[0]
     const reason = redactUrls(describeError(cause)).trim().slice(0, 200)
     return { says: `${this.#origin} cannot be reached (${reason})`, mend: awayMend, isAway: true }

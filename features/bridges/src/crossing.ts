@@ -1,7 +1,7 @@
 // The side of a bridge that belongs to Myelin. A bridge is an agent of its own: it has a name and a
 // key, and peers give it a role. What that role may not do, nobody behind the bridge can do.
 
-import { type Err, MyelinError, ok } from '@myelin/base'
+import { type Err, isBytes, MyelinError, ok } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { type Agent, Refusal } from '@myelin/fabric'
 import { GatewayError } from '@myelin/gateway'
@@ -280,7 +280,7 @@ export class Crossing {
   }
 
   #requireExact(type: string, payload: Uint8Array, value: unknown): unknown {
-    if (value instanceof Uint8Array || !hasInexactNumber(payload)) return value
+    if (isBytes(value) || !hasInexactNumber(payload)) return value
     // A type that keeps the text, or has big numbers of its own, writes them again.
     if (hasInexactNumber(this.#encode(type, value))) return value
     throw bridgeError(

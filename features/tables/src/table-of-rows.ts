@@ -1,6 +1,7 @@
 // Objects in memory as a table.
 
 import { setImmediate } from 'node:timers/promises'
+import { isDate } from '@myelin/base'
 import { columnName, type Markers, markersOf } from './cell-text.ts'
 import { batchCells } from './limits.ts'
 import { demandDistinct, refusal } from './refusal.ts'
@@ -28,8 +29,7 @@ export function tableOfRows(name: string, rows: Iterable<object>): Table {
   const values = objects.map((row, at) =>
     Array.from(keys, (column): unknown => {
       const value = Object.hasOwn(row, column) ? Reflect.get(row, column) : null
-      if (cellOfValue(value, markers) !== undefined)
-        return value instanceof Date ? new Date(value) : value
+      if (cellOfValue(value, markers) !== undefined) return isDate(value) ? new Date(value) : value
       throw refusal(
         { name, line: at + 1, column },
         'a cell is a number, a text, a boolean or a date.',

@@ -1,6 +1,6 @@
 // A value with a type, from Parquet or from memory, as the cell that the same table has in CSV.
 
-import { hexEncode } from '@myelin/base'
+import { hexEncode, isBytes, isDate } from '@myelin/base'
 import { cleanText, copiedCell, type Markers, numberOf } from './cell-text.ts'
 import type { Cell } from './table.ts'
 
@@ -14,7 +14,7 @@ export function cellOfValue(value: unknown, markers: Markers): Cell | undefined 
   if (typeof value === 'bigint' && Number.isSafeInteger(Number(value))) {
     return cellOfValue(Number(value), markers)
   }
-  if (typeof value === 'boolean' || value instanceof Date) return textOfValue(value) || null
+  if (typeof value === 'boolean' || isDate(value)) return textOfValue(value) || null
   if (typeof value !== 'string' && typeof value !== 'bigint') return undefined
   const text = cleanText(`${value}`)
   if (markers.has(text)) return null
@@ -25,8 +25,8 @@ export function cellOfValue(value: unknown, markers: Markers): Cell | undefined 
 export function textOfValue(value: unknown): string {
   if (typeof value === 'boolean') return value ? 'True' : 'False'
   if (typeof value !== 'object' || value === null) return String(value ?? '')
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? '' : dateText(value)
-  if (value instanceof Uint8Array) return hexEncode(value)
+  if (isDate(value)) return Number.isNaN(value.getTime()) ? '' : dateText(value)
+  if (isBytes(value)) return hexEncode(value)
   return JSON.stringify(value, (_, part) =>
     typeof part === 'bigint' ? copiedCell(`${part}`) : part,
   )

@@ -1,7 +1,7 @@
 // The changes of one transaction. Each is checked and copied when it is made, so that the caller can
 // go on using what it has passed.
 
-import { utf8Length } from '@myelin/base'
+import { isBytes, utf8Length } from '@myelin/base'
 import type { Change, ChangeKind } from './batches/content.ts'
 import { encodeStored, encodeSum } from './batches/value-codec.ts'
 import { type EntryChange, entryAfter, readableValue } from './entry-value.ts'
@@ -66,7 +66,7 @@ export function beginDraft({ read, requireRight }: DraftParts): Draft {
       push('add', key, encodeSum(amount))
     },
     append: (key, update) => {
-      if (!(update instanceof Uint8Array)) throw refusal('an update has to be a Uint8Array')
+      if (!isBytes(update)) throw refusal('an update has to be a Uint8Array')
       push('append', key, new Uint8Array(update))
     },
   }

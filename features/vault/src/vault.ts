@@ -1,7 +1,7 @@
 // A vault as programs use it: keys and values that several agents share. Each of them has a copy,
 // which it can read and change without a connection.
 
-import { type Clock, hexEncode, type Random } from '@myelin/base'
+import { type Clock, hexEncode, isPromise, type Random } from '@myelin/base'
 import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { Batch, SeenBatch } from './batches/batch.ts'
@@ -529,7 +529,7 @@ export class Vault implements AsyncDisposable {
     for (const watcher of this.#watchers)
       try {
         const result: unknown = watcher({ batch, taken })
-        if (result instanceof Promise) result.catch(failed)
+        if (isPromise(result)) result.catch(failed)
       } catch (error) {
         failed(error)
       }

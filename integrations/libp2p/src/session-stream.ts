@@ -2,7 +2,7 @@
 // empty message to end one side, this stream is half-closed.
 
 import type { Connection, Stream } from '@libp2p/interface'
-import { emptyBytes } from '@myelin/base'
+import { emptyBytes, isError } from '@myelin/base'
 import {
   type ByteStream,
   type MessageEvents,
@@ -92,7 +92,7 @@ function unlessClosed(act: () => void, onClosed?: (error: Error) => void): void 
   try {
     act()
   } catch (error) {
-    if (!(error instanceof Error && error.name === 'StreamStateError')) throw error
+    if (!(isError(error) && error.name === 'StreamStateError')) throw error
     onClosed?.(error)
   }
 }

@@ -2,7 +2,7 @@
 // The register names the source, so every process that issues for this authority reads it. Any part of a
 // URL may hold an API key, so neither it nor the text of an answer is ever logged.
 
-import { err, ok, type Result, sleep } from '@myelin/base'
+import { err, isError, ok, type Result, sleep } from '@myelin/base'
 import type { AgentId, CapabilityMask } from '@myelin/identity'
 import type { AuthorityParts } from './authority-parts.ts'
 import { AuthorityError, membersUnsupported } from './errors.ts'
@@ -119,7 +119,7 @@ async function askCluster(
     const late = sleep(clock, clusterGrantsMsMax, ended.signal).then(() => err('cluster_timeout'))
     return await Promise.race([late, readGrants(list, agent, ended.signal).then(ok)])
   } catch (error) {
-    return err(`cluster_unanswered: ${error instanceof Error ? error.message : error}`)
+    return err(`cluster_unanswered: ${isError(error) ? error.message : error}`)
   } finally {
     ended.abort()
   }

@@ -2,6 +2,7 @@
 // A check tests a value, words its own refusal, and has a `form` from which tools derive types. Pure.
 
 import { utf8Length } from '#platform'
+import { isBytes, isPlainObject } from './realm.ts'
 
 /** Checks one value, and describes valid ones for error messages. */
 export interface Check<Value> {
@@ -138,7 +139,7 @@ export const fraction = /* @__PURE__ */ between(0, 1)
 /** Accepts bytes of any length, or of exactly `length`. */
 export function bytes(length?: number): Check<Uint8Array> {
   const accepts = (value: unknown) =>
-    value instanceof Uint8Array && (length === undefined || value.length === length)
+    isBytes(value) && (length === undefined || value.length === length)
   const expects = length === undefined ? 'a Uint8Array' : `a Uint8Array of ${length} bytes`
   return custom(expects, accepts, { kind: 'bytes' })
 }
@@ -281,9 +282,4 @@ export function isRecord(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** Whether a value is an object of no class. */
-export function isPlainObject(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) return false
-  const prototype = Object.getPrototypeOf(value)
-  return prototype === Object.prototype || prototype === null
-}
+export { isPlainObject }

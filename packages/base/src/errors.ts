@@ -2,6 +2,8 @@
 // codes, and docs/reference/errors.md lists them all. These codes are not sent to peers; the
 // protocol has its own small table of numbers.
 
+import { isError } from './realm.ts'
+
 /**
  * Tells what you can do about an error. The library itself never tries again.
  * - `recoverable`: try again later, perhaps elsewhere (after timeouts and lost connections)
@@ -60,7 +62,7 @@ export function assert(condition: unknown, message: string): asserts condition {
  */
 export function describeError(error: unknown): string {
   if (error instanceof MyelinError) return `${error.code}: ${error.message}`
-  if (error instanceof Error) return error.message
+  if (isError(error)) return error.message
   return String(error)
 }
 

@@ -3,6 +3,7 @@
 import { describeError } from './errors.ts'
 import { printedExceptions, shownCausesMax } from './limits.ts'
 import type { Clock, Logger } from './ports.ts'
+import { isError } from './realm.ts'
 import { redactUrls } from './redact.ts'
 import { TokenBucket } from './token-bucket.ts'
 
@@ -11,7 +12,7 @@ export function exceptionFields(error: unknown): { reason: string; stack: string
   const stacks: string[] = []
   let one = error
   do {
-    const { stack = '', message = '', cause } = one instanceof Error ? one : ({} as Error)
+    const { stack = '', message = '', cause } = isError(one) ? one : ({} as Error)
     // Only V8 begins a stack with the message.
     stacks.push(stack !== '' && stack.includes(message) ? stack : `${textOf(one)}\n${stack}`.trim())
     one = cause
@@ -46,7 +47,7 @@ export function exceptionPrinter(clock: Pick<Clock, 'monotonicMs'>): Logger {
 /** Anything can be thrown, also what has no text. */
 function textOf(thrown: unknown): string {
   try {
-    return describeError(thrown instanceof Error ? thrown : (Object(thrown).message ?? thrown))
+    return describeError(isError(thrown) ? thrown : (Object(thrown).message ?? thrown))
   } catch {
     return typeof thrown
   }

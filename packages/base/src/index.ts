@@ -77,6 +77,17 @@ export {
 } from './ports.ts'
 export { checkedPredicate, checkedVerdict } from './predicate.ts'
 export { readDuration, readSize } from './quantity.ts'
+export {
+  isArrayBuffer,
+  isBytes,
+  isDate,
+  isError,
+  isMap,
+  isPlainObject,
+  isPromise,
+  isSet,
+  isTypedArray,
+} from './realm.ts'
 export { RecentMap } from './recent-map.ts'
 export { redactAddresses, redactUrls, redactValue } from './redact.ts'
 export { type Err, err, type Ok, ok, type Result } from './result.ts'

@@ -10,6 +10,7 @@ import { anyText, between, type Check, custom, either, expecting, flag, oneOf } 
 import { BaseError } from './errors.ts'
 import { comparedLengthMax, optionWarningsMax } from './limits.ts'
 import { nearestName } from './nearest-name.ts'
+import { isDate } from './realm.ts'
 import { RecentMap } from './recent-map.ts'
 
 export { nearestName }
@@ -57,7 +58,7 @@ export const is = {
   number: {
     ...between(-Infinity, Infinity, 'a number'),
     converts: (value) =>
-      value instanceof Date || (typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)),
+      isDate(value) || (typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)),
   } as OptionRule,
   oneOf: oneOf as (...words: readonly unknown[]) => OptionRule,
   either: (...rules: readonly OptionRule[]): OptionRule => rules.reduce(either),

@@ -2,6 +2,7 @@
 // of a failed parse are truthy, but neither of them means yes.
 
 import { warnOnce } from './options.ts'
+import { isError } from './realm.ts'
 
 /**
  * Returns a function that gives `false` for a promise or a failed parse. It passes every other result
@@ -53,7 +54,7 @@ function isFailedParse(verdict: object, subject: unknown): boolean {
     errors,
     0: first,
   } = verdict as Record<string, unknown>
-  if ([verdict, error, first].some((one) => one instanceof Error)) return true
+  if ([verdict, error, first].some((one) => isError(one))) return true
   if (
     Array.isArray(issues) &&
     issues.some((one) => typeof one?.message === 'string' && 'path' in one)

@@ -9,6 +9,7 @@ import { dirname, join, relative, sep } from 'node:path'
 import { BaseError } from './errors.ts'
 import { fileNameFault, otherSpelling, renameFile } from './file-rules.ts'
 import type { Store } from './ports.ts'
+import { isError } from './realm.ts'
 
 export { fileNameFault, renameFile } from './file-rules.ts'
 export { memoryStore } from './memory-store.ts'
@@ -204,11 +205,11 @@ function isMissing(cause: unknown): boolean {
 }
 
 function codeOf(cause: unknown): string | undefined {
-  return cause instanceof Error ? (cause as NodeJS.ErrnoException).code : undefined
+  return isError(cause) ? (cause as NodeJS.ErrnoException).code : undefined
 }
 
 function storeError(message: string, cause?: unknown): BaseError {
-  const reason = cause instanceof Error ? ` (${cause.message})` : ''
+  const reason = isError(cause) ? ` (${cause.message})` : ''
   return new BaseError('BASE_STORE', `${message}${reason}`, { cause, kind: 'recoverable' })
 }
 

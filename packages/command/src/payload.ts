@@ -2,7 +2,14 @@
 // for types with fields, in which bytes are written in base64. The codec of the type checks each
 // payload.
 
-import { base64urlEncode, decodeTextFile, emptyBytes, utf8Decode, utf8Encode } from '@myelin/base'
+import {
+  base64urlEncode,
+  decodeTextFile,
+  emptyBytes,
+  isError,
+  utf8Decode,
+  utf8Encode,
+} from '@myelin/base'
 import { type BuiltInName, builtInTypes, jsonType, type MessageType } from '@myelin/wire'
 import { textOrInput } from './arguments.ts'
 import { CliError, usageError } from './errors.ts'
@@ -123,7 +130,7 @@ export function encodePayload(
   try {
     return codec.encode(readFloats(readBytes(value, form.bytes), form.floats))
   } catch (error) {
-    if (!(error instanceof Error)) throw error
+    if (!isError(error)) throw error
     throw usageError(`${error.message}; write JSON ${example}`)
   }
 }

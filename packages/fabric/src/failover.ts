@@ -1,7 +1,7 @@
 // Sends a request to one of several peers, and to the next if that one cannot take it. A request that
 // a handler may have begun goes to no other peer, unless the caller has said that it is repeatable.
 
-import { type Clock, MyelinError, RecentMap, stoppable, withDeadline } from '@myelin/base'
+import { type Clock, isError, MyelinError, RecentMap, stoppable, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { RequestFailure, type RequestOptions } from '@myelin/session'
 import { FabricError } from './errors.ts'
@@ -204,7 +204,7 @@ function mayGoElsewhere(
   const code = codeOf(error)
   if (refusals.test(code) || notConnected.test(code)) return true
   if (overloads.test(code)) return !isSticky
-  const cause = error instanceof Error ? error.cause : undefined
+  const cause = isError(error) ? error.cause : undefined
   const text = cause instanceof RequestFailure ? cause.remoteMessage : undefined
   // A handler that has begun can end with this code too, so only the text says that none has.
   if (code === 'FABRIC_NO_HANDLER' && text === notStartedText) return true

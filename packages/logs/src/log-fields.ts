@@ -2,7 +2,7 @@
 // throwing. Secrets are recognised by the name of their field, by PEM markers and by their place in
 // a URL. Bytes that are longer than an id are not shown.
 
-import { hexEncode, redactUrls } from '@myelin/base'
+import { hexEncode, isArrayBuffer, isDate, isError, isMap, isSet, redactUrls } from '@myelin/base'
 import {
   logBytesShownMax,
   logCausesMax,
@@ -159,15 +159,15 @@ class Plainer {
     if (ArrayBuffer.isView(value)) {
       return plainBytes(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
     }
-    if (value instanceof ArrayBuffer) return plainBytes(new Uint8Array(value))
-    if (value instanceof Error) return this.#error(value)
-    if (value instanceof Date) {
+    if (isArrayBuffer(value)) return plainBytes(new Uint8Array(value))
+    if (isError(value)) return this.#error(value)
+    if (isDate(value)) {
       return Number.isNaN(value.getTime()) ? 'invalid date' : value.toISOString()
     }
     if (value instanceof URL) return plainUrl(value)
     if (Array.isArray(value)) return this.#list(value, value.length)
-    if (value instanceof Set) return this.#list(value, value.size)
-    if (value instanceof Map) return this.#map(value)
+    if (isSet(value)) return this.#list(value, value.size)
+    if (isMap(value)) return this.#map(value)
     return this.fields(value)
   }
 
@@ -208,7 +208,7 @@ class Plainer {
     let cause = error.cause
     while (cause !== undefined && causes.length < logCausesMax) {
       causes.push(codeOf(cause))
-      cause = cause instanceof Error ? cause.cause : undefined
+      cause = isError(cause) ? cause.cause : undefined
     }
     const plain = { code: codeOf(error), message: plainText(error.message) }
     return causes.length === 0 ? plain : { ...plain, causes }
@@ -216,7 +216,7 @@ class Plainer {
 }
 
 function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return typeof error
+  if (!isError(error)) return typeof error
   const code = (error as { readonly code?: unknown }).code
   return cut(typeof code === 'string' ? code : error.name)
 }

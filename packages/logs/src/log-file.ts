@@ -14,6 +14,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { dirname } from 'node:path'
+import { isError } from '@myelin/base'
 import type { LogSink } from './log-sink.ts'
 
 export interface RotatingFileOptions {
@@ -117,7 +118,7 @@ class FileSink implements RotatingFile {
       if (this.#isFailing) return
       this.#isFailing = true
       const { path, onFailure = tellStandardError } = this.#options
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = isError(error) ? error.message : String(error)
       onFailure(
         `cannot write the log file ${path} (${reason}); check log.file, its folder and the disk`,
       )

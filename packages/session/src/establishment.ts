@@ -2,7 +2,7 @@
 // tells a refused peer the reason, and gives up when the time is over. Each attempt has exactly one
 // outcome.
 
-import { describeError, type Timer } from '@myelin/base'
+import { describeError, isPromise, type Timer } from '@myelin/base'
 import { concealFields, wipe } from '@myelin/crypto'
 import type { ByteStream } from '@myelin/transport'
 import { encodePacket, type PacketFault } from '@myelin/wire'
@@ -307,7 +307,7 @@ export class Establishment implements Phase {
       undecided(cause)
       return
     }
-    if (decision instanceof Promise) decision.then(decide, undecided)
+    if (isPromise(decision)) decision.then(decide, undecided)
     else decide(decision)
   }
 

@@ -1,7 +1,7 @@
 // The errors of this package, and how errors of the operating system are translated.
 // docs/reference/errors.md lists all codes with their remedies.
 
-import { type ErrorDetails, type ErrorKind, MyelinError } from '@myelin/base'
+import { type ErrorDetails, type ErrorKind, isError, MyelinError } from '@myelin/base'
 
 /** The codes of `TransportError`. */
 export type TransportErrorCode =
@@ -183,7 +183,7 @@ function faultOf(name: string | undefined): SystemFault {
 
 /** Returns the `code` of an error of Node.js or the system, such as `ECONNREFUSED`. */
 export function systemCode(error: unknown): string | undefined {
-  if (!(error instanceof Error)) return undefined
+  if (!isError(error)) return undefined
   const code = (error as NodeJS.ErrnoException).code
   return typeof code === 'string' ? code : undefined
 }

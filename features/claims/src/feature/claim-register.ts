@@ -1,7 +1,15 @@
 // A register of names and budgets, which its members keep together: a member takes names, spends from budgets, and shows others what
 // was decided.
 
-import { type Clock, type Logger, type Random, sleep, type Timer, utf8Length } from '@myelin/base'
+import {
+  type Clock,
+  isBytes,
+  type Logger,
+  type Random,
+  sleep,
+  type Timer,
+  utf8Length,
+} from '@myelin/base'
 import {
   type Budget,
   type ClaimOptions,
@@ -270,7 +278,7 @@ export class ClaimRegister implements AsyncDisposable {
   /** The first value that most members hold for the first is decided for good. */
   async decide(topic: string, given: Uint8Array, timeoutMs: number): Promise<StoredDecision> {
     const key = readName('topic', topic)
-    if (!(given instanceof Uint8Array)) throw notYours('the value of a decision is bytes')
+    if (!isBytes(given)) throw notYours('the value of a decision is bytes')
     const value = new Uint8Array(given)
     const untilMs = this.#clock.wallMs() + timeoutMs
     const next = (before: Vertex | undefined) => (before === undefined ? value : undefined)

@@ -1,6 +1,7 @@
 // The cluster of an agent: a few agents that agree on values, locks and decisions, as long as a
 // majority of them is there. The protocols are loaded when the agent takes part in one.
 
+import { isBytes } from '@myelin/base'
 import { guarantee, is, type OptionRules } from '@myelin/base/options'
 import type { AgentClaims } from '@myelin/claims/feature'
 import type {
@@ -240,7 +241,7 @@ export class Cluster implements FeatureDuties {
     const store = await this.#cluster
     // Raft has always taken values of other types too.
     const isLoose = store.copy !== undefined && store.level === 'raft' && value !== undefined
-    const isValid = isLoose || value instanceof Uint8Array
+    const isValid = isLoose || isBytes(value)
     const result = isValid ? await this.#write(store, request, options) : undefined
     if (result !== undefined && (result.isDone || request.if !== undefined)) return result
     throw refusal('value', 'pass a text as its key, and bytes')

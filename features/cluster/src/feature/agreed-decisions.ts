@@ -1,7 +1,7 @@
 // Decisions by the protocol of the cluster: proposes one, and waits for its outcome no longer than
 // the vote can take.
 
-import { type Clock, hexEncode, type Random, withDeadline } from '@myelin/base'
+import { type Clock, hexEncode, isBytes, type Random, withDeadline } from '@myelin/base'
 import { ConsensusError, type StoredDecision, type StoreEvent } from '@myelin/consensus'
 import { refusal } from '../call-errors.ts'
 import type { ClusterStore } from '../cluster-store.ts'
@@ -38,8 +38,7 @@ export class AgreedDecisions {
     const { topic, value, timeoutMs: ttlMs, signal } = proposing
     const isTerm = ttlMs >= 0 && (store.level === 'pbft' || Number.isFinite(ttlMs))
     const mend = 'check its value and its timeoutMs'
-    if (!isTerm || (store.outside !== undefined && !(value instanceof Uint8Array)))
-      throw refusal('proposal', mend)
+    if (!isTerm || (store.outside !== undefined && !isBytes(value))) throw refusal('proposal', mend)
     const wanted = hexEncode(random.fill(new Uint8Array(8)))
     const proposal = { id: wanted, by, topic, value, voters: await store.voters(), ttlMs }
     const { isDone, id = wanted } = await store.do({ op: 'propose', ...proposal })

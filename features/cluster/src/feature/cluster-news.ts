@@ -1,6 +1,6 @@
 // Tells the watchers and judges of a program what has happened, after the state machine has returned.
 
-import { describeError, type Logger } from '@myelin/base'
+import { describeError, isPromise, type Logger } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import type { StoredDecision, StoreEvent } from '@myelin/consensus'
 import type { AgentId } from '@myelin/identity'
@@ -53,7 +53,7 @@ export class ClusterNews {
       for (const watcher of listeners.watchers) {
         try {
           const returned: unknown = watcher(copyOfEvent(event))
-          if (returned instanceof Promise) returned.catch(failed)
+          if (isPromise(returned)) returned.catch(failed)
         } catch (error) {
           failed(error)
         }

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { stoppable } from '@myelin/base'
+import { isBytes, stoppable } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { claims } from '@myelin/claims/feature'
 import { type Feature, type FeatureHost, forwardTo } from '@myelin/feature'
@@ -147,7 +147,7 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
 }
 
 function copied(value: Uint8Array): Uint8Array {
-  return value instanceof Uint8Array ? new Uint8Array(value) : value
+  return isBytes(value) ? new Uint8Array(value) : value
 }
 
 /** The reader has its place already, and gets a failure with its first read. */

@@ -5,7 +5,15 @@
 //
 // So a cursor holds at every member of the cluster, and in no other cluster with the same revisions.
 
-import { type Clock, hexEncode, type Random, sleep, utf8Encode, withDeadline } from '@myelin/base'
+import {
+  type Clock,
+  hexEncode,
+  isBytes,
+  type Random,
+  sleep,
+  utf8Encode,
+  withDeadline,
+} from '@myelin/base'
 import type { CoordinationStore, ValueChange, ValueReader } from '@myelin/consensus'
 import { sha256 } from '@myelin/crypto'
 import { isHandoverKey } from '../handover-keys.ts'
@@ -139,7 +147,7 @@ export class RecentChanges implements ChangeFeed, ValueReader {
 }
 
 function cursorOf({ key, value, revision }: ValueChange): string {
-  const content = value instanceof Uint8Array ? hexEncode(sha256(value)) : typeof value
+  const content = isBytes(value) ? hexEncode(sha256(value)) : typeof value
   const mark = sha256(utf8Encode(`${content} ${key}`)).subarray(0, markBytes)
   return `${revision}.${hexEncode(mark)}`
 }

@@ -1,6 +1,6 @@
 // Runs a `FederatedSession` between agents. Its participants are devices, beacons that speak for many, or both.
 
-import { err, hexEncode, ok, type Result } from '@myelin/base'
+import { err, hexEncode, isTypedArray, ok, type Result } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
@@ -153,7 +153,7 @@ function sessionOf(options: RunSessionOptions): FederatedSession {
   )
   const isLength = weights?.length > 0 && weights.length <= networkParametersMax
   demand(
-    weights instanceof Float32Array && isLength && weights.every(Number.isFinite),
+    isTypedArray(weights, 'Float32Array') && isLength && weights.every(Number.isFinite),
     'LEARNING_WEIGHTS_INVALID',
     `weights must be a Float32Array of 1 to ${networkParametersMax} finite numbers`,
   )

@@ -3,6 +3,7 @@
 // Models", but on the device).
 
 import type { Store } from '@myelin/base'
+import { isTypedArray } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { checkOptionsStrictly, demand } from '../errors.ts'
 import { checkUpdate, type WeightUpdate } from '../federated.ts'
@@ -96,7 +97,7 @@ function workOf(
     await account?.spend({ rate: 1, steps: 1, noise })
     const update = await train(before.slice(), { round, signal })
     demand(
-      update?.weights instanceof Float32Array,
+      isTypedArray(update?.weights, 'Float32Array'),
       'LEARNING_WEIGHTS_INVALID',
       'train must return { weights, examples }, with the weights as a Float32Array',
     )

@@ -5,6 +5,7 @@
 // ones to f / (n - 2f) of what it was, whatever the liars tell each of them. The median and Krum do not, so
 // each of their rounds gets one such exchange. The last round gets enough of them for any rule.
 
+import { isTypedArray } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { demand } from '../errors.ts'
@@ -81,7 +82,7 @@ export function isTrained(plan: GossipPlan, step: number): boolean {
 export function checkWeights(weights: Float32Array, length: number, what: string): void {
   const check = (isRight: boolean, mend: string): void =>
     demand(isRight, 'LEARNING_WEIGHTS_INVALID', `${what} ${mend}`)
-  check(weights instanceof Float32Array && length > 0, 'must be a Float32Array with values')
+  check(isTypedArray(weights, 'Float32Array') && length > 0, 'must be a Float32Array with values')
   check(weights.length === length, `are ${weights.length} values; the model has ${length}`)
   const at = weights.findIndex((one) => !Number.isFinite(one))
   check(at < 0, `have ${weights[at]} at index ${at}; check the data and the learning rate`)

@@ -1,6 +1,7 @@
 // Reads the weights that a worker has sent. They may have other types than the model, since an ordinary step in NumPy
 // widens them. Their number of examples and their size have no bound unless the plan sets one.
 
+import { isTypedArray } from '@myelin/base'
 import type { NeuralUpdate } from '@myelin/wire'
 import { decodeSafetensors, type Tensor } from '../tensors/safetensors.ts'
 import { vectorSquares } from '../vectors/vector-sum.ts'
@@ -81,7 +82,7 @@ function faultOf(tensor: Tensor, before: Tensor, weightMax: number): UpdateRefus
   const [least, most] = [Math.max(lowest, -bound), Math.min(highest, bound)]
   const values = valuesOf(tensor)
   // No value is larger than the norm of all, which takes a small part of the time to compute.
-  const squares = values instanceof Float32Array ? vectorSquares(values) : undefined
+  const squares = isTypedArray(values, 'Float32Array') ? vectorSquares(values) : undefined
   if (2 * Math.sqrt(squares ?? Number.NaN) + tinyMax < Math.min(most, -least)) return undefined
   let old: ArrayLike<number> | undefined
   for (let at = 0; at < values.length; at += 1) {

@@ -1,6 +1,7 @@
 // The numbers of a tensor of any type. Typed arrays have the byte order of the machine, and every platform that Myelin
 // runs on is little-endian, as the files are.
 
+import { isTypedArray } from '@myelin/base'
 import { type Tensor, type TensorType, tensorTypes } from '../tensors/safetensors.ts'
 
 export type Values = ArrayLike<number>
@@ -51,7 +52,7 @@ export function valuesOf({ type, data }: Tensor): Values {
     type,
     data.byteOffset % tensorTypes[type] === 0 ? data : new Uint8Array(data),
   )
-  if (cells instanceof BigInt64Array || cells instanceof BigUint64Array)
+  if (isTypedArray(cells, 'BigInt64Array') || isTypedArray(cells, 'BigUint64Array'))
     return Float64Array.from(cells as Iterable<bigint>, Number)
   if (type !== 'F16' && type !== 'BF16') return cells
   const table = tableOf(type)
@@ -68,7 +69,7 @@ export function withValues(like: Tensor, values: Values): Tensor {
   const { type } = like
   const data = new Uint8Array(like.data)
   const cells = cellsOf(type, data)
-  if (cells instanceof BigInt64Array || cells instanceof BigUint64Array) {
+  if (isTypedArray(cells, 'BigInt64Array') || isTypedArray(cells, 'BigUint64Array')) {
     const most = 2n ** (type === 'I64' ? 63n : 64n) - 1n
     for (let at = 0; at < cells.length; at += 1) {
       if (Number(cells[at]) === values[at]) continue

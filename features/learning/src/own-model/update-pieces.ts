@@ -1,6 +1,6 @@
 // Reads an update piece by piece, wherever it lies and however it is compressed, so that no whole one is in memory.
 
-import { concatBytes } from '@myelin/base'
+import { concatBytes, isBytes, isMap } from '@myelin/base'
 import { blocksOf, blockValues, bytesFor, decodeLevels } from '../compression/levels.ts'
 import {
   type Layout,
@@ -40,10 +40,10 @@ export function readerOf(
   update: StoredFile | Tensors,
   model: Tensors,
 ): PieceReader | UpdateRefusal {
-  if (update instanceof Map) return (name, from, count) => pieceOf(update.get(name), from, count)
+  if (isMap(update)) return (name, from, count) => pieceOf(update.get(name) as Tensor, from, count)
   const file = update as StoredFile
   const read = bytesReader(file)
-  const layout = readLayout(file instanceof Uint8Array ? file.length : file.bytes, read)
+  const layout = readLayout(isBytes(file) ? file.length : file.bytes, read)
   if (!layout.ok) return unreadable(layout.fault)
   const { places } = layout.value
   const compressed = compressedIn(layout.value, model)
@@ -84,6 +84,6 @@ function compressedIn({ places, metadata }: Layout, model: Tensors) {
 }
 
 function bytesReader(file: StoredFile): (at: number, length: number) => Uint8Array {
-  if (file instanceof Uint8Array) return (at, length) => file.subarray(at, at + length)
+  if (isBytes(file)) return (at, length) => file.subarray(at, at + length)
   return unnamedReader(file.descriptor)
 }

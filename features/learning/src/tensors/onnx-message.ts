@@ -1,7 +1,7 @@
 // The messages of ONNX files (https://github.com/onnx/onnx/blob/main/onnx/onnx.proto), in the encoding of Protocol
 // Buffers: each field is a number with its kind, and a value.
 
-import { concatBytes, utf8Encode } from '@myelin/base'
+import { concatBytes, isBytes, isTypedArray, utf8Encode } from '@myelin/base'
 import { weightsToBytes } from '../federated.ts'
 
 /** Encoded fields. Those of a message may stand in any order. */
@@ -48,11 +48,7 @@ export function numberField(field: number, value: number): Uint8Array {
 
 export function bytesField(field: number, value: Uint8Array | string | Fields): Uint8Array {
   const bytes =
-    typeof value === 'string'
-      ? utf8Encode(value)
-      : value instanceof Uint8Array
-        ? value
-        : concatBytes(...value)
+    typeof value === 'string' ? utf8Encode(value) : isBytes(value) ? value : concatBytes(...value)
   return concatBytes(varint(8 * field + lengthPrefixed), varint(bytes.length), bytes)
 }
 
@@ -96,7 +92,7 @@ export function encodeTensor(name: string, shape: readonly number[], values: Ten
 }
 
 function encodeValues(values: TensorValues): readonly [type: number, data: Uint8Array] {
-  if (values instanceof Float32Array) return [types.float, weightsToBytes(values)]
+  if (isTypedArray(values, 'Float32Array')) return [types.float, weightsToBytes(values)]
   if (typeof values === 'number')
     return [types.double, new Uint8Array(Float64Array.of(values).buffer)]
   return [types.int64, new Uint8Array(new BigUint64Array(values.map(BigInt)).buffer)]

@@ -1,7 +1,7 @@
 // What the failures of NATS mean, and their mends. The numbers are those of `server/errors.json` in
 // the source of nats-server.
 
-import { describeError, redactUrls } from '@myelin/base'
+import { describeError, isError, redactUrls } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import type { Msg } from '@nats-io/transport-node'
 import { refused, Trouble, tooLarge, troubleOfSocket } from '../key-values/trouble.ts'
@@ -57,7 +57,7 @@ class NoResponder extends Trouble {}
 
 /** Whether the server had nobody to give a request to. Then the request has had no effect. */
 export function hadNoResponder(error: unknown): boolean {
-  return error instanceof NoResponder || (error instanceof Error && hadNoResponder(error.cause))
+  return error instanceof NoResponder || (isError(error) && hadNoResponder(error.cause))
 }
 
 export function hasCode(error: unknown, code: number): boolean {
@@ -114,7 +114,7 @@ export function nanosIn(description: string): number {
 }
 
 export function isSubscriptionLimit(error: unknown): boolean {
-  return error instanceof Error && /maximum subscriptions/i.test(error.message)
+  return isError(error) && /maximum subscriptions/i.test(error.message)
 }
 
 /** Sorts what the client library throws. */
@@ -156,5 +156,5 @@ export function errorOfClient(place: string, error: unknown): Error {
     return new Trouble('refused', `${reason}; turn TLS on there, or write nats://`, error)
   // The client wraps some failures of the socket.
   const { cause } = error as Error
-  return troubleOfSocket(cause instanceof Error && 'code' in cause ? cause : error)
+  return troubleOfSocket(isError(cause) && 'code' in cause ? cause : error)
 }

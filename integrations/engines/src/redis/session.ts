@@ -2,7 +2,7 @@
 // command and no subscription stays with an old primary.
 
 import { setMaxListeners } from 'node:events'
-import { type Clock, sleep, type Timer } from '@myelin/base'
+import { type Clock, isError, sleep, type Timer } from '@myelin/base'
 import { fieldOf, noAnswer, RedisConnection, type Words } from './connection.ts'
 import type { Discovery, Primary } from './discovery.ts'
 import { checkDurability } from './durability.ts'
@@ -102,7 +102,7 @@ export class RedisSession {
 
   /** Ends the session if the error of a command shows that the primary has changed. */
   failed(error: unknown): void {
-    if (error instanceof Error && demotion.test(error.message)) this.#parts.life.abort(error)
+    if (isError(error) && demotion.test(error.message)) this.#parts.life.abort(error)
   }
 
   /** Ends the session if the address leads to another primary. Rejects if none can be found. */

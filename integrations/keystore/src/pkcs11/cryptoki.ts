@@ -5,6 +5,7 @@
 // is allocated for one task, and its lengths are checked here. It is wiped after the task, so no
 // PIN remains.
 
+import { isError } from '@myelin/base'
 import { loadNodeFfi, type NodeFfi } from '@myelin/base/system'
 import { KeystoreError } from '../errors.ts'
 import { type CryptokiFunctions, type CryptokiName, listedFunctions } from './function-list.ts'
@@ -69,7 +70,7 @@ export class Cryptoki {
     try {
       return new Cryptoki(ffi, openModule(ffi, path))
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause)
+      const reason = isError(cause) ? cause.message : String(cause)
       const mend = 'check its path, and that its package is installed (Debian: softhsm2, opensc)'
       throw unavailable(`the PKCS#11 module ${path} cannot be used (${reason}); ${mend}`, cause)
     }
@@ -99,7 +100,7 @@ function openModule(ffi: NodeFfi, path: string): { readonly functions: CryptokiF
     return ffi.dlopen(path, definitions) as { readonly functions: CryptokiFunctions }
   } catch (error) {
     // The functions are not exported by name. The standard only requires the list.
-    const isThere = error instanceof Error && /symbol/i.test(error.message)
+    const isThere = isError(error) && /symbol/i.test(error.message)
     if (!isThere) throw error
     return { functions: listedFunctions(ffi, path) }
   }

@@ -2,7 +2,7 @@
 // server of tiles cannot leave one out.
 
 import { createPublicKey } from 'node:crypto'
-import { equalBytes, utf8Encode } from '@myelin/base'
+import { equalBytes, isBytes, utf8Encode } from '@myelin/base'
 import { MerkleFrontier, merkleHashBytes, merkleLeafHash, merklePeaks } from '@myelin/crypto'
 import {
   type Checkpoint,
@@ -41,7 +41,7 @@ export function rekorKeyOf(pem: string): Uint8Array | undefined {
 
 /** Throws `NODE_ANCHOR`. */
 export function openRekorCheckpoint(text: unknown, publicKey: Uint8Array | undefined): Checkpoint {
-  const note = decodeNote(text instanceof Uint8Array ? text : utf8Encode(`${text}`))
+  const note = decodeNote(isBytes(text) ? text : utf8Encode(`${text}`))
   const head = note.ok ? decodeCheckpoint(note.value.text) : note
   if (!note.ok || !head.ok) throw anchorError('rekor_malformed', 'its checkpoint cannot be read')
   const name = head.value.origin

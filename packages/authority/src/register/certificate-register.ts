@@ -5,6 +5,7 @@
 // Changes within one turn of the event loop share a commit, and so one sync of the disk.
 
 import type { SQLInputValue } from 'node:sqlite'
+import { isError } from '@myelin/base'
 import type { CertificateProfileName, RevocationReason } from '@myelin/identity/x509'
 import { Database } from '@myelin/storage'
 import { AuthorityError } from '../errors.ts'
@@ -273,7 +274,7 @@ export function isDuplicate(error: unknown): boolean {
 }
 
 function storeError(what: string, cause: unknown): AuthorityError {
-  const reason = cause instanceof Error ? ` (${cause.message})` : ''
+  const reason = isError(cause) ? ` (${cause.message})` : ''
   const message = `${what}${reason}; check the disk and the permissions`
   return new AuthorityError('AUTHORITY_STORE', message, { kind: 'recoverable', cause })
 }

@@ -1,6 +1,7 @@
 // What the author of a command may say. Names and lists in a command are its claims: it can propose,
 // vote and lock for itself only, and the voters are the members. Pure.
 
+import { isBytes } from '@myelin/base'
 import { storeNameLengthMax, termMsMax } from '../limits.ts'
 import type { CommandOrigin } from '../replica/ports.ts'
 import type { StoreCommand } from './commands.ts'
@@ -33,7 +34,7 @@ export function isPermitted(command: StoreCommand, origin: CommandOrigin, terms:
   const { author } = origin
   switch (command.op) {
     case 'put':
-      return command.value instanceof Uint8Array
+      return isBytes(command.value)
     case 'lock': {
       const term = terms.of('lock', command.key)
       const isRenewable = term === undefined || (term.holder === author && !term.isOver)
@@ -47,7 +48,7 @@ export function isPermitted(command: StoreCommand, origin: CommandOrigin, terms:
     case 'propose': {
       const { id, value } = command
       const isBounded = isTerm(command) && isName(id) && !id.includes(clashMark)
-      return isBounded && value instanceof Uint8Array && !isForged(command, origin)
+      return isBounded && isBytes(value) && !isForged(command, origin)
     }
     case 'vote': {
       // The id of a decision that was made can be used again, for another proposal.

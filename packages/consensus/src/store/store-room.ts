@@ -1,7 +1,7 @@
 // How much a store holds. No member can make it so large that its snapshot is unreadable. Where members
 // may lie, none can take the room of the locks and decisions of others. Pure.
 
-import { utf8Length } from '@myelin/base'
+import { isBytes, utf8Length } from '@myelin/base'
 import {
   decisionsKept,
   memberBytesMax,
@@ -114,5 +114,5 @@ export function dispensableOf(
 
 /** The first version has stored values of any type. */
 function lengthOf(value: unknown): number {
-  return value instanceof Uint8Array ? value.length : 0
+  return isBytes(value) ? value.length : 0
 }

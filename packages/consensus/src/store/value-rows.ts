@@ -2,7 +2,7 @@
 // The general codec makes a dozen objects for a row and cannot pause, so a million rows would stop a
 // member for seconds. This one knows only the usual row, and gives the same bytes. Pure.
 
-import { ByteReader, type ByteWriter, utf8Decode, utf8Encode } from '@myelin/base'
+import { ByteReader, type ByteWriter, isBytes, utf8Decode, utf8Encode } from '@myelin/base'
 import { encodeMsgpack } from '@myelin/wire'
 import { bytesPerStep, keysPerStep } from '../limits.ts'
 import { text } from './store-fields.ts'
@@ -66,7 +66,7 @@ export function readRows(
 function writeRow(writer: ByteWriter, key: string, row: Row): void {
   const { value, revision } = row
   // The first version has stored values of any type.
-  if (!(value instanceof Uint8Array) || !Number.isSafeInteger(revision) || revision < 0) {
+  if (!isBytes(value) || !Number.isSafeInteger(revision) || revision < 0) {
     writer.put(encodeMsgpack([key, row]))
     return
   }

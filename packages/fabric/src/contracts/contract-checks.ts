@@ -2,6 +2,7 @@
 // registered a codec under the contract's name. A synchronous schema delays nothing, and an
 // asynchronous one keeps the order of the messages of its type.
 
+import { isPromise } from '@myelin/base'
 import {
   type Contract,
   type ContractSide,
@@ -50,7 +51,7 @@ export function inOrder<Value, Next>(
   value: Eventual<Value>,
   next: (value: Value) => Next,
 ): Eventual<Next> {
-  if (order.last === undefined && !(value instanceof Promise)) return next(value)
+  if (order.last === undefined && !isPromise(value)) return next(value)
   const turn = Promise.allSettled([order.last, value])
   const result = turn.then(() => value).then(next)
   const last = turn

@@ -2,6 +2,7 @@
 // Own, attached and browser agents all use this layer, so they behave alike. A call with a name
 // passes through it unchanged.
 
+import { isPromise } from '@myelin/base'
 import { type Contract, isContract } from '@myelin/base/contracts'
 import type { MessageTypes } from '@myelin/wire'
 import type { Received } from '../messages/message.ts'
@@ -146,10 +147,10 @@ function checkInputs(contract: Contract, payloads: unknown): unknown {
   for (const payload of payloads as unknown[]) {
     const one = checkInput(contract, payload)
     // A later payload may throw before anything waits for this one.
-    if (one instanceof Promise) one.catch(() => {})
+    if (isPromise(one)) one.catch(() => {})
     checked.push(one)
   }
-  return checked.some((one) => one instanceof Promise) ? Promise.all(checked) : checked
+  return checked.some((one) => isPromise(one)) ? Promise.all(checked) : checked
 }
 
 function wrap(target: object, wrappers: Record<string, Wrapper>): void {

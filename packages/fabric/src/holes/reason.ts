@@ -1,5 +1,7 @@
 // Turns an error into a reason that people read within a sentence.
 
+import { isError } from '@myelin/base'
+
 export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  return isError(error) ? error.message : String(error)
 }

@@ -1,7 +1,7 @@
 // Calls a handler, and tells the sender how it has ended. However that is, the message is released.
 
 import type { Clock, Logger } from '@myelin/base'
-import { MyelinError } from '@myelin/base'
+import { isError, isPromise, MyelinError } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
@@ -105,7 +105,7 @@ export class HandlerRuns {
   }
 
   #continue(message: Deliverable, input: Input, result: unknown): void {
-    if (result instanceof Promise) this.#await(result, message, input)
+    if (isPromise(result)) this.#await(result, message, input)
     else this.#finish(message, input, result)
   }
 
@@ -199,7 +199,7 @@ export class HandlerRuns {
 }
 
 function isDiskFull(error: unknown, causes = causesMax): boolean {
-  if (!(error instanceof Error)) return false
+  if (!isError(error)) return false
   const { code, errcode } = error as { readonly code?: unknown; readonly errcode?: unknown }
   if (code === 'ENOSPC' || code === 'EDQUOT' || errcode === sqliteFull) return true
   return causes > 0 && isDiskFull(error.cause, causes - 1)

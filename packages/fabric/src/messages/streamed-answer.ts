@@ -1,7 +1,7 @@
 // Sends the values of a handler that is a generator. It is advanced only while the caller has room,
 // and its `finally` runs however the answer ends.
 
-import { type Clock, sleep, type Timer } from '@myelin/base'
+import { type Clock, isBytes, sleep, type Timer } from '@myelin/base'
 import type { IncomingMessage, ServedRequest } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
 import { FabricError } from '../errors.ts'
@@ -18,7 +18,7 @@ export function isStreamOfValues(
   result: unknown,
   { kind }: { readonly kind: string },
 ): result is Values {
-  if (typeof result !== 'object' || result === null || result instanceof Uint8Array) return false
+  if (typeof result !== 'object' || result === null || isBytes(result)) return false
   const tag = (result as { [Symbol.toStringTag]?: unknown })[Symbol.toStringTag]
   const isGenerator = tag === 'AsyncGenerator' || tag === 'Generator'
   return isGenerator || (kind === 'request' && Symbol.asyncIterator in result)

@@ -1,7 +1,7 @@
 // The subscribing side: it gives the publications of peers to the handlers. `SubscriptionList` tells
 // the peers what this agent subscribes to.
 
-import { AsyncQueue, type Clock } from '@myelin/base'
+import { AsyncQueue, type Clock, isPromise } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
@@ -263,7 +263,7 @@ export function tellAll(listeners: Iterable<Listener>, publication: Publication)
     const { handler } = listener
     try {
       const result = handler(withGap(listener, publication))
-      if (result === undefined || !(result instanceof Promise)) continue
+      if (result === undefined || !isPromise(result)) continue
       results ??= []
       results.push(result)
     } catch (reason) {

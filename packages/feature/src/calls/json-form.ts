@@ -1,7 +1,7 @@
 // Values that JSON lacks, written as objects with one member (docs/reference/sdk-protocol.md#values).
 // What is written here is read as an equal value.
 
-import { base64Decode, base64Encode, isJsonTooDeep, jsonDepthMax } from '@myelin/base'
+import { base64Decode, base64Encode, isBytes, isJsonTooDeep, jsonDepthMax } from '@myelin/base'
 import { isPlainObject } from '@myelin/base/check'
 import { encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
 import { parameterFault } from '../control/faults.ts'
@@ -39,7 +39,7 @@ export function toJsonForm(value: unknown, isStrict = false): unknown {
     const members = mapMembers(value, (member) => toJsonForm(member, isStrict))
     return tagOf(members) === undefined ? members : { $object: members }
   }
-  if (value instanceof Uint8Array) return { $bytes: base64Encode(value) }
+  if (isBytes(value)) return { $bytes: base64Encode(value) }
   if (value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
     return { $msgpack: base64Encode(encodeMsgpack(value)) }
   if (isStrict) throw unfit(value)

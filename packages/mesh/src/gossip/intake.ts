@@ -1,7 +1,7 @@
 // Checks incoming messages: fast checks come first, then the signature, then the validators. Only
 // messages that pass all of them are handled and passed on.
 
-import { err, ok, RecentMap, type Result, TokenBucket } from '@myelin/base'
+import { err, isPromise, ok, RecentMap, type Result, TokenBucket } from '@myelin/base'
 import { type AgentId, agentIdOf, type BatchClaim, claimOfBatch } from '@myelin/identity'
 import { decodeEnvelope } from '@myelin/wire'
 import type { IntakeFault } from './gossip-fault.ts'
@@ -124,7 +124,7 @@ export class Intake {
     const verdicts: Promise<Verdict>[] = []
     for (const { validate } of topic.listeners) {
       const verdict = verdictOf(validate, taken)
-      if (verdict instanceof Promise) verdicts.push(verdict)
+      if (isPromise(verdict)) verdicts.push(verdict)
       else if (verdict !== 'accept') return this.#refuse(taken, verdict)
     }
     if (verdicts.length === 0) this.#parts.accepted(topic, taken)
@@ -156,7 +156,7 @@ export class Intake {
 function verdictOf(validate: Listener['validate'], taken: Taken): Verdict | Promise<Verdict> {
   try {
     const verdict = validate?.(taken) ?? 'accept'
-    return verdict instanceof Promise ? verdict.catch((): Verdict => 'ignore') : verdict
+    return isPromise(verdict) ? verdict.catch((): Verdict => 'ignore') : verdict
   } catch {
     return 'ignore'
   }

@@ -5,7 +5,7 @@ import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { describeError } from '@myelin/base'
+import { describeError, isError } from '@myelin/base'
 import { describeFault } from '../configuration/config-faults.ts'
 import { HomeRequirements } from '../requirements/home-requirements.ts'
 import {
@@ -75,7 +75,7 @@ async function carryOverRequirements(
   { required: later, hasRecord }: OriginalSettings,
   doubts: string[],
 ): Promise<number> {
-  if (later instanceof Error) throw later
+  if (isError(later)) throw later
   const meets = (one: Required, other: Required, path: string): boolean =>
     isAsStrict(path, one.get(path)?.content, other.get(path)?.content)
   const before = await requiredBy(home)

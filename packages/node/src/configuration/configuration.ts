@@ -3,6 +3,7 @@
 // environment. Errors of all sources are reported together, also in values that a later source
 // overrides, because they would cause trouble later.
 
+import { isPlainObject } from '@myelin/base'
 import { checkOptions, is, nearestName, type OptionRules } from '@myelin/base/options'
 import type { AnyFeature } from '@myelin/feature'
 import { type Group, quote } from '@myelin/feature'
@@ -139,7 +140,8 @@ export function mergeConfiguration(sources: ConfigurationSources): {
   }
   if (declaresSetting(sources.features ?? [], 'proxy')) withForeignProxy.add(value)
   const provenance = { value, origins: draft.origins, files: sources.files ?? [] }
-  for (const group of Object.values(value)) if (isTable(group)) provenances.set(group, provenance)
+  for (const group of Object.values(value))
+    if (isPlainObject(group)) provenances.set(group, provenance)
   checkRelations(draft, value)
   return { value, origins: draft.origins, faults: draft.faults.finish(defaultOrigin) }
 }
@@ -158,7 +160,7 @@ function addTable(
   prefix: string,
   origin: Origin,
 ): void {
-  if (!isTable(table)) {
+  if (!isPlainObject(table)) {
     const problem = `${quote(table)} is not a group of settings`
     draft.faults.add({ path: prefix.slice(0, -1), problem, expected: 'a table', origin })
     return
@@ -295,10 +297,4 @@ function build(group: Group, prefix: string, values: ReadonlyMap<string, unknown
     node.kind === 'group' ? build(node, `${prefix}${name}.`, values) : values.get(prefix + name),
   ])
   return Object.freeze(Object.fromEntries(entries))
-}
-
-function isTable(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === null || prototype === Object.prototype
 }

@@ -1,6 +1,7 @@
 // JSON (RFC 8259), but stricter than JSON.parse in one point: a repeated key is an error, because readers differ in
 // which of the values they take (RFC 8259 §4).
 
+import { isError } from '@myelin/base'
 import {
   accept,
   type ConfigurationText,
@@ -20,7 +21,7 @@ export function parseJson(source: ConfigurationText): SyntaxResult {
   try {
     value = JSON.parse(text)
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = isError(error) ? error.message : String(error)
     const position = / at position (\d+)/.exec(message)
     // The parser's message may quote the text around the error, and with it a password.
     const bare = message.replace(/, (?:\.{3})?".*is not valid JSON$/s, '')

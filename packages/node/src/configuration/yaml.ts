@@ -3,6 +3,7 @@
 // file means the same as the corresponding TOML file.
 
 import { createRequire } from 'node:module'
+import { isError } from '@myelin/base'
 import type { Document, YAMLMap } from 'yaml'
 import {
   accept,
@@ -56,7 +57,7 @@ export function parseYaml(source: ConfigurationText): SyntaxResult {
     )
   } catch (error) {
     // The parser throws if there are too many aliases or the stack is exhausted.
-    const detail = detailOf(error instanceof Error ? error.message : String(error))
+    const detail = detailOf(isError(error) ? error.message : String(error))
     return { ok: false, fault: 'config_not_allowed', detail }
   }
 }

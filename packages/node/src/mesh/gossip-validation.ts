@@ -1,5 +1,6 @@
 // Runs a program's validator on the publications of a topic, before they are handled or forwarded.
 
+import { isPromise } from '@myelin/base'
 import type { Publication } from '@myelin/fabric'
 import type { Delivery, Verdict } from '@myelin/mesh'
 import type { MessageTypes } from '@myelin/wire'
@@ -27,7 +28,7 @@ export function validatorOf(
       return verdict
     }
     const verdict = verdictOn(delivery, parts)
-    return verdict instanceof Promise ? verdict.then(note) : note(verdict)
+    return isPromise(verdict) ? verdict.then(note) : note(verdict)
   }
 }
 

@@ -1,11 +1,11 @@
 // What a program may write to a stream.
 
-import { utf8Encode } from '@myelin/base'
+import { isBytes, utf8Encode } from '@myelin/base'
 import { SessionError } from '../errors.ts'
 
 /** Returns bytes without a copy, and text as UTF-8. Throws `SESSION_OPTION` for anything else. */
 export function bytesOfChunk(chunk: unknown): Uint8Array {
-  if (chunk instanceof Uint8Array) return chunk
+  if (isBytes(chunk)) return chunk
   if (ArrayBuffer.isView(chunk))
     return new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength)
   if (typeof chunk === 'string' && chunk.isWellFormed()) return utf8Encode(chunk)

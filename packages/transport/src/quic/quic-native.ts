@@ -4,7 +4,7 @@
 
 import { generateKeyPairSync } from 'node:crypto'
 import { multiaddr } from '@multiformats/multiaddr'
-import { assert } from '@myelin/base'
+import { assert, isError } from '@myelin/base'
 import { TransportError, type TransportErrorCode, transportErrorOf } from '../errors.ts'
 import type { EngineLink } from './quic-engine.ts'
 
@@ -170,7 +170,7 @@ const usageCodes: ReadonlySet<string> = new Set(['TRANSPORT_IN_USE', 'TRANSPORT_
 /** Translates an error of the package. `what` names the attempt: `cannot dial /ip4/…`. */
 export function quicError(cause: unknown, what: string): TransportError {
   if (cause instanceof TransportError) return cause
-  const text = cause instanceof Error ? cause.message : String(cause)
+  const text = isError(cause) ? cause.message : String(cause)
   const fault = faults.find(({ pattern }) => pattern.test(text))
   if (fault === undefined) return transportErrorOf(cause, `${what} (${text})`)
   const kind = usageCodes.has(fault.code) ? 'usage' : 'recoverable'

@@ -2,7 +2,7 @@
 // once and in order is lost and counted, as UDP permits (RFC 768). Nothing that happens in the
 // network may throw here.
 
-import { BoundedQueue, type Logger } from '@myelin/base'
+import { BoundedQueue, isError, type Logger } from '@myelin/base'
 import { udpAddress, udpEndpoint } from '../address.ts'
 import type { UdpEndpoint } from '../address-place.ts'
 import { attachedTwiceError, systemCode } from '../errors.ts'
@@ -177,7 +177,7 @@ export class UdpDatagramSocket implements UdpSocket {
     try {
       this.#handlers?.message(bytes, from)
     } catch (error) {
-      this.#fail(error instanceof Error ? error : new Error(String(error)))
+      this.#fail(isError(error) ? error : new Error(String(error)))
     }
   }
 

@@ -4,7 +4,17 @@
 // number can represent it exactly, and otherwise a bigint. A float with an integer value is a
 // CborFloat.
 
-import { ByteWriter, compareBytes, err, hexDecode, hexEncode, ok, type Result } from '@myelin/base'
+import {
+  ByteWriter,
+  compareBytes,
+  err,
+  hexDecode,
+  hexEncode,
+  isBytes,
+  isMap,
+  ok,
+  type Result,
+} from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { cborDepthMax, cborItemsMax } from '../limits.ts'
 import { type CborFault, CborReader, indefinite, majorTypes } from './cbor-reader.ts'
@@ -178,7 +188,7 @@ function float(value: number): number | CborFloat {
 /** Integers beyond 64 bits are tagged byte strings (§3.4.3). */
 function tagged(tag: number | bigint, value: CborValue): CborValue {
   const isBignum = tag === bignumTags.positive || tag === bignumTags.negative
-  if (!isBignum || !(value instanceof Uint8Array) || value.length > 1024) {
+  if (!isBignum || !isBytes(value) || value.length > 1024) {
     return new CborTag(tag, value)
   }
   const magnitude = BigInt(`0x0${hexEncode(value)}`)
@@ -210,13 +220,13 @@ function writeObject(
   value: Exclude<CborValue, null | undefined | boolean | number | bigint | string>,
   depth: number,
 ): void {
-  if (value instanceof Uint8Array) writeByteString(writer, value)
+  if (isBytes(value)) writeByteString(writer, value)
   else if (value instanceof CborFloat) writeFloat(writer, value.value)
   else if (value instanceof CborSimple) writeHead(writer, majorTypes.simple, value.value)
   else if (value instanceof CborTag) {
     writeHead(writer, majorTypes.tag, value.tag)
     writeValue(writer, value.value, depth + 1)
-  } else if (value instanceof Map) writeMap(writer, value, depth)
+  } else if (isMap(value)) writeMap(writer, value as ReadonlyMap<CborValue, CborValue>, depth)
   else if (Array.isArray(value)) {
     writeArray(writer, value.length)
     for (const item of value) writeValue(writer, item, depth + 1)

@@ -6,7 +6,7 @@
 //   bigint from -2^31     int 64
 //   bigint below -2^31    float 64
 
-import { ByteWriter, ok, type Result, utf8Decode, utf8EncodePooled } from '@myelin/base'
+import { ByteWriter, isBytes, ok, type Result, utf8Decode, utf8EncodePooled } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from './msgpack.ts'
 import type { MsgpackFault } from './msgpack-scan.ts'
@@ -107,7 +107,7 @@ function needsExactForm(value: unknown): value is number | bigint {
 }
 
 function isContainer(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
+  if (typeof value !== 'object' || value === null || isBytes(value)) return false
   return !(value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
 }
 

@@ -15,7 +15,7 @@ import {
   type ExtensionCodecType,
   encodeTimeSpecToTimestamp,
 } from '@msgpack/msgpack'
-import { err, ok, type Result, utf8Decode, utf8Length } from '@myelin/base'
+import { err, isBytes, isPlainObject, ok, type Result, utf8Decode, utf8Length } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { msgpackDepthMaxDefault } from '../limits.ts'
 import {
@@ -153,7 +153,7 @@ class Preparation {
   }
 
   #object(object: object, depth: number): unknown {
-    if (object instanceof Uint8Array) {
+    if (isBytes(object)) {
       this.bytesMax += object.length
       return object
     }
@@ -169,8 +169,7 @@ class Preparation {
       // `map` would skip holes, which are refused like any undefined value.
       return Array.from(object, (item) => this.value(item, depth + 1))
     }
-    const prototype = Object.getPrototypeOf(object)
-    if (prototype !== Object.prototype && prototype !== null) {
+    if (!isPlainObject(object)) {
       throw refusal('MessagePack cannot express an object of a class; convert it to a plain object')
     }
     const entries = Object.entries(object).map(([key, item]) => {
@@ -214,11 +213,7 @@ class Settlement {
 }
 
 function isLeaf(object: object): boolean {
-  return (
-    object instanceof Uint8Array ||
-    object instanceof MsgpackExtension ||
-    object instanceof MsgpackTimestamp
-  )
+  return isBytes(object) || object instanceof MsgpackExtension || object instanceof MsgpackTimestamp
 }
 
 function refusal(message: string): WireError {

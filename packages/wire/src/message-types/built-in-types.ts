@@ -2,7 +2,7 @@
 // and the four layer messages of neural networks. Their numbers never change (task 0x10, status
 // 0x11, neural update 0x20, coordination 0x30).
 
-import { assert, ok } from '@myelin/base'
+import { assert, isBytes, ok } from '@myelin/base'
 import {
   bytes,
   type Check,
@@ -238,7 +238,7 @@ type FixedType<Payload> = MessageType<Payload> & { readonly id: number }
 /** For payloads of plain bytes, which are neither copied nor checked. */
 function rawType(name: string, id: number): FixedType<Uint8Array> {
   const encode = (payload: Uint8Array) => {
-    if (payload instanceof Uint8Array) return payload
+    if (isBytes(payload)) return payload
     throw new WireError('WIRE_PAYLOAD_INVALID', `a payload of ${name} must be a Uint8Array`)
   }
   return { name, id, encode, decode: (payload) => ok(payload) }

@@ -6,7 +6,7 @@
 // Before a list is allocated, its length is compared with the number of bytes. The values are not
 // checked: the network decides whether it accepts a NaN.
 
-import { err, ok, type Result } from '@myelin/base'
+import { err, isTypedArray, ok, type Result } from '@myelin/base'
 import { readFloats, writeFloats } from '../encoding/float32.ts'
 import { WireError } from '../errors.ts'
 import { neuralDataBytesMax } from '../limits.ts'
@@ -104,7 +104,7 @@ function encodeLists(
   }
   let length = learningRate === undefined ? 1 : 5
   for (const list of lists) {
-    if (!(list instanceof Float32Array)) throw invalid('the values must be a Float32Array')
+    if (!isTypedArray(list, 'Float32Array')) throw invalid('the values must be a Float32Array')
     length += 4 + list.byteLength
   }
   if (length > neuralDataBytesMax) {

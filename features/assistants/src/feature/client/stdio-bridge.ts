@@ -8,6 +8,7 @@ import { randomUUID } from 'node:crypto'
 import { createConnection, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
+import { isError } from '@myelin/base'
 
 export interface BridgeOptions {
   readonly input: Readable
@@ -87,7 +88,7 @@ class BridgedSession {
         await this.#join(socket, newcomer)
         return
       } catch (error) {
-        const reason = error instanceof Error ? error.message : String(error)
+        const reason = isError(error) ? error.message : String(error)
         if (earlierNewcomer && newcomer !== earlierNewcomer && /has no parameter/.test(reason)) {
           newcomer = earlierNewcomer
           continue

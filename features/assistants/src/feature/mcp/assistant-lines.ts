@@ -11,6 +11,7 @@ import { serveStdio } from '@modelcontextprotocol/server/stdio'
 import {
   type Clock,
   describeError,
+  isError,
   isJsonTooDeep,
   jsonDepthMax,
   type Logger,
@@ -116,7 +117,7 @@ class LineTransport implements Transport {
     const isJson = id !== undefined
     const reason = isJson ? 'this is no JSON-RPC 2.0 message' : 'a line must be JSON in UTF-8'
     this.#answerFault(id ?? null, isJson ? invalidRequest : parseError, reason)
-    this.onerror?.(error instanceof Error ? error : new Error(reason))
+    this.onerror?.(isError(error) ? error : new Error(reason))
   }
 
   #answerFault(id: string | number | null, code: number, message: string): void {

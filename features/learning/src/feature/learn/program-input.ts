@@ -1,6 +1,7 @@
 // What a program writes to the standard input of its training: the values of a round as a line of JSON, or `end`.
 
 import { createInterface } from 'node:readline'
+import { isPlainObject } from '@myelin/base'
 import { CliError, type Output } from '@myelin/command'
 import { parseValues } from '../../own-model/round-values.ts'
 
@@ -26,7 +27,7 @@ export class ProgramInput implements Disposable {
     const line: string = (await this.#lines?.next())?.value ?? ''
     try {
       const values = parseValues(line)
-      if (values?.constructor === Object) return values
+      if (isPlainObject(values)) return values
     } catch {}
     const mend = 'answer with one line, such as {"rate": 0.1}'
     throw new CliError('CLI_INPUT', `the values of round ${round} are no JSON object; ${mend}`)

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Result } from '@myelin/base'
+import { isError } from '@myelin/base'
 import { CliError } from '@myelin/command'
 import { type Dataset, dataset } from '../../dataset.ts'
 import { parseIdxImages, parseIdxLabels } from '../../digits/idx.ts'
@@ -17,7 +18,7 @@ export function readIdx(folder: string, part: IdxPart): Dataset {
   try {
     return dataset(images, labels)
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = isError(cause) ? cause.message : String(cause)
     throw new CliError(
       'CLI_INPUT',
       `the ${part} images and labels in ${folder} do not match: ${reason}`,

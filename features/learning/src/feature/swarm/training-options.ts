@@ -1,6 +1,7 @@
 // Options for the training, shared by `swarm` and `swarm coordinate`, and the plan that
 // follows from them.
 
+import { isError } from '@myelin/base'
 import { type OptionSpecs, type OptionValues, usageError } from '@myelin/command'
 import type { Compression } from '../../compression/compressions.ts'
 import type { SwarmPlan } from '../../digits/plan.ts'
@@ -197,7 +198,7 @@ async function networkOf({
   try {
     parameterCount(shape, layers)
   } catch (error) {
-    const reason = error instanceof Error ? error.message : ''
+    const reason = isError(error) ? error.message : ''
     throw usageError(
       `${reason}; use ${modelNames.join(', ')}, or layers as docs/guides/models-and-strategies.md lists them`,
     )

@@ -2,6 +2,7 @@
 // it reach Node.js late. A version counts only if it contains those for CVE-2026-95691 and the
 // others of the same release, with which a peer could read freed memory or exhaust a process.
 
+import { isError } from '@myelin/base'
 import { loadNodeFfi, type NodeFfi } from '@myelin/base/system'
 import { TransportError } from '../../errors.ts'
 import { type OpensslCalls, opensslCalls } from './openssl-calls.ts'
@@ -92,7 +93,7 @@ function examine(ffi: NodeFfi, file: string | undefined): QuicOpenssl | string {
     return file === undefined ? { calls, version } : { calls, version, file }
   } catch (cause) {
     // The loaders of macOS and Windows write several lines.
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = isError(cause) ? cause.message : String(cause)
     return `${name} has no QUIC (${reason.replace(/\s+/g, ' ').trim()})`
   }
 }
