@@ -1,7 +1,10 @@
 // The view "Shares" against real agents, and in Chromium.
 
 import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import {
@@ -143,4 +146,33 @@ test('the keyboard alone leads to who may use a share, in two steps', {
       'machine-6 yes It has the role worker. not connected',
     ],
   )
+})
+
+test('a share that fails or has lost its folder does not count as running', async (t) => {
+  const { agent, peers, share, reader } = await scene(t, { peers: 1, away: 0, hasShares: false })
+  const [peer] = peers as [NodeAgent]
+  const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
+  await share('share-folder', {
+    name: 'inbox',
+    peers: [peer.id],
+    folder,
+    quotaBytes: 1,
+    store: true,
+  })
+  await share('share-command', {
+    name: 'gone',
+    peers: [peer.id],
+    command: ['true'],
+    environment: {},
+    folder,
+  })
+  const { page } = await reader()
+  assert.equal((await page()).summary, '2 of 2 running.')
+  rmSync(folder, { recursive: true })
+  await using control = localControl({ agent: peer, clock })
+  const { link } = await control.call('share-connect', { peer: agent.id, name: 'gone' })
+  t.after(() => link?.abort())
+  await link?.write(Buffer.from('{"jsonrpc":"2.0","id":1,"method":"ping"}\n')).catch(() => {})
+  await eventually(async () => (await page()).summary === '0 of 2 running.')
+  assert.match(JSON.stringify(await page()), /its folder is missing/)
 })

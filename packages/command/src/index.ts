@@ -48,6 +48,7 @@ export type { AgentCalls, AgentChoice, CommandHost, ItemOf, MethodTypes } from '
 export { parseCommandLine } from './command-line.ts'
 export { CliError, type UnknownName, usageError } from './errors.ts'
 export { parseExactJson, requireExactNumber } from './exact-json.ts'
+export { linkedPath } from './linked-path.ts'
 export type { OptionValues } from './option-values.ts'
 export {
   cacheFolderOf,

@@ -1,5 +1,6 @@
 // A tool server that speaks over its standard input and output.
 
+import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessGroups } from '@myelin/command/processes'
 import { ShareError } from '../errors.ts'
@@ -24,7 +25,13 @@ export function startProcess(
 ): ToolServer {
   const { child, end } = groups.start(command, environment, folder)
   const exit = new Promise<ShareError>((resolve) => {
-    child.on('error', (cause) => resolve(failed('could not be started', cause)))
+    child.on('error', (cause) =>
+      resolve(
+        existsSync(folder)
+          ? failed('could not be started', cause)
+          : failed('cannot start, because its folder is missing'),
+      ),
+    )
     child.on('exit', (code, signal) =>
       resolve(failed(`has ended with ${signal ?? `code ${code}`}`)),
     )

@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname, isAbsolute, join } from 'node:path'
 import { ownVersion, redactAddresses, shellWord } from '@myelin/base'
 import {
   agentOptions,
@@ -10,6 +10,7 @@ import {
   cacheFolderOf,
   defineCommand,
   lastingProgram,
+  linkedPath,
   type Output,
 } from '@myelin/command'
 import {
@@ -187,11 +188,14 @@ async function planOf(
   const files = isNamed ? settings.files : []
   const agentName = ofMachine && (ofMachine.name ?? wishes.runningName)
   const outputFile = join(home, backgroundLogName)
+  // The home holds the keys, so it stays where it is when a deploy moves a link.
+  const linked = (path: string) => (isAbsolute(path) ? linkedPath(path, environment) : path)
   const words = [
-    ...[own.program, ...own.words, 'up', '--home', home],
+    ...[own.program, ...own.words].map(linked),
+    ...['up', '--home', home],
     ...(settings.meshStart ? startWords(settings) : wishes.mesh ? ['--mesh'] : []),
     ...(agentName === undefined ? [] : ['--name', agentName]),
-    ...files.flatMap(({ name }) => ['--config', name]),
+    ...files.flatMap(({ name }) => ['--config', linked(name)]),
     ...(log.file === undefined ? ['--set', `log.file=${outputFile}`] : []),
   ]
   const { XDG_DATA_HOME } = environment
@@ -201,7 +205,7 @@ async function planOf(
     secretsFile: service.secretsFile,
     home,
     words,
-    folder,
+    folder: isIndependent ? folder : linked(folder),
     outputFile,
     environment: {
       ...(XDG_DATA_HOME && { XDG_DATA_HOME }),

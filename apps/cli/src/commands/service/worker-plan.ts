@@ -1,7 +1,13 @@
 // The service that runs `myelin work`.
 
 import { existsSync } from 'node:fs'
-import { numberOption, type OptionSpecs, timeoutMsMax, usageError } from '@myelin/command'
+import {
+  linkedPath,
+  numberOption,
+  type OptionSpecs,
+  timeoutMsMax,
+  usageError,
+} from '@myelin/command'
 import type { ServicePlan } from '../../running/service-files.ts'
 import { type Service, tell } from '../../running/service-manager.ts'
 
@@ -80,7 +86,7 @@ export async function withWorker(
   return {
     ...agent,
     words: [program, ...start, 'work', ...rest],
-    folder: process.cwd(),
+    folder: linkedPath('.', environment),
     environment: { ...agent.environment, ...(environment.PATH && { PATH: environment.PATH }) },
     stopSeconds: agent.stopSeconds + Math.ceil(drainMs / 1000),
     worker: { after },

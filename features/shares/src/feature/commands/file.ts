@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import { readSize } from '@myelin/base'
-import { usageError } from '@myelin/command'
+import { linkedPath, usageError } from '@myelin/command'
 import { define, lifetime } from './agent-calls.ts'
 import { keepSharing, offeredOf, peerOption, sharingOptions } from './sharing.ts'
 
@@ -35,7 +35,7 @@ export const fileReceive = define({
     if (!(quotaBytes > 0 && Number.isSafeInteger(quotaBytes)))
       throw usageError('say how much peers may store, such as --quota 20GB')
     const offered = offeredOf(options.as ?? nameByDefault, { ...options, to: options.from })
-    const folder = pathOf(operands.dir)
+    const folder = linkedPath(pathOf(operands.dir), options.store ? context.environment : {})
     return keepSharing(context, 'share-folder', { ...offered, folder, quotaBytes })
   },
 })

@@ -1,8 +1,7 @@
 // myelin mcp share: offers a tool server to peers.
 
 import { existsSync } from 'node:fs'
-import { resolve } from 'node:path'
-import { printable, usageError } from '@myelin/command'
+import { linkedPath, printable, usageError } from '@myelin/command'
 import { type Environment, requireProgram } from '@myelin/command/processes'
 import { define, lifetime } from './agent-calls.ts'
 import { keepSharing, offeredOf, peerOption, repeated, sharingOptions, warn } from './sharing.ts'
@@ -43,9 +42,11 @@ export const mcpShare = define({
     const { command } = operands
     const missing = options.root.find((path) => !existsSync(path))
     if (missing !== undefined) throw usageError(`--root: there is no "${printable(missing)}"`)
+    // A share that ends with this command stays in the folder in which it was started.
+    const pathOf = (path: string) => linkedPath(path, options.store ? own : {})
     const terms = {
       ...offeredOf(operands.name, options),
-      roots: options.root.map((path) => resolve(path)),
+      roots: options.root.map(pathOf),
       tools: options.tool.length > 0 ? options.tool : undefined,
     }
     if ((options.url === undefined) === (command.length === 0))
@@ -68,7 +69,7 @@ export const mcpShare = define({
       warn(context.output, [
         `the server does not get ${left.join(', ')}; pass what it needs with --env`,
       ])
-    const server = { command, environment, folder: process.cwd() }
+    const server = { command, environment, folder: pathOf('.') }
     return await keepSharing(context, 'share-command', { ...terms, ...server })
   },
 })

@@ -3,9 +3,9 @@
 
 import { execFile } from 'node:child_process'
 import { statSync } from 'node:fs'
-import { basename, delimiter, isAbsolute, resolve } from 'node:path'
+import { basename, delimiter, isAbsolute } from 'node:path'
 import { promisify } from 'node:util'
-import { CliError, printable } from '@myelin/command'
+import { CliError, linkedPath, printable } from '@myelin/command'
 import { type Environment, requireProgram } from '@myelin/command/processes'
 import { answerMs } from '../../limits.ts'
 import { forNetworks, inherited, variableOf } from './variables.ts'
@@ -30,14 +30,14 @@ export function stageEnvironment(
   return {
     // Each step of a bar would be a line of the log.
     HF_HUB_DISABLE_PROGRESS_BARS: '1',
-    ...Object.fromEntries(variables.map(([name, value]) => [name, absolute(name, value)])),
+    ...Object.fromEntries(variables.map(([name, value]) => [name, absolute(name, value, own)])),
   }
 }
 
-function absolute(name: string, value: string): string {
+function absolute(name: string, value: string, own: Environment): string {
   // Hugging Face expands these itself. Numbers are switches, as in PYTORCH_NO_CUDA_MEMORY_CACHE.
   if (/^(?:$|[~$]|\d+$)/.test(value)) return value
-  const whole = (path: string) => (isAbsolute(path) ? path : resolve(path))
+  const whole = (path: string) => (isAbsolute(path) ? path : linkedPath(path, own))
   if (pathLists.test(name)) return value.split(delimiter).map(whole).join(delimiter)
   return paths.test(name) && (forModels.test(name) || forNetworks.test(name)) ? whole(value) : value
 }
@@ -48,7 +48,7 @@ export async function findPython(written: string | undefined, own: Environment):
   const python = written ?? own._MYELIN_PYTHON ?? usual
   try {
     requireProgram(python, own)
-    if (basename(python) !== python) return resolve(python)
+    if (basename(python) !== python) return linkedPath(python, own)
     // A shim, as of pyenv, chooses its interpreter by the current folder.
     const words = ['-c', 'import sys; print(sys.executable)']
     const { stdout } = await promisify(execFile)(python, words, { env: own, timeout: answerMs })
@@ -62,9 +62,9 @@ export async function findPython(written: string | undefined, own: Environment):
 }
 
 /** A folder wins over a name, as it does in Transformers. */
-export function findModel(written: string): string {
+export function findModel(written: string, own: Environment): string {
   const isFolder = written !== '' && statSync(written, { throwIfNoEntry: false })?.isDirectory()
-  if (isFolder) return resolve(written)
+  if (isFolder) return linkedPath(written, own)
   if (modelName.test(written)) return written
   const message = `"${printable(written)}" is neither a folder nor the name of a model on Hugging Face`
   throw new CliError('CLI_INPUT', message)

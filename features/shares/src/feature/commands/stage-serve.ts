@@ -56,7 +56,7 @@ export const stageServe = define({
     if (dtype !== undefined && !dtypes.some((one) => one === dtype))
       throw usageError(`--dtype must be one of ${dtypes.join(', ')}`)
     const layers = layersOf(options.layers)
-    const model = findModel(operands.model)
+    const model = findModel(operands.model, environment)
     const terms: StageTerms = {
       name: requireName(options.as ?? nameOf(model, layers)),
       peers: options.to,

@@ -1,15 +1,14 @@
 // One stored share or forward while it runs. Its events go to the log, and the last ones stay in memory.
 
-import { existsSync } from 'node:fs'
 import type { AgentId } from '@myelin/identity'
-import { ShareError } from '../../errors.ts'
 import { storedEventsMax } from '../../limits.ts'
 import type { ShareEvent } from '../../service.ts'
 import type { StageEvent } from '../../stage/stage-run.ts'
 import { peerName, type Shared, type Shares } from '../agent-shares.ts'
 import type { Stage, StageStart } from '../agent-stages.ts'
 import type { SharesHost } from '../host.ts'
-import { exposuresOf, kindOfMethod, openService, type Plan } from '../share-plans.ts'
+import { exposuresOf, kindOfMethod, type Plan } from '../share-plans.ts'
+import { LinkedService, missingFolderOf, requireFolder } from './linked-service.ts'
 import { planOf, type ShareRecord, titleOf } from './share-records.ts'
 
 const servingEvent = { event: 'log', text: 'the stage serves its layers' } as const
@@ -35,6 +34,7 @@ export class StoredRun {
   readonly #host: SharesHost
   readonly #ended = new AbortController()
   #shared: Shared | undefined
+  #plan: Plan | undefined
 
   private constructor(host: SharesHost, record: ShareRecord) {
     this.#host = host
@@ -68,6 +68,7 @@ export class StoredRun {
       return run
     }
     if (!isNew) requireFolder(plan)
+    run.#plan = plan
     run.warnings = await exposuresOf(plan, host)
     const terms = {
       ...plan.terms,
@@ -78,17 +79,18 @@ export class StoredRun {
       nameOf: (peer: AgentId) => peerName(host, peer),
       tell: (peer: AgentId, event: ShareEvent) => run.#tell(peer, event),
     }
-    run.#shared = await shares.add(terms, () => {
-      const service = openService(plan, host)
-      return {
-        serve: async (connection) => {
-          requireFolder(plan)
-          await service.serve(connection)
-        },
-        close: () => service.close?.(),
-      }
-    })
+    const warn = (reasons: readonly string[]) => {
+      for (const reason of reasons)
+        host.logger.log('warn', 'share-exposes', { share: titleOf(record), reason })
+    }
+    run.#shared = await shares.add(terms, () => new LinkedService(plan, host, warn))
     return run
+  }
+
+  /** Why no connection can be served at present. */
+  get problem(): string | undefined {
+    const folder = this.#plan && missingFolderOf(this.#plan)
+    return folder && `the folder of the share is missing: ${folder}`
   }
 
   /** Takes other peers, roles and limits, and ends only the connections that lose their right. */
@@ -117,10 +119,4 @@ export class StoredRun {
     if (event.event === 'failed' && !(last?.event === 'failed' && last.text === event.text))
       logger.log('warn', 'share-failed', { ...fields, reason: event.text })
   }
-}
-
-/** Its disk may not be mounted, and files would fill the one below. A peer is not told the path. */
-function requireFolder({ method, terms }: Plan): void {
-  if (method !== 'share-folder' || existsSync(terms.folder)) return
-  throw new ShareError('SHARE_FAILED', 'the folder of the share is missing')
 }

@@ -224,8 +224,9 @@ export class StoredShares {
     const { roles = [], description, connectionsMax } = one.terms
     const idle = this.#isOn ? 'waiting' : 'stopped'
     const stage = run?.stage?.run
-    const state = one.isPaused ? 'paused' : run ? (stage?.state ?? 'running') : idle
-    const problem = stage?.problem ?? this.#problems.get(share) ?? 'it is starting'
+    const blocked = run?.problem
+    const state = one.isPaused ? 'paused' : run && !blocked ? (stage?.state ?? 'running') : idle
+    const problem = blocked ?? stage?.problem ?? this.#problems.get(share) ?? 'it is starting'
     return {
       share,
       state,

@@ -26,7 +26,12 @@ export interface ShareEntry
 
 export async function shareEntries({ shares, stored }: OpenShares): Promise<ShareEntry[]> {
   const records = await stored.list()
-  const running = [...runningShares(shares), ...runningForwards(shares), ...startedStages(shares)]
+  // A stored share whose folder is gone still takes connections, only to refuse them.
+  const waiting = records.filter(({ state }) => state === 'waiting').map(({ share }) => share)
+  const serving = runningShares(shares).filter(
+    ({ title, isStored }) => !isStored || !waiting.includes(title),
+  )
+  const running = [...serving, ...runningForwards(shares), ...startedStages(shares)]
   const resting = records
     .filter(({ share }) => !running.some(({ title, isStored }) => isStored && title === share))
     .map(

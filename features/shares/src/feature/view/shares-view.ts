@@ -34,7 +34,9 @@ export function sharesView(open: OpenShares, sharesHost: SharesHost): DashboardV
 function shareList(host: ViewHost, entries: readonly ShareEntry[], request: ViewRequest): ViewPage {
   const { items, links } = pageOfList(entries, request)
   const candidates = candidatesFor(host, items)
-  const running = entries.filter(({ state }) => state === 'running').length
+  const running = entries.filter(
+    ({ state, failure }) => state === 'running' && failure === undefined,
+  ).length
   return {
     title: 'Shares',
     summary: entries.length === 0 ? undefined : `${running} of ${entries.length} running.`,
