@@ -1,5 +1,5 @@
-// Which release of Myelin each peer says it runs (docs/reference/session-protocol.md §3.8). It is for
-// operators to read. No right and no rule of the protocol may depend on it.
+// Which release of Myelin each peer says it runs, and which run of its agent it is
+// (docs/reference/session-protocol.md §3.8). It is for operators to read. No right and no rule of the protocol may depend on it.
 
 import { RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -8,6 +8,18 @@ import { releasesRemembered } from './limits.ts'
 
 /** Semantic Versioning, kept short, so that a peer cannot put a message of its own on a screen. */
 const releasePattern = /^\d{1,4}\.\d{1,4}\.\d{1,6}(?:[-+][0-9A-Za-z.+-]{1,16})?$/
+
+const runPattern = /^run ([0-9a-f]{16})( temporary)?$/
+
+/** One start of an agent. */
+export interface Run {
+  /** The run is told only under this key, because it would link any other key to it. */
+  readonly agent: AgentId
+  /** 16 random hexadecimal digits. */
+  readonly id: string
+  /** Whether the key ends with the run. */
+  readonly isTemporary: boolean
+}
 
 /** On these paths, a release would help to tell who is at the other end. */
 export function mayTellRelease(transport: string): boolean {
@@ -19,9 +31,40 @@ export class Releases {
   readonly own: string
   readonly #told = new RecentMap<AgentId, string>(releasesRemembered)
   readonly #withoutProofs = new RecentMap<AgentId, true>(releasesRemembered)
+  readonly #temporary = new RecentMap<AgentId, true>(releasesRemembered)
+  readonly #runs = new WeakMap<object, string>()
+  /** Undefined if several threads or processes are meant to share the agent's key. */
+  run: Run | undefined
 
-  constructor(own: string) {
+  constructor(own: string, run?: Run) {
     this.own = own
+    this.run = run
+  }
+
+  /** The texts of the release frames. Earlier releases keep only the last one. */
+  textsAs(agent: AgentId): string[] {
+    const { run, own } = this
+    if (run?.agent !== agent) return [own]
+    return [`run ${run.id}${run.isTemporary ? ' temporary' : ''}`, own]
+  }
+
+  /** The run that the peer has named in a session, if it has. */
+  runOf(session: object): string | undefined {
+    return this.#runs.get(session)
+  }
+
+  /** Whether the peer has said that its key ends with its run. */
+  isTemporary(agent: AgentId): boolean {
+    return this.#temporary.peek(agent) === true
+  }
+
+  /** Takes the text of a release frame. */
+  receive(session: { readonly peer: { readonly agent: AgentId } }, text: string): void {
+    const { agent } = session.peer
+    const [, run, temporary] = runPattern.exec(text) ?? []
+    if (run === undefined) this.note(agent, text)
+    else this.#runs.set(session, run)
+    if (temporary !== undefined) this.#temporary.set(agent, true)
   }
 
   /** What the peer said in its latest session; undefined if that was nothing, or no version. */

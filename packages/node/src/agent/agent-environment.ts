@@ -1,6 +1,6 @@
 // Creates what sessions need from a configuration and a home: keys, admission and limits.
 
-import { type Clock, kib, type Logger, ownVersion, type Random } from '@myelin/base'
+import { type Clock, hexEncode, kib, type Logger, ownVersion, type Random } from '@myelin/base'
 import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
 import {
   Bandwidth,
@@ -29,7 +29,7 @@ const onionHandshakeMs = 40_000
 
 export interface EnvironmentParts {
   readonly configuration: Configuration
-  readonly options: Pick<CreateAgentOptions, 'isolation'>
+  readonly options: Pick<CreateAgentOptions, 'isolation' | 'store'>
   readonly home: Home
   readonly clock: Clock
   readonly random: Random
@@ -59,6 +59,8 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
   // A release would help to find the machine of an agent that hides.
   const isTelling = session.tellVersion && parts.options.isolation === undefined
   const version = isTelling ? ownVersion() : undefined
+  const isTemporary = (configuration.home ?? parts.options.store) === undefined
+  const run = { agent: keys.agent, id: hexEncode(random.fill(new Uint8Array(8))), isTemporary }
   return sessionEnvironment({
     clock,
     random,
@@ -83,7 +85,7 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
         ...(version === undefined ? [] : (['release'] as const)),
       ],
     },
-    releases: version === undefined ? undefined : new Releases(version),
+    releases: version === undefined ? undefined : new Releases(version, run),
     requireHybrid: session.requireHybrid,
     isMemoryPlain: !session.encryptMemory,
     resumptions: session.resumption ? resumptionsOf(home, judge, clock) : undefined,

@@ -7,6 +7,7 @@ import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
 import { runningCertificate } from '../health/certificate-health.ts'
+import { cloneLines } from '../health/clone-lines.ts'
 import { counted, deadLetterLine, diskLine, reachMend, spanText } from '../health/health-lines.ts'
 import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
@@ -40,6 +41,7 @@ export async function ownHealth(core: AgentCore, state: AgentState): Promise<Fea
       state.log.counts['post-quantum-refused'] ?? 0,
     ),
     ...peerLines(core, state),
+    ...(await cloneLines({ fabric: core.fabric, clock, nameOf: (id) => nameOf(core, id) })),
     ...mailLines(core, state),
   ]
 }

@@ -61,6 +61,11 @@ export class Contacts {
     return this.#releases?.of(agent)
   }
 
+  /** Whether the peer has said that it has no home, so that its key ends with its process. */
+  isTemporary(agent: AgentId): boolean {
+    return this.#releases?.isTemporary(agent) === true
+  }
+
   /** Whether the peer is known to run 0.2.0. */
   isLegacy(agent: AgentId): boolean {
     return this.#releases?.isLegacy(agent) === true

@@ -11,6 +11,7 @@ import { type PostQuantumPin, PostQuantumPins } from '../admission/post-quantum-
 import { reportSending } from '../agent/closing-progress.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { dialOptions } from '../configuration/dial-options.ts'
+import { coreOf } from '../control/known-machines.ts'
 import { createAgent } from '../create-agent.ts'
 import type { AgentWorkerModule } from './agent-workers.ts'
 import type { FromWorker, ToWorker, TrustChange, WorkerStart } from './worker-messages.ts'
@@ -54,7 +55,12 @@ async function open(parts: WorkerStart): Promise<NodeAgent> {
     passphrase,
     store,
     transports: [tcp({ reusePort: count > 1, ...dialOptions(configuration) })],
-    prepare: (agent) => setup(agent, { index, count }),
+    prepare: (agent) => {
+      // The workers are meant to share their key, so peers must not report them as clones.
+      const { releases } = coreOf(agent).fabric.internals.parts.environment
+      if (releases !== undefined) releases.run = undefined
+      return setup(agent, { index, count })
+    },
   })
 }
 

@@ -211,8 +211,7 @@ export class FrameRouter implements FrameSink {
   releaseReceived(text: string): void {
     const { owner, environment, lifecycle } = this.#parts
     if (lifecycle.isClosed) return
-    if (owner.agreement.extensions?.includes('release'))
-      environment.releases?.note(owner.peer.agent, text)
+    if (owner.agreement.extensions?.includes('release')) environment.releases?.receive(owner, text)
     else lifecycle.fail('SESSION_PROTOCOL', 'a release although none was agreed')
   }
 

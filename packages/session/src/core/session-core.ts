@@ -241,7 +241,8 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     const { releases } = environment
     this.control(encodeFrame.settings(firstSettings(environment)))
     if (releases !== undefined && owner.agreement.extensions?.includes('release'))
-      this.control(encodeFrame.release(releases.own))
+      for (const text of releases.textsAs(environment.keys.agent))
+        this.control(encodeFrame.release(text))
     // The peer may have gone back to a release that tells none.
     else releases?.note(owner.peer.agent, undefined)
     this.liveness.settingsMs = environment.clock.monotonicMs()
