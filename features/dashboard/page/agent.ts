@@ -1,8 +1,9 @@
-// Talks to the agent of this machine. The key of this page stays in this tab.
+// Talks to the agent of this machine. The key of this page stays in the tabs that show it.
 
 import type { NamedParts, PageState, PartName } from '@myelin/dashboard'
 import { isPagePart, joinPage } from '@myelin/dashboard/page-parts'
 import type { ViewPage } from '@myelin/feature'
+import { answerOtherTabs, keyOfOtherTabs } from './other-tabs.ts'
 
 export type News = Partial<PageState & NamedParts> & {
   readonly nowMs?: number
@@ -27,13 +28,29 @@ export class SignedOut extends Error {}
 /** Exchanges the code of a link, `#CODE` or `#CODE/view`, for a key. Throws `SignedOut` if there is neither. */
 export async function enter(): Promise<void> {
   const [, code, address = ''] = /^#([^/]+)(.*)$/.exec(location.hash) ?? []
-  if (code === undefined) return
+  if (code === undefined) return await enterLikeOtherTabs()
   const response = await fetch('/page/enter', { method: 'POST', body: JSON.stringify({ code }) })
   // The link works once, so it is of no use in the history.
   history.replaceState(null, '', location.pathname + (address && `#${address}`))
   const { key, error } = await response.json()
   if (response.ok) sessionStorage.setItem(keyName, key)
-  else if (sessionStorage.getItem(keyName) === null) throw new SignedOut(error)
+  else await enterLikeOtherTabs()
+  if (sessionStorage.getItem(keyName) === null) throw new SignedOut(error)
+}
+
+/** Lets a link to this page open in another tab of this browser. */
+export function shareKey(): void {
+  answerOtherTabs(() => sessionStorage.getItem(keyName))
+}
+
+async function enterLikeOtherTabs(): Promise<void> {
+  if (sessionStorage.getItem(keyName) !== null) return
+  // A tab that has slept may still have the key of an earlier run of the agent.
+  const key = await keyOfOtherTabs(async (one) => {
+    const headers = { authorization: `Bearer ${one}` }
+    return (await fetch('/page/key', { headers }).catch(() => undefined))?.ok === true
+  })
+  if (key !== undefined) sessionStorage.setItem(keyName, key)
 }
 
 export async function call<Value>(name: string, given: object): Promise<Value> {
@@ -102,5 +119,5 @@ async function request(path: string, options: RequestInit): Promise<Response> {
   const response = await fetch(path, { ...options, headers })
   if (response.status !== 401) return response
   sessionStorage.removeItem(keyName)
-  throw new SignedOut('A page stays signed in until its tab is closed or the agent restarts.')
+  throw new SignedOut('A page stays signed in until its last tab is closed or the agent restarts.')
 }

@@ -3,7 +3,7 @@
 import { showHidden } from '@myelin/assistants/hidden-characters'
 import { options, render } from 'preact'
 import { currentAddress } from './address.ts'
-import { enter, type News, readNews, SignedOut } from './agent.ts'
+import { enter, type News, readNews, SignedOut, shareKey } from './agent.ts'
 import { App, shellParts, wantedFor } from './app.tsx'
 import { notify } from './notices.tsx'
 import { changed, connectionIs, drawWith, needCount, state, take } from './store.ts'
@@ -21,6 +21,7 @@ options.vnode = ({ type, props }) => {
     props.children = shown(props.children) as never
 }
 drawWith(draw)
+shareKey()
 setInterval(changed, tickMs)
 addEventListener('hashchange', () => void follow())
 void follow()

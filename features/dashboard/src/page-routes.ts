@@ -34,6 +34,7 @@ export function pageRoutes({ sources, clock, random, logger }: PageRoutesParts):
   const news = new PageNews({ sources, clock, logger })
   const calls: Readonly<Record<string, Answer>> = {
     'POST /page/call': (request, response) => call({ sources, news, logger }, request, response),
+    'GET /page/key': (_request, response) => reply(response, 200, {}),
     'GET /page/news': (request, response) => {
       response.writeHead(200, { 'content-type': 'application/x-ndjson' })
       const write = (line: string): void => {

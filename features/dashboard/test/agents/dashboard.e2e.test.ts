@@ -283,3 +283,43 @@ test('the person accepts and refuses an owner beside its machine', inChromium, a
   await other.tell()
   assert.equal(await isListed(), true)
 })
+
+test(
+  'a link opens in a second tab, but in no other profile and at no other port',
+  inChromium,
+  async (t) => {
+    const machine = await openMachine(t)
+    const browser = await openBrowser(t)
+    const profile = await browser.newContext()
+    const open = async (url: string, context = profile) => {
+      const page = await context.newPage()
+      await page.goto(url)
+      return page
+    }
+    const link = await dashboardLink(machine)
+    const health = `${new URL(link).origin}/#/health`
+    const heading = { name: 'Health', level: 1 }
+    const first = await open(`${link}/health`)
+    await first.getByRole('heading', heading).waitFor()
+    const second = await open(health)
+    await second.getByRole('heading', heading).waitFor()
+    await second.locator('.summary', { hasText: /^Loading/ }).waitFor({ state: 'detached' })
+    const keyOf = "sessionStorage.getItem('myelin-page-key')"
+    assert.equal(await second.evaluate(keyOf), await first.evaluate(keyOf))
+
+    const other = createServer((_, response) => response.end('another port'))
+    t.after(() => void other.close().closeAllConnections())
+    await new Promise<void>((listening) => other.listen(0, '127.0.0.1', listening))
+    const neighbour = await open(`http://127.0.0.1:${(other.address() as AddressInfo).port}/`)
+    await neighbour.evaluate(`const channel = new BroadcastChannel('myelin-page')
+    channel.onmessage = () => { document.title = 'answered' }
+    channel.postMessage('key?')`)
+    const stranger = await open(health, await browser.newContext())
+    await stranger.getByText(/stays signed in until its last tab/).waitFor()
+    assert.notEqual(await neighbour.title(), 'answered')
+    assert.deepEqual(await profile.storageState(), { cookies: [], origins: [] })
+
+    await Promise.all([first.close(), second.close()])
+    await (await open(health)).getByText(/stays signed in until its last tab/).waitFor()
+  },
+)
