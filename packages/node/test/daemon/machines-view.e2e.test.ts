@@ -7,7 +7,7 @@ import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { ownVersion } from '@myelin/base'
-import { systemClock, systemRandom } from '@myelin/base/system'
+import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { loopback, machinesScene, readerOf, textOf } from '@myelin/fixtures/agents/machines-scene'
 import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { noNamespaces, outputOf } from '@myelin/fixtures/networks/moving-machine'
@@ -201,4 +201,33 @@ test('status prefers an address that works from other machines', async (t) => {
   ann.sessions.learn({ agent: id, addresses })
   await using control = localControl({ agent: ann, clock: systemClock })
   assert.equal((await control.call('status', {})).machines?.[0]?.address, addresses[2])
+})
+
+test('ended programs are listed apart and can be forgotten, and a stopped machine comes first', async (t) => {
+  const mesh = { isOn: true, key: MeshKey.generate(systemRandom).toText() }
+  const hub = await boot(t, 'hub', { mesh, listen: loopback })
+  const member = { mesh, listen: loopback, peers: [...hub.addresses] }
+  const stopping = [
+    await boot(t, 'server', { ...member, store: memoryStore() }),
+    await boot(t, 'script', member),
+  ]
+  await boot(t, 'a-program', member)
+  const guest = await boot(t, 'guest')
+  await guest.join(await hub.invite())
+  await eventually(() => hub.peers().length === 4 && hub.mesh?.members().length === 3)
+  await Promise.all([...stopping, guest].map((one) => one.close()))
+  const { page, view } = await machinesOf(hub)
+  const tables = async () =>
+    (await page()).blocks.map((block) =>
+      block.kind === 'table' ? block.rows.map(({ cells }) => textOf(cells[0] ?? '')) : [],
+    )
+  await eventually(async () => (await tables())[1]?.length === 2)
+  await eventually(async () => (await tables())[0]?.join() === 'server,a-program')
+  assert.equal(textOf((await page()).summary ?? ''), '1 of 2 connected. 1 machine has trouble.')
+
+  assert.match((await view.act?.('forget', { id: stopping[0]?.id ?? '' })) ?? '', /0 programs/)
+  await view.act?.('forget', { id: guest.id })
+  assert.deepEqual([(await tables())[1], hub.trust.get(guest.id)], [['script'], undefined])
+  await view.act?.('forget', {})
+  assert.deepEqual(await tables(), [['server', 'a-program']])
 })

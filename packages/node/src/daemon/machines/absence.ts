@@ -12,6 +12,8 @@ export interface MachineState {
   readonly tone: Tone
   /** It may quote addresses and the peer, so redact it before you show it. */
   readonly reason?: string
+  /** Whether it was a program whose key has ended with it. */
+  readonly hasEnded?: true
 }
 
 export interface AbsenceFacts extends KnownMachine {
@@ -21,13 +23,31 @@ export interface AbsenceFacts extends KnownMachine {
   readonly refusal: RecordedEvent | undefined
   readonly hasShownPass: boolean
   readonly isKept: boolean
+  /** Whether it has no home, and this agent has neither joined it nor been told to trust it. */
+  readonly isPassing: boolean
 }
 
 const refusalCode = /^SESSION_(?:NOT_TRUSTED|BUSY|TOKEN|CERTIFICATE|POST_QUANTUM|HYBRID)/
 
 /** What this agent decides comes first, because no other reason ends before that changes. */
 export function absenceOf(facts: AbsenceFacts): MachineState {
-  return ownRefusal(facts) ?? failedCall(facts) ?? silence(facts)
+  const refusal = ownRefusal(facts)
+  // The mesh pass of an ended program expires, which is no trouble.
+  const end = (refusal?.state ?? 'Not trusted') === 'Not trusted' ? ended(facts) : undefined
+  return end ?? refusal ?? failedCall(facts) ?? silence(facts)
+}
+
+function ended({ isPassing, contact, meshState }: AbsenceFacts): MachineState | undefined {
+  const isGone = hasStopped(contact) || meshState === 'failed' || contact.dials !== undefined
+  const isLost = /^SESSION_(?:LOST|PEER_DEAD)$/.test(contact.ending?.code ?? '')
+  if (!isPassing || meshState === 'alive' || !(isGone || isLost)) return undefined
+  const reason = 'It was a program without a home, so its key has ended with it.'
+  return { state: 'Ended', tone: 'quiet', reason, hasEnded: true }
+}
+
+/** Whether the peer has ended its last session because its agent closed. Only then does it give no reason. */
+function hasStopped({ ending }: AbsenceFacts['contact']): boolean {
+  return ending?.code === 'SESSION_GOING_AWAY' && ending.reason.endsWith('(as the peer says)')
 }
 
 function ownRefusal(facts: AbsenceFacts): MachineState | undefined {
@@ -69,6 +89,8 @@ function silence({ contact, address, meshState, isKept }: AbsenceFacts): Machine
     const reason = `The members of the mesh report it as ${meshState}.`
     return { state: 'Unreachable', tone: meshState === 'failed' ? 'bad' : 'warning', reason }
   }
+  if (hasStopped(contact) && meshState !== 'alive')
+    return { state: 'Stopped', tone: 'warning', reason: 'Its agent has stopped.' }
   if (ending !== undefined) {
     const isOrderly = /^SESSION_(?:CLOSED|GOING_AWAY)$/.test(ending.code)
     const reason = `Its last session has ended: ${ending.reason}`

@@ -1,4 +1,5 @@
-// The first page of the view "Machines": all known machines, those with trouble first.
+// The first page of the view "Machines": all known machines, those with trouble first, and
+// below them the programs that have ended.
 
 import {
   type Cell,
@@ -10,8 +11,9 @@ import {
 } from '@myelin/feature'
 import type { NodeAgent } from '../../agent/node-agent.ts'
 import { counted } from '../../health/health-lines.ts'
+import { endedBlocks, forgetAllActions } from './ended-programs.ts'
+import type { MachineReport } from './machine-report.ts'
 import * as reports from './machine-report.ts'
-import { type MachineReport, machineReports } from './machine-report.ts'
 import type { TripProbes } from './trip-probes.ts'
 
 const reasonCharactersMax = 240
@@ -25,12 +27,15 @@ const stateFilters = new Map<string, (machine: MachineReport) => boolean>([
 export function machineList(
   agent: NodeAgent,
   query: ViewRequest['query'],
-  probes: TripProbes,
+  { probes, known }: { readonly probes: TripProbes; readonly known: readonly MachineReport[] },
 ): ViewPage {
-  const all = machineReports(agent)
+  const all = known.filter(({ hasEnded }) => !hasEnded)
+  const ended = known.filter(({ hasEnded }) => hasEnded)
   const wanted = (query.name ?? '').trim().toLowerCase()
+  const isWanted = ({ id, name }: MachineReport) =>
+    name.toLowerCase().includes(wanted) || id.toLowerCase() === wanted
   const found = all
-    .filter(({ id, name }) => name.toLowerCase().includes(wanted) || id.toLowerCase() === wanted)
+    .filter(isWanted)
     .filter(stateFilters.get(query.state ?? '') ?? (() => true))
     .sort((a, b) => ranks[a.tone] - ranks[b.tone] || byName.compare(a.name, b.name))
   const { items, links } = pageOfList(found, { query })
@@ -43,6 +48,7 @@ export function machineList(
   return {
     title: 'Machines',
     summary: summaryOf(all),
+    actions: forgetAllActions(ended),
     blocks: [
       {
         id: 'machines',
@@ -65,6 +71,7 @@ export function machineList(
         ...(all.length > 0 && { filters }),
         ...links,
       },
+      ...endedBlocks(query.state === 'connected' ? [] : ended.filter(isWanted)),
     ],
   }
 }

@@ -26,7 +26,7 @@ export interface MachineReport extends KnownMachine, MachineState {
 const hiddenTransports: readonly string[] = [onionTransportName, darkTransportName, 'visit']
 
 export function machineReports(agent: NodeAgent): MachineReport[] {
-  const { fabric, access, memory, securityLog } = coreOf(agent)
+  const { fabric, access, memory, securityLog, contacts, trust } = coreOf(agent)
   const { judge, guard } = access
   const refusals = securityLog.recent().filter(isHandshakeRefusal)
   const refusalOf = new Map(refusals.map((event) => [event.agent, event]))
@@ -53,6 +53,10 @@ export function machineReports(agent: NodeAgent): MachineReport[] {
       refusal: refusalOf.get(id),
       hasShownPass: fabric.known(id)?.record?.pass !== undefined,
       isKept,
+      isPassing:
+        contacts.isTemporary(id) &&
+        !/manual|configuration/.test(trust.get(id)?.source ?? '') &&
+        memory.get(id)?.isJoined !== true,
     })
     const roles = judgement.isAdmitted ? judgement.roles : []
     const reason = plainReason(absence.reason ?? '')
