@@ -17,7 +17,7 @@ export function checkedPredicate<Predicate extends ((...values: never[]) => unkn
     checkedVerdict(name, predicate(...values), values[0])) as Predicate
 }
 
-/** Does the same for one result. `subject` is the value that the predicate has judged. */
+/** Does the same for one result. `subject` is the value that the predicate has checked. */
 export function checkedVerdict<Verdict>(
   name: string,
   verdict: Verdict,

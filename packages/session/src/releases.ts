@@ -13,7 +13,7 @@ const runPattern = /^run ([0-9a-f]{16})( temporary)?$/
 
 /** One start of an agent. */
 export interface Run {
-  /** The run is told only under this key, because it would link any other key to it. */
+  /** The run is sent only under this key, because it would link any other key to it. */
   readonly agent: AgentId
   /** 16 random hexadecimal digits. */
   readonly id: string

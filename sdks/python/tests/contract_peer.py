@@ -1,4 +1,4 @@
-"""The Python side of test/contracts.e2e.test.ts. It serves "refund", and calls "pay" when it is told to."""
+"""The Python side of test/contracts.e2e.test.ts. It serves "refund", and calls "pay" on a line of input."""
 
 import asyncio
 import json

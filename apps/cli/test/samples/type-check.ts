@@ -24,7 +24,11 @@ const compilerOptions = {
   skipLibCheck: true,
   noEmit: true,
   // For the fragments about entries that are not shipped. The rules refuse these names in all other samples.
-  paths: Object.fromEntries([...entries].map(([name, { types }]) => [name, [join(root, types)]])),
+  paths: {
+    ...Object.fromEntries([...entries].map(([name, { types }]) => [name, [join(root, types)]])),
+    // The samples of contracts use Zod, which a program installs itself.
+    zod: [join(root, 'node_modules/zod/index.d.ts')],
+  },
 }
 
 /** Resolves to the compiler's messages by sample, with the lines of the pages. */

@@ -96,6 +96,7 @@ export const openHttp: OpenSubject = async (scene) => {
     'GET topic': () => ['bridge', 'GET', `/topic/${part()}`],
     'POST /page/enter': () => ['page', 'POST', '/page/enter', twisted({ code: 'a' })],
     'GET /page/news': () => ['page', 'GET', random.chance(0.3) ? '/page/news' : `/${part()}`],
+    'GET /page/key': () => ['page', 'GET', '/page/key'],
     'POST /page/call': () => {
       const [call, given] = random.pick(pageCalls())
       return ['page', 'POST', '/page/call', twisted({ call, given })]

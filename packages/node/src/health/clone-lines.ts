@@ -40,9 +40,9 @@ export async function cloneLines({ fabric, clock, nameOf }: CloneParts): Promise
     if (!hasTwoRuns(live)) return []
     const addresses = [...new Set(live.map((one) => redactAddresses(one.remoteAddress)))]
     const says = `several running agents have the key of ${nameOf(agent)}, so each gets only some of its messages: ${addresses.join(', ')}`
-    const mend =
+    const hint =
       'stop all but one of them; on a machine that was cloned, move the home away and run: myelin init'
-    return [{ about: 'peers', check: 'one-key', state: 'warning', says, mend }]
+    return [{ about: 'peers', check: 'one-key', state: 'warning', says, mend: hint }]
   }
   const suspects = links.agents.filter((agent) => links.count(agent) > 1)
   return (await Promise.all(suspects.map(lineOf))).flat().slice(0, linesMax)

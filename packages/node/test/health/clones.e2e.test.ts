@@ -19,18 +19,18 @@ async function openScene(t: TestContext) {
     t.after(() => agent.close({ drainMs: 0 }))
     return agent
   }
-  const desk = await boot({ name: 'desk' })
+  const hub = await boot({ name: 'hub' })
   const store = memoryStore()
-  const start = () => boot({ name: 'worker', store, trust: [{ agent: desk.id }] })
+  const start = () => boot({ name: 'worker', store, trust: [{ agent: hub.id }] })
   const worker = await start()
-  await desk.trust.add({
+  await hub.trust.add({
     agent: worker.id,
     name: 'worker',
     roles: ['member'],
     source: 'manual',
     addedMs: 0,
   })
-  const { fabric } = coreOf(desk)
+  const { fabric } = coreOf(hub)
   const report = async (laterMs = overlapMsMax) => {
     await eventually(
       () =>
@@ -39,47 +39,47 @@ async function openScene(t: TestContext) {
     const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + laterMs }
     return await cloneLines({ fabric, clock, nameOf: () => 'worker' })
   }
-  return { desk, worker, start, report }
+  return { hub, worker, start, report }
 }
 
 const call = async (from: NodeAgent, address: string | undefined) => from.ping(`${address}`)
 
 test('a peer reports two running agents with one key', async (t) => {
-  const { desk, worker, start, report } = await openScene(t)
+  const { hub, worker, start, report } = await openScene(t)
   const clone = await start()
-  for (const one of [worker, clone]) await call(one, desk.addresses[0])
+  for (const one of [worker, clone]) await call(one, hub.addresses[0])
   assert.deepEqual(await report(0), [])
   assert.match((await report())[0]?.says ?? '', /several running agents have the key of worker/)
 })
 
 test('two sessions with one agent are no clones', async (t) => {
-  const { desk, worker, report } = await openScene(t)
-  await Promise.all([call(desk, worker.addresses[0]), call(worker, desk.addresses[0])])
+  const { hub, worker, report } = await openScene(t)
+  await Promise.all([call(hub, worker.addresses[0]), call(worker, hub.addresses[0])])
   assert.deepEqual(await report(), [])
 })
 
 test('a restart is no clone, although the session of the earlier run is still open', async (t) => {
-  const { desk, worker, start, report } = await openScene(t)
+  const { hub, worker, start, report } = await openScene(t)
   let cut = () => {}
   const path = createServer((near) => {
-    const far = connect(Number(desk.addresses[0]?.split('/')[4]), '127.0.0.1')
+    const far = connect(Number(hub.addresses[0]?.split('/')[4]), '127.0.0.1')
     for (const end of [near, far]) t.after(() => void end.on('error', () => {}).destroy())
     near.pipe(far).pipe(near)
     cut = () => void near.unpipe(far)
   })
   t.after(() => void path.close())
   await once(path.listen(0, '127.0.0.1'), 'listening')
-  await call(worker, `/ip4/127.0.0.1/tcp/${(path.address() as AddressInfo).port}/p2p/${desk.id}`)
+  await call(worker, `/ip4/127.0.0.1/tcp/${(path.address() as AddressInfo).port}/p2p/${hub.id}`)
   cut()
-  await call(await start(), desk.addresses[0])
+  await call(await start(), hub.addresses[0])
   assert.deepEqual(await report(), [])
 })
 
 test('a run is named only under its own key, and a released agent keeps the version', async (t) => {
-  const { desk, worker } = await openScene(t)
-  const own = new Releases('0.5.0', { agent: desk.id, id: '0'.repeat(16), isTemporary: false })
+  const { hub, worker } = await openScene(t)
+  const own = new Releases('0.5.0', { agent: hub.id, id: '0'.repeat(16), isTemporary: false })
   assert.deepEqual(own.textsAs(worker.id), ['0.5.0'])
   const released = new Releases('0.4.0')
-  for (const text of own.textsAs(desk.id)) released.note(desk.id, text)
-  assert.equal(released.of(desk.id), '0.5.0')
+  for (const text of own.textsAs(hub.id)) released.note(hub.id, text)
+  assert.equal(released.of(hub.id), '0.5.0')
 })

@@ -51,7 +51,7 @@ export class LinkedService implements Service {
     try {
       this.#warn(await exposuresOf(this.#plan, this.#host))
     } catch (error) {
-      // Only the owner is told the path.
+      // Only the owner learns the path.
       this.#warn([(error as Error).message])
       throw new ShareError('SHARE_FAILED', 'a root of the share leads to a folder with secrets')
     }
@@ -80,7 +80,7 @@ export function missingFolderOf({ method, terms }: Plan): string | undefined {
   return hasFolder && !existsSync(terms.folder) ? terms.folder : undefined
 }
 
-/** Files would fill the disk below one that is not mounted. A peer is not told the path. */
+/** Files would fill the disk below one that is not mounted. A peer does not learn the path. */
 export function requireFolder(plan: Plan): void {
   if (missingFolderOf(plan) !== undefined)
     throw new ShareError('SHARE_FAILED', 'the folder of the share is missing')

@@ -23,7 +23,7 @@ export interface AbsenceFacts extends KnownMachine {
   readonly refusal: RecordedEvent | undefined
   readonly hasShownPass: boolean
   readonly isKept: boolean
-  /** Whether it has no home, and this agent has neither joined it nor been told to trust it. */
+  /** Whether it has no home, and neither this agent has joined it nor an operator has added it. */
   readonly isPassing: boolean
 }
 
