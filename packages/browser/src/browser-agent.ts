@@ -6,11 +6,6 @@ import {
   type AgentSessions,
   type AgentStats,
   type AgentTopics,
-  acceptContracts,
-  type ContractCalls,
-  type ContractHandle,
-  type ContractMail,
-  type ContractTopics,
   mailOf,
   sessionsOf,
   statsOf,
@@ -28,23 +23,23 @@ export interface BrowserAgentParts extends JoiningParts {
 /** An agent in a page. `createAgent` makes one. */
 export class BrowserAgent implements AsyncDisposable {
   /** Sends a message. Resolves when the session has taken it, or when the peer has handled it if `delivery` says so. */
-  readonly send: ContractCalls['send'] & Agent['send']
+  readonly send: Agent['send']
   /** Sends several messages of one type in order, faster than with as many calls of `send`. */
-  readonly sendMany: ContractCalls['sendMany'] & Agent['sendMany']
+  readonly sendMany: Agent['sendMany']
   /** Sends a request and resolves to its answer. Waits 60 seconds by default. */
-  readonly request: ContractCalls['request'] & Agent['request']
+  readonly request: Agent['request']
   /** Sends a request and gives you the values that its handler yields, for `for await`. */
-  readonly requestStream: ContractCalls['requestStream'] & Agent['requestStream']
+  readonly requestStream: Agent['requestStream']
   /** Opens a stream to a peer. */
   readonly stream: Agent['stream']
   /** Sends a message to all connected peers that may receive its type. */
-  readonly broadcast: ContractCalls['broadcast'] & Agent['broadcast']
+  readonly broadcast: Agent['broadcast']
   /** Handles messages and requests of a type. The handler of `*` gets what no other handler takes. */
-  readonly handle: ContractHandle & Agent['handle']
+  readonly handle: Agent['handle']
   /** Handles the streams that peers open for a type. */
   readonly handleStream: Agent['handleStream']
   /** Reads the messages of a type with `for await`, instead of handling them. */
-  readonly messages: ContractCalls['messages'] & Agent['messages']
+  readonly messages: Agent['messages']
   /** Opens a session with a peer, if there is none. */
   readonly connect: Agent['connect']
   /** Closes all sessions with a peer. */
@@ -52,8 +47,8 @@ export class BrowserAgent implements AsyncDisposable {
   /** The peers that have an open session. */
   readonly peers: Agent['peers']
   /** Durable mail. Without a home, it is lost with the page. */
-  readonly mail: ContractMail & AgentMail
-  readonly topics: ContractTopics & AgentTopics
+  readonly mail: AgentMail
+  readonly topics: AgentTopics
   readonly sessions: AgentSessions
   /** The agents that may connect, and their roles. */
   readonly trust: TrustStore
@@ -66,22 +61,21 @@ export class BrowserAgent implements AsyncDisposable {
     const { fabric, trust } = parts
     this.#parts = parts
     this.trust = trust
-    this.send = fabric.send.bind(fabric) as BrowserAgent['send']
-    this.sendMany = fabric.sendMany.bind(fabric) as BrowserAgent['sendMany']
-    this.request = fabric.request.bind(fabric) as BrowserAgent['request']
-    this.requestStream = fabric.requestStream.bind(fabric) as BrowserAgent['requestStream']
+    this.send = fabric.send.bind(fabric) as Agent['send']
+    this.sendMany = fabric.sendMany.bind(fabric)
+    this.request = fabric.request.bind(fabric) as Agent['request']
+    this.requestStream = fabric.requestStream.bind(fabric)
     this.stream = fabric.stream.bind(fabric)
-    this.broadcast = fabric.broadcast.bind(fabric) as BrowserAgent['broadcast']
-    this.handle = fabric.handle.bind(fabric) as BrowserAgent['handle']
+    this.broadcast = fabric.broadcast.bind(fabric)
+    this.handle = fabric.handle.bind(fabric)
     this.handleStream = fabric.handleStream.bind(fabric)
-    this.messages = fabric.messages.bind(fabric) as BrowserAgent['messages']
+    this.messages = fabric.messages.bind(fabric)
     this.connect = fabric.connect.bind(fabric)
     this.disconnect = fabric.disconnect.bind(fabric)
     this.peers = fabric.peers.bind(fabric)
-    this.mail = mailOf(fabric) as BrowserAgent['mail']
-    this.topics = topicsOf(fabric) as BrowserAgent['topics']
+    this.mail = mailOf(fabric)
+    this.topics = topicsOf(fabric)
     this.sessions = sessionsOf(fabric)
-    acceptContracts(this, fabric.closeSignal)
     trust.watch((peer) => this.#trustChanged(peer))
   }
 

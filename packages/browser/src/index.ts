@@ -12,7 +12,6 @@
  * console.log(payload)
  * ```
  */
-export { type Contract, contract } from '@myelin/base/contracts'
 export { Refusal, reply } from '@myelin/fabric'
 export { jsonType } from '@myelin/wire'
 export { BrowserAgent } from './browser-agent.ts'

@@ -1,5 +1,5 @@
 // Lets the members of an agent take a contract in place of a message type (docs/guides/contracts.md).
-// Own, attached and browser agents all use this layer, so they behave alike. A call with a name
+// Own and attached agents both use this layer, so they behave alike. A call with a name
 // passes through it unchanged.
 
 import { isPromise } from '@myelin/base'
