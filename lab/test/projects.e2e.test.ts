@@ -88,15 +88,13 @@ function testProject(manager: string): void {
     }
   })
 
-  test(`a wrong version is refused when its part loads, and the advice helps (${manager})`, async (t) => {
+  test(`a part names what it lacks, and is installed beside OpenTelemetry 2 (${manager})`, async (t) => {
     t.after(() => remove(project))
     const trace = async () => run(project, 'node', 'collector.js', String(await freePort()))
     assert.match(
       await trace(),
-      /^NODE_CONFIGURATION .*api \^1.* but 1\.9\..*myelin install traces$/,
+      /^NODE_CONFIGURATION .*needs the package @opentelemetry\/.*myelin install traces$/,
     )
-    // The SDKs of OpenTelemetry 2 and 3 have no version of the API in common.
-    await run(project, manager, 'remove', '@opentelemetry/sdk-trace-base')
     await run(project, bin('myelin'), 'install', 'traces')
     assert.equal(await trace(), 'traced')
     // These packages are in CommonJS, and get chunks of their own.

@@ -3,7 +3,12 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { importOptional, optionalParts, versionConflicts } from '../src/optional/index.ts'
+import {
+  importOptional,
+  optionalParts,
+  packagesOf,
+  versionConflicts,
+} from '../src/optional/index.ts'
 
 test('a missing package is told from a broken one, and both name the command', async () => {
   const lacking = (name: string) => () => {
@@ -58,4 +63,23 @@ test('a version is accepted as the ranges of npm would accept it', () => {
     })
     assert.deepEqual(accepted, expected, part)
   }
+})
+
+test('the packages for traces are those of the version of OpenTelemetry that the project has', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-optional-'))
+  const install = (name: string, version: string) => {
+    const path = join(folder.path, 'node_modules/@opentelemetry', name)
+    mkdirSync(path, { recursive: true })
+    writeFileSync(join(path, 'package.json'), JSON.stringify({ version }))
+  }
+  const conflicts = () => versionConflicts('traces', folder.path).map(({ installed }) => installed)
+  assert.equal(packagesOf('traces', folder.path), optionalParts.traces)
+  install('api', '1.9.1')
+  install('exporter-trace-otlp-http', '0.207.0')
+  assert.equal(packagesOf('traces', folder.path)['@opentelemetry/sdk-trace'], '^2.9.0')
+  assert.deepEqual(conflicts(), [])
+  install('exporter-trace-otlp-http', '0.302.0')
+  assert.deepEqual(conflicts(), ['0.302.0'])
+  install('api', '1.10.0')
+  assert.deepEqual(conflicts(), [])
 })

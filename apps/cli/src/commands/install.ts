@@ -7,6 +7,7 @@ import {
   installedVersion,
   optionalParts,
   type PartName,
+  packagesOf,
   versionConflicts,
 } from '@myelin/base/optional'
 import { alignColumns, CliError, defineCommand, usageError } from '@myelin/command'
@@ -72,7 +73,7 @@ function commandFor(part: PartName, names: readonly string[]): AddCommand {
     ...process.argv.slice(1, 2),
     process.cwd(),
   ])
-  return { cwd, words: [...words, ...names.map((name) => `${name}@${optionalParts[part][name]}`)] }
+  return { cwd, words: [...words, ...names.map((name) => `${name}@${packagesOf(part)[name]}`)] }
 }
 
 function run(command: AddCommand, part: PartName): void {

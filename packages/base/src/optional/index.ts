@@ -2,4 +2,4 @@
 
 export { importOptional, withNamedExports } from './loader.ts'
 export { optionalParts, type PartName } from './parts.ts'
-export { installedVersion, versionConflicts } from './versions.ts'
+export { installedVersion, packagesOf, versionConflicts } from './versions.ts'

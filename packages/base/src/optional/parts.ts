@@ -20,7 +20,7 @@ export type PartName =
   | 'traces'
   | 'upnp'
 
-/** For each package, an exact version or a caret range as in npm. */
+/** For each package, an exact version or a range as in npm. */
 export const optionalParts: Readonly<Record<PartName, Readonly<Record<string, string>>>> = {
   a2a: { '@a2a-js/sdk': '^1.3.0' },
   attestation: { '@phala/dcap-qvl': '^0.7.4' },
@@ -64,4 +64,12 @@ export const optionalParts: Readonly<Record<PartName, Readonly<Record<string, st
     '@opentelemetry/sdk-trace': '^3.1.2',
   },
   upnp: { '@libp2p/upnp-nat': '^4.0.28' },
+}
+
+/** The packages of `traces` beside an SDK of OpenTelemetry 2, which has no version of the API in common with 3. */
+export const tracesBesideVersion2: Readonly<Record<string, string>> = {
+  '@opentelemetry/api': '>=1.3.0 <1.10.0',
+  '@opentelemetry/exporter-trace-otlp-http': '>=0.200.0 <0.300.0',
+  '@opentelemetry/resources': '^2.0.0',
+  '@opentelemetry/sdk-trace': '^2.9.0',
 }

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isSea } from 'node:sea'
 import { fileURLToPath } from 'node:url'
-import { optionalParts, type PartName } from './parts.ts'
+import { optionalParts, type PartName, tracesBesideVersion2 } from './parts.ts'
 
 export interface VersionConflict {
   readonly name: string
@@ -27,12 +27,23 @@ export function versionConflicts(
 ): VersionConflict[] {
   // The executable and the wheel contain their packages, whatever is installed around them.
   if (folder === undefined || isSea() || manifestIn(folder)?.bundleDependencies) return []
-  return Object.entries(optionalParts[part]).flatMap(([name, range]) => {
+  return Object.entries(packagesOf(part, folder)).flatMap(([name, range]) => {
     const installed = name === contained ? undefined : installedVersion(name, folder)
     return installed === undefined || isInRange(installed, range)
       ? []
       : [{ name, installed, range }]
   })
+}
+
+/** The packages of a part with their ranges. Those of `traces` follow the API that a module in `folder` has. */
+export function packagesOf(
+  part: PartName,
+  folder: string | undefined = folderOf(import.meta.url),
+): Readonly<Record<string, string>> {
+  if (part !== 'traces' || folder === undefined) return optionalParts[part]
+  const api = '@opentelemetry/api'
+  const isVersion2 = isInRange(installedVersion(api, folder) ?? '', tracesBesideVersion2[api] ?? '')
+  return isVersion2 ? tracesBesideVersion2 : optionalParts[part]
 }
 
 /** Looks where an import from `folder` would, but without the caches of Node.js. */
@@ -60,9 +71,17 @@ function manifestIn(folder: string): Manifest | undefined {
 function isInRange(version: string, range: string): boolean {
   const found = /^(\d+)\.(\d+)\.(\d+)(?:\+.*)?$/.exec(version)?.slice(1).map(Number)
   if (found === undefined) return false
+  const [, from, below] = /^>=(\S+) <(\S+)$/.exec(range) ?? []
+  if (from !== undefined && below !== undefined)
+    return !isBelow(found, from) && isBelow(found, below)
   const least = range.replace('^', '').split('.').map(Number)
   const at = least.findIndex((number, index) => number !== found[index])
   if (at < 0) return true
   const isFree = range.startsWith('^') && at > least.findIndex((number) => number > 0)
   return isFree && (found[at] ?? 0) > (least[at] ?? 0)
+}
+
+function isBelow(found: readonly number[], bound: string): boolean {
+  const differences = bound.split('.').map((number, index) => (found[index] ?? 0) - Number(number))
+  return (differences.find((difference) => difference !== 0) ?? 0) < 0
 }
