@@ -91,9 +91,7 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
     ...modulesByName,
     ...threads,
   }
-  // Traces have to use the program's own copy of the API of OpenTelemetry.
-  const isOutside = (name: string, importer = '') =>
-    !isContained(name) || basename(importer) === 'optional-packages.ts'
+  const isOutside = (name: string) => !isContained(name)
   const virtualModules = await threadCodeModules(folder)
   return await bundle(input, { folder, isOutside, virtualModules })
 }
@@ -141,7 +139,7 @@ export type Chunks = ReadonlyMap<string, readonly string[]>
 export interface BundleOptions {
   readonly folder: string
   /** Whether a package stays outside. */
-  isOutside(name: string, importer?: string): boolean
+  isOutside(name: string): boolean
   /** Where names are looked up; the repository by default. */
   readonly cwd?: string
   /** By the path of a module, the code that stands in for it. */
@@ -184,8 +182,7 @@ export async function write(
       // Its entry for Node.js hides its imports from a bundler.
       alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
     },
-    external: (name, importer) =>
-      !/^(?:[./#]|@myelin\/|[A-Z]:)/.test(name) && isOutside(name, importer),
+    external: (name) => !/^(?:[./#]|@myelin\/|[A-Z]:)/.test(name) && isOutside(name),
     // Commands load late what others load at once.
     checks: { ineffectiveDynamicImport: false },
   })
