@@ -52,13 +52,17 @@ export interface AgentMailParts extends MailParts {
 
 export function agentMailbox(parts: AgentMailParts): Mailbox {
   const { dispatcher, connections, clock, types, log } = parts
-  const mailbox = new Mailbox({
+  const mailbox: Mailbox = new Mailbox({
     ...parts,
     refusalOf: (to, type) => refusalOf(parts, to, type),
     handles: (type) => dispatcher.takes(type),
     handle: (given) => {
       const { from } = given.mail
-      dispatcher.dispatch(new StoredMessage(given), from, gateOfMail(parts, from))
+      dispatcher.dispatch(
+        new StoredMessage(given, mailbox.traces.of(given.mail)),
+        from,
+        gateOfMail(parts, from),
+      )
     },
     decode: ({ type, payload }) => {
       // A reader of all mail also gets types that are not registered here. Their payload is bytes.
@@ -76,6 +80,7 @@ export function agentMailbox(parts: AgentMailParts): Mailbox {
       hasAddress: (agent) => connections().mayFind(agent),
       isListening: () => connections().isCallable,
       keep: (agent) => connections().keeper.keep(agent),
+      tracesOf: (mails) => mailbox.traces.ofBatch(mails),
     }),
   )
   return mailbox
@@ -98,11 +103,12 @@ export async function takeMail(
         failureNumbers.FABRIC_FORBIDDEN,
         'a batch must come from the agent that sent its mail',
       )
-    else
-      message.reply(
-        await mailbox.take(batch.value, judgeOf(link.gate), again),
-        mailReceiptsTypeName,
-      )
+    else {
+      for (const [index, trace] of message.traces ?? [])
+        mailbox.traces.keep(batch.value.mails[index], trace)
+      const receipts = await mailbox.take(batch.value, judgeOf(link.gate), again)
+      message.reply(receipts, mailReceiptsTypeName)
+    }
   } catch {
     // The store accepts nothing, or the session has ended: the sender repeats the mail.
     message.fail(
@@ -181,12 +187,14 @@ class StoredMessage implements Deliverable {
   readonly timestampMs: number
   readonly priority: InboxMail['priority']
   readonly origin: object | undefined
+  readonly trace: string | undefined
   readonly #end: GivenMail['end']
   #reason: ReceiptReason | undefined
   #delayMs: number | undefined
   #isReleased = false
 
-  constructor({ mail, origin, end }: GivenMail) {
+  constructor({ mail, origin, end }: GivenMail, trace: string | undefined) {
+    this.trace = trace
     this.origin = origin
     this.type = mail.type
     this.payload = mail.payload

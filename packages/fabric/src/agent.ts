@@ -198,7 +198,7 @@ export interface Agent extends AsyncDisposable {
   broadcast<Type extends string>(
     type: Type,
     payload: PayloadOf<Type>,
-    options?: DeliveryOptions,
+    options?: Omit<DeliveryOptions, 'trace'>,
   ): Promise<BroadcastOutcome>
 
   /**

@@ -25,10 +25,12 @@ const path: OptionRule = {
   expects: 'auto or circuit; only send takes the path "mix", as does agent.network.mix.request',
 }
 
-export const deliveryRules: OptionRules<DeliveryOptions> = {
+export const broadcastRules: OptionRules<Omit<DeliveryOptions, 'trace'>> = {
   priority: is.oneOf(...mailPriorities),
   signal,
 }
+
+const deliveryRules: OptionRules<DeliveryOptions> = { ...broadcastRules, trace: text }
 
 export const sendManyRules: OptionRules<DeliveryOptions & PathOptions> = { ...deliveryRules, path }
 

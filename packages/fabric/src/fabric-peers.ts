@@ -4,7 +4,7 @@ import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, Session, SessionErrorCode } from '@myelin/session'
 import { accessTypeName, introductionsTypeName, type MessageTypes } from '@myelin/wire'
-import { connectRules, deliveryRules } from './call-options.ts'
+import { broadcastRules, connectRules } from './call-options.ts'
 import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
 import type { CircuitState } from './connections/circuit-breaker.ts'
 import type { ConnectOptions } from './connections/dialer.ts'
@@ -208,8 +208,8 @@ export class FabricPeers {
   }
 
   /** Resolves when the peer has received the messages of this priority that were sent in its present session. */
-  async flush(to: PeerTarget, options: DeliveryOptions = {}): Promise<void> {
-    checkOptions('sessions.flush', options, deliveryRules)
+  async flush(to: PeerTarget, options: Omit<DeliveryOptions, 'trace'> = {}): Promise<void> {
+    checkOptions('sessions.flush', options, broadcastRules)
     const agent = this.targets.other(to)
     const link = this.#parts.connections.links.any(agent)
     if (link !== undefined) return await flush(link, this.#parts.clock, options)

@@ -9,8 +9,8 @@ import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, SessionStream } from '@myelin/session'
 import type { Agent } from './agent.ts'
 import {
+  broadcastRules,
   checkSendOptions,
-  deliveryRules,
   groupRules,
   publishRules,
   subscribeRules,
@@ -54,6 +54,7 @@ import type {
 import { encodePayload } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
 import { withReasons } from './messages/stream-refusal.ts'
+import { mayTrace } from './messages/trace-rule.ts'
 import { Messenger } from './messenger.ts'
 import type {
   PublicationHandler,
@@ -212,6 +213,11 @@ export class Fabric extends FabricPeers implements Agent {
     return group as unknown as MulticastGroup<never>
   }
 
+  /** Whether a payload for the peer may contain a trace context, as those of jobs and letters do. @internal */
+  mayTrace(peer: AgentId): boolean {
+    return mayTrace(this.#parts, peer)
+  }
+
   /** Gives this agent the routes that the path `circuit` takes. */
   hideBy(routes: HiddenRoutes): void {
     this.#parts.circuitPath.routes = routes
@@ -314,9 +320,9 @@ export class Fabric extends FabricPeers implements Agent {
   async broadcast(
     type: string,
     payload: unknown,
-    options: DeliveryOptions = {},
+    options: Omit<DeliveryOptions, 'trace'> = {},
   ): Promise<BroadcastOutcome> {
-    checkOptions('broadcast', options, deliveryRules)
+    checkOptions('broadcast', options, broadcastRules)
     this.shedding.requireRoom(options.priority, () => false)
     return await this.audience.broadcast(type, encodePayload(this.types, type, payload), options)
   }

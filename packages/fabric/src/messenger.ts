@@ -222,9 +222,9 @@ export class Messenger {
     options: MessageOptions,
   ): Promise<void> {
     const { guard, targets } = this.#parts
-    const { signal, priority, isRepeatable } = options
+    const { signal, priority } = options
     const message = { type, payload: bytes, isRequest: false, priority }
-    const early = isRepeatable ? offerEarly(guard, targets.other(to), message) : undefined
+    const early = isEarly(options) ? offerEarly(guard, targets.other(to), message) : undefined
     const full = await targets.through(to, { signal, early: early?.offer }, (link) =>
       early?.takenIn(link) !== undefined || post(link, type, bytes, options) ? undefined : link,
     )
@@ -243,9 +243,11 @@ export class Messenger {
     this.requireMemory(to, options)
     if (isHidden(options)) await this.#hide(to, options)
     const { guard, types, targets } = this.#parts
-    const { priority, isRepeatable } = options
+    const { priority } = options
     const message = { type, payload: bytes, isRequest: true, priority }
-    const early = isRepeatable ? offerEarly(guard, targets.other(to), message, options) : undefined
+    const early = isEarly(options)
+      ? offerEarly(guard, targets.other(to), message, options)
+      : undefined
     return await targets.through(to, { signal, early: early?.offer }, (link) => {
       const response = early?.takenIn(link)?.response
       return response === undefined
@@ -258,7 +260,7 @@ export class Messenger {
     to: string,
     type: string,
     bytes: Uint8Array,
-    { priority, ttlMs, signal }: SendOptions,
+    { priority, ttlMs, signal, trace }: SendOptions,
   ): Promise<void> {
     const { targets, connections, deliverySender } = this.#parts
     const agent = targets.other(to)
@@ -269,7 +271,7 @@ export class Messenger {
     }
     // There has to be a session, or an address to open one.
     connections.requireReachable(agent)
-    await deliverySender.send(agent, type, bytes, { ttlMs, signal })
+    await deliverySender.send(agent, type, bytes, { ttlMs, signal, trace })
   }
 
   async #hide(to: string, { signal }: DeliveryOptions): Promise<void> {
@@ -285,6 +287,11 @@ function requireStreamedAnswers({ session }: Link): void {
   if (session.agreement.extensions?.includes('requests')) return
   const message = `${session.peer.agent} cannot stream answers; update it to Myelin 0.2, or use request`
   throw new FabricError('FABRIC_PEER_OUTDATED', message)
+}
+
+/** The first packet of a session has no room for a trace context. */
+function isEarly({ isRepeatable, trace }: MessageOptions): boolean {
+  return Boolean(isRepeatable) && trace === undefined
 }
 
 /** What asks for this path must never leave on another. */

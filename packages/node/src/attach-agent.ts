@@ -1,8 +1,10 @@
 // The entry to the attached client, which only a program that attaches loads.
 
+import { programTracer } from '@myelin/base/tracing'
 import type { AttachedCore, AttachOptions, CommonCore } from '@myelin/door/attach'
 import { builtInFeatures } from './features/feature-list.ts'
 import type { BuiltInFeature, PartsOf } from './features/feature-types.ts'
+import { traceMembers } from './traces/traced-members.ts'
 
 type AtDoor = PartsOf<BuiltInFeature, 'atDoor'>
 type Common = PartsOf<BuiltInFeature, 'common'>
@@ -28,5 +30,7 @@ export interface CommonAgent extends CommonCore, Omit<Common, 'topics'> {
  */
 export async function attachAgent(options: AttachOptions = {}): Promise<AttachedAgent> {
   const { attach } = await import('@myelin/door/attach')
-  return (await attach(options, builtInFeatures)) as AttachedAgent
+  const agent = await programTracer.run(undefined, () => attach(options, builtInFeatures))
+  traceMembers(agent)
+  return agent as AttachedAgent
 }

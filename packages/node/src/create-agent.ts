@@ -39,6 +39,7 @@ import type { SettingsOf } from './features/feature-types.ts'
 import { openAgentLibp2p, transportsOf } from './libp2p/agent-libp2p.ts'
 import { watchRemovals } from './mailbox/removed-mail.ts'
 import type { Start } from './requirements/start-options.ts'
+import { traceMembers } from './traces/traced-members.ts'
 
 type SettingsFor<Features extends readonly AnyFeature[]> = PartialValueOf<
   Group<Extract<SettingsOf<Features[number]>, GroupMembers>>
@@ -197,6 +198,7 @@ async function compose(
     await remember(logger)
     await startAgent({ creation, belongings, introductions, named, holes })
     await hosting?.open(named)
+    traceMembers(named)
     // A tick runs after all promise callbacks, so the lines behind the caller's `await` come first.
     process.nextTick(release)
     return named

@@ -2,4 +2,5 @@
 
 export type { RunHandlers } from './core/frame-router.ts'
 export type { MessageRun } from './messages/message-run.ts'
+export { carriesTraces } from './messages/trace-notes.ts'
 export { SharedBatch } from './shared-batch.ts'

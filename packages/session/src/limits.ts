@@ -302,3 +302,9 @@ export const bindingBytesMax = 8_704
 export const bindingLifetimeMs: number = 30 * 24 * 3_600_000
 /** Bindings whose signatures need not be verified again. */
 export const bindingsRemembered = 1024
+
+/** Trace contexts that wait for their messages, in one session. Further messages arrive without theirs. */
+export const tracesPendingMax = 4096
+
+/** With more bytes in the transport, a message leaves without its trace context, so that contexts end no session. */
+export const traceBacklogBytesMax = controlBacklogBytesMax - mib / 4

@@ -13,6 +13,10 @@ import type { SessionStream } from './streams/session-stream.ts'
 /** Options for sending a message. */
 export interface SendOptions {
   readonly priority?: Priority | undefined
+  /** The `traceparent` of the message (W3C Trace Context). A session on an anonymous path drops it. */
+  readonly trace?: string | undefined
+  /** Those of the mails in a request, by their index. @internal */
+  readonly traces?: ReadonlyMap<number, string> | undefined
 }
 
 /** Counters since the session began. */

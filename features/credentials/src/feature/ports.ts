@@ -43,13 +43,13 @@ export interface Visit extends AsyncDisposable {
   request<Type extends string>(
     type: Type,
     payload: PayloadOf<Type>,
-    options?: DeliveryOptions & RequestOptions,
+    options?: Omit<DeliveryOptions, 'trace'> & RequestOptions,
   ): Promise<Received<AnswerOf<Type>>>
   /** Sends a request and gives you each value that its handler yields. */
   requestStream<Type extends string>(
     type: Type,
     payload: PayloadOf<Type>,
-    options?: DeliveryOptions & RequestOptions,
+    options?: Omit<DeliveryOptions, 'trace'> & RequestOptions,
   ): AsyncIterableIterator<Received<AnswerOf<Type>>>
   /** Opens a stream to the handler of a type. */
   stream(type: string): SessionStream

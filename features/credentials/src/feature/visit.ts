@@ -108,7 +108,7 @@ export async function dialVisit(host: CredentialHost, call: Call): Promise<Sessi
   })
 }
 
-const requestRules: OptionRules<DeliveryOptions & RequestOptions> = {
+const requestRules: OptionRules<Omit<DeliveryOptions, 'trace'> & RequestOptions> = {
   priority: is.oneOf(...mailPriorities),
   signal: is.signal,
   timeoutMs: is.number,
@@ -123,7 +123,7 @@ export function visitOver(session: Session, { fabric, guard, clock }: Credential
     session,
     gate: guard.gate(peer.agent, { roles, capabilities, expiresMs }),
   }
-  type Options = DeliveryOptions & RequestOptions
+  type Options = Omit<DeliveryOptions, 'trace'> & RequestOptions
   const close = () => session.close()
   return {
     peer: peer.agent,

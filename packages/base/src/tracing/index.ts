@@ -1,2 +1,2 @@
 export { isTraceparent } from './traceparent.ts'
-export { programTracer, tracerOf } from './tracer.ts'
+export { isTracing, programTracer, tracerOf } from './tracer.ts'

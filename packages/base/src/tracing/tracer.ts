@@ -19,6 +19,11 @@ import { decodeTraceparent, encodeTraceparent } from './traceparent.ts'
 /** Records with the SDK that the program has registered, and does nothing without one. */
 export const programTracer: Tracer = tracerOf(undefined)
 
+/** Whether the program has registered anything with OpenTelemetry. This is cheap enough for each message. */
+export function isTracing(): boolean {
+  return registered() !== undefined
+}
+
 /** Records with `own` instead. The active span is still that of the program. */
 export function tracerOf(own: TracerProvider | undefined): Tracer {
   return {

@@ -39,6 +39,7 @@ export const sendRules: OptionRules<Sending & Mailing> = {
   retries: number,
   isRepeatable: flag,
   signal,
+  trace: text,
 }
 
 export const signalRules = { signal }
@@ -46,7 +47,7 @@ export const signalRules = { signal }
 export const subscribeRules = { onGap: is.callback }
 export const broadcastRules = { priority, signal }
 export const streamRules = { path: is.oneOf('auto', 'circuit'), signal }
-export const sendManyRules = { ...streamRules, priority }
+export const sendManyRules = { ...streamRules, priority, trace: text }
 export const joinRules = { roles: rolesRule, signal }
 
 const answerRules = {
@@ -54,6 +55,7 @@ const answerRules = {
   timeoutMs: span,
   stallMs: number,
   isJoined: flag,
+  trace: text,
   isRepeatable: flag,
 }
 export const requestRules: OptionRules<Asking> = { ...answerRules, ...streamRules }
@@ -67,6 +69,7 @@ export const publishRules: OptionRules<Publishing> = {
   priority,
   type: text,
   ifUnheard: is.oneOf('fail', 'ignore'),
+  trace: text,
   signal,
 }
 

@@ -22,10 +22,12 @@ type Request = Asking & { readonly topic?: string; readonly credit?: number }
 const { checkOptions } = rules
 
 export function sendingOf(attachment: Attachment, types: MessageTypes) {
+  // An earlier agent would refuse the option.
+  const hasTraces = () => attachment.greeting.extensions?.includes('traces') === true
   const frameOf = (peer: string, type: string, value: unknown, options: object) => ({
     peer,
     type,
-    options: optionsOf(options),
+    options: optionsOf(hasTraces() ? options : { ...options, trace: undefined }),
     payload: encodePayload(types, type, value),
   })
   const requestOf = (to: string, type: string, value: unknown, options: Request) => {
@@ -132,7 +134,7 @@ function limitMs(timeMs: number | undefined): number | undefined {
   return timeMs === Infinity ? controlTimeoutMsMax : doorTimeMs(timeMs)
 }
 
-function optionsOf({ signal: _, ...options }: Abortable): string {
+function optionsOf({ signal: _, ...options }: Abortable & { trace?: unknown }): string {
   const text = JSON.stringify(options)
   return text === '{}' ? '' : text
 }

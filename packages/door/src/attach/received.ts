@@ -20,7 +20,9 @@ export function receivedOf(types: MessageTypes, frame: DoorFrame, type = frame.t
   }
   const kind =
     frame.op === op.message ? 'message' : frame.op === op.request ? 'request' : 'response'
-  const { timestampMs, priority } =
+  const { timestampMs, priority, trace } =
     frame.options === '' ? ({} as Received) : JSON.parse(frame.options)
-  return { type, payload: decoded.value, from: frame.peer as AgentId, kind, timestampMs, priority }
+  const from = frame.peer as AgentId
+  const received = { type, payload: decoded.value, from, kind, timestampMs, priority } as const
+  return trace === undefined ? received : { ...received, trace }
 }

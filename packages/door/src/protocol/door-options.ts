@@ -52,16 +52,17 @@ export interface DoorOptions {
     readonly types?: string[] | undefined
     readonly peers?: string[] | undefined
   }
-  message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs' | 'isRepeatable'> &
+  message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs' | 'isRepeatable' | 'trace'> &
     Partial<
       Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey' | 'ifKeyReused' | 'retries'>
     >
-  request: Pick<SendOptions, 'priority'> &
+  request: Pick<SendOptions, 'priority' | 'trace'> &
     PoolOptions &
     PathOptions &
     Omit<RequestOptions, 'signal'>
   requestStream: DoorOptions['request'] & Credit
-  publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard'> & Pick<MeshOptions, 'isMesh'>
+  publish: Pick<PublishOptions, 'priority' | 'type' | 'ifUnheard' | 'trace'> &
+    Pick<MeshOptions, 'isMesh'>
   listen: Credit & {
     readonly isShared?: boolean | undefined
     readonly isCancellable?: boolean | undefined
@@ -95,6 +96,7 @@ export interface DoorOptions {
 const checkOptions = optionCheck(misuse, true)
 
 const priority = optional(oneOf(...mailPriorities))
+const trace = optional(shortText)
 const path = optional(oneOf('auto', 'circuit'))
 const credit = { credit: optional(whole(0, doorCreditBytesMax)) }
 const timeoutMs = optional(whole(1, controlTimeoutMsMax))
@@ -108,6 +110,7 @@ export const anycastChecks = {
 
 const request = {
   priority,
+  trace,
   path,
   topic: optional(shortText),
   ...anycastChecks,
@@ -125,6 +128,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
   },
   message: {
     priority,
+    trace,
     delivery: optional(oneOf('at-most-once', 'at-least-once')),
     ttlMs: optional(whole(1, mailTtlMsMax)),
     receipt: optional(oneOf('none', 'sent', 'stored', 'delivered', 'read')),
@@ -138,6 +142,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
   requestStream: { ...request, ...credit },
   publish: {
     priority,
+    trace,
     isMesh: option,
     type: optional(shortText),
     ifUnheard: optional(oneOf('fail', 'ignore')),

@@ -14,6 +14,7 @@ export const doorExtensions: readonly string[] = [
   'inbox-ends',
   'read',
   'gaps',
+  'traces',
   'exact',
 ]
 

@@ -34,10 +34,11 @@ export async function subscribe(frame: DoorFrame, parts: ProgramParts): Promise<
   const { id } = frame
   const { credit, numbers, gaps, ...mesh } = readOptions('subscribe', frame.options)
   const inflow = new Inflow(credit, parts.write)
-  const take = (publication: Arrival, { topic, number, gap }: Publication) => {
+  const take = (publication: Arrival, { topic, number, gap, trace }: Publication) => {
     const { from: peer, type, payload } = publication
     // Released packages expect `type` in any options.
-    const about = numbers || gap ? { type, number, gap } : type === 'data' ? undefined : { type }
+    const isUsual = type === 'data' && trace === undefined
+    const about = numbers || gap ? { type, number, gap } : isUsual ? undefined : { type }
     const options = optionsFor(publication, parts.isExact, about)
     return inflow.deliver({ op: op.message, id, peer, type: topic, options, payload }, publication)
   }
@@ -61,8 +62,8 @@ export function inbox(frame: DoorFrame, parts: ProgramParts): void {
   const next = async (signal: AbortSignal): Promise<Handed | undefined> => {
     const arrived = await reader.next(signal)
     if (arrived === undefined) return undefined
-    const { id, cursor, priority, createdMs, expiresMs, attempts } = arrived.mail
-    const options = { id, cursor, priority, createdMs, expiresMs, attempts }
+    const { id, cursor, priority, createdMs, expiresMs, attempts, trace } = arrived.mail
+    const options = { id, cursor, priority, createdMs, expiresMs, attempts, trace }
     return { ...arrived, ends: arrived.mail, options }
   }
   feedReader(frame.id, credit, { ...reader, next }, parts)

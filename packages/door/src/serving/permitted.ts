@@ -20,7 +20,7 @@ export interface Parcel {
 export interface Arrival extends Parcel, Permitted {
   readonly from: AgentId
   /** Mail has these among its own fields. */
-  readonly sent?: Pick<Received, 'timestampMs' | 'priority'>
+  readonly sent?: Pick<Received, 'timestampMs' | 'priority' | 'trace'>
 }
 
 export interface ArrivedMessage extends Arrival {
@@ -63,5 +63,6 @@ export interface PermittedOperation {
 export function optionsFor({ sent }: Arrival, isExact: boolean, others?: object): string {
   const details = isExact &&
     sent !== undefined && { timestampMs: sent.timestampMs, priority: sent.priority }
-  return details || others ? JSON.stringify({ ...others, ...details }) : ''
+  const trace = sent?.trace
+  return details || others || trace ? JSON.stringify({ ...others, ...details, trace }) : ''
 }

@@ -273,6 +273,10 @@ class AcknowledgedMessage implements Deliverable {
     this.priority = carrier.priority
   }
 
+  get trace(): string | undefined {
+    return this.#carrier.trace
+  }
+
   reply(): boolean {
     return false
   }

@@ -56,6 +56,7 @@ export interface DeliverySenderParts {
 export interface AcknowledgedOptions {
   readonly ttlMs?: number | undefined
   readonly signal?: AbortSignal | undefined
+  readonly trace?: string | undefined
 }
 
 export class DeliverySender {
@@ -94,7 +95,7 @@ export class DeliverySender {
     agent: AgentId,
     type: string,
     payload: Uint8Array,
-    { ttlMs: fixedMs = this.#options.ttlMs, signal }: AcknowledgedOptions,
+    { ttlMs: fixedMs = this.#options.ttlMs, signal, trace }: AcknowledgedOptions,
   ): Promise<void> {
     if (this.#closed !== undefined) return Promise.reject(this.#closed)
     if (signal?.aborted === true) return Promise.reject(signal.reason)
@@ -108,6 +109,7 @@ export class DeliverySender {
       const onAbort = () => this.#giveUp(outbox, pending, signal?.reason)
       const pending: Pending = {
         type,
+        trace,
         frame,
         deadlineMs,
         deadlineMsMax: deadlineMs - ttlMs + (fixedMs ?? limits.deliveryTtlMsMax),
@@ -250,7 +252,7 @@ export class DeliverySender {
     if (!this.#isAllowed(outbox, link, pending)) return true
     numberDelivery(pending.frame, outbox.next, floor)
     try {
-      this.#post(outbox, link, pending.frame)
+      this.#post(outbox, link, pending.frame, pending)
     } catch (error) {
       if (!isTooLarge(error)) throw error
       this.#giveUp(outbox, pending, error)
@@ -268,7 +270,7 @@ export class DeliverySender {
     if (sequence === undefined) return
     if (settle !== undefined && this.#isAllowed(outbox, link, pending)) {
       try {
-        this.#post(outbox, link, pending.frame)
+        this.#post(outbox, link, pending.frame, pending)
         return
       } catch (error) {
         if (!isTooLarge(error)) {
@@ -282,8 +284,8 @@ export class DeliverySender {
     this.#post(outbox, link, encodeVoid(outbox.incarnation, sequence, floorOf(outbox)))
   }
 
-  #post(outbox: Outbox, link: Link, frame: Uint8Array): void {
-    if (!link.session.post(deliveryTypeName, frame)) outbox.isBlocked = true
+  #post(outbox: Outbox, link: Link, frame: Uint8Array, of?: Pick<Pending, 'trace'>): void {
+    if (!link.session.post(deliveryTypeName, frame, of)) outbox.isBlocked = true
   }
 
   #isAllowed(outbox: Outbox, link: Link, pending: Pending): boolean {

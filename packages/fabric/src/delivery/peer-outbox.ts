@@ -8,6 +8,7 @@ import type { Link } from '../connections/links.ts'
 /** One message until its end. */
 export interface Pending {
   readonly type: string
+  readonly trace: string | undefined
   /** Empty once the message has been given up. */
   frame: Uint8Array
   deadlineMs: number

@@ -4,7 +4,12 @@
 
 import { checkedVerdict, describeError } from '@myelin/base'
 import { isFeatureType } from '@myelin/wire'
-import { checkSendOptions, deliveryRules, publishRules, topicReaderRules } from '../call-options.ts'
+import {
+  broadcastRules,
+  checkSendOptions,
+  publishRules,
+  topicReaderRules,
+} from '../call-options.ts'
 import { checkOptions, FabricError } from '../errors.ts'
 import type { Fabric } from '../fabric.ts'
 import type { MailOptions } from '../mailbox/mail-options.ts'
@@ -134,7 +139,7 @@ export class LocalProgram {
   readonly broadcast: Fabric['broadcast'] = async (type, payload, options = {}) => {
     const fabric = this.#fabric
     if (!this.reaches(type)) return await fabric.broadcast(type, payload, options)
-    checkOptions('broadcast', options, deliveryRules)
+    checkOptions('broadcast', options, broadcastRules)
     const [failed, peers] = await Promise.all([
       this.broadcastLocally(type, payload, options),
       fabric.broadcast(type, payload, options),

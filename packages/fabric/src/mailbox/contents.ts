@@ -13,6 +13,7 @@ import {
   type MailDispatcherOptions,
   type MailDispatcherParts,
 } from './mail-dispatcher.ts'
+import { MailTraces } from './mail-traces.ts'
 import type { RoutePreference } from './navigator.ts'
 import { setBadNotesAside } from './note-check.ts'
 import { OutgoingMail, type OutgoingOptions } from './outgoing.ts'
@@ -64,6 +65,7 @@ export interface ContentsParts extends MailboxParts {
 
 export interface Contents {
   readonly dead: DeadLetters
+  readonly traces: MailTraces
   readonly outgoing: OutgoingMail
   readonly incoming: IncomingMail
   readonly quota: InboxQuota
@@ -75,7 +77,8 @@ export function readContents(parts: ContentsParts): Contents {
   const { store, options = {} } = parts
   setBadNotesAside(store, parts.logger)
   const dead = new DeadLetters(store)
-  const outgoing = new OutgoingMail({ ...parts, dead, options })
+  const traces = new MailTraces(store)
+  const outgoing = new OutgoingMail({ ...parts, dead, traces, options })
   const quota = new InboxQuota(options, store.unreadUse())
   const receipts = new OwedReceipts(parts)
   const mailDispatcher = new MailDispatcher({ ...parts, dead, options, quota, receipts })
@@ -89,5 +92,5 @@ export function readContents(parts: ContentsParts): Contents {
       if (fault !== undefined) parts.suspect(from, fault)
     },
   })
-  return { dead, outgoing, incoming, quota, receipts, mailDispatcher }
+  return { dead, outgoing, incoming, quota, receipts, mailDispatcher, traces }
 }

@@ -20,6 +20,8 @@ export interface DirectPathParts {
   isListening?(): boolean
   /** Keeps the agent connected until disposed. */
   keep(agent: AgentId): Disposable
+  /** The trace contexts of a batch, by the index of their mail. */
+  tracesOf?(mails: MailBatch['mails']): ReadonlyMap<number, string> | undefined
 }
 
 const open: PathState = { isOpen: true, reason: 'a session is open' }
@@ -47,7 +49,7 @@ export function directPath(parts: DirectPathParts): MailPath {
       }
     },
     mayOpen: (agent) => parts.hasAddress(agent) || parts.isListening?.() !== false,
-    ...sessionCarriage(parts.link),
+    ...sessionCarriage(parts.link, parts.tracesOf),
     need(agent) {
       const need = { sinceMs: parts.clock.monotonicMs() }
       needed.set(agent, need)
@@ -65,6 +67,7 @@ export function directPath(parts: DirectPathParts): MailPath {
 /** How mail travels in the session that `linkOf` returns. */
 export function sessionCarriage(
   linkOf: DirectPathParts['link'],
+  tracesOf?: DirectPathParts['tracesOf'],
 ): Pick<MailPath, 'batchBytesMax' | 'hasRoom' | 'carry'> {
   return {
     batchBytesMax: (agent) => linkOf(agent)?.session.peerMessageBytesMax || undefined,
@@ -75,7 +78,8 @@ export function sessionCarriage(
       const priority = batch.mails[0]?.priority
       // A single mail may be compressed like any message. Several may put a secret beside text that
       // another agent has chosen.
-      const options = { signal, priority, isJoined: batch.mails.length > 1 }
+      const isJoined = batch.mails.length > 1
+      const options = { signal, priority, isJoined, traces: tracesOf?.(batch.mails) }
       const answer = await link.session.request(mailTypeName, encodeMailBatch(batch), options)
       const receipts = answer.payload.slice()
       answer.release()

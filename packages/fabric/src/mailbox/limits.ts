@@ -115,3 +115,6 @@ export const answerPathsMax = 10_000
 assert(mailBatchBytesMax < mib, 'a batch is one message of every session')
 assert(receiptsSignedMax >= mailBatchMessagesMax, 'a batch is answered with one signature')
 assert(2 ** receiptProofHashesMax >= receiptsSignedMax, 'a proof reaches from leaf to root')
+
+/** The latest mails whose trace contexts are kept. An older one is delivered without its context. */
+export const mailTracesMax = 4096

@@ -38,6 +38,8 @@ export interface MailOptions {
   readonly onWarning?: ((warning: { code: string; message: string }) => void) | undefined
   /** Gives up the mail when aborted. It may have been handled already. */
   readonly signal?: AbortSignal | undefined
+  /** The `traceparent` of the span that leads to the mail. The default is the active span (docs/guides/traces.md). */
+  readonly trace?: string | undefined
 }
 
 export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown }> = {
@@ -50,6 +52,7 @@ export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown 
   ifKeyReused: guarantee(is.oneOf('warn', 'fail')),
   onWarning: is.callback,
   signal: is.signal,
+  trace: is.text,
   // Mail gives this guarantee whether it is asked for or not.
   delivery: is.oneOf('at-least-once'),
 }

@@ -102,6 +102,11 @@ export class Mailbox {
     }
   }
 
+  /** @internal */
+  get traces(): Contents['traces'] {
+    return this.#contents.traces
+  }
+
   /** Whether its store cannot be used at present. @internal */
   get hasFailed(): boolean {
     return this.#parts.store.failure !== undefined
@@ -190,6 +195,7 @@ export class Mailbox {
     const state = {
       mailDispatcher: () => this.#contents.mailDispatcher,
       isOver: () => this.#hasEnded(),
+      traceOf: (mail: InboxMail) => this.traces.of(mail),
     }
     return new MailReader({ store, clock, decode, ...state }, options)
   }

@@ -14,6 +14,7 @@ import { isOfOtherContent, reportKeyReuse } from './key-reuse.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
+import type { MailTraces } from './mail-traces.ts'
 import type { PathChoice, PathWish } from './path-choice.ts'
 import type { Mail, MailStore } from './ports.ts'
 import { type Receipt, reaches } from './receipt.ts'
@@ -33,6 +34,7 @@ export interface OutgoingParts {
   readonly store: MailStore
   readonly paths: PathChoice
   readonly dead: DeadLetters
+  readonly traces: MailTraces
   readonly refusalOf?: MailRefusal | undefined
   readonly isRemoved?: ((agent: AgentId) => boolean) | undefined
   readonly options: OutgoingOptions
@@ -256,6 +258,7 @@ export class OutgoingMail {
     recipient.bytes += payload.length
     if (key !== undefined) this.#keys.sent(to, mail)
     if (retries !== undefined) lane.retries.set(sequence, retries)
+    if (options.trace !== undefined) this.#parts.traces.keep(mail, options.trace)
     posted?.(mail)
     return sequence
   }

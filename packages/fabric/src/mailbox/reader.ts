@@ -55,6 +55,8 @@ export interface TakenMail<Payload = unknown> extends MessageEnds {
   readonly expiresMs: number
   /** How often the mail was delivered before without being acknowledged. */
   readonly attempts: number
+  /** The `traceparent` of the span that has sent it, if that was inside a trace. */
+  readonly trace?: string | undefined
 }
 
 export interface MailReaderParts {
@@ -63,6 +65,7 @@ export interface MailReaderParts {
   mailDispatcher(): MailDispatcher
   /** Whether no mail will be delivered any more. */
   isOver(): boolean
+  traceOf?(mail: InboxMail): string | undefined
   /** Decodes the payload with the codec of its type; undefined if it does not fit. */
   decode(mail: InboxMail): { readonly payload: unknown } | undefined
 }
@@ -169,6 +172,7 @@ class MailSource implements ReaderSource<TakenMail> {
         return end('full', delayMs)
       },
     })
+    const trace = this.#parts.traceOf?.(mail)
     return {
       id: hexEncode(id),
       cursor,
@@ -182,6 +186,7 @@ class MailSource implements ReaderSource<TakenMail> {
       ack,
       release,
       refuse,
+      ...(trace !== undefined && { trace }),
     }
   }
 }

@@ -39,13 +39,19 @@ export class Input implements HandlerInput {
   readonly timestampMs: number
   readonly priority: Priority
   readonly isAwaited: boolean
+  declare readonly trace?: string
   readonly #caller: Caller | undefined
   readonly #origin: object | undefined
   readonly #signals: HandlerSignals
   #controller: AbortController | undefined
   #isFinished = false
 
-  constructor(message: Deliverable, payload: unknown, from: AgentId, signals: HandlerSignals) {
+  constructor(
+    message: Deliverable & Pick<HandlerInput, 'trace'>,
+    payload: unknown,
+    from: AgentId,
+    signals: HandlerSignals,
+  ) {
     this.type = message.type
     this.payload = payload
     this.from = from
@@ -53,6 +59,7 @@ export class Input implements HandlerInput {
     this.timestampMs = message.timestampMs
     this.priority = message.priority
     this.isAwaited = message.kind === 'request' || message.isAcknowledged === true
+    if (message.trace !== undefined) this.trace = message.trace
     this.#caller = message.served
     this.#origin = message.origin
     this.#signals = signals

@@ -52,6 +52,8 @@ export interface Received<Payload = unknown> {
    * `at-least-once`.
    */
   readonly isAwaited?: boolean
+  /** The `traceparent` of the span that has sent it, if that was inside a trace (docs/guides/traces.md). */
+  readonly trace?: string | undefined
 }
 
 /** A received message as its handler gets it. A copy made with `...` lacks these three members. */
@@ -84,6 +86,8 @@ export interface DeliveryOptions {
   readonly priority?: Priority | undefined
   /** Ends the attempt when it aborts. */
   readonly signal?: AbortSignal | undefined
+  /** The `traceparent` of the span that leads to the message. The default is the active span (docs/guides/traces.md). */
+  readonly trace?: string | undefined
 }
 
 /** Options of a single message or request. */

@@ -40,7 +40,8 @@ export class PublicationBurst {
 
   /** Returns the number of subscribers, or 0 if the publication has to go to each of them. */
   add(frame: PublicationFrame, subject: Subject, options: PublishOptions): number {
-    const isPlain = options.isFor === undefined && (options.priority ?? 'normal') === 'normal'
+    const { isFor, priority = 'normal', trace } = options
+    const isPlain = isFor === undefined && priority === 'normal' && trace === undefined
     const isRepeated = isPlain && subject === this.#subject
     const open = this.#open
     if (open !== undefined) {

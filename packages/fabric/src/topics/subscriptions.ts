@@ -241,8 +241,8 @@ export class Subscriptions {
 
 /** Naming the fields is several times as fast as spreading them. */
 export function publicationOf(received: Received, topic: string, number?: number): Publication {
-  const { type, payload, from, kind, timestampMs, priority, isAwaited } = received
-  return {
+  const { type, payload, from, kind, timestampMs, priority, isAwaited, trace } = received
+  const publication = {
     type,
     payload,
     from,
@@ -253,6 +253,7 @@ export function publicationOf(received: Received, topic: string, number?: number
     topic,
     number,
   } as Publication
+  return trace === undefined ? publication : { ...publication, trace }
 }
 
 /** A handler that fails does not affect the others. The first failure is logged. */
@@ -299,6 +300,10 @@ export class PublishedMessage implements Deliverable {
     this.timestampMs = message.timestampMs
     this.priority = message.priority
     this.#message = message
+  }
+
+  get trace(): string | undefined {
+    return this.#message.trace
   }
 
   reply(): boolean {

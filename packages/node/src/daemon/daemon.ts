@@ -22,6 +22,7 @@ import { ControlListeners, type NamedMessage } from '../control/control-listener
 import type { ReloadOutcome } from '../control/control-results.ts'
 import { type ControlServer, daemonRuns, serveControl } from '../control/control-server.ts'
 import { PeerKeeper } from '../control/peer-keeper.ts'
+import type { AgentCore } from '../core.ts'
 import { createAgent } from '../create-agent.ts'
 import { type Door, openDoor } from '../door/serve-door.ts'
 import { runnerOf } from '../features/agent-features.ts'
@@ -253,8 +254,10 @@ export function answerUsualTypes(agent: NodeAgent, show?: DaemonOptions['show'])
 }
 
 function addUnlessThere(agent: NodeAgent, type: string, handler: Handler<unknown>): void {
+  // `agent.handle` would wrap the handler, and hide its mark.
+  const { fabric } = agent as unknown as AgentCore
   try {
-    agent.handle(type, forPeersOnly(handler))
+    fabric.handle(type, forPeersOnly(handler))
   } catch (error) {
     if (!(error instanceof MyelinError) || error.code !== 'FABRIC_HANDLER_EXISTS') throw error
   }

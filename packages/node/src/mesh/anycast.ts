@@ -45,6 +45,7 @@ const anycastRules: OptionRules<AnycastOptions> = {
   isFor: guarantee(is.callback),
   isRepeatable: is.flag,
   isJoined: guarantee(is.flag),
+  trace: is.text,
 }
 
 export class Anycast {
@@ -166,8 +167,8 @@ function doubtOf({ state }: Member): number {
 
 /** Leaves out the options that choose the peer. */
 function forRequest(options: AnycastOptions): AnycastOptions {
-  const { timeoutMs, stallMs, signal, priority, isRepeatable, isJoined } = options
-  return { timeoutMs, stallMs, signal, priority, isRepeatable, isJoined }
+  const { timeoutMs, stallMs, signal, priority, isRepeatable, isJoined, trace } = options
+  return { timeoutMs, stallMs, signal, priority, isRepeatable, isJoined, trace }
 }
 
 function balanceOf({ key, balance }: AnycastOptions): Balance {

@@ -19,8 +19,10 @@ const byAgent = new WeakMap<object, AgentPrograms>()
 export function programsOf(agent: NodeAgent): AgentPrograms {
   const known = byAgent.get(agent)
   if (known !== undefined) return known
-  const shared = new SharedTypes(agent)
-  const programs = new LocalPrograms((agent as unknown as AgentCore).fabric, shared)
+  const { fabric } = agent as unknown as AgentCore
+  // The span of a handler is recorded by the program that runs it.
+  const shared = new SharedTypes({ handle: fabric.handle.bind(fabric), mail: agent.mail })
+  const programs = new LocalPrograms(fabric, shared)
   const made = { programs, shared, sockets: new Set<string>() }
   byAgent.set(agent, made)
   const program = programs.add()

@@ -23,6 +23,7 @@ import type { Requests } from '../messages/requests.ts'
 import type { Retention } from '../messages/retention.ts'
 import type { Sender } from '../messages/sender.ts'
 import { ServedRequest, type ServedRequests } from '../messages/served.ts'
+import { carriesTraces, PendingTraces, traceNoteMin } from '../messages/trace-notes.ts'
 import type { TypeNames } from '../messages/type-names.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { Session } from '../session.ts'
@@ -73,6 +74,8 @@ export class FrameRouter implements FrameSink {
   readonly #liveness: Liveness
   /** Pings since the transport last had room. */
   #blockedPings = 0
+  /** Made with the first trace note. */
+  #traces: PendingTraces | undefined
 
   constructor(parts: FrameRouterParts, reader: RecordReader, liveness: Liveness) {
     this.#parts = parts
@@ -111,7 +114,7 @@ export class FrameRouter implements FrameSink {
     const { owner, handlers, lifecycle, receiver, retention, types } = this.#parts
     if (this.#reader.runPause-- > 0 || !lifecycle.isOpen || retention.mustCopy(0)) return at
     const type = types.nameOf(typeId)
-    if (type === undefined) return at
+    if (type === undefined || this.#traces?.isEmpty === false) return at
     this.#reader.keepRecord()
     const run = new MessageRun(this.#parts, type, record, at)
     handlers.run?.(run, owner)
@@ -220,7 +223,14 @@ export class FrameRouter implements FrameSink {
     if (lifecycle.isClosed) return
     if (!takesNotes) lifecycle.fail('SESSION_PROTOCOL', 'a request note although none was agreed')
     else if (note === requestNotes.credit && value === 0) requests.expectAnswer(id)
+    else if (note === requestNotes.credit && value >= traceNoteMin) this.#noteTrace(id, value)
     else served.note(note, id, value, this.#liveness.lastHeardMs)
+  }
+
+  #noteTrace(id: number, value: number): void {
+    if (!carriesTraces(this.#parts.connection.stream)) return
+    this.#traces ??= new PendingTraces()
+    this.#traces.note(id, value)
   }
 
   keyUpdateReceived(): void {
@@ -317,6 +327,8 @@ export class FrameRouter implements FrameSink {
       kind === 'request' ? this.#servedOf(id, isView) : undefined,
     )
     if (kind !== 'response') {
+      const traces = this.#traces?.take(id)
+      if (traces !== undefined) message.traces = traces
       this.#hand(message)
       return
     }

@@ -5,13 +5,14 @@ import { type Clock, utf8Length } from '@myelin/base'
 import { encodeFrame, messageFlags, requestNotes } from '@myelin/wire'
 import type { Connection } from '../connection.ts'
 import { SessionError } from '../errors.ts'
-import { requestTimeoutMs, typeNameBytesMax } from '../limits.ts'
+import { requestTimeoutMs, traceBacklogBytesMax, typeNameBytesMax } from '../limits.ts'
 import type { Frames } from '../messages/frames.ts'
 import type { IncomingMessage } from '../messages/incoming.ts'
 import { type Priority, priorityNumbers } from '../messages/outbox.ts'
 import { encodeFailure } from '../messages/request-failure.ts'
 import type { PartSink, RequestOptions, Requests } from '../messages/requests.ts'
 import { joinedTexts, type PendingBatch, type Sender } from '../messages/sender.ts'
+import { carriesTraces, encodeTraceNotes } from '../messages/trace-notes.ts'
 import type { TypeNames } from '../messages/type-names.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { SendOptions } from '../session.ts'
@@ -20,7 +21,7 @@ import type { Lifecycle } from './lifecycle.ts'
 const noRecord = -1
 
 export interface OutgoingParts {
-  readonly environment: { readonly clock: Clock }
+  readonly environment: { readonly clock: Clock; readonly compressionThresholdBytes: number }
   readonly epochMs: number
   readonly lifecycle: Pick<
     Lifecycle,
@@ -57,13 +58,15 @@ export class Outgoing {
   }
 
   post(type: string, payload: Uint8Array, options?: SendOptions): boolean {
-    return this.#send(type, payload, 0, this.#takeId(), options?.priority)
+    const id = this.#takeId()
+    if (options?.trace !== undefined) this.#sendTrace(id, 0, options.trace, payload)
+    return this.#send(type, payload, 0, id, options?.priority)
   }
 
   postMany(
     type: string,
     payloads: readonly Uint8Array[],
-    { priority = 'normal' }: SendOptions = {},
+    { priority = 'normal', trace }: SendOptions = {},
   ): boolean {
     this.#parts.lifecycle.requireOpen()
     for (const payload of payloads) this.#requireTakes(payload)
@@ -71,6 +74,8 @@ export class Outgoing {
     this.#parts.sender.shared?.end()
     const firstId = this.nextId
     this.nextId = (firstId + payloads.length) >>> 0
+    if (trace !== undefined)
+      for (const index of payloads.keys()) this.#sendTrace((firstId + index) >>> 0, 0, trace)
     return this.#parts.sender.sendMany(
       flags,
       this.typeId(type),
@@ -142,6 +147,10 @@ export class Outgoing {
     // Only the queue writes a note, and the usual request needs none.
     const isUsual = isJoined !== true && sink === undefined && timeoutMs === requestTimeoutMs
     try {
+      if (options.trace !== undefined) this.#sendTrace(id, 0, options.trace, payload)
+      if (options.traces !== undefined)
+        for (const [index, trace] of options.traces)
+          this.#sendTrace(id, index, trace, isJoined ? undefined : payload)
       if (isUsual) this.#send(type, payload, messageFlags.request, id, priority)
       else this.#sendQueued(type, payload, id, options)
     } catch (error) {
@@ -280,6 +289,19 @@ export class Outgoing {
     const flags = messageFlags.request | (isJoined === true ? joinedTexts : 0)
     const allFlags = flags | (priorityNumbers[priority] << messageFlags.priorityShift)
     this.#parts.sender.sendQueued(allFlags, this.typeId(type), id, this.#timestamp(), payload)
+  }
+
+  /** Contexts do not wait in the outbox, so they are dropped while the transport is far behind. */
+  #sendTrace(id: number, index: number, trace: string, payload?: Uint8Array): void {
+    const { connection, environment, lifecycle, takesNotes, writer } = this.#parts
+    const { stream } = connection
+    if (!carriesTraces(stream) || !takesNotes || !lifecycle.isOpen || !lifecycle.isConfirmed) return
+    if (stream.bufferedBytes > traceBacklogBytesMax) return
+    const notes = encodeTraceNotes(id, index, trace)
+    if (notes !== undefined) lifecycle.control(notes)
+    // A message is compressed only if it is alone in its record.
+    const isLong = payload !== undefined && payload.length >= environment.compressionThresholdBytes
+    if (isLong && !writer.isBlocked) writer.flush()
   }
 
   #requireTakes({ length }: Uint8Array): void {

@@ -110,11 +110,13 @@ export class LetterPost {
     const attributes = { ...messageFacts, 'messaging.destination.name': to.address }
     const span = tracer.begin(`send ${to.address}`, { kind: 'producer', parent, attributes })
     const chain = cause === undefined ? {} : { chain: cause.chain, hops: cause.hops + 1 }
-    const trace = span.trace === undefined ? {} : { trace: span.trace }
+    const { trace: _, ...content } = draft
+    const isTraced = span.trace !== undefined && agent.mayTrace(to.host)
+    const trace = isTraced ? { trace: span.trace } : {}
     const state = reason === undefined ? 'sent' : 'held'
     let id: string
     try {
-      const parcel = await this.#sign(writer, to.id, { ...draft, ...chain, ...trace }, wantedId)
+      const parcel = await this.#sign(writer, to.id, { ...content, ...chain, ...trace }, wantedId)
       id = this.#store(parcel, to, { state, note: reason ?? '' }).id
     } catch (error) {
       span.end(error)

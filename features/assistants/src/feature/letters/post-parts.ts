@@ -1,7 +1,7 @@
 // What the files that write, carry and receive letters work with.
 
 import type { Clock, Logger, Random, Tracer } from '@myelin/base'
-import type { Agent } from '@myelin/fabric'
+import type { Agent, Fabric } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Credentials } from '../../credentials.ts'
 import type { Directory } from '../directory/directory.ts'
@@ -9,7 +9,7 @@ import type { MachineDatabase } from '../storage/machine-database.ts'
 import type { LetterKey } from '../storage/machine-keys.ts'
 
 export interface PostParts {
-  readonly agent: Pick<Agent, 'id' | 'types' | 'handle' | 'send'>
+  readonly agent: Pick<Fabric, 'mayTrace'> & Pick<Agent, 'id' | 'types' | 'handle' | 'send'>
   readonly database: MachineDatabase
   readonly directory: Directory
   readonly clock: Clock

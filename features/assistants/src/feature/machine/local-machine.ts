@@ -2,7 +2,7 @@
 // exists while the agent runs, and from the first time on that an assistant has joined here.
 
 import { type Clock, describeError, type Logger, type Random, type Tracer } from '@myelin/base'
-import type { Agent } from '@myelin/fabric'
+import type { Agent, Fabric } from '@myelin/fabric'
 import type { Guard, Judgement } from '@myelin/guard'
 import { type AgentId, type EnvelopeSigner, parseAgentId, publicKeyOf } from '@myelin/identity'
 import type { Assistant } from '../../assistant.ts'
@@ -27,20 +27,21 @@ import { LocalAssistant } from './local-assistant.ts'
 import { LocalOwner } from './local-owner.ts'
 
 export interface LocalMachineParts extends Pick<MachineLeasesParts, 'cluster'> {
-  readonly agent: Pick<
-    Agent,
-    | 'id'
-    | 'name'
-    | 'types'
-    | 'handle'
-    | 'send'
-    | 'request'
-    | 'publish'
-    | 'subscribe'
-    | 'watchPeers'
-    | 'ping'
-    | 'peers'
-  >
+  readonly agent: Pick<Fabric, 'mayTrace'> &
+    Pick<
+      Agent,
+      | 'id'
+      | 'name'
+      | 'types'
+      | 'handle'
+      | 'send'
+      | 'request'
+      | 'publish'
+      | 'subscribe'
+      | 'watchPeers'
+      | 'ping'
+      | 'peers'
+    >
   /** Signs as the agent. */
   readonly signer: EnvelopeSigner
   readonly keys: MachineKeys

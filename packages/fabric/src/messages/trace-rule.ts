@@ -1,0 +1,21 @@
+// Whether a trace context may be part of a payload. That of a message travels beside its payload, and
+// the session decides about it. One inside a payload takes every path that the payload takes.
+
+import type { AgentId } from '@myelin/identity'
+import { carriesTraces } from '@myelin/session/bulk'
+import type { Connections } from '../connections/connections.ts'
+import type { Hiding } from '../connections/hiding.ts'
+import { hides } from '../mailbox/hidden-paths.ts'
+import type { Mailbox } from '../mailbox/mailbox.ts'
+
+interface TraceRuleParts {
+  readonly hiding: Hiding
+  readonly mailbox: Mailbox
+  readonly connections: Connections
+}
+
+/** False if messages or mail for the peer take an anonymous path. */
+export function mayTrace({ hiding, mailbox, connections }: TraceRuleParts, peer: AgentId): boolean {
+  if (hiding.hides(peer) || hiding.wantsMixes(peer) || hides(mailbox.usualPath(peer))) return false
+  return connections.links.all(peer).every(({ session }) => carriesTraces(session))
+}
