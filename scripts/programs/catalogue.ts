@@ -97,6 +97,7 @@ export const wheels: readonly Wheel[] = [
   { package: 'flwr', for: 'clients of Flower' },
   { package: 'pycrdt', for: 'documents in vaults' },
   { package: 'pydantic', for: 'contracts' },
+  { package: 'opentelemetry-sdk', for: 'traces' },
   { package: 'dp-accounting', for: 'privacy budgets' },
   { package: 'tenseal', for: 'encrypted inference' },
   { package: 'zstandard', for: 'what TenSEAL saves' },

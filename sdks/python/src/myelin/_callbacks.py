@@ -10,6 +10,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iter
 from concurrent.futures import CancelledError, Future
 from typing import Any
 
+from . import _tracing
 from ._later import Later, Laters
 from ._loop import Loop
 from ._threads import Threads, waiting, when_waiting
@@ -99,6 +100,7 @@ def in_thread(function: Callable[[], Any], threads: Threads) -> asyncio.Future[A
     """If the result is cancelled before the function has begun, it is not called."""
     loop = asyncio.get_running_loop()
     outcome = loop.create_future()
+    function = _tracing.bound(function)
 
     def settle(set: Callable[[Any], None], value: Any) -> None:
         if not outcome.done():

@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
+from . import _tracing
 from ._threads import Threads
 
 
@@ -29,6 +30,7 @@ class Laters:
 
     def call(self, function: Callable[[], Any], threads: Threads, *, serial: bool) -> Later:
         later = Later()
+        function = _tracing.bound(function)
 
         def job() -> None:
             try:

@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any, Protocol
 
 from . import _frames as f
+from . import _message_spans, _tracing
 from ._connection import Connection
 from ._piece_server import PieceServer
 from .errors import MyelinError, error_from
@@ -59,6 +60,7 @@ class Link(Connection):
         self.has_inbox_cancel = False
         """Whether an inbox can stop taking mail, and keep what it has."""
         self.has_gaps = False
+        self.has_traces = False
         self.has_readers = False
         self.pieces: PieceServer | None = None
         """None unless the agent lets tensors travel in pieces."""
@@ -85,7 +87,10 @@ class Link(Connection):
         if op == f.REQUEST and options and "timeoutMs" in options:
             timer = self.loop.call_later(options["timeoutMs"] / 1000 + _LATE_SECONDS, _expire, answer)
         id = 0
+        span = _tracing.NO_SPAN
         try:
+            if _tracing.is_used():
+                span, options = self._traced(op, type, options)
             # Credit wakes all that wait, and those before may have used it up.
             while self._window <= 0 and op != f.HELLO:
                 await self._room(answer)
@@ -101,10 +106,19 @@ class Link(Connection):
             if isinstance(error, MyelinError) and id not in self._calls:
                 self.forget_channel(id)
             self._give_up(op, id)
+            span.end(error if isinstance(error, Exception) else None)
             raise
         finally:
+            span.end()
             if timer is not None:
                 timer.cancel()
+
+    def _traced(
+        self, op: int, type: str, options: Mapping[str, Any] | None
+    ) -> tuple[_tracing.Span, Mapping[str, Any] | None]:
+        """The span of an operation, and the options with its context, which an earlier agent would refuse."""
+        span = _message_spans.of_call(op, type, options)
+        return span, {**(options or {}), "trace": span.trace} if span.trace and self.has_traces else options
 
     def _give_up(self, op: int, id: int) -> None:
         """Undoes an operation whose caller has gone, so that nothing stays open without a reader."""
@@ -132,6 +146,9 @@ class Link(Connection):
     def post(self, peer: str, type: str, options: Mapping[str, Any] | None, payload: f.Buffer) -> bool:
         """Sends a message without waiting for an answer. False if the caller should call ``drain`` first."""
         self._has_posted = True
+        if _tracing.is_used():
+            span, options = self._traced(f.MESSAGE, type, options)
+            span.end()
         self._window -= self.write(f.head(f.MESSAGE, 0, 0, peer, type, options, len(payload)), payload)
         return self._window > 0 and not self._is_full
 
@@ -264,6 +281,7 @@ class Link(Connection):
         self.has_modules = "modules" in extensions
         self.has_inbox_cancel = "inbox-cancel" in extensions
         self.has_gaps = "gaps" in extensions
+        self.has_traces = "traces" in extensions
         self.has_readers = "read" in extensions
         self.watchdog.running()
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any, Literal
 
@@ -30,17 +30,20 @@ class Span:
 
     def activate(self) -> AbstractContextManager[None]:
         """Makes it the active span for a block, also in the tasks that begin there. Does not end it."""
-        return _NOTHING if self._span is None else _attached(self._context)
+        return _NOTHING if self._context is None else _attached(self._context)
 
     def end(self, error: BaseException | None = None) -> None:
-        if self._span is None:
+        """Further calls do nothing."""
+        span = self._span
+        if span is None:
             return
+        self._span = None
         if error is not None:
             api = _api()
             code = getattr(error, "code", None)
-            self._span.set_attribute("error.type", code if isinstance(code, str) else type(error).__name__)
-            self._span.set_status(api.Status(api.StatusCode.ERROR))
-        self._span.end()
+            span.set_attribute("error.type", code if isinstance(code, str) else type(error).__name__)
+            span.set_status(api.Status(api.StatusCode.ERROR))
+        span.end()
 
     def __enter__(self) -> Span:
         self._entered = self.activate()
@@ -88,6 +91,29 @@ def active() -> str | None:
 def inside(trace: str | None) -> AbstractContextManager[None]:
     """Runs a block inside a span that is recorded elsewhere, or outside any span for ``None``."""
     return _NOTHING if _api() is None else _attached(_context_of(trace))
+
+
+def outside() -> Span:
+    """Stands for no span, and hides the active one."""
+    return NO_SPAN if _api() is None else Span(None, None, _context_of(None))
+
+
+def is_used() -> bool:
+    """Whether the program has imported OpenTelemetry. This is cheap enough for each message."""
+    return "opentelemetry.trace" in sys.modules
+
+
+def bound(function: Callable[[], Any]) -> Callable[[], Any]:
+    """Lets a function run inside the span that is active now, whichever thread calls it."""
+    if _api() is None:
+        return function
+    context = _contexts().get_current()
+
+    def call() -> Any:
+        with _attached(context):
+            return function()
+
+    return call
 
 
 def _api() -> Any:

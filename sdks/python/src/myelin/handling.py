@@ -11,6 +11,7 @@ from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
 from . import _frames as f
+from . import _message_spans, _tracing
 from ._callbacks import in_threads
 from ._contract_messages import contract_of, parse_input
 from ._later import Later
@@ -61,7 +62,7 @@ class Handling(Credit):
         try:
             if self._contract is not None:
                 parse_input(self._contract, message, is_awaited=number != 0)
-            result = self._handler(message)
+            result = self._call_traced(message) if _tracing.is_used() else self._handler(message)
             # Most handlers return nothing, and the test for an awaitable is slow.
             if result is not None:
                 if isinstance(result, Later):
@@ -75,7 +76,13 @@ class Handling(Credit):
                 answer(self.link, number, message, result)
         except Exception as error:
             self._failed(error, message, number)
+        message._span.end()
         self.done(size)
+
+    def _call_traced(self, message: Message) -> Any:
+        message._span = _message_spans.of_handler(message.type, message.is_request, message.trace)
+        with message._span.activate():
+            return self._handler(message)
 
     def _finish(self, later: Later, number: int, size: int, result: Any, error: BaseException | None) -> None:
         message = self.running.pop(later)
@@ -87,11 +94,13 @@ class Handling(Credit):
             self._failed(error, message, number)
         elif number != 0:
             self.link.tell(f.head(f.ANSWER, number))
+        message._span.end()
         self.done(size)
 
     def _begin(self, result: Any, message: Message, number: int, size: int) -> None:
         asked = Asked(self.link, number, message) if message.is_request else None
-        task = self.link.loop.create_task(self._run(result, message, number, size, asked))
+        with message._span.activate():
+            task = self.link.loop.create_task(self._run(result, message, number, size, asked))
         self.running[task] = message
         task.add_done_callback(self.running.pop)
         if asked is not None:
@@ -113,6 +122,7 @@ class Handling(Credit):
         except (Exception, asyncio.CancelledError) as error:
             self._failed(error, message, number)
         finally:
+            message._span.end()
             self.link.forget_channel(number)
             self.done(size)
 
@@ -135,6 +145,7 @@ class Handling(Credit):
                 raise _OnlyStreams("the handler answers with a stream; use request_stream")
 
     def _failed(self, error: BaseException, message: Message, number: int) -> None:
+        message._span.end(error)
         is_gone = not self.link.is_open or self.link.is_closed_here
         reason = message.signal.reason
         if isinstance(error, _OnlyStreams):

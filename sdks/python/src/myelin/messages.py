@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 from . import _tensor_values, payloads, tensors
 from ._frames import Buffer, Text
+from ._tracing import NO_SPAN
 from ._warnings import warn_once
 from .errors import AgentGone, MyelinError
 from .signals import Signal
@@ -38,6 +39,7 @@ class Message(Generic[Value]):
     _arrived = 0.0
     _is_raw = False
     _contract: Contract[Any, Any] | None = None
+    _span = NO_SPAN
 
     def __init__(
         self, sender: str, type: str, buffer: Buffer, is_request: bool = False, options: bytes = b""
@@ -78,12 +80,17 @@ class Message(Generic[Value]):
         return "credit" in self._about
 
     @cached_property
+    def trace(self) -> str | None:
+        """The ``traceparent`` of the span that has sent it, if that was inside a trace."""
+        return self._about.get("trace")
+
+    @cached_property
     def _about(self) -> dict[str, Any]:
         return json.loads(self._options) if self._options else {}
 
     def __getstate__(self) -> dict[str, Any]:
         """A copy for another process does not hear of a cancellation."""
-        return {name: value for name, value in vars(self).items() if name != "_signal"}
+        return {name: value for name, value in vars(self).items() if name not in ("_signal", "_span")}
 
     @cached_property
     def payload(self) -> bytes:
@@ -136,6 +143,7 @@ class Publication(Message[Value]):
         about = json.loads(options) if options else {}
         super().__init__(sender, about.get("type", "data"), buffer)
         self.topic = topic
+        self.trace = about.get("trace")
         self.number: int | None = about.get("number")
         """Counts the publications of its sender on this topic, from 1 at each start of the sender."""
         self.gap = Gap(**about["gap"]) if "gap" in about else None
@@ -172,6 +180,7 @@ class Mail(Message[Value]):
         about = json.loads(options)
         self.id: str = about.get("id", "")
         """Stays the same when it is delivered again. A publication has only its cursor."""
+        self.trace = about.get("trace")
         self.cursor: int = about.get("cursor", 0)
         if "sentMs" in about:
             # The payloads of groups are bytes in all languages.
