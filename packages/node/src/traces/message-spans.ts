@@ -12,6 +12,7 @@ export type Operation = 'send' | 'publish' | 'request' | 'stream'
 export interface TracedMessage {
   readonly type: string
   readonly kind: string
+  readonly timestampMs: number
   readonly topic?: string
   readonly trace?: string | undefined
 }

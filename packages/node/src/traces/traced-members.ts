@@ -22,12 +22,15 @@ interface Members
 export function traceMembers(whole: object): void {
   const agent = whole as Members
   const { types, mail, topics } = agent
-  const sending =
-    (operation: Operation, call: Call): Call =>
-    (to, type, payload, options) =>
-      isTracing() && !isFeatureType(types, type as string)
-        ? callInSpan(operation, type as string, options, (all) => call(to, type, payload, all))
-        : call(to, type, payload, options)
+  const sending = (operation: Operation, call: Call): Call => {
+    const traced: Call = (to, type, payload, options) =>
+      isFeatureType(types, type as string)
+        ? call(to, type, payload, options)
+        : callInSpan(operation, type as string, options, (all) => call(to, type, payload, all))
+    return whileTracing(traced, call)
+  }
+  const publish: Call = (topic, payload, options) =>
+    callInSpan('publish', topic, options, (all) => topics.publish(topic, payload, all))
   agent.send = sending('send', agent.send)
   agent.sendMany = sending('send', agent.sendMany)
   agent.request = sending('request', agent.request)
@@ -37,10 +40,7 @@ export function traceMembers(whole: object): void {
   agent.mail = { ...mail, send: sending('send', mail.send) }
   agent.topics = {
     ...topics,
-    publish: (topic, payload, options) =>
-      isTracing()
-        ? callInSpan('publish', topic, options, (all) => topics.publish(topic, payload, all))
-        : topics.publish(topic, payload, options),
+    publish: whileTracing(publish, topics.publish),
     subscribe: handling(topics.subscribe),
   }
   // An own agent has these two under their earlier names too.
@@ -57,6 +57,12 @@ export function traceMembers(whole: object): void {
   )
 }
 
+/** It is a function of its own, because one with a closure would allocate for each call. */
+function whileTracing(traced: Call, plain: Call): Call {
+  return (first, second, third, fourth) =>
+    isTracing() ? traced(first, second, third, fourth) : plain(first, second, third, fourth)
+}
+
 function handling(register: Call): Call {
   return (subject, handler, options) => register(subject, tracedHandler(handler), options)
 }
@@ -65,8 +71,16 @@ function handling(register: Call): Call {
 function tracedHandler(given: unknown): unknown {
   if (typeof given !== 'function') return given
   const handler = given as (message: TracedMessage) => unknown
-  return (message: TracedMessage) =>
-    isTracing() ? handleInSpan(handler, message) : handler(message)
+  // Messages that were sent together share one lookup, which would cost a small one a fortieth of its time.
+  const last = { timestampMs: -1, isTracing: false }
+  return (message: TracedMessage) => {
+    if (message.timestampMs !== last.timestampMs) {
+      last.timestampMs = message.timestampMs
+      last.isTracing = isTracing()
+    }
+    const isPlain = !last.isTracing && message.trace === undefined
+    return isPlain ? handler(message) : handleInSpan(handler, message)
+  }
 }
 
 /** Streams carry no context. */

@@ -328,7 +328,7 @@ export class FrameRouter implements FrameSink {
     )
     if (kind !== 'response') {
       const traces = this.#traces?.take(id)
-      if (traces !== undefined) message.traces = traces
+      if (traces !== undefined) Object.assign(message, { trace: traces.get(0), traces })
       this.#hand(message)
       return
     }

@@ -41,7 +41,9 @@ export class IncomingMessage {
   payload: Uint8Array
   /** For a request: its deadline, and whether it was cancelled. No answer is sent after that. */
   readonly served: ServedRequest | undefined
-  /** Its trace contexts by their index, if its sender has sent any. @internal */
+  /** The `traceparent` that its sender has given it. */
+  trace: string | undefined
+  /** Those of the mails in it, by their index. @internal */
   declare traces?: ReadonlyMap<number, string>
   readonly #owner: MessageOwner
   #costBytes: number
@@ -72,11 +74,6 @@ export class IncomingMessage {
     this.#costBytes = costBytes
     this.#lease = lease
     this.served = served
-  }
-
-  /** The `traceparent` that its sender has given it. */
-  get trace(): string | undefined {
-    return this.traces?.get(0)
   }
 
   /** Call this when the message has been dealt with. Further calls do nothing. */
