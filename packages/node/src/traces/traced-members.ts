@@ -13,7 +13,7 @@ type Mesh = Calls<'anycast' | 'anycastStream' | 'serve' | 'subscribe'>
 interface Members
   extends Calls<'send' | 'sendMany' | 'request' | 'requestStream' | 'handle' | 'handleStream'> {
   readonly types: MessageTypes
-  readonly mesh: Mesh | undefined
+  mesh: Mesh | undefined
   mail: Calls<'send'>
   topics: Calls<'publish' | 'subscribe'>
 }
@@ -96,9 +96,13 @@ function withoutTrace(register: Call): Call {
 /** The mesh of an attached program comes and goes with the settings of its agent. */
 function replaceMesh(agent: Members, trace: (mesh: Mesh) => Mesh): void {
   const { get, value } = Object.getOwnPropertyDescriptor(agent, 'mesh') ?? {}
+  if (get === undefined) {
+    agent.mesh = value && trace(value)
+    return
+  }
   let traced: Mesh | undefined
   const current = (): Mesh | undefined => {
-    const mesh: Mesh | undefined = get === undefined ? value : get.call(agent)
+    const mesh: Mesh | undefined = get.call(agent)
     traced ??= mesh && trace(mesh)
     return mesh && traced
   }
