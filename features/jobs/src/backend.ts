@@ -284,6 +284,8 @@ export interface Lease extends Assignment {
   entries(index: number): Promise<readonly JournalEntry[]>
   /** Applies a rule to an agent, with the certificate that the backend has of it. */
   readonly admits?: ((agent: AgentId, isAllowed: () => boolean) => Promise<boolean>) | undefined
+  /** False if the backend is at the end of an anonymous path, which no trace context may take. */
+  readonly mayTrace?: (() => boolean) | undefined
   /** Set for the replay of an exported job, in which no step may run. */
   readonly isTrial?: boolean | undefined
   /** See `skipTreeTime`. It also works after the attempt. */

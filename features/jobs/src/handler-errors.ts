@@ -1,6 +1,6 @@
 // What a handler has thrown, as its job keeps it.
 
-import { describeError, redactUrls } from '@myelin/base'
+import { describeError, isError, redactUrls } from '@myelin/base'
 import { causesMax, reasonLengthMax, stackLengthMax } from './limits.ts'
 
 /** The message of the error alone. */
@@ -26,7 +26,7 @@ export function detailsOf(thrown: unknown): { error: string; stack: string | und
     let error = reasonOf(thrown)
     for (const cause of chain.slice(1).map(reasonOf))
       if (!error.includes(cause)) error += `: ${cause}`
-    const stacks = chain.flatMap((one) => (one instanceof Error && one.stack ? one.stack : []))
+    const stacks = chain.flatMap((one) => (isError(one) && one.stack ? one.stack : []))
     const stack = stacks
       .map((one) => shortened(redactUrls(one), stackLengthMax / stacks.length - 20))
       .join('\ncaused by ')
@@ -44,7 +44,7 @@ export function revealsCause(thrown: unknown, error: string): boolean {
 
 /** The error body of an API. Its other fields may hold the request with its keys. */
 function fieldsOf(thrown: unknown): string {
-  if (typeof thrown !== 'object' || thrown === null || thrown instanceof Error) return ''
+  if (typeof thrown !== 'object' || thrown === null || isError(thrown)) return ''
   const { status, code, message, error } = thrown as Record<string, unknown>
   return [status, code, message, error, Object(error).message]
     .filter((field) => typeof field === 'string' || typeof field === 'number')
@@ -55,7 +55,7 @@ function chainOf(thrown: unknown): readonly unknown[] {
   const chain = new Set([thrown])
   for (const one of chain) {
     const inner: unknown[] = one instanceof AggregateError ? one.errors : []
-    for (const cause of [one instanceof Error ? one.cause : undefined, ...inner])
+    for (const cause of [isError(one) ? one.cause : undefined, ...inner])
       if (cause !== undefined && cause !== null && chain.size <= causesMax) chain.add(cause)
   }
   return [...chain]

@@ -16,6 +16,7 @@ export interface HoldCalls {
   services?(hold: Hold): StepServices
   readonly checkChild?: Lease['checkChild']
   readonly admits?: Lease['admits']
+  readonly mayTrace?: Lease['mayTrace']
   standingOf?(hold: Hold, sender: AgentId): Promise<SenderStanding>
   skipTree?(id: string): Promise<string | undefined>
   report(hold: Hold, report: Report): Promise<void>
@@ -72,6 +73,7 @@ export class Holds {
       services: calls.services && (() => calls.services?.({ id, fence }) as StepServices),
       checkChild: calls.checkChild,
       admits: calls.admits,
+      mayTrace: calls.mayTrace,
       standingOf: async (sender) => (await calls.standingOf?.({ id, fence }, sender)) ?? 'unknown',
       skipTree: async () => await calls.skipTree?.(id),
       report,

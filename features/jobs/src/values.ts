@@ -1,7 +1,7 @@
 // Inputs, parts, checkpoints and results as bytes: MessagePack, and no bytes for `undefined`. After
 // `plainMark`, which MessagePack never uses, no form stands for a bigint (exact-msgpack.ts of wire).
 
-import { describeError, emptyBytes, kib, mib } from '@myelin/base'
+import { describeError, emptyBytes, isBytes, isError, isPlainObject, kib, mib } from '@myelin/base'
 import { decodeExactMsgpack, decodeWholeMsgpack, encodeExactMsgpack } from '@myelin/wire'
 import { refusedField } from '@myelin/wire/values'
 import { jobError } from './errors.ts'
@@ -61,7 +61,7 @@ function encodeExactly(kind: ValueKind, value: unknown): Uint8Array {
     isPlain = true
     bytes = plain instanceof EncodedValue ? plain.bytes : encodeExactMsgpack(plain)
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : describeError(cause)
+    const reason = isError(cause) ? cause.message : describeError(cause)
     const place = refusedField(
       plain,
       isPlain ? encodeExactMsgpack : (field) => plainOf(field, '', 0),
@@ -98,25 +98,20 @@ export function decodeValue(kind: ValueKind, bytes: Uint8Array): unknown {
  * bytes. Copies only what changes.
  */
 function plainOf(given: unknown, key: string | number, depth: number): unknown {
-  if (typeof given !== 'object' || given === null || given instanceof Uint8Array) return given
+  if (typeof given !== 'object' || given === null || isBytes(given)) return given
   if (depth > depthMax) throw new Error('it has too many levels, or contains itself')
   const { toJSON } = given as { readonly toJSON?: unknown }
   const value: unknown = typeof toJSON === 'function' ? toJSON.call(given, String(key)) : given
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return plainList(value, depth + 1)
-  return isRecord(value) ? plainFields(value, depth + 1) : value
+  return isPlainObject(value) ? plainFields(value, depth + 1) : value
 }
 
 function withWholeTexts(plain: unknown): unknown {
   if (typeof plain === 'string') return plain.toWellFormed()
   if (Array.isArray(plain)) return plain.map(withWholeTexts)
-  if (typeof plain !== 'object' || plain === null || !isRecord(plain)) return plain
+  if (typeof plain !== 'object' || plain === null || !isPlainObject(plain)) return plain
   return Object.fromEntries(Object.entries(plain).map((pair) => pair.map(withWholeTexts)))
-}
-
-function isRecord(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === Object.prototype || prototype === null
 }
 
 function plainList(list: readonly unknown[], depth: number): readonly unknown[] {

@@ -1,7 +1,7 @@
 // The streams that submitters and workers have opened to this agent. Rights are asked for each call.
 
 import type { AgentId } from '@myelin/identity'
-import type { Page, PageQuery } from '../backend.ts'
+import type { JobStatus, Page, PageQuery } from '../backend.ts'
 import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
 import { bytesOf } from '../job-rules.ts'
 import type { JournalEntry } from '../journal.ts'
@@ -28,6 +28,8 @@ export interface KeeperServerParts {
   /** Called for a worker that was told that this agent keeps no jobs. */
   declined(worker: AgentId): void
 }
+
+type Traced = Pick<JobStatus, 'trace'>
 
 export class KeeperServer {
   readonly #parts: KeeperServerParts
@@ -65,6 +67,7 @@ export class KeeperServer {
           ? 'all'
           : 'own'
     const caller: Caller = { agent, reach }
+    const shown = <Job extends Traced>(job: Job): Job => this.#shownTo(agent, job)
     const keeperOf = (id: string) => {
       const keeper = backend.openIfUsed()
       if (keeper === undefined) throw unknownJob(id)
@@ -95,7 +98,7 @@ export class KeeperServer {
       })
     })
     for (const step of ['status', 'cancel', 'retry'] as const)
-      rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step))
+      rpc.serve(submitterCalls[step], (id) => keeperOf(id).act(caller, id, step).then(shown))
     rpc.serve(submitterCalls.task, (id) => keeperOf(id).task(caller, id))
     rpc.serve(submitterCalls.input, async ({ id, isWhole }, { hold }) => {
       const input = await keeperOf(id).input(caller, id, (queue) =>
@@ -111,13 +114,14 @@ export class KeeperServer {
       keeperOf(query.id).journals.page(caller, query, (entries) => hold(entryBytes(entries))),
     )
     rpc.serve(submitterCalls.retryFrom, ({ id, from }) =>
-      keeperOf(id).act(caller, id, 'retry', from),
+      keeperOf(id).act(caller, id, 'retry', from).then(shown),
     )
     rpc.serve(submitterCalls.delete, (jobs) => backend.openIfUsed()?.delete(caller, jobs) ?? 0)
     for (const { call, run, answerBytes } of allQueueOperations)
-      rpc.serve(call, (params, { hold }) => {
+      rpc.serve(call, async (params, { hold }) => {
         if (answerBytes !== undefined) hold(answerBytes(params))
-        return run(backend, caller, params)
+        const answer = await run(backend, caller, params)
+        return Array.isArray(answer) ? answer.map(shown) : answer
       })
   }
 
@@ -219,12 +223,18 @@ export class KeeperServer {
         return !rpc.isEnded
       },
       give: (assignment) => {
-        rpc.tell(keeperNotices.give, assignment)
+        rpc.tell(keeperNotices.give, this.#shownTo(agent, assignment))
         return rpc.isFull ? room() : undefined
       },
       revoke: ({ id, fence }, fault) => rpc.tell(keeperNotices.revoke, { id, fence, fault }),
       more: (hasMore) => rpc.tell(keeperNotices.more, hasMore),
     }
+  }
+
+  /** No trace context takes an anonymous path. */
+  #shownTo<Job extends Traced>(agent: AgentId, job: Job): Job {
+    const isShown = job.trace === undefined || this.#parts.host.fabric.mayTrace(agent)
+    return isShown ? job : { ...job, trace: undefined }
   }
 
   #may(agent: AgentId, type: string, queue: string): boolean {

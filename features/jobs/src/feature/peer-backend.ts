@@ -55,7 +55,11 @@ export class PeerBackend implements ManagedBackend {
     this.#keeper = keeper
   }
 
-  submit(order: JobOrder): Promise<void> {
+  async submit(given: JobOrder): Promise<void> {
+    // Only an open session shows which path it takes.
+    if (given.trace !== undefined) await this.#stream()
+    const isShown = given.trace === undefined || this.#host.fabric.mayTrace(this.#keeper)
+    const order = isShown ? given : { ...given, trace: undefined }
     if (order.labels !== undefined) return this.#call(calls.submitLabelled, order, order)
     const call =
       (order.orderingKey ?? order.schedule) === undefined ? calls.submit : calls.submitExtended
@@ -147,16 +151,22 @@ export class PeerBackend implements ManagedBackend {
     params: Params,
     { signal, queue }: { readonly signal?: AbortSignal | undefined; readonly queue?: string } = {},
   ): Promise<Result> {
-    if (this.#owner.isClosed()) throw closed('agent')
-    this.#isUsed = true
+    const opening = this.#stream()
+    const rpc = opening instanceof Promise ? await opening : opening
     try {
-      if (this.#rpc?.isEnded !== false) this.#opening ??= this.#open()
-      const rpc = this.#opening === undefined ? (this.#rpc as RpcStream) : await this.#opening
       if (queue !== undefined) this.#requireKeeps(queue)
       return await rpc.call(call, params, signal)
     } catch (error) {
       throw explained(error, this.#keeper, submitType)
     }
+  }
+
+  #stream(): RpcStream | Promise<RpcStream> {
+    if (this.#owner.isClosed()) throw closed('agent')
+    this.#isUsed = true
+    if (this.#rpc?.isEnded !== false) this.#opening ??= this.#open()
+    const explain = (error: unknown) => Promise.reject(explained(error, this.#keeper, submitType))
+    return this.#opening?.catch(explain) ?? (this.#rpc as RpcStream)
   }
 
   /** The stream was allowed by its type alone. Without a gate, its session has ended. */

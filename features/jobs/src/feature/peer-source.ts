@@ -65,6 +65,7 @@ export class PeerSource implements JobSource {
         this.#call(workerCalls.standing, sender).catch((error: unknown) =>
           isUnknownCall(error) ? 'unknown' : Promise.reject(error),
         ),
+      mayTrace: () => parts.host.fabric.mayTrace(parts.keeper),
       skipTree: (id) => this.#call(workerCalls.skipTree, id),
       report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
       pipeline: (hold, report) => this.#pipeline(hold, report),

@@ -33,6 +33,7 @@ export interface RelayedLease {
   readonly from: AgentId
   /** The time since the lease has arrived at the agent. */
   readonly ageMs: number
+  readonly mayTrace: boolean
   readonly hasServices: boolean
   readonly checksChildren: boolean
   /** The id of the agent. */

@@ -45,6 +45,7 @@ export class RelayedAttempt implements AttemptRelay {
       assignment: { id, submitter, attempt, fence, trace, isOnlyAttempt, ...stored },
       from: lease.from,
       ageMs: nowMs - startMs,
+      mayTrace: lease.mayTrace?.() !== false,
       hasServices: lease.services !== undefined,
       checksChildren: lease.checkChild !== undefined,
     }

@@ -1,6 +1,6 @@
 // What the journal keeps of the error of a step, so that every run of the handler sees the same. Pure.
 
-import { redactUrls } from '@myelin/base'
+import { isError, redactUrls } from '@myelin/base'
 import { reasonOf } from '../handler-errors.ts'
 import { causeFieldLengthMax, causeFieldsMax, causesMax } from '../limits.ts'
 
@@ -66,14 +66,14 @@ export function causeFrom(stored: unknown, depth = 0): Error | undefined {
 
 /** Gives the copy the stacks of what was thrown in this process, for the report of the attempt. */
 export function lendStacks(copy: unknown, thrown: unknown): void {
-  if (!(copy instanceof Error && thrown instanceof Error)) return
+  if (!(isError(copy) && isError(thrown))) return
   copy.stack = thrown.stack ?? ''
   lendStacks(copy.cause, thrown.cause)
 }
 
 /** Whether a handler could tell the copy from what was thrown, by its class or a missing field. */
 export function isLossy(copy: unknown, thrown: unknown): boolean {
-  if (!(copy instanceof Error && thrown instanceof Error)) return true
+  if (!(isError(copy) && isError(thrown))) return true
   return (
     copy.constructor !== thrown.constructor || Object.keys(thrown).some((key) => !(key in copy))
   )

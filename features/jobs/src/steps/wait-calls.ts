@@ -1,6 +1,6 @@
 // The sleeps, waits for messages and children of one run, and whether each has ended.
 
-import { emptyBytes } from '@myelin/base'
+import { emptyBytes, isDate } from '@myelin/base'
 import type { JobOrder } from '../backend.ts'
 import { asMisfit, hasCode, type JobError, jobError } from '../errors.ts'
 import type { NewEntry } from '../journal.ts'
@@ -46,9 +46,9 @@ export class WaitCalls {
     const journal = this.#journal
     const { index } = journal
     const deadline = this.#deadline(name, () => {
-      if (time instanceof Date && Number.isNaN(time.getTime()))
+      if (isDate(time) && Number.isNaN(time.getTime()))
         throw jobError('JOB_INPUT', `the sleep "${name}" has an invalid Date`)
-      const delayMs = time instanceof Date ? time.getTime() - journal.nowMs - index.skippedMs : time
+      const delayMs = isDate(time) ? time.getTime() - journal.nowMs - index.skippedMs : time
       return delayOf('a sleep', delayMs, limits.spanMsMax)
     })
     return async () => {
@@ -126,7 +126,8 @@ export class WaitCalls {
         const held = journal.heldBack()
         if (held !== undefined) return held
         const { lease } = journal.host
-        const trace = unstarted.trace ?? journal.host.trace
+        const trace =
+          lease.mayTrace?.() === false ? undefined : (unstarted.trace ?? journal.host.trace)
         const order = { ...unstarted, id: lease.id, keepMs: limits.keepMsMin, trace }
         const data = encodeField(childStartField, { order, proof: undefined })
         await journal.goOn({ kind: 'child', name: index.childName(name), data })

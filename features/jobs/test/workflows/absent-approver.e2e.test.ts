@@ -112,7 +112,8 @@ for (const { name, skip, url } of stores) {
         await agents.desk.jobs.submit('other')
         const second = await agents.member('second')
         // No keeper can tell the worker there.
-        if (url && way === 'a mesh pass') await second.access.guard.block(laptop.id)
+        if (url && way === 'a mesh pass')
+          second.access.guard.restraints.put(laptop.id, 'block', undefined, 'by the test')
         second.jobs.work('q', order)
         await assert.rejects(job.result(), /"approve" cannot be replayed: .* does not accept/)
       },

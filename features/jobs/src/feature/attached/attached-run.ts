@@ -93,6 +93,7 @@ function leaseOf(given: RelayedLease, ask: Ask): Lease {
     ...given.assignment,
     from: given.from,
     ageMs: given.ageMs,
+    mayTrace: () => given.mayTrace,
     timeLimitMs: undefined,
     isolation: undefined,
     services: given.hasServices ? services : undefined,
