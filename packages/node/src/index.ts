@@ -63,12 +63,13 @@ export {
   type BackupManifest,
   readManifest as readBackup,
 } from './backup/backup-format.ts'
+export { restoreFolder, saveFolder } from './backup/backups.ts'
 export { filesInUse, noteFilesInUse } from './backup/files-in-use.ts'
 export { hasPassphrase } from './backup/home-passphrase.ts'
 export { missingFiles } from './backup/named-files.ts'
-export { type RestoredFolder, type RestoreOptions, restoreFolder } from './backup/restore-folder.ts'
+export type { RestoredFolder, RestoreOptions } from './backup/restore-folder.ts'
 export { confirmRestore } from './backup/restore-todo.ts'
-export { type SavedFolder, type SaveOptions, saveFolder } from './backup/save-folder.ts'
+export type { SavedFolder, SaveOptions } from './backup/save-folder.ts'
 export {
   type ConfigurationFault,
   describeFault,

@@ -98,8 +98,7 @@ const restoreRules: OptionRules<RestoreOptions> = {
   random: is.object,
 }
 
-/** Resolves when the folder is on disk. Throws `NODE_BACKUP` or `NODE_HOME`, and leaves no folder in that case. */
-export async function restoreFolder(options: RestoreOptions): Promise<RestoredFolder> {
+export async function restoreBackup(options: RestoreOptions): Promise<RestoredFolder> {
   checkOptions('restoreFolder', options, restoreRules)
   const { from } = options
   const folder = resolve(options.folder)

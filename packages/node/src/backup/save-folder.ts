@@ -76,11 +76,7 @@ const saveRules: OptionRules<SaveOptions> = {
   random: is.object,
 }
 
-/**
- * Resolves when the backup is on disk. Throws `NODE_BACKUP` or `IDENTITY_PASSPHRASE`, and leaves no
- * folder in that case.
- */
-export async function saveFolder(options: SaveOptions): Promise<SavedFolder> {
+export async function writeBackup(options: SaveOptions): Promise<SavedFolder> {
   checkOptions('saveFolder', options, saveRules)
   const { folder, passphrase, random = systemRandom } = options
   const target = resolve(options.target)
