@@ -71,16 +71,8 @@ function handling(register: Call): Call {
 function tracedHandler(given: unknown): unknown {
   if (typeof given !== 'function') return given
   const handler = given as (message: TracedMessage) => unknown
-  // Messages that were sent together share one lookup, which would cost a small one a fortieth of its time.
-  const last = { timestampMs: -1, isTracing: false }
-  return (message: TracedMessage) => {
-    if (message.timestampMs !== last.timestampMs) {
-      last.timestampMs = message.timestampMs
-      last.isTracing = isTracing()
-    }
-    const isPlain = !last.isTracing && message.trace === undefined
-    return isPlain ? handler(message) : handleInSpan(handler, message)
-  }
+  return (message: TracedMessage) =>
+    message.trace === undefined && !isTracing() ? handler(message) : handleInSpan(handler, message)
 }
 
 /** Streams carry no context. */
